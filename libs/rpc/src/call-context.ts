@@ -26,7 +26,7 @@ export const callerKey: ContextKey<Caller | undefined> = createContextKey<Caller
 /** The context key for the ID that identifies a request in logs. The server sets the ID. */
 export const requestIdKey: ContextKey<string> = createContextKey("", { description: "request id" });
 
-/** The time that an in-process caller had left when it made the call. */
+/** The time that the caller had left, on the paths that don't use Connect's own timer. */
 export const callerTimeKey = createContextKey(Infinity, { description: "the caller's time" });
 
 /** Returns how long the caller will wait. Call this when the handler starts. */

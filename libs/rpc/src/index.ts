@@ -1,6 +1,7 @@
 export { abortReason, CALL_IS_OVER, isAbort } from "./abort-reason.ts";
 export {
   callerKey,
+  callerTimeKey,
   requestIdKey,
   singleTenant,
   tenantsKey,

@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { InvalidArgumentError, UnavailableError } from "@hearth/errors";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
-import { implement, undiciTransport } from "@hearth/rpc";
+import { implement, timeLimitMs, undiciTransport } from "@hearth/rpc";
 
 import { type RunningServer, startServer } from "./support/start-server.ts";
 
@@ -13,7 +13,9 @@ const PROTO_TYPE = { "content-type": "application/proto" };
 
 const services = [
   implement(SegmentWriterService, {
-    async push(request, { requestHeader, responseHeader }) {
+    async push(request, context) {
+      const { requestHeader, responseHeader } = context;
+      responseHeader.set("x-time-limit", String(timeLimitMs(context)));
       responseHeader.set("x-echo", requestHeader.get("x-ask") ?? "");
       if (request.tenant === "bad") throw new InvalidArgumentError("bad tenant: é");
       if (request.tenant === "later") throw new UnavailableError("not now", { retryAfterMs: 250 });
@@ -49,6 +51,17 @@ const TRANSPORTS: readonly { name: string; make: (baseUrl: string) => Transport 
 ];
 
 describe.each(TRANSPORTS)("an internal call by $name", ({ make }) => {
+  it("tells the handler how long the caller will wait", async () => {
+    await using server = await start(60_000);
+    let limitMs = NaN;
+    await createClient(SegmentWriterService, make(server.baseUrl)).push(
+      {},
+      { timeoutMs: 20_000, onHeader: (header) => (limitMs = Number(header.get("x-time-limit"))) },
+    );
+    expect(limitMs).toBeGreaterThan(0);
+    expect(limitMs).toBeLessThanOrEqual(20_000);
+  });
+
   it("needs no tenant, and transfers headers in both directions", async () => {
     await using server = await start();
     const client = createClient(SegmentWriterService, make(server.baseUrl));

@@ -9,6 +9,7 @@ import {
   type AdmitCall,
   CALL_IS_OVER,
   callerKey,
+  callerTimeKey,
   httpStatusOf,
   requestGate,
   requestIdKey,
@@ -152,6 +153,7 @@ async function call(
     contextValues: createContextValues()
       .set(requestIdKey, options.nextRequestId())
       .set(callerKey, callerOf(request))
+      .set(callerTimeKey, timeoutMs ?? Infinity)
       .set(incomingRequestKey, request),
   });
   try {

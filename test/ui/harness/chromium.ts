@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 
 import type { Browser } from "playwright-core";
 
@@ -41,7 +42,9 @@ export async function launchChromium(): Promise<Browser> {
   const { chromium } = await import("playwright-core");
   return chromium.launch({
     executablePath,
-    // The font hinting and LCD text flags make screenshots independent of the system's settings.
+    // Our font configuration and the flags for hinting and LCD text make screenshots independent of
+    // the system's settings.
+    env: { ...process.env, FONTCONFIG_FILE: join(import.meta.dirname, "fonts.conf") },
     args: [
       "--disable-gpu",
       "--disable-quic",

@@ -137,9 +137,7 @@ async function ingested(file: Uint8Array): Promise<Stacks[]> {
   const bench = testBench({ limits: LIMITS });
   // Files that are only viewed keep their plain counts, and `sampleRate=0` asks for the same.
   const sampleRate = FORMATS[detectFormat(file) ?? "pprof"].statesUnits === "never" ? "0" : "";
-  // The test server takes bodies of up to 1 MiB.
-  const body = file.length > 2 ** 20 ? gzipSync(file) : file;
-  const response = await upload(bench, { body, query: { format: "", sampleRate } });
+  const response = await upload(bench, { body: file, query: { format: "", sampleRate } });
   if (response.statusCode !== 200) throw new Error(response.json<{ message: string }>().message);
   const byType: Record<string, Stacks> = {};
   for (const { series, rows, samples, symbols } of bench.writer.columns) {

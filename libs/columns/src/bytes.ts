@@ -1,16 +1,20 @@
 import { DataLossError } from "@hearth/errors";
 
-/**
- * Writes numbers and strings in the compact binary encoding of the Raft log and the metastore's
- * state. Numbers must be integers with `0 <= n < 2^53`, and are encoded as LEB128 (seven bits per
- * byte, low bits first).
- */
+import { heap, type Memory } from "./arena.ts";
+import { grown } from "./grown.ts";
+import { MAX_VARINT_BYTES, MAX_VARINT53_BYTES, VarintReader, writeVarint } from "./varint.ts";
+
+const TWO_32 = 2 ** 32;
+
+/** Writes numbers and strings into a growing buffer, for the binary formats that we define. */
 export class ByteWriter {
+  readonly #memory: Memory;
   #bytes: Uint8Array;
   #length = 0;
 
-  constructor(capacity = 256) {
-    this.#bytes = new Uint8Array(capacity);
+  constructor(capacity = 256, memory: Memory = heap) {
+    this.#memory = memory;
+    this.#bytes = memory.uint8(capacity);
   }
 
   get length(): number {
@@ -27,16 +31,25 @@ export class ByteWriter {
     this.#length = 0;
   }
 
+  /** Writes an integer with `0 <= value < 2^53` as a varint. */
   integer(value: number): void {
-    this.#reserve(8);
-    let rest = value;
-    while (rest >= 0x80) {
-      this.#bytes[this.#length++] = (rest & 0x7f) | 0x80;
-      rest = rest > 0x7fffffff ? Math.floor(rest / 0x80) : rest >>> 7;
-    }
-    this.#bytes[this.#length++] = rest;
+    this.#reserve(MAX_VARINT53_BYTES);
+    const high = value < TWO_32 ? 0 : Math.floor(value / TWO_32);
+    this.#length = writeVarint(this.#bytes, this.#length, value >>> 0, high);
   }
 
+  /** Writes `high · 2^52 + low`, an entry of an `ExactColumn`, as a varint. */
+  exact(low: number, high: number): void {
+    this.#reserve(MAX_VARINT_BYTES);
+    this.#length = writeVarint(
+      this.#bytes,
+      this.#length,
+      low >>> 0,
+      Math.floor(low / TWO_32) + high * 2 ** 20,
+    );
+  }
+
+  /** Writes four bytes, little-endian. */
   uint32(value: number): void {
     this.#reserve(4);
     for (let shift = 0; shift < 32; shift += 8) this.#bytes[this.#length++] = value >>> shift;
@@ -56,10 +69,7 @@ export class ByteWriter {
 
   #reserve(count: number): void {
     const needed = this.#length + count;
-    if (needed <= this.#bytes.length) return;
-    const larger = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
-    larger.set(this.written());
-    this.#bytes = larger;
+    if (needed > this.#bytes.length) this.#bytes = grown(this.#bytes, needed, this.#memory);
   }
 }
 
@@ -67,55 +77,39 @@ export class ByteWriter {
  * Decodes data written by {@link ByteWriter}. Reading past the end throws a {@link DataLossError}.
  */
 export class ByteReader {
-  readonly #bytes: Uint8Array;
+  readonly #input: VarintReader;
   readonly #end: number;
-  #at: number;
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
-    this.#bytes = bytes;
-    this.#at = start;
+    this.#input = new VarintReader(bytes, truncated);
+    this.#input.position = start;
     this.#end = end;
   }
 
   get offset(): number {
-    return this.#at;
+    return this.#input.position;
   }
 
   get isAtEnd(): boolean {
-    return this.#at >= this.#end;
+    return this.#input.position >= this.#end;
   }
 
   integer(): number {
-    const first = this.#at < this.#end ? this.#bytes[this.#at]! : 0x80;
-    if (first < 0x80) {
-      this.#at++;
-      return first;
-    }
-    return this.#longInteger();
-  }
-
-  #longInteger(): number {
-    let value = 0;
-    let unit = 1;
-    for (;;) {
-      if (this.#at >= this.#end || unit > Number.MAX_SAFE_INTEGER) throw truncated();
-      const byte = this.#bytes[this.#at++]!;
-      value += (byte & 0x7f) * unit;
-      if (byte < 0x80) return value;
-      unit *= 0x80;
-    }
+    const value = this.#input.number(MAX_VARINT53_BYTES);
+    if (this.#input.position > this.#end) throw truncated();
+    return value;
   }
 
   uint32(): number {
     const at = this.#advance(4);
-    const bytes = this.#bytes;
+    const { bytes } = this.#input;
     return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
   }
 
   /** Reads the next `count` bytes. The result is a view into the input rather than a copy. */
   bytes(count: number): Uint8Array {
     const at = this.#advance(count);
-    return this.#bytes.subarray(at, at + count);
+    return this.#input.bytes.subarray(at, at + count);
   }
 
   string(): string {
@@ -127,9 +121,9 @@ export class ByteReader {
   }
 
   #advance(count: number): number {
-    const at = this.#at;
+    const at = this.#input.position;
     if (count > this.#end - at) throw truncated();
-    this.#at = at + count;
+    this.#input.position = at + count;
     return at;
   }
 }

@@ -1,4 +1,5 @@
 export { Arena, heap, type Memory } from "./arena.ts";
+export { ByteReader, ByteWriter } from "./bytes.ts";
 export { grown } from "./grown.ts";
 export {
   ExactSums,
@@ -10,4 +11,10 @@ export {
   type ExactColumn,
 } from "./exact/exact-column.ts";
 export { fitTotal, type Fitted } from "./exact/fit-total.ts";
-export { ByteReader, ByteWriter } from "./bytes.ts";
+export {
+  MAX_VARINT_BYTES,
+  MAX_VARINT32_BYTES,
+  MAX_VARINT53_BYTES,
+  VarintReader,
+  writeVarint,
+} from "./varint.ts";

@@ -1,7 +1,7 @@
+import { ByteWriter } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { FOLDED, FOLDED_TEXT, isEmptyTree, type Tree } from "./tree.ts";
 import { sortedChildren } from "./sorted-children.ts";
-import { VarintWriter } from "./varint.ts";
 
 const FOLDED_BYTES = new TextEncoder().encode(FOLDED_TEXT);
 
@@ -19,21 +19,21 @@ const MAX_NAME_BYTES = 32 * 2 ** 20;
  * @throws {InvalidArgumentError} if the combined size of the node names exceeds the limit.
  */
 export function encodePyroscopeTree(tree: Tree): Uint8Array<ArrayBuffer> {
-  const out = new VarintWriter();
-  if (isEmptyTree(tree)) return out.finish();
+  const out = new ByteWriter(1024);
+  if (isEmptyTree(tree)) return out.written().slice();
   checkNameBytes(tree);
   const { first, children } = sortedChildren(tree, "by-text");
   const stack = new Uint32Array(tree.parent.length);
   for (let depth = 1; depth > 0;) {
     const node = stack[--depth]!;
     const name = nameBytes(tree, node);
-    out.uint(name.length);
+    out.integer(name.length);
     out.bytes(name);
     out.exact(tree.self.low[node]!, tree.self.high?.[node] ?? 0);
-    out.uint(first[node + 1]! - first[node]!);
+    out.integer(first[node + 1]! - first[node]!);
     for (let i = first[node]!; i < first[node + 1]!; i++) stack[depth++] = children[i]!;
   }
-  return out.finish();
+  return out.written().slice();
 }
 
 function checkNameBytes({ names: { offsets }, name }: Tree): void {

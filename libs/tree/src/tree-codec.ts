@@ -1,9 +1,9 @@
 import { DataLossError } from "@hearth/errors";
-import { ExactSums } from "@hearth/columns";
+import { ByteWriter, ExactSums } from "@hearth/columns";
 import type { StringColumn } from "@hearth/symbols";
 
 import { emptyTree, FOLDED, nameCount, type Tree } from "./tree.ts";
-import { VarintReader, VarintWriter } from "./varint.ts";
+import { CheckedReader } from "./checked-reader.ts";
 
 /**
  * The version of the format in which query backends send trees to query frontends. The layout is as
@@ -26,16 +26,16 @@ const NOT_USED = 0;
 
 /** Encodes a tree for {@link decodeTree}. */
 export function encodeTree(tree: Tree): Uint8Array<ArrayBuffer> {
-  const out = new VarintWriter();
-  out.uint(VERSION);
+  const out = new ByteWriter(1024);
+  out.integer(VERSION);
   const written = encodeNames(tree, out);
   const { parent, name, self } = tree;
-  out.uint(parent.length - 1);
-  for (let node = 1; node < parent.length; node++) out.uint(node - parent[node]!);
+  out.integer(parent.length - 1);
+  for (let node = 1; node < parent.length; node++) out.integer(node - parent[node]!);
   for (let node = 1; node < parent.length; node++)
-    out.uint(name[node] === FOLDED ? 0 : written[name[node]!]!);
+    out.integer(name[node] === FOLDED ? 0 : written[name[node]!]!);
   for (let node = 1; node < parent.length; node++) out.exact(self.low[node]!, self.high?.[node] ?? 0);
-  return out.finish();
+  return out.written().slice();
 }
 
 /**
@@ -43,7 +43,7 @@ export function encodeTree(tree: Tree): Uint8Array<ArrayBuffer> {
  *
  * @returns an array that maps each name's index in the tree to its number in the encoded output.
  */
-function encodeNames({ names, name }: Tree, out: VarintWriter): Uint32Array {
+function encodeNames({ names, name }: Tree, out: ByteWriter): Uint32Array {
   const written = new Uint32Array(nameCount(names));
   const inOrder: number[] = [];
   written[0] = 1;
@@ -52,8 +52,8 @@ function encodeNames({ names, name }: Tree, out: VarintWriter): Uint32Array {
     inOrder.push(index);
     written[index] = inOrder.length + 1;
   }
-  out.uint(inOrder.length);
-  for (const index of inOrder) out.uint(names.offsets[index + 1]! - names.offsets[index]!);
+  out.integer(inOrder.length);
+  for (const index of inOrder) out.integer(names.offsets[index + 1]! - names.offsets[index]!);
   for (const index of inOrder)
     out.bytes(names.bytes.subarray(names.offsets[index], names.offsets[index + 1]));
   return written;
@@ -67,7 +67,7 @@ function encodeNames({ names, name }: Tree, out: VarintWriter): Uint32Array {
  */
 export function decodeTree(bytes: Uint8Array): Tree {
   if (bytes.length === 0) return emptyTree();
-  const input = new VarintReader(bytes);
+  const input = new CheckedReader(bytes);
   const version = input.uint(256);
   if (version !== VERSION)
     throw new DataLossError(`unsupported version of an encoded tree: version=${version} expected=${VERSION}`);
@@ -86,7 +86,7 @@ export function decodeTree(bytes: Uint8Array): Tree {
   return { names, parent, name, self };
 }
 
-function decodeNames(input: VarintReader): StringColumn {
+function decodeNames(input: CheckedReader): StringColumn {
   const count = input.uint(input.remaining + 1);
   const offsets = new Uint32Array(count + 2);
   let sizeBytes = 0;
@@ -97,13 +97,13 @@ function decodeNames(input: VarintReader): StringColumn {
   return { bytes: input.bytes(sizeBytes).slice(), offsets };
 }
 
-function decodeParent(input: VarintReader, node: number): number {
+function decodeParent(input: CheckedReader, node: number): number {
   const distance = input.uint(node + 1);
   if (distance === 0) throw new DataLossError(`damaged tree: a node is its own parent: node=${node}`);
   return node - distance;
 }
 
-function decodeName(input: VarintReader, count: number): number {
+function decodeName(input: CheckedReader, count: number): number {
   const written = input.uint(count + 1);
   return written === 0 ? FOLDED : written - 1;
 }

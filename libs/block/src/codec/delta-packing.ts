@@ -1,5 +1,7 @@
+import { writeVarint } from "@hearth/columns";
+
 import { packBits, unpackBits } from "./bit-packing.ts";
-import { readVarint, writeVarint } from "./page-varint.ts";
+import { pageReader, readUint32 } from "./page-varint.ts";
 
 /**
  * Parquet's delta encoding groups values into blocks, and divides each block into miniblocks that
@@ -70,29 +72,29 @@ function packBlock(deltas: Uint32Array, least: number, bytes: Uint8Array, start:
  * @throws {RangeError} if the bytes are invalid or do not contain exactly `values.length` values.
  */
 export function unpackDeltas(bytes: Uint8Array, values: Int32Array): void {
-  const reader = { bytes, at: 0 };
-  const blockSize = readVarint(reader);
-  const parts = readVarint(reader);
+  const reader = pageReader(bytes);
+  const blockSize = readUint32(reader);
+  const parts = readUint32(reader);
   if (blockSize !== BLOCK_VALUES || parts !== MINIBLOCKS)
     throw new RangeError(`unsupported delta block: values=${blockSize} miniblocks=${parts}`);
-  const count = readVarint(reader);
+  const count = readUint32(reader);
   if (count !== values.length)
     throw new RangeError(`wrong number of deltas: actual=${count} expected=${values.length}`);
-  let last = unzigzag(readVarint(reader));
+  let last = unzigzag(readUint32(reader));
   if (count > 0) values[0] = last;
   const deltas = new Int32Array(MINIBLOCK_VALUES);
   for (let first = 1; first < count; first += BLOCK_VALUES) {
-    const least = unzigzag(readVarint(reader));
-    const widths = reader.at;
-    reader.at += MINIBLOCKS;
+    const least = unzigzag(readUint32(reader));
+    const widths = reader.position;
+    reader.position += MINIBLOCKS;
     for (let part = 0, at = first; part < MINIBLOCKS && at < count; part++, at += MINIBLOCK_VALUES) {
       const width = bytes[widths + part]!;
-      const end = reader.at + (MINIBLOCK_VALUES / 8) * width;
+      const end = reader.position + (MINIBLOCK_VALUES / 8) * width;
       if (!(width <= 32 && end <= bytes.length))
         throw new RangeError(`invalid bit width of deltas: width=${width}`);
-      if (width > 0) unpackBits(bytes, reader.at, { count: MINIBLOCK_VALUES, width }, deltas);
+      if (width > 0) unpackBits(bytes, reader.position, { count: MINIBLOCK_VALUES, width }, deltas);
       else deltas.fill(0);
-      reader.at = end;
+      reader.position = end;
       const until = Math.min(MINIBLOCK_VALUES, count - at);
       for (let i = 0; i < until; i++) values[at + i] = last = (last + least + deltas[i]!) | 0;
     }

@@ -1,5 +1,7 @@
+import { writeVarint } from "@hearth/columns";
+
 import { packBits, unpackBits } from "./bit-packing.ts";
-import { readVarint, writeVarint } from "./page-varint.ts";
+import { pageReader, readUint32 } from "./page-varint.ts";
 
 /**
  * The number of values in a bit-packed group. A value must also repeat at least this many times to
@@ -55,20 +57,21 @@ function endOfRun(values: Uint32Array, first: number): number {
 export function decodeRuns(bytes: Uint8Array, values: Int32Array): void {
   const width = bytes[0] ?? 0;
   if (width > 32) throw new RangeError(`invalid bit width of runs: width=${width}`);
-  const reader = { bytes, at: 1 };
+  const reader = pageReader(bytes);
+  reader.position = 1;
   for (let filled = 0; filled < values.length;) {
-    const header = readVarint(reader);
+    const header = readUint32(reader);
     const left = values.length - filled;
     const isRepeated = header % 2 === 0;
     const count = isRepeated ? header / 2 : ((header - 1) / 2) * GROUP;
     if (count === 0 || count > left + (isRepeated ? 0 : GROUP - 1))
       throw new RangeError("run is longer than its page");
     const sizeBytes = isRepeated ? Math.ceil(width / 8) : (count / GROUP) * width;
-    if (reader.at + sizeBytes > bytes.length) throw new RangeError("run is truncated");
+    if (reader.position + sizeBytes > bytes.length) throw new RangeError("run is truncated");
     const run = values.subarray(filled, filled + count);
-    if (isRepeated) run.fill(repeatedValue(bytes, reader.at, sizeBytes));
-    else unpackBits(bytes, reader.at, { count: run.length, width }, run);
-    reader.at += sizeBytes;
+    if (isRepeated) run.fill(repeatedValue(bytes, reader.position, sizeBytes));
+    else unpackBits(bytes, reader.position, { count: run.length, width }, run);
+    reader.position += sizeBytes;
     filled += count;
   }
 }

@@ -1,6 +1,6 @@
 import { heap, type Memory, WORD } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
-import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
+import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import type { MarkedProfiles, ProfileEnds } from "../profile-ends.ts";
 import { type Rollup, sumOf } from "../roll-up.ts";
 
@@ -19,27 +19,27 @@ export interface DatasetRollups {
  * profile type come last.
  */
 export function encodeRollups({ types, ends }: DatasetRollups, memory: Memory = heap): Uint8Array {
-  const directory = new VarintWriter(memory);
-  const sums = new VarintWriter(memory);
+  const directory = new SectionWriter(memory);
+  const sums = new SectionWriter(memory);
   directory.uint(types.length);
   for (const rollup of types) {
     const { value, rowCount } = rollup;
     const total = sumOf(value);
-    const start = sums.finish().length;
+    const start = sums.length;
     const unit = value.high ? 1 : greatestDivisor(value.low);
     writeSums(sums, rollup, unit);
     writeText(directory, rollup.profileType);
     directory.uint(rowCount);
-    directory.wide(total.low);
-    directory.wide(total.high);
+    directory.integer(total.low);
+    directory.integer(total.high);
     directory.uint(rollup.stacktrace.length);
-    directory.wide(value.high ? 0 : unit);
-    directory.uint(sums.finish().length - start);
+    directory.integer(value.high ? 0 : unit);
+    directory.uint(sums.length - start);
   }
   writeMarked(directory, ends.head);
   writeMarked(directory, ends.tail);
-  directory.bytes(sums.finish());
-  return directory.finish();
+  directory.bytes(sums.written());
+  return directory.written();
 }
 
 /**
@@ -53,7 +53,7 @@ export function decodeRollups(
   bytes: Uint8Array,
   profileTypes: readonly string[],
 ): DatasetRollups | undefined {
-  const reader = new VarintReader(bytes, SECTION);
+  const reader = new SectionReader(bytes, SECTION);
   const entries = Array.from({ length: reader.count() }, () => readEntry(reader));
   const ends = { head: readMarked(reader), tail: readMarked(reader) };
   const parts = new Map(
@@ -84,41 +84,41 @@ interface DirectoryEntry {
   readonly sizeBytes: number;
 }
 
-function readEntry(reader: VarintReader): DirectoryEntry {
+function readEntry(reader: SectionReader): DirectoryEntry {
   return {
     profileType: new TextDecoder("utf-8", { ignoreBOM: true }).decode(reader.bytes(reader.uint())),
     rowCount: reader.uint(),
-    total: { low: reader.wide(), high: reader.wide() },
+    total: { low: reader.integer(), high: reader.integer() },
     count: reader.uint(),
-    unit: reader.wide(),
+    unit: reader.integer(),
     sizeBytes: reader.uint(),
   };
 }
 
-function writeMarked(writer: VarintWriter, { startMs, endMs, marks }: MarkedProfiles): void {
-  writer.wide(startMs);
-  writer.wide(endMs);
+function writeMarked(writer: SectionWriter, { startMs, endMs, marks }: MarkedProfiles): void {
+  writer.integer(startMs);
+  writer.integer(endMs);
   writer.uint(marks.length);
   for (let i = 0; i < marks.length; i++) writer.uint(marks[i]! - (marks[i - 1] ?? 0));
 }
 
-function readMarked(reader: VarintReader): MarkedProfiles {
-  const startMs = reader.wide();
-  const endMs = reader.wide();
+function readMarked(reader: SectionReader): MarkedProfiles {
+  const startMs = reader.integer();
+  const endMs = reader.integer();
   const marks = new Uint32Array(reader.count());
   for (let i = 0; i < marks.length; i++) marks[i] = (marks[i - 1] ?? 0) + reader.uint();
   return { startMs, endMs, marks };
 }
 
 /** Writes a rollup column by column: first the delta-encoded stack trace indexes, then the sums. */
-function writeSums(writer: VarintWriter, { stacktrace, value }: Rollup, unit: number): void {
+function writeSums(writer: SectionWriter, { stacktrace, value }: Rollup, unit: number): void {
   for (let i = 0, last = 0; i < stacktrace.length; i++) {
     writer.uint(stacktrace[i]! - last);
     last = stacktrace[i]!;
   }
   const { low, high } = value;
-  for (let i = 0; i < low.length; i++) writer.wide(low[i]! / unit);
-  if (high) for (let i = 0; i < high.length; i++) writer.wide(high[i]!);
+  for (let i = 0; i < low.length; i++) writer.integer(low[i]! / unit);
+  if (high) for (let i = 0; i < high.length; i++) writer.integer(high[i]!);
 }
 
 function readSums(bytes: Uint8Array, entry: DirectoryEntry): Rollup {
@@ -127,7 +127,7 @@ function readSums(bytes: Uint8Array, entry: DirectoryEntry): Rollup {
   // a corrupt count could make us allocate gigabytes of memory.
   if (count * 2 > bytes.length)
     throw new DataLossError(`block: more entries than bytes: section=${SECTION} entries=${count}`);
-  const reader = new VarintReader(bytes, SECTION);
+  const reader = new SectionReader(bytes, SECTION);
   const stacktrace = new Uint32Array(count);
   for (let i = 0, last = 0; i < count; i++) {
     const step = reader.uint();
@@ -140,11 +140,11 @@ function readSums(bytes: Uint8Array, entry: DirectoryEntry): Rollup {
   }
   const low = new Float64Array(count);
   for (let i = 0; i < count; i++) {
-    low[i] = reader.wide() * (unit === 0 ? 1 : unit);
+    low[i] = reader.integer() * (unit === 0 ? 1 : unit);
     if (low[i]! >= WORD) throw new DataLossError(`block: sum out of range: section=${SECTION} entry=${i}`);
   }
   const high = unit === 0 ? new Float64Array(count) : undefined;
-  if (high) for (let i = 0; i < count; i++) high[i] = reader.wide();
+  if (high) for (let i = 0; i < count; i++) high[i] = reader.integer();
   reader.end();
   const value = { low, high };
   const total = sumOf(value);
@@ -156,7 +156,7 @@ function readSums(bytes: Uint8Array, entry: DirectoryEntry): Rollup {
   return { profileType, rowCount, stacktrace, value };
 }
 
-function writeText(writer: VarintWriter, text: string): void {
+function writeText(writer: SectionWriter, text: string): void {
   const bytes = new TextEncoder().encode(text);
   writer.uint(bytes.length);
   writer.bytes(bytes);

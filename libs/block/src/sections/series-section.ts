@@ -3,7 +3,7 @@ import { DataLossError } from "@hearth/errors";
 import { StringInterner, stringAt } from "@hearth/symbols";
 import type { Series } from "@hearth/profile";
 import { type LabelColumn, type SeriesIndex, buildSeriesIndex } from "@hearth/labels";
-import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
+import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import { readStrings, writeStrings } from "./tree-section.ts";
 
 /**
@@ -21,7 +21,7 @@ export function encodeSeriesSection(series: readonly Series[], memory: Memory = 
     values: values.map((value) => strings.internString(value)),
     valueOf,
   }));
-  const writer = new VarintWriter(memory);
+  const writer = new SectionWriter(memory);
   writeStrings(writer, strings.view());
   writer.uint(index.count);
   writer.uint(columns.length);
@@ -35,7 +35,7 @@ export function encodeSeriesSection(series: readonly Series[], memory: Memory = 
   for (const [at, fingerprint] of index.fingerprints.entries())
     fingerprints.setBigUint64(at * 8, fingerprint, true);
   writer.bytes(new Uint8Array(fingerprints.buffer));
-  return writer.finish();
+  return writer.written();
 }
 
 /**
@@ -44,7 +44,7 @@ export function encodeSeriesSection(series: readonly Series[], memory: Memory = 
  * @throws {DataLossError} if the section is damaged, or an index is out of range.
  */
 export function decodeSeriesSection(bytes: Uint8Array): SeriesIndex {
-  const reader = new VarintReader(bytes, "series");
+  const reader = new SectionReader(bytes, "series");
   const strings = readStrings(reader);
   const count = reader.count();
   const text = (number: number): string => {
@@ -64,7 +64,7 @@ export function decodeSeriesSection(bytes: Uint8Array): SeriesIndex {
   return { count, columns, fingerprints };
 }
 
-function readColumn(reader: VarintReader, count: number, text: (number: number) => string): LabelColumn {
+function readColumn(reader: SectionReader, count: number, text: (number: number) => string): LabelColumn {
   const name = text(reader.uint());
   const values = Array.from({ length: reader.count() }, () => text(reader.uint()));
   const valueOf = new Uint32Array(count);

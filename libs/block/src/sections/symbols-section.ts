@@ -9,7 +9,7 @@ import {
   type StringColumn,
   type Symbols,
 } from "@hearth/symbols";
-import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
+import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import { readStrings, writeStrings } from "./tree-section.ts";
 
 /*
@@ -25,7 +25,7 @@ import { readStrings, writeStrings } from "./tree-section.ts";
  * @returns the encoded section, which is only valid until `memory` is reset.
  */
 export function encodeSymbols(symbols: Symbols, nameCount: number, memory: Memory = heap): Uint8Array {
-  const writer = new VarintWriter(memory);
+  const writer = new SectionWriter(memory);
   writer.uint(nameCount);
   writeStrings(writer, stringsFrom(symbols.strings, nameCount, memory));
   writeMappings(writer, symbols.mappings);
@@ -33,7 +33,7 @@ export function encodeSymbols(symbols: Symbols, nameCount: number, memory: Memor
   writeLocations(writer, symbols.locations);
   writeLines(writer, symbols.lines, symbols.functions);
   writeStacktraces(writer, symbols.stacktraces);
-  return writer.finish();
+  return writer.written();
 }
 
 /**
@@ -45,7 +45,7 @@ export function encodeSymbols(symbols: Symbols, nameCount: number, memory: Memor
  * @throws {DataLossError} if the section is damaged, or an index is out of range.
  */
 export function decodeSymbols(bytes: Uint8Array, names: StringColumn, memory: Memory = heap): Symbols {
-  const reader = new VarintReader(bytes, "symbols");
+  const reader = new SectionReader(bytes, "symbols");
   const strings = joinStrings(names, reader.uint(), readStrings(reader, memory), memory);
   const mappings = readMappings(reader, memory);
   const functions = readFunctions(reader, memory);
@@ -82,7 +82,7 @@ function joinStrings(
   return { bytes, offsets };
 }
 
-function writeMappings(writer: VarintWriter, mappings: MappingColumns): void {
+function writeMappings(writer: SectionWriter, mappings: MappingColumns): void {
   writer.uint(mappings.filename.length);
   for (let i = 1; i < mappings.filename.length; i++) {
     writer.uint(mappings.startLow[i]!);
@@ -97,7 +97,7 @@ function writeMappings(writer: VarintWriter, mappings: MappingColumns): void {
   }
 }
 
-function readMappings(reader: VarintReader, memory: Memory): MappingColumns {
+function readMappings(reader: SectionReader, memory: Memory): MappingColumns {
   const count = reader.count();
   const mappings = {
     startLow: memory.uint32(count),
@@ -115,7 +115,7 @@ function readMappings(reader: VarintReader, memory: Memory): MappingColumns {
 }
 
 function writeFunctions(
-  writer: VarintWriter,
+  writer: SectionWriter,
   { name, systemName, filename, startLine }: FunctionColumns,
 ): void {
   const count = name.length;
@@ -126,7 +126,7 @@ function writeFunctions(
   for (let i = 1; i < count; i++) writer.int(startLine[i]!);
 }
 
-function readFunctions(reader: VarintReader, memory: Memory): FunctionColumns {
+function readFunctions(reader: SectionReader, memory: Memory): FunctionColumns {
   const count = reader.count();
   const name = memory.uint32(count);
   const systemName = memory.uint32(count);
@@ -143,7 +143,7 @@ function readFunctions(reader: VarintReader, memory: Memory): FunctionColumns {
  * Writes the locations with delta-encoded addresses. The deltas are small because the locations are
  * sorted by address.
  */
-function writeLocations(writer: VarintWriter, locations: LocationColumns): void {
+function writeLocations(writer: SectionWriter, locations: LocationColumns): void {
   const { mapping, addressLow, addressHigh, firstLine, isFolded } = locations;
   const count = mapping.length;
   writer.uint(count);
@@ -153,7 +153,7 @@ function writeLocations(writer: VarintWriter, locations: LocationColumns): void 
   for (let i = 1; i < count; i++) writer.uint((firstLine[i + 1]! - firstLine[i]!) * 2 + isFolded[i]!);
 }
 
-function readLocations(reader: VarintReader, memory: Memory): LocationColumns {
+function readLocations(reader: SectionReader, memory: Memory): LocationColumns {
   const count = reader.count();
   const mapping = memory.uint32(count);
   const addressLow = memory.uint32(count);
@@ -173,7 +173,7 @@ function readLocations(reader: VarintReader, memory: Memory): LocationColumns {
 
 /** Writes the line table. Each line number is stored relative to the first line of its function. */
 function writeLines(
-  writer: VarintWriter,
+  writer: SectionWriter,
   { functionIndex, line }: LineColumns,
   { startLine }: FunctionColumns,
 ): void {
@@ -182,7 +182,7 @@ function writeLines(
   for (let i = 0; i < line.length; i++) writer.int((line[i]! - startLine[functionIndex[i]!]!) | 0);
 }
 
-function readLines(reader: VarintReader, { startLine }: FunctionColumns, memory: Memory): LineColumns {
+function readLines(reader: SectionReader, { startLine }: FunctionColumns, memory: Memory): LineColumns {
   const count = reader.count();
   const functionIndex = memory.uint32(count);
   const line = memory.int32(count);
@@ -196,13 +196,13 @@ function readLines(reader: VarintReader, { startLine }: FunctionColumns, memory:
  * The parent is stored as a relative index, which is small because most stack traces directly
  * follow their parent.
  */
-function writeStacktraces(writer: VarintWriter, { parent, location }: StacktraceColumns): void {
+function writeStacktraces(writer: SectionWriter, { parent, location }: StacktraceColumns): void {
   writer.uint(parent.length);
   for (let i = 1; i < parent.length; i++) writer.uint(i - parent[i]!);
   for (let i = 1; i < parent.length; i++) writer.uint(location[i]!);
 }
 
-function readStacktraces(reader: VarintReader, memory: Memory): StacktraceColumns {
+function readStacktraces(reader: SectionReader, memory: Memory): StacktraceColumns {
   const count = reader.count();
   const parent = memory.uint32(count);
   const location = memory.uint32(count);

@@ -2,13 +2,13 @@ import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import { checkBelow, checkParents, type StringColumn } from "@hearth/symbols";
 import type { DatasetCallTree } from "../dataset-call-tree.ts";
-import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
+import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 
 /** Encodes a dataset's `names` section. */
 export function encodeNames(names: StringColumn, memory: Memory = heap): Uint8Array {
-  const writer = new VarintWriter(memory);
+  const writer = new SectionWriter(memory);
   writeStrings(writer, names);
-  return writer.finish();
+  return writer.written();
 }
 
 /**
@@ -18,7 +18,7 @@ export function encodeNames(names: StringColumn, memory: Memory = heap): Uint8Ar
  * @throws {DataLossError} if the section is damaged.
  */
 export function decodeNames(bytes: Uint8Array, memory: Memory = heap): StringColumn {
-  const reader = new VarintReader(bytes, "names");
+  const reader = new SectionReader(bytes, "names");
   const names = readStrings(reader, memory);
   reader.end();
   return names;
@@ -28,7 +28,7 @@ export function decodeNames(bytes: Uint8Array, memory: Memory = heap): StringCol
  * Writes a list of strings: first the count, then each string's length, and finally the
  * concatenated bytes.
  */
-export function writeStrings(writer: VarintWriter, { bytes, offsets }: StringColumn): void {
+export function writeStrings(writer: SectionWriter, { bytes, offsets }: StringColumn): void {
   writer.uint(offsets.length - 1);
   for (let i = 1; i < offsets.length; i++) writer.uint(offsets[i]! - offsets[i - 1]!);
   writer.bytes(bytes);
@@ -39,7 +39,7 @@ export function writeStrings(writer: VarintWriter, { bytes, offsets }: StringCol
  *
  * @throws {DataLossError} if the list is truncated.
  */
-export function readStrings(reader: VarintReader, memory: Memory = heap): StringColumn {
+export function readStrings(reader: SectionReader, memory: Memory = heap): StringColumn {
   const count = reader.count();
   const offsets = memory.uint32(count + 1);
   let end = 0;
@@ -59,13 +59,13 @@ export function encodeTree(
   { parent, name, nodeOf }: Omit<DatasetCallTree, "names">,
   memory: Memory = heap,
 ): Uint8Array {
-  const writer = new VarintWriter(memory);
+  const writer = new SectionWriter(memory);
   writer.uint(parent.length);
   for (let i = 1; i < parent.length; i++) writer.uint(i - parent[i]!);
   for (let i = 1; i < parent.length; i++) writer.uint(name[i]!);
   writer.uint(nodeOf.length);
   for (let i = 1; i < nodeOf.length; i++) writer.int(nodeOf[i]! - nodeOf[i - 1]!);
-  return writer.finish();
+  return writer.written();
 }
 
 /**
@@ -75,7 +75,7 @@ export function encodeTree(
  * @throws {DataLossError} if the section is damaged, or an index is out of range.
  */
 export function decodeTree(bytes: Uint8Array, names: StringColumn): DatasetCallTree {
-  const reader = new VarintReader(bytes, "tree");
+  const reader = new SectionReader(bytes, "tree");
   const nodeCount = reader.count();
   const parent = new Uint32Array(nodeCount);
   const name = new Uint32Array(nodeCount);

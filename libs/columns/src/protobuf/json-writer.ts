@@ -1,4 +1,4 @@
-import { withRoom } from "./with-room.ts";
+import { grown } from "../grown.ts";
 
 const COMMA = 0x2c;
 const QUOTE = 0x22;
@@ -199,7 +199,7 @@ export class JsonWriter {
   #reserve(sizeBytes: number): void {
     if (this.#position + sizeBytes <= this.#bytes.length) return;
     this.#checkSize?.(this.#position);
-    this.#bytes = withRoom(this.#bytes, this.#position + sizeBytes);
+    this.#bytes = grown(this.#bytes, this.#position + sizeBytes);
   }
 }
 

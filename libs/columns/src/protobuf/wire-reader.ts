@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "@hearth/errors";
+import { VarintReader } from "../varint.ts";
 import {
   WIRE_BYTES,
   WIRE_FIXED32,
@@ -37,16 +38,7 @@ const MAX_GROUP_DEPTH = 100;
  * after reading a message's last field. Reading past the end of the input is harmless: the missing
  * bytes read as `undefined`, so a truncated varint fails after at most ten bytes.
  */
-export class WireReader {
-  readonly bytes: Uint8Array;
-  position = 0;
-  /**
-   * `low` and `high` hold the result of the last call to `varint` or `fixed64`, as two unsigned
-   * 32-bit halves.
-   */
-  low = 0;
-  high = 0;
-
+export class WireReader extends VarintReader {
   readonly #subject: string;
   readonly #maxEntryCount: number;
   readonly #maxListedCount: number;
@@ -54,8 +46,8 @@ export class WireReader {
   #listedCount = 0;
 
   constructor(bytes: Uint8Array, options: WireReaderOptions = {}) {
+    super(bytes, () => this.malformed("a number is truncated or longer than ten bytes"));
     const { subject = "profile", maxEntryCount = Infinity, maxListedCount = Infinity } = options;
-    this.bytes = bytes;
     this.#subject = subject;
     this.#maxEntryCount = Math.min(maxEntryCount, 1024 + bytes.length / 4);
     this.#maxListedCount = maxListedCount;
@@ -78,28 +70,6 @@ export class WireReader {
     if (++this.#listedCount > this.#maxListedCount) throw this.malformed("its lists are too long");
   }
 
-  /** Reads a varint of up to 64 bits into `low` and `high`. */
-  varint(): void {
-    const bytes = this.bytes;
-    let position = this.position;
-    let low = 0;
-    for (let shift = 0; shift < 28; shift += 7) {
-      const byte = bytes[position++]!;
-      low |= (byte & 0x7f) << shift;
-      if (byte < 0x80) return this.#end(position, low, 0);
-    }
-    const middle = bytes[position++]!;
-    low |= (middle & 0x0f) << 28;
-    let high = (middle & 0x70) >> 4;
-    if (middle < 0x80) return this.#end(position, low, high);
-    for (let shift = 3; shift < 38; shift += 7) {
-      const byte = bytes[position++]!;
-      if (shift < 32) high |= (byte & 0x7f) << shift;
-      if (byte < 0x80) return this.#end(position, low, high);
-    }
-    throw this.malformed("a number is truncated or longer than ten bytes");
-  }
-
   /** Reads eight bytes, little-endian, into `low` and `high`. */
   fixed64(): void {
     const { bytes, position } = this;
@@ -109,17 +79,14 @@ export class WireReader {
       low |= bytes[position + i]! << (8 * i);
       high |= bytes[position + 4 + i]! << (8 * i);
     }
-    this.#end(position + 8, low, high);
-  }
-
-  #end(position: number, low: number, high: number): void {
-    this.position = position;
+    this.position = position + 8;
     this.low = low >>> 0;
     this.high = high >>> 0;
   }
 
   /** Reads an unsigned number. Returns {@link SATURATED} if it does not fit in 32 bits. */
   uint32(): number {
+    // This repeats the shortcut in `number`, since one more call slows pprof decoding by a tenth.
     const { bytes, position } = this;
     const first = bytes[position]!;
     if (first < 0x80) {

@@ -1,8 +1,7 @@
+import { grown } from "../grown.ts";
+import { MAX_VARINT_BYTES, MAX_VARINT32_BYTES, writeVarint } from "../varint.ts";
 import { bytesTag, numberTag } from "./wire-type.ts";
-import { withRoom } from "./with-room.ts";
 
-const MAX_VARINT_BYTES = 10;
-const MAX_VARINT32_BYTES = 5;
 const TWO_32 = 2 ** 32;
 
 /**
@@ -80,6 +79,7 @@ export class WireWriter {
     const bytes = this.#bytes;
     let position = this.#position;
     for (let index = 0; index < count; index++) {
+      // Stacks make up most of a profile, so this loop avoids the call to `writeVarint`.
       let rest = values[index]!;
       for (; rest >= 0x80; rest >>>= 7) bytes[position++] = rest | 0x80;
       bytes[position++] = rest;
@@ -117,25 +117,11 @@ export class WireWriter {
     const length = this.#position + sizeBytes;
     if (length <= this.#capacity) return;
     this.#checkSize?.(this.#position);
-    this.#bytes = withRoom(this.#bytes, length);
+    this.#bytes = grown(this.#bytes, length);
     this.#capacity = this.#bytes.length;
   }
 
   #varint(low: number, high: number): void {
-    const bytes = this.#bytes;
-    let position = this.#position;
-    let restLow = low;
-    let restHigh = high;
-    while (restHigh !== 0) {
-      bytes[position++] = (restLow & 0x7f) | 0x80;
-      restLow = ((restLow >>> 7) | (restHigh << 25)) >>> 0;
-      restHigh >>>= 7;
-    }
-    while (restLow >= 0x80) {
-      bytes[position++] = (restLow & 0x7f) | 0x80;
-      restLow >>>= 7;
-    }
-    bytes[position] = restLow;
-    this.#position = position + 1;
+    this.#position = writeVarint(this.#bytes, this.#position, low, high);
   }
 }

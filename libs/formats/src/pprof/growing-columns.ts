@@ -65,6 +65,7 @@ export class Uint64Builder {
     this.reserve(end - position);
     const low = this.#low;
     let count = this.count;
+    // Nearly all IDs take up to three bytes. Reading those here keeps the position in a register.
     while (position < end) {
       const a = bytes[position]!;
       if (a < 0x80) {

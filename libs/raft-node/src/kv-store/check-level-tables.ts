@@ -1,5 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { MAX_VARINT53_BYTES, VarintReader } from "@hearth/columns";
 import { crc32c } from "./crc32c.ts";
 import { KvUnreadableError } from "./kv-store.ts";
 
@@ -59,7 +60,7 @@ export function tableProblem(table: Uint8Array): string | undefined {
   if (table.length < FOOTER_BYTES) return TOO_SHORT;
   const footer = table.subarray(table.length - FOOTER_BYTES);
   if (view(footer).getBigUint64(FOOTER_BYTES - 8, true) !== MAGIC) return NO_FOOTER;
-  const reader = new VarintReader(footer);
+  const reader = readerOf(footer);
   try {
     const metaIndex = readHandle(reader);
     const index = readHandle(reader);
@@ -91,16 +92,16 @@ function* handlesIn(table: Uint8Array, handle: BlockHandle): Generator<BlockHand
   if (table[handle.offset + handle.sizeBytes] !== UNCOMPRESSED) throw new RangeError("compressed index");
   if (block.length < 4) throw new RangeError("index too short");
   const restartCount = view(block).getUint32(block.length - 4, true);
-  const reader = new VarintReader(block.subarray(0, Math.max(0, block.length - 4 - 4 * restartCount)));
-  while (!reader.isAtEnd) {
+  const reader = readerOf(block.subarray(0, Math.max(0, block.length - 4 - 4 * restartCount)));
+  while (reader.position < reader.bytes.length) {
     // Skip the length of the prefix that this key shares with the previous key.
-    reader.next();
-    const keyBytes = reader.next();
-    const valueBytes = reader.next();
-    reader.skip(keyBytes);
+    reader.number(MAX_VARINT53_BYTES);
+    const keyBytes = reader.number(MAX_VARINT53_BYTES);
+    const valueBytes = reader.number(MAX_VARINT53_BYTES);
+    skip(reader, keyBytes);
     const end = reader.position + valueBytes;
     yield readHandle(reader);
-    reader.skip(end - reader.position);
+    skip(reader, end - reader.position);
   }
 }
 
@@ -126,37 +127,18 @@ function masked(crc: number): number {
 }
 
 function readHandle(reader: VarintReader): BlockHandle {
-  return { offset: reader.next(), sizeBytes: reader.next() };
+  return { offset: reader.number(MAX_VARINT53_BYTES), sizeBytes: reader.number(MAX_VARINT53_BYTES) };
 }
 
 function view(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-class VarintReader {
-  readonly #bytes: Uint8Array;
-  position = 0;
+function readerOf(bytes: Uint8Array): VarintReader {
+  return new VarintReader(bytes, () => new RangeError("number cut short"));
+}
 
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  get isAtEnd(): boolean {
-    return this.position >= this.#bytes.length;
-  }
-
-  next(): number {
-    let value = 0;
-    for (let unit = 1; ; unit *= 0x80) {
-      const byte = this.#bytes[this.position++];
-      if (byte === undefined || unit > Number.MAX_SAFE_INTEGER) throw new RangeError("number cut short");
-      value += (byte & 0x7f) * unit;
-      if (byte < 0x80) return value;
-    }
-  }
-
-  skip(count: number): void {
-    this.position += count;
-    if (count < 0 || this.position > this.#bytes.length) throw new RangeError("index entry cut short");
-  }
+function skip(reader: VarintReader, count: number): void {
+  reader.position += count;
+  if (count < 0 || reader.position > reader.bytes.length) throw new RangeError("index entry cut short");
 }

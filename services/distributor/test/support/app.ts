@@ -21,7 +21,7 @@ export async function testApp({ distributor, clock, delay }: TestBench): Promise
 
 /** Creates an empty app that identifies callers. Requests without a tenant belong to `tenant`. */
 export function appForTenant(tenant: string | undefined): FastifyInstance {
-  return fastify({ logger: false }).addHook("onRequest", async ({ raw }) => {
+  return fastify({ logger: false, bodyLimit: 8 * 2 ** 20 }).addHook("onRequest", async ({ raw }) => {
     raw.headers[TENANT_HEADER] ??= tenant;
     identifyCaller(raw, { multitenancyEnabled: true });
   });

@@ -50,7 +50,7 @@ export interface ProfileFile {
 export interface ProfilePart {
   /** The profile as uncompressed pprof, which `openPprof` and `mendPprof` have yet to check. */
   readonly pprof: Uint8Array;
-  /** The kind of profile, such as `mutex`. It is empty for a pprof file, which does not state it. */
+  /** The kind of profile, such as `mutex`. It is empty for a pprof file, which states none. */
   readonly kind: string;
   readonly labels?: LabelSet;
   readonly clockReading?: ParsedProfile["clockReading"];

@@ -95,5 +95,5 @@ function reportNoSamples(eventTypes: string[], settings: Settings, warn: (messag
   const more = eventTypes.length > listed.length ? " and more" : "";
   const problem = `jfr: recording has no samples; it contains ${listed.sort().join(", ") || "no events"}${more}`;
   if (settings.isProfiling) warn(`${problem}; record for longer, or while the process is busy`);
-  else throw new FormatError(`${problem}`, "record with settings=profile, or enable jdk.ExecutionSample");
+  else throw new FormatError(problem, "record with settings=profile, or enable jdk.ExecutionSample");
 }

@@ -13,9 +13,9 @@ info:
     [Connect protocol](https://connectrpc.com/docs/protocol). The same path also accepts gRPC and
     gRPC-Web, and Connect's GET requests if the method has no side effects.
 
-    RPCs use the standard JSON mapping of protobuf. Responses omit fields that have their default
-    value, and write 64-bit integers as strings. Requests may also use the field names of the
-    `.proto` files, as the descriptions do.
+    RPCs use the standard JSON mapping of protobuf. A response may omit a field that has its
+    default value, and may write a 64-bit integer as a string. Requests may also use the field names
+    of the `.proto` files, as the descriptions do.
 
     If the answer to a query may be incomplete, or a part of the query was ignored, the response
     header `X-Hearth-Warning` says so.

@@ -4,7 +4,7 @@ import { getComments } from "@bufbuild/protoplugin";
 
 export type Schema = Readonly<Record<string, unknown>>;
 
-/** Responses have 64-bit integers as strings. Requests may also use numbers. */
+/** The mapping writes 64-bit integers as strings, and also allows numbers. */
 const int64 = (format: string): Schema => ({ type: ["string", "integer"], format });
 
 const SCALARS: Readonly<Record<ScalarType, Schema>> = {

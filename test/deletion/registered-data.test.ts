@@ -87,7 +87,8 @@ describe("deletion knows", () => {
       ([, path = ""]) => path,
     );
     expect(paths.length).toBeGreaterThan(20);
-    expect(paths.filter((path) => !registered.has(path))).toEqual([]);
+    const unknown = paths.filter((path) => !registered.has(path));
+    expect(unknown.map((path) => `add ${path} to PLACES, under the kind of data that it serves`)).toEqual([]);
   });
 
   it("every cache, and every map in a class that deals with tenants", () => {

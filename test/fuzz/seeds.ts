@@ -10,27 +10,11 @@ import {
   type DescService,
   type JsonValue,
 } from "@bufbuild/protobuf";
-import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
-import { FeatureFlagsService } from "@hearth/proto/capabilities/v1";
-import { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
 import { IndexService, MetadataQueryService, TenantService } from "@hearth/proto/hearth/metastore/v1";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
-import {
-  AnalysisService,
-  ArrivalsService,
-  BinariesService,
-  ClusterService,
-  LimitsService,
-} from "@hearth/proto/hearth/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
-import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
-import { PusherService } from "@hearth/proto/push/v1";
-import { QuerierService } from "@hearth/proto/querier/v1";
-import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
-import { StatusService } from "@hearth/proto/status/v1";
-import { VCSService } from "@hearth/proto/vcs/v1";
-import { Version } from "@hearth/proto/version/v1";
 
+import { publicServiceNames } from "../../scripts/openapi/public-services.ts";
 import { buildRequest } from "../conformance/build-request.ts";
 import { loadGoldenCases, type Step } from "../conformance/golden-case.ts";
 
@@ -60,24 +44,14 @@ const MAX_NESTING = 5;
  */
 const MAX_BODY_BYTES = 60_000;
 
-const SERVICES: readonly DescService[] = [
-  AdHocProfileService,
-  AnalysisService,
-  ArrivalsService,
-  BinariesService,
-  ClusterService,
-  DebuginfoService,
-  FeatureFlagsService,
-  LimitsService,
-  ProfilesService,
-  PusherService,
-  QuerierService,
-  RecordingRulesService,
-  SettingsService,
-  StatusService,
-  VCSService,
-  Version,
-];
+/** The fuzzer calls every public service except these. */
+const SKIPPED_SERVICES = new Set(["hearth.deletion.v1.ProfileDeletionService", "grpc.health.v1.Health"]);
+
+const SERVICES: DescService[] = [];
+// Jest cannot link concurrent imports that share a dependency, so we import one service at a time.
+for (const name of publicServiceNames().sort()) {
+  if (!SKIPPED_SERVICES.has(name)) SERVICES.push(await importService(name));
+}
 
 /** The RPC services that Hearth's parts use to call each other. */
 const INTERNAL_SERVICES: readonly DescService[] = [
@@ -250,4 +224,13 @@ function grpcFrame(message: Uint8Array): Uint8Array {
 
 function isUnary(method: DescMethod): boolean {
   return method.methodKind === "unary";
+}
+
+async function importService(typeName: string): Promise<DescService> {
+  const parts = typeName.split(".");
+  const generated = (await import(`@hearth/proto/${parts.slice(0, -1).join("/")}`)) as Record<
+    string,
+    DescService
+  >;
+  return generated[parts.at(-1)!]!;
 }

@@ -1,4 +1,4 @@
-import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { create, type DescService, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { type Client, createClient, type Interceptor } from "@connectrpc/connect";
 import { defaultsOf } from "@hearth/config";
 import { type BlockMeta, BlockMetaSchema, SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -214,19 +214,26 @@ export function blockMeta(overrides: MessageInitShape<typeof BlockMetaSchema> = 
 
 /** Creates an in-process query API client that makes every call on behalf of the given tenants. */
 export function querierClient(
+  test: TestFrontend,
+  tenants?: readonly string[],
+  asyncQueries?: AsyncQueries,
+): Client<typeof QuerierService> {
+  return clientOf(QuerierService, test, tenants, asyncQueries);
+}
+
+/** Creates an in-process client for any of the query services. */
+export function clientOf<Service extends DescService>(
+  service: Service,
   { frontend }: TestFrontend,
   tenants: readonly string[] = ["acme"],
   asyncQueries?: AsyncQueries,
-): Client<typeof QuerierService> {
+): Client<Service> {
   const asTenants: Interceptor = (next) => (request) => {
     request.contextValues.set(tenantsKey, tenants);
     return next(request);
   };
   const interceptors = [errorInterceptor(noopLogger), asTenants];
-  return createClient(
-    QuerierService,
-    inProcessTransport(queryServices(frontend, asyncQueries), interceptors),
-  );
+  return createClient(service, inProcessTransport(queryServices(frontend, asyncQueries), interceptors));
 }
 
 type BackendAnswer = ReturnType<TestFrontend["backend"]["answer"]>;

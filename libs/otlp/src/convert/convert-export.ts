@@ -20,11 +20,13 @@ import { firstEntryWarnings } from "./first-entries.ts";
 import { GroupBuilder } from "./group-builder.ts";
 import { KindReader } from "./kind-reader.ts";
 import { LinkConverter } from "./link-converter.ts";
+import { PartFates, type JudgePart } from "./part-fates.ts";
 import type { ProfileKind } from "./profile-kind.ts";
 import { PayloadNumbering, profilePayload } from "./profile-payload.ts";
 import { SampleAttributes } from "./sample-attributes.ts";
 import { sampleValue, type ValueRules } from "./sample-value.ts";
 import { ScopeLabels } from "./scope-labels.ts";
+import { countLongStrings } from "./string-converter.ts";
 import { SymbolsConverter } from "./symbols-converter.ts";
 
 export interface ConvertOptions {
@@ -39,7 +41,15 @@ export interface ConvertOptions {
    * scope. If this function is omitted, label sets are left unchanged.
    */
   readonly prepareLabels?: PrepareLabels;
-  /** Called for each profile that is rejected or has no samples left to store. */
+  /**
+   * Decides about each part of a profile, before the limits and `prepareLabels` apply. If this
+   * function is omitted, all parts are kept.
+   */
+  readonly judge?: JudgePart | undefined;
+  /**
+   * Called for each profile that is rejected or has no samples left to store, unless `judge` has
+   * skipped all of its parts.
+   */
   readonly onSkipped?: (profile: SkippedProfile) => void;
 }
 
@@ -116,6 +126,10 @@ class ExportConverter {
         ...this.#counts,
         receivedSamples: this.#exported.samples.count,
         truncatedStacks: this.#symbols.truncatedCount,
+        truncatedStrings: countLongStrings(
+          this.#exported.dictionary.strings,
+          this.#options.limits.maxSymbolValueLengthBytes,
+        ),
       },
     };
   }
@@ -144,6 +158,7 @@ class ExportConverter {
       const converted = this.#convertProfile(profile, labels, index);
       const why =
         this.#counts.relabelDroppedSamples > relabelDroppedSamples ? "dropped_by_relabel_rules" : "empty";
+      if (converted === "skipped") return;
       if (converted !== undefined) this.#profiles.push(converted);
       else this.#options.onSkipped?.({ index, serviceName, why });
     } catch (error) {
@@ -155,8 +170,12 @@ class ExportConverter {
     }
   }
 
-  /** Converts one profile, or returns `undefined` if it has no samples to store. */
-  #convertProfile(profile: OtlpProfile, labels: ScopeLabels, index: number): ConvertedProfile | undefined {
+  /** Converts one profile. It returns `undefined` if the profile has no samples to store. */
+  #convertProfile(
+    profile: OtlpProfile,
+    labels: ScopeLabels,
+    index: number,
+  ): ConvertedProfile | "skipped" | undefined {
     if (hasOnlyPayload(profile)) throw unreadPayload(profile);
     // If a profile has no samples, skip it, since there is nothing to store. Its `sample_type`
     // field must still be present. We don't validate the field's contents, though, because some
@@ -165,7 +184,9 @@ class ExportConverter {
     if (isEmpty && profile.sampleType !== undefined) return undefined;
     const kind = this.#kinds.read(profile);
     const timeNanos = this.#timeOf(profile);
-    const groups = this.#groupSamples(profile, kind, labels);
+    const fates = this.#judge(profile, { index, kind, labels });
+    if (fates?.skipsAll) return "skipped";
+    const groups = this.#groupSamples(profile, kind, labels, fates);
     const [firstGroup] = groups;
     if (firstGroup === undefined) return undefined;
     const { durationNanos, period } = profile;
@@ -205,19 +226,41 @@ class ExportConverter {
     return timeUnixNanos === 0n ? this.#options.nowNanos : timeUnixNanos;
   }
 
-  #groupSamples(profile: OtlpProfile, kind: ProfileKind, scopeLabels: ScopeLabels): readonly GroupBuilder[] {
+  #judge(
+    { firstSample, endSample }: OtlpProfile,
+    profile: { index: number; kind: ProfileKind; labels: ScopeLabels },
+  ): PartFates | undefined {
+    const { judge } = this.#options;
+    if (judge === undefined) return undefined;
+    const services: string[] = [];
+    for (let i = firstSample; i < endSample; i++)
+      services.push(profile.labels.serviceOf(this.#sampleAttributes.seriesOf(this.#attributesOf(i))));
+    return new PartFates({ ...profile, services }, judge);
+  }
+
+  #groupSamples(
+    profile: OtlpProfile,
+    kind: ProfileKind,
+    scopeLabels: ScopeLabels,
+    fates: PartFates | undefined,
+  ): readonly GroupBuilder[] {
     const { samples } = this.#exported;
-    this.#checkSampleCount(profile);
+    this.#checkSampleCount(fates?.keptSampleCount ?? profile.endSample - profile.firstSample);
     const rules: ValueRules = {
       scale: kind.isScaledByPeriod ? profile.period : 1n,
       hasManyValues: kind.hasManyValues,
     };
     const groups = new Map<Labels, GroupBuilder>();
     for (let i = profile.firstSample; i < profile.endSample; i++) {
-      const stacktrace = this.#symbols.stacktrace(samples.stack[i]!);
-      const link = this.#links.number(samples.link[i]!);
+      const fate = fates?.of(i - profile.firstSample) ?? "keep";
+      if (fate === "skip") continue;
+      const isKept = fate === "keep";
+      const stacktrace = isKept ? this.#symbols.stacktrace(samples.stack[i]!) : 0;
+      const link = isKept ? this.#links.number(samples.link[i]!) : 0;
       const value = sampleValue(samples, i, rules);
-      const labels = this.#labelsOf(i, kind, scopeLabels);
+      // A negative value would reduce a total, whereas it is dropped from a complete profile.
+      if (!isKept && value < 0) continue;
+      const labels = isKept ? this.#labelsOf(i, kind, scopeLabels) : scopeLabels.prepared(fate.totalLabels);
       if (value === 0 || labels === undefined) {
         if (value === 0) this.#counts.zeroSamples++;
         else this.#counts.relabelDroppedSamples++;
@@ -233,9 +276,8 @@ class ExportConverter {
     return stored.filter(({ values }) => values.length > 0);
   }
 
-  #checkSampleCount({ firstSample, endSample }: OtlpProfile): void {
+  #checkSampleCount(count: number): void {
     const { maxSamplesPerProfile } = this.#options.limits;
-    const count = endSample - firstSample;
     if (maxSamplesPerProfile === 0 || count <= maxSamplesPerProfile) return;
     throw new RejectedProfile({
       reason: "samples_limit",
@@ -245,9 +287,13 @@ class ExportConverter {
     });
   }
 
-  #labelsOf(sample: number, kind: ProfileKind, scopeLabels: ScopeLabels): Labels | undefined {
+  #attributesOf(sample: number): Uint32Array {
     const { firstAttribute, attribute } = this.#exported.samples;
-    const indexes = attribute.subarray(firstAttribute[sample], firstAttribute[sample + 1]);
+    return attribute.subarray(firstAttribute[sample], firstAttribute[sample + 1]);
+  }
+
+  #labelsOf(sample: number, kind: ProfileKind, scopeLabels: ScopeLabels): Labels | undefined {
+    const indexes = this.#attributesOf(sample);
     const { maxAttributesPerSample } = this.#options.limits;
     if (maxAttributesPerSample !== 0 && indexes.length > maxAttributesPerSample) {
       throw new RejectedProfile({

@@ -42,6 +42,8 @@ export interface ConvertCounts {
   readonly trimmedLabels: number;
   /** The number of stack traces that were truncated to the maximum depth. */
   readonly truncatedStacks: number;
+  /** The number of strings that were truncated to the maximum length. */
+  readonly truncatedStrings: number;
 }
 
 /**

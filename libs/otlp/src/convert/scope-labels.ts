@@ -50,6 +50,7 @@ export class ScopeLabels {
   readonly #maxCount: number;
   readonly #prepareLabels: PrepareLabels;
   readonly #outcomes = new Map<string, Map<SampleSeries, Outcome>>();
+  readonly #ofOwnLabels = new Map<Labels, Outcome>();
   readonly #byContent = new Map<string, Labels>();
   /**
    * A hash of all attributes, including those that do not become labels. The hash lets us tell
@@ -94,20 +95,32 @@ export class ScopeLabels {
    * @throws {RejectedProfile} if the rules reject the label set as invalid.
    */
   labels(profileName: string, series: SampleSeries): Labels | undefined {
-    const outcome = this.#outcome(profileName, series);
-    if (outcome.type === "kept") return outcome.labels;
-    if (outcome.type === "dropped") return undefined;
-    throw new RejectedProfile(outcome.refusal);
-  }
-
-  #outcome(profileName: string, series: SampleSeries): Outcome {
     let outcomes = this.#outcomes.get(profileName);
     if (outcomes === undefined) this.#outcomes.set(profileName, (outcomes = new Map()));
-    const known = outcomes.get(series);
-    if (known !== undefined) return known;
-    const outcome = this.#prepare(this.#build(profileName, series));
-    outcomes.set(series, outcome);
-    return outcome;
+    let outcome = outcomes.get(series);
+    if (outcome === undefined) {
+      const { labels, trimmedCount } = this.#build(profileName, this.serviceOf(series), series.attributes);
+      this.#trimmedCount += trimmedCount;
+      outcomes.set(series, (outcome = this.#prepare(labels)));
+    }
+    return labelsOf(outcome);
+  }
+
+  /** Returns the name of the service that a sample belongs to, before relabeling. */
+  serviceOf({ service }: SampleSeries): string {
+    return betterService(service, this.#service).name;
+  }
+
+  /** Returns the labels that all samples of a service share, before the tenant's rules. */
+  receivedLabels(profileName: string, serviceName: string): Labels {
+    return this.#build(profileName, serviceName, []).labels;
+  }
+
+  /** Works like {@link labels}, for a label set that the caller has built. */
+  prepared(labels: Labels): Labels | undefined {
+    let outcome = this.#ofOwnLabels.get(labels);
+    if (outcome === undefined) this.#ofOwnLabels.set(labels, (outcome = this.#prepare(labels)));
+    return labelsOf(outcome);
   }
 
   #prepare(labels: Labels): Outcome {
@@ -125,25 +138,34 @@ export class ScopeLabels {
     return labels;
   }
 
-  #build(profileName: string, { attributes, service }: SampleSeries): Labels {
+  #build(
+    profileName: string,
+    serviceName: string,
+    attributes: readonly TextAttribute[],
+  ): { labels: Labels; trimmedCount: number } {
+    let trimmedCount = this.#leftOutCount;
     const values = new Map([
       ["__name__", profileName],
-      ["service_name", betterService(service, this.#service).name],
+      ["service_name", serviceName],
       ["__otel__", "true"],
     ]);
     const add = (key: string, value: string): void => {
       if (values.size < this.#maxCount || values.has(key)) values.set(key, value);
-      else this.#trimmedCount++;
+      else trimmedCount++;
     };
     // Add the sample's attributes first, so that they are kept if we reach the label limit. They
     // matter most, because they distinguish the series within a profile.
     for (const { key, value } of attributes) add(key, this.#attributes.get(key) ?? value);
     for (const [key, value] of this.#attributes) add(key, value);
-    this.#trimmedCount += this.#leftOutCount;
     const labels: Label[] = [];
     for (const [name, value] of values) labels.push({ name, value });
-    return labels.sort((a, b) => compareBytes(a.name, b.name));
+    return { labels: labels.sort((a, b) => compareBytes(a.name, b.name)), trimmedCount };
   }
+}
+
+function labelsOf(outcome: Outcome): Labels | undefined {
+  if (outcome.type === "refused") throw new RejectedProfile(outcome.refusal);
+  return outcome.type === "kept" ? outcome.labels : undefined;
 }
 
 /** Resolves the attributes, dropping any attribute that contains an invalid reference. */

@@ -35,6 +35,14 @@ export function convertStrings(
   return { bytes: target.subarray(0, position), offsets: targetOffsets };
 }
 
+/** Returns how many of the dictionary's strings {@link convertStrings} cuts. */
+export function countLongStrings({ count, offsets }: OtlpStrings, maxLengthBytes: number): number {
+  if (maxLengthBytes === 0) return 0;
+  let longCount = 0;
+  for (let i = 1; i < count; i++) if (offsets[i + 1]! - offsets[i]! > maxLengthBytes) longCount++;
+  return longCount;
+}
+
 function keptStart(bytes: Uint8Array, start: number, end: number, maxLengthBytes: number): number {
   if (maxLengthBytes === 0 || end - start <= maxLengthBytes) return start;
   let kept = end - maxLengthBytes;

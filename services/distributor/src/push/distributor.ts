@@ -246,11 +246,11 @@ export class Distributor {
       const prepared = await this.#preparation.otlpExport(push, pushed, limited);
       report.profiles = prepared.reported;
       report.warnings = [...prepared.warnings, ...defectWarnings(prepared.defects)];
-      const refused = this.#metering.chargeExport(push, prepared.judged);
       this.#admission.charge(push, {
         sizeBytes: prepared.decompressedSizeBytes,
         ...sizesOf(prepared.batches),
       });
+      const refused = this.#metering.chargeExport(push, prepared.judged);
       if (!prepared.hasUploadIds) numberProfiles(prepared.batches, prepared.isUnique);
       await this.#sendExport(push, prepared.batches, report, limited);
       return exportOutcome(prepared, refused);

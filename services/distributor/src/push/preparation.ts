@@ -113,6 +113,8 @@ export class Preparation {
     for (const { reason } of prepared.rejections) {
       this.#deps.counters.discardedProfile(reason, tenant, 0, undefined);
     }
+    const dropped = { profileCount: prepared.relabelDroppedProfiles, sizeBytes: 0 };
+    if (dropped.profileCount > 0) this.#deps.counters.discarded("dropped_by_relabel_rules", tenant, dropped);
     this.#deps.counters.judged(tenant, prepared.judged, prepared.decompressedSizeBytes);
     return prepared;
   }

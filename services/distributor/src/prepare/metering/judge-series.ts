@@ -1,4 +1,4 @@
-import type { Label } from "@hearth/labels";
+import { withLabels, type Label, type Labels } from "@hearth/labels";
 import { UsageGroups, type UsageGroup } from "./usage-groups.ts";
 
 /**
@@ -35,7 +35,7 @@ export interface MeteringRules {
  * The label that marks a profile as having been reduced to its totals by sampling. Queries ignore
  * such profiles unless the tenant has opted to include them.
  */
-export const SAMPLED_LABEL: Readonly<Record<string, string>> = { __sampled__: "true" };
+const SAMPLED_LABEL: Readonly<Record<string, string>> = { __sampled__: "true" };
 
 export interface MeteringVerdict {
   /**
@@ -54,6 +54,17 @@ export interface MeteringVerdict {
 
 /** Decides what happens to a profile with these labels. */
 export type SeriesJudge = (labels: readonly Label[]) => MeteringVerdict;
+
+/** Returns the labels with which a profile is stored after a verdict, or undefined if it is not. */
+export function labelsToStore(labels: Labels, verdict: MeteringVerdict | undefined): Labels | undefined {
+  if (verdict === undefined || verdict.fate === "keep") return labels;
+  return verdict.fate === "strip" ? withLabels(labels, SAMPLED_LABEL) : undefined;
+}
+
+/** Returns whether sampling has reduced the profiles of a series to their totals. */
+export function isStripped(labels: Labels): boolean {
+  return labels.some(({ name }) => Object.hasOwn(SAMPLED_LABEL, name));
+}
 
 /** The compiled {@link MeteringRules} of a tenant. */
 export class MeteringJudge {

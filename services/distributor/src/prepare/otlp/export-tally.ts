@@ -1,26 +1,20 @@
 import { rejection } from "@hearth/errors";
 import { labelValue, type Labels } from "@hearth/labels";
 import type { ConvertedProfile, ProfileRejection, SkippedProfile } from "@hearth/otlp";
-import { explainDrop } from "../../arrivals/explanations.ts";
+import { explainDrop, type DropReason } from "../../arrivals/explanations.ts";
 import { STRIPPED_WARNING, type ReportedProfile } from "../../arrivals/report.ts";
+import { isStripped } from "../metering/judge-series.ts";
 import { groupByService } from "../pprof/split-samples.ts";
 import type { PreparedBatch } from "../prepared-batch.ts";
-import type { JudgedProfile } from "./judge-export.ts";
 
 type Fate = Pick<ReportedProfile, "explanation" | "warnings">;
 
-const METERING_FATES: Readonly<Record<JudgedProfile["verdict"]["fate"], Fate>> = {
-  keep: {},
-  strip: { warnings: [STRIPPED_WARNING] },
-  drop: { explanation: explainDrop("dropped_by_sampling_rules") },
-  refuse: {
-    explanation: rejection({
-      reason: "ingest_limit_reached",
-      problem: "the quota of a usage group is used up",
-      setting: "ingestion_limit",
-    }),
-  },
-};
+/** Only the main thread knows the quota's figures, which it tells the client. */
+const OVER_QUOTA = rejection({
+  reason: "ingest_limit_reached",
+  problem: "the quota of a usage group is used up",
+  setting: "ingestion_limit",
+});
 
 /**
  * Once the tally has this many entries, rejected and dropped profiles are counted only by reason,
@@ -34,25 +28,36 @@ const MAX_ENTRIES = 1000;
  */
 export class ExportTally {
   readonly #entries = new Map<string, ReportedProfile & { profileCount: number }>();
+  /** The indexes of all rejected profiles, including those that the converter does not list. */
+  readonly rejected = new Set<number>();
+  /** The number of profiles of which relabeling left nothing. */
+  relabelDroppedCount = 0;
 
-  addSkipped({ serviceName, why }: SkippedProfile): void {
-    this.#add([{ name: "service_name", value: serviceName }], {
-      explanation: typeof why === "string" ? explainDrop(why) : why,
-    });
+  addSkipped({ index, serviceName, why }: SkippedProfile): void {
+    const labels = [{ name: "service_name", value: serviceName }];
+    if (why === "dropped_by_relabel_rules") this.relabelDroppedCount++;
+    if (typeof why === "string") return this.addDropped(labels, why);
+    this.rejected.add(index);
+    this.#add(labels, { explanation: why });
   }
 
-  addConverted(
-    profiles: readonly ConvertedProfile[],
-    rejections: readonly ProfileRejection[],
-    judged: readonly JudgedProfile[],
-  ): void {
-    const rejectionOf = new Map(rejections.map((explanation) => [explanation.index, { explanation }]));
-    const verdictsOf = Map.groupBy(judged, ({ index }) => index);
+  addDropped(labels: Labels, reason: DropReason): void {
+    this.#add(labels, { explanation: explainDrop(reason) });
+  }
+
+  addOverQuota(labels: Labels): void {
+    this.#add(labels, { explanation: OVER_QUOTA });
+  }
+
+  /** Counts each converted profile once for every service that it has. */
+  addConverted(profiles: readonly ConvertedProfile[], rejections: readonly ProfileRejection[]): void {
+    const rejectionOf = new Map(rejections.map((each) => [each.index, each]));
     for (const { index, groups } of profiles) {
-      // A profile has one verdict per service, in the same order.
-      for (const [position, [first]] of [...groupByService(groups).values()].entries()) {
-        const fate = verdictsOf.get(index)?.[position]?.verdict.fate ?? "keep";
-        if (first) this.#add(first.labels, rejectionOf.get(index) ?? METERING_FATES[fate]);
+      const explanation = rejectionOf.get(index);
+      if (explanation) this.rejected.add(index);
+      for (const [first] of groupByService(groups).values()) {
+        const { labels } = first!;
+        this.#add(labels, { explanation, warnings: isStripped(labels) ? [STRIPPED_WARNING] : [] });
       }
     }
   }

@@ -1,9 +1,9 @@
-import { ExactSums } from "@hearth/columns";
-import { labelValue, withLabels } from "@hearth/labels";
-import type { ConvertedProfile } from "@hearth/otlp";
-import type { SampleGroup } from "@hearth/profile";
-import { SAMPLED_LABEL, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
-import { groupByService } from "../pprof/split-samples.ts";
+import { labelValue } from "@hearth/labels";
+import type { PartFate, ProfilePart } from "@hearth/otlp";
+import { labelsToStore, type MeteringVerdict, type SeriesJudge } from "../metering/judge-series.ts";
+import type { Relabel } from "../pprof/index.ts";
+import { keepsSampleType } from "../pprof/sample-types.ts";
+import type { ExportTally } from "./export-tally.ts";
 
 /**
  * The verdict for a profile in an OTLP export. A profile that covers several services gets a
@@ -18,52 +18,44 @@ export interface JudgedProfile {
   readonly verdict: MeteringVerdict;
 }
 
-export interface JudgedExport {
-  /** The profiles to store. Any dropped or refused series have been removed from them. */
-  readonly profiles: readonly ConvertedProfile[];
-  readonly judged: readonly JudgedProfile[];
+/** The tenant's rules that look at a whole profile. Each is undefined if the tenant has none. */
+export interface ProfileRules {
+  readonly metering: SeriesJudge | undefined;
+  readonly sampleType: Relabel | undefined;
 }
 
 /**
- * Applies the tenant's metering rules to the profiles in an OTLP export. The rules are evaluated
- * separately for each service in a profile, using the labels of that service's first series.
- *
- * Note that the rules run after relabeling here, whereas for pprof profiles they run before it.
+ * Applies usage groups and the rules for sample types to the profiles in an export. As with pprof,
+ * they see the labels of the profile as received, and run before its limits are checked.
  */
-export function judgeExport(profiles: readonly ConvertedProfile[], judge: SeriesJudge): JudgedExport {
-  const judged: JudgedProfile[] = [];
-  const kept = profiles.flatMap((profile) => {
-    const groups: SampleGroup[] = [];
-    for (const own of groupByService(profile.groups).values()) {
-      const { labels } = own[0]!;
-      const verdict = judge(labels);
-      const sampleCount = own.reduce((sum, { count }) => sum + count, 0);
-      judged.push({
-        index: profile.index,
-        profileName: labelValue(labels, "__name__"),
-        sampleCount,
-        verdict,
-      });
-      if (verdict.fate === "keep") groups.push(...own);
-      else if (verdict.fate === "strip") groups.push(...own.map(strip));
-    }
-    return groups.length === 0 ? [] : [{ ...profile, groups }];
-  });
-  return { profiles: kept, judged };
-}
+export class ExportJudge {
+  readonly judged: JudgedProfile[] = [];
+  readonly #rules: ProfileRules;
+  readonly #tally: ExportTally;
 
-/** Drops the stack traces from a series, keeping only its totals. */
-function strip({ labels, count, values }: SampleGroup): SampleGroup {
-  return {
-    labels: withLabels(labels, SAMPLED_LABEL),
-    count: 1,
-    stacktrace: new Uint32Array(1),
-    values: values.map((column) => {
-      const sum = new ExactSums(1);
-      for (let i = 0; i < count; i++) sum.add(0, column.low[i]!, column.high?.[i] ?? 0);
-      return { low: sum.low, high: sum.high };
-    }),
-    spanId: undefined,
-    traceId: undefined,
-  };
+  constructor(rules: ProfileRules, tally: ExportTally) {
+    this.#rules = rules;
+    this.#tally = tally;
+  }
+
+  get hasRules(): boolean {
+    return this.#rules.metering !== undefined || this.#rules.sampleType !== undefined;
+  }
+
+  judge({ index, labels, sampleType, sampleCount }: ProfilePart): PartFate {
+    const verdict = this.#rules.metering?.(labels);
+    if (verdict)
+      this.judged.push({ index, profileName: labelValue(labels, "__name__"), sampleCount, verdict });
+    const stored = labelsToStore(labels, verdict);
+    if (stored === undefined) {
+      if (verdict?.fate === "refuse") this.#tally.addOverQuota(labels);
+      else this.#tally.addDropped(labels, "dropped_by_sampling_rules");
+      return "skip";
+    }
+    if (!keepsSampleType(this.#rules.sampleType, stored, sampleType)) {
+      this.#tally.addDropped(labels, "dropped_by_sample_type_rules");
+      return "skip";
+    }
+    return verdict?.fate === "strip" ? { totalLabels: stored } : "keep";
+  }
 }

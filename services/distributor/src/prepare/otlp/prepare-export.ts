@@ -26,7 +26,7 @@ import { decodeExport, type ExportEncoding } from "./decode-export.ts";
 import { decompressExport, type ExportCompression } from "./decompress-export.ts";
 import { ExportTally } from "./export-tally.ts";
 import { exportWarnings } from "./export-warnings.ts";
-import { judgeExport, type JudgedProfile } from "./judge-export.ts";
+import { ExportJudge, type JudgedProfile } from "./judge-export.ts";
 
 /** An export of OpenTelemetry profiles, as the client sent it. */
 export interface PushedExport {
@@ -63,17 +63,16 @@ export interface EncodedExport {
   readonly warnings: readonly string[];
   readonly receivedProfiles: number;
   readonly receivedSamples: number;
-  readonly relabelDroppedSamples: number;
-  /**
-   * The number of values, stack traces and labels that had to be repaired, truncated or removed.
-   */
+  /** The number of profiles of which relabeling left nothing. */
+  readonly relabelDroppedProfiles: number;
+  /** The number of values, stack traces, strings and labels that were truncated or removed. */
   readonly defects: Pick<
     PrepareCounts,
-    "negativeValues" | "truncatedStacks" | "truncatedLabels" | "droppedLabels"
+    "negativeValues" | "truncatedStacks" | "truncatedStrings" | "truncatedLabels" | "droppedLabels"
   >;
   readonly decompressedSizeBytes: number;
   /**
-   * The verdicts from applying the tenant's metering rules. The list is empty if the tenant has no
+   * The verdicts for the profiles that were not rejected. The list is empty if the tenant has no
    * usage groups.
    */
   readonly judged: readonly JudgedProfile[];
@@ -95,25 +94,27 @@ export interface EncodedExport {
 export function prepareExport(task: ExportTask, arena: Arena = new Arena()): EncodedExport {
   const payload = decompressExport(task.body, task.compression, task.maxSizeBytes);
   const exported = decodeExport(payload, task.encoding);
-  const labelRules = new LabelRules(task.limits, relabelingOf(task.relabel).series);
+  const { series, sampleType } = relabelingOf(task.relabel);
+  const labelRules = new LabelRules(task.limits, series);
   const tally = new ExportTally();
+  const judge = new ExportJudge({ metering: task.metering && judgeOf(task.metering), sampleType }, tally);
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
     limits: convertLimits(task.limits),
     attributes: task.attributes,
     defaultAttributes: task.defaultAttributes,
+    judge: judge.hasRules ? (part) => judge.judge(part) : undefined,
     prepareLabels: (labels) => labelRules.apply(labels),
     onSkipped: (profile) => tally.addSkipped(profile),
   });
   const { profiles, rejections } = withinWindow(converted, task);
-  const metering = task.metering ? judgeExport(profiles, judgeOf(task.metering)) : { profiles, judged: [] };
-  checkSeries(metering.profiles, new ExpansionBudget(payload.length));
+  checkSeries(profiles, new ExpansionBudget(payload.length));
   const services = buildServices(
-    { profiles: metering.profiles, symbols: converted.symbols },
+    { profiles, symbols: converted.symbols },
     { tenant: task.tenant, rules: { renameWallCpu: task.limits.renameWallCpu } },
   );
   const batches = encodeEach(services, arena, new ExpansionBudget(payload.length));
-  tally.addConverted(converted.profiles, rejections, metering.judged);
+  tally.addConverted(converted.profiles, rejections);
   return {
     batches,
     reported: tally.finish(batches),
@@ -122,15 +123,16 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     warnings: [...converted.warnings, ...exportWarnings(services.map(({ serviceName }) => serviceName))],
     receivedProfiles: converted.counts.receivedProfiles,
     receivedSamples: converted.counts.receivedSamples,
-    relabelDroppedSamples: converted.counts.relabelDroppedSamples,
+    relabelDroppedProfiles: tally.relabelDroppedCount,
     defects: {
       negativeValues: converted.counts.negativeValues,
       truncatedStacks: converted.counts.truncatedStacks,
+      truncatedStrings: converted.counts.truncatedStrings,
       truncatedLabels: labelRules.truncatedLabels,
       droppedLabels: labelRules.droppedLabels + converted.counts.trimmedLabels,
     },
     decompressedSizeBytes: payload.length,
-    judged: metering.judged,
+    judged: judge.judged.filter(({ index }) => !tally.rejected.has(index)),
     hasUploadIds: profiles.every(({ uploadId }) => uploadId !== undefined),
     isUnique: profiles.every(({ head }) => isPreciseTime(head.timeNanos)),
   };
@@ -172,7 +174,7 @@ function convertLimits(limits: PrepareLimits): ConvertLimits {
  * The labels that we add when converting from OTLP. All other labels come from OTLP attributes, and
  * may be truncated or removed to fit the tenant's limits.
  */
-const OWN_LABELS: ReadonlySet<string> = new Set(["__name__", "__otel__", "service_name"]);
+const OWN_LABELS: ReadonlySet<string> = new Set(["__name__", "__otel__", "__sampled__", "service_name"]);
 
 /**
  * Applies a tenant's relabeling rules to a label set, trims the result to fit the tenant's limits,
@@ -192,7 +194,11 @@ class LabelRules {
   apply(labels: Labels): Labels | undefined | Rejection {
     const relabeled = this.#relabel === undefined ? labels : this.#relabel(labels);
     if (relabeled === undefined || relabeled.length === 0) return undefined;
-    const fitted = fitSampleLabels(relabeled, OWN_LABELS, this.#limits);
+    // Once sanitized, the attribute `service.name` would clash with the label that it has become.
+    const distinct = this.#limits.disableLabelSanitization
+      ? relabeled
+      : relabeled.filter(({ name }) => name !== "service.name");
+    const fitted = fitSampleLabels(distinct, OWN_LABELS, this.#limits);
     this.truncatedLabels += fitted.truncatedCount;
     this.droppedLabels += fitted.droppedCount;
     return refusalOr(() => checkLabels(fitted.labels, this.#limits));

@@ -5,7 +5,7 @@ import type { PreparedProfile } from "./prepared-profile.ts";
 
 /** Creates an empty result for a profile that the usage group rules have dropped or refused. */
 export function leftOut(
-  metering: MeteringVerdict,
+  metering: MeteringVerdict | undefined,
   profile: { readonly labels: Labels; readonly pprof: PprofProfile; readonly payload: Uint8Array },
 ): PreparedProfile {
   const counts = {

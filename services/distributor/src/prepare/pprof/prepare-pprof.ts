@@ -1,10 +1,10 @@
 import { heap, type Memory } from "@hearth/columns";
-import { labelValue, reduceSessionId, sortLabels, withLabels, type Labels } from "@hearth/labels";
+import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/labels";
 import { checkNotEmpty, mendPprof, openPprof, type Mended, type WorkingProfile } from "@hearth/formats/mend";
 import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
 
-import { SAMPLED_LABEL, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
+import { labelsToStore, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
 import { buildServices } from "./build-services.ts";
 import { checkProfileTypes } from "./check-profile-types.ts";
 import { checkTotals } from "./check-totals.ts";
@@ -120,12 +120,9 @@ function prepare(
   renameSampleTypes(profile);
   const receivedLabels = nameProfile(profile, labels, input);
   const metering = judge(receivedLabels);
-  if (metering?.fate === "drop" || metering?.fate === "refuse") {
-    return leftOut(metering, { labels: receivedLabels, pprof, payload });
-  }
-  const isStripped = metering?.fate === "strip";
-  if (isStripped) stripSamples(profile);
-  const named = isStripped ? withLabels(receivedLabels, SAMPLED_LABEL) : receivedLabels;
+  const named = labelsToStore(receivedLabels, metering);
+  if (named === undefined) return leftOut(metering, { labels: receivedLabels, pprof, payload });
+  if (metering?.fate === "strip") stripSamples(profile);
   const { timeNanos, ...mended } = checkAndMend(profile, named, input);
 
   const types = storedTypes(profile, named, relabeling.sampleType);

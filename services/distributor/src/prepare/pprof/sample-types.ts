@@ -1,5 +1,6 @@
 import type { WorkingProfile } from "@hearth/formats/mend";
 import { storedTypeName, withLabels, type Labels } from "@hearth/labels";
+import type { TypeAndUnit } from "@hearth/profile";
 
 import type { Relabel } from "./prepare-input.ts";
 
@@ -51,11 +52,22 @@ export function storedTypes(
   for (const [column, sampleType] of profile.pprof.sampleTypes.entries()) {
     const type = profile.text(sampleType.type);
     const unit = profile.text(sampleType.unit);
-    if (relabel && !relabel(withLabels(labels, { __type__: type, __unit__: unit }))) continue;
+    if (!keepsSampleType(relabel, labels, { type, unit })) continue;
     const key = JSON.stringify([type, unit]);
     const known = stored.get(key);
     if (known === undefined) stored.set(key, { type, unit, columns: [column] });
     else known.columns.push(column);
   }
   return [...stored.values()];
+}
+
+/** Applies the tenant's rules for sample types to one type of the profile with these labels. */
+export function keepsSampleType(
+  relabel: Relabel | undefined,
+  labels: Labels,
+  { type, unit }: TypeAndUnit,
+): boolean {
+  return (
+    relabel === undefined || relabel(withLabels(labels, { __type__: type, __unit__: unit })) !== undefined
+  );
 }

@@ -1,0 +1,530 @@
+/**
+ * Sends the same profiles by Push, `/ingest` and OTLP under each of a tenant's rules. The three
+ * must have the same effect, unless a row says why they differ. docs/ingest-otlp.md lists these
+ * differences for users.
+ */
+import { describe, expect, it } from "@jest/globals";
+import { UnavailableError } from "@hearth/errors";
+import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
+import { sketchRows } from "@hearth/testing";
+
+import { NOW_NANOS } from "./support/fakes.ts";
+import { ingest, otlp, push, type Protocol, type Sketch } from "./support/protocols.ts";
+import { quota, relabelRule } from "./support/rules.ts";
+import { testServer, type TestTenant } from "./support/server.ts";
+
+type Limit = keyof TenantLimits;
+
+/** Everything that a sender or an operator can see of the pushes of one tenant. */
+interface Effect {
+  /** Each stored sample, as `name{labels} stack=value`. */
+  readonly stored: readonly string[];
+  /** The reasons of the errors that the sender got. */
+  readonly errors: readonly string[];
+  /** The reasons under which profiles are listed as dropped or rejected. */
+  readonly lost: readonly string[];
+  /** The reasons in the metric of discarded profiles. */
+  readonly discarded: readonly string[];
+  /** The settings that the warnings of arrivals name. */
+  readonly warnings: readonly string[];
+  /** The usage groups whose received bytes have grown, except for `other`. */
+  readonly groups: readonly string[];
+  /** How many responses waited for the clock. */
+  readonly waits: number;
+}
+
+type Difference = Partial<Effect> & { readonly because: string };
+
+interface Row {
+  readonly rule: string;
+  /** The limits that the row is about. Without any one of them, the effect must be another. */
+  readonly limits: Partial<TenantLimits>;
+  readonly given?: Partial<TenantLimits>;
+  readonly profiles?: readonly Sketch[];
+  readonly isWriterDown?: boolean;
+  readonly want: Partial<Effect>;
+  /** The effects of `/ingest` and OTLP, where they differ from `want` on purpose. */
+  readonly ingest?: Difference;
+  readonly otlp?: Difference;
+}
+
+const WAIT_MS = 1000;
+const MINUTE_NANOS = 60n * 10n ** 9n;
+const NOTHING: Effect = {
+  stored: [],
+  errors: [],
+  lost: [],
+  discarded: [],
+  warnings: [],
+  groups: [],
+  waits: 0,
+};
+
+const sample = (labels = "", rest = "main;work=5"): string =>
+  `process_cpu{${labels}service_name=api} ${rest}`;
+const STORED = { stored: [sample()] };
+const dropped = (reason: string): Partial<Effect> => ({ lost: [reason], discarded: [reason] });
+const rejected = (reason: string): Partial<Effect> => ({ errors: [reason], ...dropped(reason) });
+const TRIMMED = ["-validation.max-label-names-per-series"];
+
+const twoSeries: Sketch = {
+  samples: [
+    { stack: "main;a", value: 1, labels: { pool: "x" } },
+    { stack: "main;b", value: 2, labels: { pool: "y" } },
+  ],
+};
+const withSampleLabels = (labels: Record<string, string>): Sketch => ({
+  samples: [{ stack: "main;work", value: 5, labels }],
+});
+const setLabel = (name: string, value: string) => relabelRule({ target_label: name, replacement: value });
+const dropIf = (name: string, regex: string) => relabelRule({ action: "drop", source_labels: [name], regex });
+const api = { api: '{service_name="api"}' };
+const neverSampled = { usage_groups: { api: { probability: 0 } } };
+const ATTRIBUTES_ARE_FITTED = "collectors add attributes that the sender does not control";
+const REFUSED_UNREAD: Difference = {
+  ...rejected("body_size_limit_exceeded"),
+  discarded: [],
+  because: "HTTP routes refuse the request by its headers, and never learn what it holds",
+};
+
+const ROWS: readonly Row[] = [
+  { rule: "no rule", limits: {}, want: STORED },
+
+  {
+    rule: "relabeling changes labels",
+    limits: { relabelRules: [setLabel("env", "prod")] },
+    want: { stored: [sample("env=prod,")] },
+  },
+  {
+    rule: "relabeling drops a profile",
+    limits: { relabelRules: [dropIf("service_name", "api")] },
+    want: dropped("dropped_by_relabel_rules"),
+  },
+  {
+    rule: "relabeling sees the labels of samples",
+    limits: { relabelRules: [dropIf("pool", "x")] },
+    profiles: [twoSeries],
+    want: { stored: [sample("pool=y,", "main;b=2")] },
+  },
+  {
+    rule: "default rules may run last",
+    limits: { relabelDefaultRulesPosition: "last" },
+    given: { relabelRules: [setLabel("__name__", "godeltaprof_memory")] },
+    want: { stored: ["memory{__name_replaced__=godeltaprof_memory,service_name=api} main;work=5"] },
+  },
+  {
+    rule: "default rules may be disabled",
+    limits: { relabelDefaultRulesPosition: "disabled" },
+    given: { relabelRules: [setLabel("__name__", "wall")] },
+    want: { stored: ["wall{service_name=api} main;work=5"] },
+  },
+  {
+    rule: "sample types are dropped",
+    limits: { sampleTypeRelabelRules: [dropIf("__type__", "cpu")] },
+    want: { lost: ["dropped_by_sample_type_rules"] },
+  },
+  {
+    rule: "rules for sample types see labels before relabeling",
+    limits: { sampleTypeRelabelRules: [dropIf("env", "dev")] },
+    given: { relabelRules: [setLabel("env", "prod")] },
+    profiles: [{ labels: { env: "dev" } }, {}],
+    want: { stored: [sample("env=prod,")], lost: ["dropped_by_sample_type_rules"] },
+  },
+
+  {
+    rule: "usage groups see labels before relabeling",
+    limits: { usageGroups: { dev: '{env="dev"}', prod: '{env="prod"}' } },
+    given: { relabelRules: [setLabel("env", "prod")] },
+    profiles: [{ labels: { env: "dev" } }],
+    want: { stored: [sample("env=prod,")], groups: ["dev"] },
+  },
+  {
+    rule: "usage groups see labels before sanitizing",
+    limits: { usageGroups: { dotted: '{"k8s.app"="a"}' } },
+    given: { disableLabelSanitization: false },
+    profiles: [{ labels: { "k8s.app": "a" } }],
+    want: { stored: [sample("k8s_app=a,")], groups: ["dotted"] },
+  },
+  {
+    rule: "usage groups do not see the labels of samples",
+    limits: { usageGroups: { ...api, x: '{pool="x"}' } },
+    profiles: [withSampleLabels({ pool: "x" })],
+    want: { stored: [sample("pool=x,")], groups: ["api"] },
+  },
+  {
+    rule: "usage groups count what relabeling drops",
+    limits: { usageGroups: api },
+    given: { relabelRules: [dropIf("service_name", "api")] },
+    want: { ...dropped("dropped_by_relabel_rules"), groups: ["api"] },
+  },
+  {
+    rule: "usage groups do not count rejected profiles as received",
+    limits: { maxProfileStacktraceSamples: 1 },
+    given: { usageGroups: api },
+    profiles: [twoSeries],
+    want: rejected("samples_limit"),
+  },
+  {
+    rule: "sampling drops a profile",
+    limits: { samplingRules: neverSampled },
+    given: { usageGroups: api },
+    want: { ...dropped("dropped_by_sampling_rules"), groups: ["api"] },
+  },
+  {
+    rule: "sampling comes before the limits",
+    limits: { samplingRules: neverSampled },
+    given: { usageGroups: api, maxProfileStacktraceSamples: 1 },
+    profiles: [{ ...twoSeries, timeNanos: NOW_NANOS / 2n }],
+    want: { ...dropped("dropped_by_sampling_rules"), groups: ["api"] },
+  },
+  {
+    rule: "sampling keeps one total, whatever the number of samples",
+    limits: { keepStrippedProfiles: true },
+    given: { usageGroups: api, samplingRules: neverSampled, maxProfileStacktraceSamples: 1 },
+    profiles: [twoSeries],
+    want: {
+      stored: [sample("__sampled__=true,", "=3")],
+      discarded: ["dropped_by_sampling_rules"],
+      warnings: ["distributor_sampling"],
+      groups: ["api"],
+    },
+  },
+  {
+    rule: "relabeling sees that a profile was reduced to its total",
+    limits: { relabelRules: [dropIf("__sampled__", "true")] },
+    given: { usageGroups: api, samplingRules: neverSampled, keepStrippedProfiles: true },
+    want: {
+      lost: ["dropped_by_relabel_rules"],
+      discarded: ["dropped_by_relabel_rules", "dropped_by_sampling_rules"],
+      groups: ["api"],
+    },
+  },
+  {
+    rule: "the tenant's quota",
+    limits: { ingestionLimit: quota("tenant") },
+    want: rejected("ingest_limit_reached"),
+  },
+  {
+    rule: "the quota of a usage group applies before relabeling",
+    limits: { ingestionLimit: quota({ group: "api" }) },
+    given: { usageGroups: api, relabelRules: [setLabel("service_name", "renamed")] },
+    want: { ...rejected("ingest_limit_reached"), groups: ["api"] },
+  },
+
+  {
+    rule: "the burst size",
+    limits: { ingestionBurstSizeMb: 1e-6 },
+    given: { maxProfileSizeBytes: 0 },
+    want: rejected("rate_limited"),
+  },
+  {
+    rule: "a rate of 0 turns the limit off",
+    limits: { ingestionRateMb: 0 },
+    given: { ingestionBurstSizeMb: 1e-6, maxProfileSizeBytes: 0 },
+    want: STORED,
+  },
+  {
+    rule: "the size of a body",
+    limits: { ingestionBodyLimitMb: 1e-3 },
+    profiles: [{ samples: [{ stack: "f".repeat(2000), value: 1 }] }],
+    want: rejected("body_size_limit_exceeded"),
+    ingest: REFUSED_UNREAD,
+    otlp: REFUSED_UNREAD,
+  },
+  {
+    rule: "the size of a profile",
+    limits: { maxProfileSizeBytes: 10 },
+    want: rejected("profile_size_limit"),
+    otlp: {
+      ...STORED,
+      because: "the profiles of an export share a dictionary and have no size of their own",
+    },
+  },
+  {
+    rule: "the number of samples",
+    limits: { maxProfileStacktraceSamples: 1 },
+    profiles: [twoSeries],
+    want: rejected("samples_limit"),
+  },
+  {
+    rule: "the number of labels in a sample",
+    limits: { maxProfileStacktraceSampleLabels: 1 },
+    profiles: [withSampleLabels({ a: "1", b: "2" })],
+    want: rejected("sample_labels_limit"),
+  },
+  {
+    rule: "the depth of stacks",
+    limits: { maxProfileStacktraceDepth: 1 },
+    want: { stored: [sample("", "main=5")], warnings: ["-validation.max-profile-stacktrace-depth"] },
+  },
+  {
+    rule: "the length of symbols",
+    limits: { maxProfileSymbolValueLengthBytes: 12 },
+    profiles: [{ samples: [{ stack: "some/package.LongFunction", value: 5 }] }],
+    want: {
+      stored: [sample("", "LongFunction=5")],
+      warnings: ["-validation.max-profile-symbol-value-length"],
+    },
+  },
+  {
+    rule: "the age of profiles",
+    limits: { rejectOlderThanMs: 60_000 },
+    profiles: [{ timeNanos: NOW_NANOS - 5n * MINUTE_NANOS }],
+    want: rejected("not_in_ingestion_window"),
+  },
+  {
+    rule: "profiles from the future",
+    limits: { rejectNewerThanMs: 60_000 },
+    profiles: [{ timeNanos: NOW_NANOS + 5n * MINUTE_NANOS }],
+    want: rejected("not_in_ingestion_window"),
+  },
+
+  {
+    rule: "label names are sanitized",
+    limits: { disableLabelSanitization: false },
+    profiles: [{ labels: { "k8s.app": "a" } }],
+    want: { stored: [sample("k8s_app=a,")] },
+  },
+  {
+    rule: "the length of a sample's label value",
+    limits: { maxLabelValueLengthBytes: 12 },
+    profiles: [withSampleLabels({ a: "123456789012345" })],
+    want: { stored: [sample("a=123456789012,")], warnings: ["-validation.max-length-label-value"] },
+  },
+  {
+    rule: "the length of a profile's label value",
+    limits: { maxLabelValueLengthBytes: 12 },
+    profiles: [{ labels: { a: "123456789012345" } }],
+    want: rejected("label_value_too_long"),
+    otlp: {
+      stored: [sample("a=123456789012,")],
+      warnings: ["-validation.max-length-label-value"],
+      because: ATTRIBUTES_ARE_FITTED,
+    },
+  },
+  {
+    rule: "the length of a sample's label name",
+    limits: { maxLabelNameLengthBytes: 15 },
+    profiles: [withSampleLabels({ a_very_long_label_name: "1" })],
+    want: { ...STORED, warnings: TRIMMED },
+  },
+  {
+    rule: "the length of a profile's label name",
+    limits: { maxLabelNameLengthBytes: 15 },
+    profiles: [{ labels: { a_very_long_label_name: "1" } }],
+    want: rejected("label_name_too_long"),
+    otlp: { ...STORED, warnings: TRIMMED, because: ATTRIBUTES_ARE_FITTED },
+  },
+  {
+    rule: "the number of a profile's labels",
+    limits: { maxLabelNamesPerSeries: 5 },
+    profiles: [{ labels: { a: "1", b: "2", c: "3", d: "4" } }],
+    want: rejected("max_label_names_per_series"),
+    otlp: { stored: [sample("a=1,")], warnings: TRIMMED, because: ATTRIBUTES_ARE_FITTED },
+  },
+  {
+    rule: "the number of labels before relabeling",
+    limits: { relabelRules: [relabelRule({ action: "labeldrop", regex: "[abc]" })] },
+    given: { maxLabelNamesPerSeries: 5 },
+    profiles: [{ labels: { a: "1", b: "2", c: "3", d: "4" } }],
+    want: { stored: [sample("d=4,")] },
+    otlp: {
+      ...STORED,
+      warnings: TRIMMED,
+      because: "every series of a resource would otherwise be relabeled with all of its attributes",
+    },
+  },
+  {
+    rule: "session IDs",
+    limits: { maxSessionsPerSeries: 1 },
+    profiles: [{ labels: { __session_id__: "1234567890abcdef" } }],
+    want: { stored: [sample("__session_id__=0000000000000000,")] },
+    otlp: { ...STORED, because: "attributes that start with two underscores are reserved" },
+  },
+  {
+    rule: "allowed attributes",
+    limits: { otlpAllowedAttributes: ["a"] },
+    profiles: [{ labels: { a: "1", b: "2" } }],
+    want: { stored: [sample("a=1,b=2,")] },
+    otlp: { stored: [sample("a=1,")], because: "only OTLP has attributes" },
+  },
+  {
+    rule: "denied attributes",
+    limits: { otlpDeniedAttributes: ["a"] },
+    profiles: [{ labels: { a: "1", b: "2" } }],
+    want: { stored: [sample("a=1,b=2,")] },
+    otlp: { stored: [sample("b=2,")], because: "only OTLP has attributes" },
+  },
+
+  {
+    rule: "active series",
+    limits: { maxActiveSeriesPerTenant: 1 },
+    profiles: [{}, { service: "db" }],
+    want: { ...STORED, ...rejected("series_limit") },
+  },
+  {
+    rule: "distinct label names",
+    limits: { maxLabelNamesPerTenant: 12 },
+    profiles: [{}, { labels: { a: "1", b: "2", c: "3", d: "4", e: "5" } }],
+    want: { ...STORED, ...rejected("series_limit") },
+  },
+  {
+    rule: "distinct profile types",
+    limits: { maxProfileTypesPerTenant: 1 },
+    profiles: [{}, { sampleType: "wall" }],
+    want: { ...STORED, ...rejected("series_limit") },
+  },
+
+  {
+    rule: "aggregation holds the profiles of frequent series",
+    limits: { aggregationWindowMs: 60_000, aggregationPeriodMs: WAIT_MS },
+    profiles: [{}, { samples: [{ stack: "main;work", value: 6 }] }],
+    want: { stored: [sample(), sample("", "main;work=6")], waits: 1 },
+    otlp: {
+      stored: [sample(), sample("", "main;work=6")],
+      because: "a batch holds all profiles of a service in the export, and cannot be summed as one",
+    },
+  },
+  {
+    rule: "an artificial delay",
+    limits: { ingestionArtificialDelayMs: WAIT_MS },
+    want: { ...STORED, waits: 1 },
+  },
+  { rule: "asynchronous ingest hides failures", limits: { asyncIngest: true }, isWriterDown: true, want: {} },
+];
+
+/** The limits that need no row, by the reason why. */
+const WITHOUT_ROW: Readonly<Record<string, readonly Limit[]>> = {
+  "Only one protocol has what they limit: several pprof profiles, or a recording.": [
+    "pushMaxConcurrency",
+    "maxRecordingSizeBytes",
+  ],
+  "They concern the way from the distributor to segment writers, where batches have no protocol.": [
+    "ingestionTenantShardSize",
+    "segmentWriterTimeoutMs",
+    "writePathCompression",
+    "placementTenantShards",
+    "placementDefaultDatasetShards",
+    "placementMinDatasetShards",
+    "placementMaxDatasetShards",
+    "placementUnitSizeBytes",
+    "placementBurstWindowMs",
+    "placementDecayWindowMs",
+    "placementLoadBalancing",
+  ],
+  "They have nothing to do with pushes.": [
+    "debugInfoRateMb",
+    "debugInfoBurstSizeMb",
+    "debugInfoQuotaBytes",
+    "retentionPeriodMs",
+    "compactionDownsample5mAfterMs",
+    "compactionDownsample1hAfterMs",
+    "maxQueryLookbackMs",
+    "maxQueryLengthMs",
+    "maxFlamegraphNodesDefault",
+    "maxFlamegraphNodesMax",
+    "maxFlamegraphNodesOnSelectMergeProfile",
+    "querySanitizeOnMerge",
+    "queryTreeEnabled",
+    "queryAnalysisEnabled",
+    "queryAnalysisSeriesEnabled",
+    "maxAsyncQueryConcurrency",
+    "includeStrippedProfiles",
+    "symbolizerEnabled",
+    "symbolizerMaxSymbolSizeBytes",
+    "symbolizerSymbolRefTreesEnabled",
+    "symbolizerMaxUnresolvedLocations",
+    "maxRecordingRules",
+    "adHocUploadsPerMinute",
+  ],
+};
+
+const server = testServer();
+
+describe("Push, /ingest and OTLP", () => {
+  it("have a row for every limit, or a reason why it needs none", () => {
+    const covered = [
+      ...ROWS.flatMap(({ limits }) => Object.keys(limits)),
+      ...Object.values(WITHOUT_ROW).flat(),
+    ];
+    expect(new Set(covered)).toEqual(new Set(Object.keys(limitsSettings.fields)));
+  });
+
+  it.each(ROWS)("apply the same rule: $rule", async (row) => {
+    expect({
+      push: await effectOf(push, row),
+      ingest: await effectOf(ingest, row),
+      otlp: await effectOf(otlp, row),
+    }).toEqual({
+      push: wanted(row.want),
+      ingest: wanted(row.ingest ?? row.want),
+      otlp: wanted(row.otlp ?? row.want),
+    });
+  });
+
+  const limitsOfRows = ROWS.flatMap((row) => Object.keys(row.limits).map((limit) => ({ row, limit })));
+  it.each(limitsOfRows)("depend on $limit in the row: $row.rule", async ({ row, limit }) => {
+    const protocol = limit.startsWith("otlp") ? otlp : push;
+    const limits = Object.fromEntries(Object.entries(row.limits).filter(([name]) => name !== limit));
+    expect(await effectOf(protocol, { ...row, limits })).not.toEqual(await effectOf(protocol, row));
+  });
+});
+
+function wanted({ because: _, ...effect }: Partial<Difference>): Effect {
+  return { ...NOTHING, ...effect };
+}
+
+async function effectOf(
+  protocol: Protocol,
+  { limits, given, profiles = [{}], isWriterDown }: Row,
+): Promise<Effect> {
+  const tenant = server.newTenant({ ...given, ...limits });
+  if (isWriterDown) tenant.writer.fail(new UnavailableError("connection refused"));
+  const errors: string[] = [];
+  let waits = 0;
+  for (const profile of profiles) {
+    const answer = tenant.send(protocol.encode(profile));
+    // An artificial delay varies by 10%.
+    const sleep = server.clock.nextSleepMs((ms) => Math.abs(ms - WAIT_MS) <= WAIT_MS / 10);
+    const sleepMs = await Promise.race([sleep, answer.then(() => 0)]);
+    if (sleepMs > 0) waits++;
+    server.clock.advance(sleepMs);
+    const error = protocol.errorOf(await answer);
+    if (error) errors.push(error.info?.reason.toLowerCase() ?? error.message);
+  }
+  const arrivals = await tenant.arrivals();
+  const groups = await labelValues(tenant, "usage_group_received_decompressed_total", "usage_group");
+  return {
+    stored: isWriterDown ? [] : storedSamples(tenant),
+    errors,
+    lost: arrivals.map(({ reason }) => reason).filter((reason) => reason !== ""),
+    discarded: await labelValues(tenant, "discarded_samples_total", "reason"),
+    warnings: arrivals.flatMap(({ warnings }) =>
+      warnings.map((text) => /\((.*)\)$/u.exec(text)?.[1] ?? text),
+    ),
+    groups: groups.filter((group) => group !== "other"),
+    waits,
+  };
+}
+
+/** The labels that describe the profile type, or that tell which protocol was used. */
+const OWN_LABELS =
+  /^(?:__(?:name|profile_type|type|unit|period_type|period_unit|service_name|delta|otel)__|pyroscope_spy|service\.name)$/u;
+
+function storedSamples({ writer }: TestTenant): string[] {
+  return writer.columns.flatMap(sketchRows).flatMap(({ labels, samples }) => {
+    const shown = Object.entries(labels).filter(([name]) => !OWN_LABELS.test(name));
+    const series = `${labels["__name__"]}{${shown.map((pair) => pair.join("=")).join()}}`;
+    return samples.map(([stack, value]) => `${series} ${stack}=${value}`);
+  });
+}
+
+/** Returns the sorted values that a label has in the tenant's series of a metric. */
+async function labelValues({ name }: TestTenant, metric: string, label: string): Promise<string[]> {
+  const { body } = await server.registry.expose();
+  return body
+    .split("\n")
+    .filter((line) => line.startsWith(`pyroscope_${metric}{`) && line.includes(`tenant="${name}"`))
+    .map((line) => new RegExp(`${label}="([^"]*)"`, "u").exec(line)![1]!)
+    .sort();
+}

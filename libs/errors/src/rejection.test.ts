@@ -11,7 +11,12 @@ describe("rejection", () => {
     { facts: {}, message: "full; check", remedy: /add distributors/u },
   ])("builds the message $message, and can tell its problem", ({ facts, message, remedy }) => {
     const built = rejection({ reason: "overloaded", problem: "full; check", ...facts });
-    expect(built).toEqual({ reason: "overloaded", setting: "", message, remedy: expect.stringMatching(remedy) });
+    expect(built).toEqual({
+      reason: "overloaded",
+      setting: "",
+      message,
+      remedy: expect.stringMatching(remedy),
+    });
     expect(problemOf(built)).toBe("full; check");
     expect(problemOf(inContext("profile 2: ", built))).toBe("profile 2: full; check");
   });

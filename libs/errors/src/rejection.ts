@@ -11,7 +11,7 @@ const CORRECT_REQUEST = "correct the request, since sending it again unchanged w
 const GENERAL_REMEDIES = {
   invalid_request: CORRECT_REQUEST,
   unsupported_media_type: CORRECT_REQUEST,
-  no_tenant: "set the header X-Scope-OrgID to a valid tenant",
+  no_tenant: "send a valid tenant ID",
   malformed_profile: "check that the profile is complete and in the stated format",
   invalid_labels: "correct the application name or the labels in the sender's configuration",
   missing_labels: CORRECT_REQUEST,

@@ -1,6 +1,6 @@
 import type { JsonObject } from "@bufbuild/protobuf";
 import { rejection } from "@hearth/errors";
-import type { Labels } from "@hearth/labels";
+import { labelValue, type Labels } from "@hearth/labels";
 import { describe, expect, it } from "@jest/globals";
 import {
   buildServices,
@@ -9,6 +9,7 @@ import {
   DEFAULT_CONVERT_LIMITS,
   type ConvertedExport,
   type ConvertOptions,
+  type PartFate,
 } from "../src/index.ts";
 import { labelsOf, linesOf } from "./readable.ts";
 import { encodeCurrent, exportSketch, profileSketch, stringIndex, type ExportSketch } from "./sketch.ts";
@@ -253,6 +254,38 @@ describe("prepareLabels", () => {
     const converted = convert({ profiles }, { prepareLabels });
     expect(converted.rejections).toEqual([{ index: 0, ...refusal }]);
     expect(converted.profiles.map(({ index }) => index)).toEqual([1]);
+  });
+});
+
+describe("a judge", () => {
+  const totalLabels = [{ name: "service_name", value: "total" }];
+  const samples = [
+    { values: [1], attributeIndices: [4] },
+    { values: [2], stackIndex: 3 },
+    { values: [3] },
+    { values: [-4] },
+  ];
+
+  it.each<{ fate: PartFate; maxSamples: number; want: string[] }>([
+    { fate: "keep", maxSamples: 4, want: ["own 10", "unknown_service 20"] },
+    { fate: "skip", maxSamples: 1, want: ["own 10"] },
+    { fate: { totalLabels }, maxSamples: 1, want: ["own 10", "total 50"] },
+  ])("decides separately for each service of a profile: $fate", ({ fate, maxSamples, want }) => {
+    const counts: number[] = [];
+    const converted = convert(
+      { profiles: [profileSketch(samples)] },
+      {
+        limits: { ...DEFAULT_CONVERT_LIMITS, maxSamplesPerProfile: maxSamples },
+        judge({ labels, sampleCount }) {
+          counts.push(sampleCount);
+          return labelValue(labels, "service_name") === "own" ? "keep" : fate;
+        },
+      },
+    );
+    const totals = converted.profiles[0]?.groups.map(
+      ({ labels, values }) => `${labelValue(labels, "service_name")} ${values[0]!.low.join()}`,
+    );
+    expect({ counts, totals }).toEqual({ counts: [1, 3], totals: want });
   });
 });
 

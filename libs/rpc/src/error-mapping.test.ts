@@ -1,4 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
+import { errorFromJson, errorToJson } from "@connectrpc/connect/protocol-connect";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -7,10 +8,13 @@ import {
   DataLossError,
   DomainError,
   InvalidArgumentError,
+  isStorageFailure,
   NotFoundError,
   ResourceExhaustedError,
+  storageFailure,
   UnavailableError,
 } from "@hearth/errors";
+import { ErrorInfoSchema } from "@hearth/proto/google/rpc";
 
 import { fromConnectError, httpStatusOf, RemoteError, toConnectError } from "./error-mapping.ts";
 import { decodeRetryInfo, encodeRetryInfo } from "./retry-info.ts";
@@ -45,6 +49,29 @@ describe("toConnectError", () => {
     const mapped = toConnectError(new UnavailableError("later", { retryAfterMs }));
     expect(mapped.metadata.get("retry-after")).toBe(header);
     expect(fromConnectError(mapped)).toMatchObject({ name: "UnavailableError", retryAfterMs });
+  });
+});
+
+describe("a rejection", () => {
+  const overWire = (error: ConnectError): DomainError =>
+    fromConnectError(errorFromJson(errorToJson(error, undefined), undefined, new ConnectError("unreadable")));
+
+  it("survives a call between processes, where it marks a failure of the bucket", () => {
+    const stated = storageFailure({ problem: "no bucket", setting: "-a.flag", remedy: "create it" });
+    const received = overWire(toConnectError(new UnavailableError(stated)));
+    expect(received.rejection).toEqual(stated);
+    expect(isStorageFailure(received)).toBe(true);
+    expect(isStorageFailure(overWire(toConnectError(new UnavailableError("object storage failed"))))).toBe(
+      false,
+    );
+  });
+
+  it.each([
+    { domain: "proxy.example", reason: "RATE_LIMITED" },
+    { domain: "hearth", reason: "FROM_A_LATER_RELEASE" },
+  ])("is not read from $reason in the domain $domain", (value) => {
+    const error = new ConnectError("no", Code.Unavailable, undefined, [{ desc: ErrorInfoSchema, value }]);
+    expect(overWire(error)).toMatchObject({ message: "no", rejection: undefined });
   });
 });
 

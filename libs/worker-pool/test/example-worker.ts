@@ -19,7 +19,10 @@ export const fail = workerTask(
       case "refuse":
         throw new InvalidArgumentError("bad columns: row=3");
       case "limit":
-        throw new ResourceExhaustedError("too much: limit=5", { retryAfterMs: 250 });
+        throw new ResourceExhaustedError(
+          { reason: "overloaded", problem: "too much: limit=5", setting: "-limit" },
+          { retryAfterMs: 250 },
+        );
       case "bug":
         throw new InvariantError("offsets ascend");
       case "plain":

@@ -51,7 +51,10 @@ describe("WorkerPool", () => {
 
     const limit = await pool.run("fail", "limit", [], signal).catch((error: unknown) => error);
     expect(limit).toBeInstanceOf(ResourceExhaustedError);
-    expect(limit).toMatchObject({ retryAfterMs: 250 });
+    expect(limit).toMatchObject({
+      retryAfterMs: 250,
+      rejection: { reason: "overloaded", setting: "-limit" },
+    });
 
     await expect(pool.run("fail", "bug", [], signal)).rejects.toThrow(InvariantError);
     await expect(pool.run("fail", "plain", [], signal)).rejects.toMatchObject({

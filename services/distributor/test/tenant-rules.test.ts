@@ -4,34 +4,15 @@
  * differences for users.
  */
 import { describe, expect, it } from "@jest/globals";
-import { UnavailableError } from "@hearth/errors";
 import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
-import { sketchRows } from "@hearth/testing";
 
+import { observe, WAIT_MS, type Effect } from "./support/effects.ts";
 import { NOW_NANOS } from "./support/fakes.ts";
 import { ingest, otlp, push, type Protocol, type Sketch } from "./support/protocols.ts";
 import { quota, relabelRule } from "./support/rules.ts";
-import { testServer, type TestTenant } from "./support/server.ts";
+import { testServer } from "./support/server.ts";
 
 type Limit = keyof TenantLimits;
-
-/** Everything that a sender or an operator can see of the pushes of one tenant. */
-interface Effect {
-  /** Each stored sample, as `name{labels} stack=value`. */
-  readonly stored: readonly string[];
-  /** The reasons of the errors that the sender got. */
-  readonly errors: readonly string[];
-  /** The reasons under which profiles are listed as dropped or rejected. */
-  readonly lost: readonly string[];
-  /** The reasons in the metric of discarded profiles. */
-  readonly discarded: readonly string[];
-  /** The settings that the warnings of arrivals name. */
-  readonly warnings: readonly string[];
-  /** The usage groups whose received bytes have grown, except for `other`. */
-  readonly groups: readonly string[];
-  /** How many responses waited for the clock. */
-  readonly waits: number;
-}
 
 type Difference = Partial<Effect> & { readonly because: string };
 
@@ -48,7 +29,6 @@ interface Row {
   readonly otlp?: Difference;
 }
 
-const WAIT_MS = 1000;
 const MINUTE_NANOS = 60n * 10n ** 9n;
 const NOTHING: Effect = {
   stored: [],
@@ -196,6 +176,7 @@ const ROWS: readonly Row[] = [
     want: {
       lost: ["dropped_by_relabel_rules"],
       discarded: ["dropped_by_relabel_rules", "dropped_by_sampling_rules"],
+      warnings: ["distributor_sampling"],
       groups: ["api"],
     },
   },
@@ -470,61 +451,13 @@ describe("Push, /ingest and OTLP", () => {
   });
 });
 
-function wanted({ because: _, ...effect }: Partial<Difference>): Effect {
-  return { ...NOTHING, ...effect };
+function wanted(effect: Partial<Difference>): Partial<Record<keyof Difference, unknown>> {
+  return { ...NOTHING, ...effect, because: undefined };
 }
 
-async function effectOf(
+function effectOf(
   protocol: Protocol,
-  { limits, given, profiles = [{}], isWriterDown }: Row,
+  { limits, given, profiles = [{}], isWriterDown = false }: Row,
 ): Promise<Effect> {
-  const tenant = server.newTenant({ ...given, ...limits });
-  if (isWriterDown) tenant.writer.fail(new UnavailableError("connection refused"));
-  const errors: string[] = [];
-  let waits = 0;
-  for (const profile of profiles) {
-    const answer = tenant.send(protocol.encode(profile));
-    // An artificial delay varies by 10%.
-    const sleep = server.clock.nextSleepMs((ms) => Math.abs(ms - WAIT_MS) <= WAIT_MS / 10);
-    const sleepMs = await Promise.race([sleep, answer.then(() => 0)]);
-    if (sleepMs > 0) waits++;
-    server.clock.advance(sleepMs);
-    const error = protocol.errorOf(await answer);
-    if (error) errors.push(error.info?.reason.toLowerCase() ?? error.message);
-  }
-  const arrivals = await tenant.arrivals();
-  const groups = await labelValues(tenant, "usage_group_received_decompressed_total", "usage_group");
-  return {
-    stored: isWriterDown ? [] : storedSamples(tenant),
-    errors,
-    lost: arrivals.map(({ reason }) => reason).filter((reason) => reason !== ""),
-    discarded: await labelValues(tenant, "discarded_samples_total", "reason"),
-    warnings: arrivals.flatMap(({ warnings }) =>
-      warnings.map((text) => /\((.*)\)$/u.exec(text)?.[1] ?? text),
-    ),
-    groups: groups.filter((group) => group !== "other"),
-    waits,
-  };
-}
-
-/** The labels that describe the profile type, or that tell which protocol was used. */
-const OWN_LABELS =
-  /^(?:__(?:name|profile_type|type|unit|period_type|period_unit|service_name|delta|otel)__|pyroscope_spy|service\.name)$/u;
-
-function storedSamples({ writer }: TestTenant): string[] {
-  return writer.columns.flatMap(sketchRows).flatMap(({ labels, samples }) => {
-    const shown = Object.entries(labels).filter(([name]) => !OWN_LABELS.test(name));
-    const series = `${labels["__name__"]}{${shown.map((pair) => pair.join("=")).join()}}`;
-    return samples.map(([stack, value]) => `${series} ${stack}=${value}`);
-  });
-}
-
-/** Returns the sorted values that a label has in the tenant's series of a metric. */
-async function labelValues({ name }: TestTenant, metric: string, label: string): Promise<string[]> {
-  const { body } = await server.registry.expose();
-  return body
-    .split("\n")
-    .filter((line) => line.startsWith(`pyroscope_${metric}{`) && line.includes(`tenant="${name}"`))
-    .map((line) => new RegExp(`${label}="([^"]*)"`, "u").exec(line)![1]!)
-    .sort();
+  return observe(server, protocol, { limits: { ...given, ...limits }, profiles, isWriterDown });
 }

@@ -46,7 +46,7 @@ export class PartFates {
   }
 
   get skipsAll(): boolean {
-    return this.#fates.values().every((fate) => fate === "skip");
+    return [...this.#fates.values()].every((fate) => fate === "skip");
   }
 
   /** Returns the fate of the sample at `position` in the profile. */

@@ -17,7 +17,7 @@ const DEFECT_WARNINGS = [
 export function reportedProfile({ profile: { labels }, outcome }: Prepared): ReportedProfile {
   if (outcome.type === "rejected") return { labels, explanation: outcome };
   const warnings = defectWarnings(outcome.counts);
-  if (outcome.metering?.fate === "strip" && outcome.batches.length > 0) warnings.push(STRIPPED_WARNING);
+  if (outcome.metering?.fate === "strip") warnings.push(STRIPPED_WARNING);
   const dropped = dropReason(outcome);
   return { labels, batches: outcome.batches, explanation: dropped && explainDrop(dropped), warnings };
 }

@@ -209,10 +209,10 @@ function wireError(error: ConnectError | undefined): WireError | undefined {
 }
 
 /** OTLP over HTTP answers with these statuses in the form of Connect, not with a `Status`. */
-const PLAIN_STATUSES = [401, 403, 413, 415, 500];
+const PLAIN_STATUSES = new Set([401, 403, 413, 415, 500]);
 
 function otlpError(answer: Answer, decode: (body: Uint8Array) => Status): WireError | undefined {
-  if (answer.status === 200 || PLAIN_STATUSES.includes(answer.status)) return connectError(answer);
+  if (answer.status === 200 || PLAIN_STATUSES.has(answer.status)) return connectError(answer);
   const { message, details } = decode(answer.body);
   return { message, info: details.map((any) => anyUnpack(any, ErrorInfoSchema)).find(Boolean) };
 }

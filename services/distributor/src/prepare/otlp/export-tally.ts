@@ -30,19 +30,22 @@ export class ExportTally {
   readonly #entries = new Map<string, ReportedProfile & { profileCount: number }>();
   /** The indexes of all rejected profiles, including those that the converter does not list. */
   readonly rejected = new Set<number>();
+  /** The indexes of the profiles that sampling has reduced to their totals. */
+  readonly stripped = new Set<number>();
   /** The number of profiles of which relabeling left nothing. */
   relabelDroppedCount = 0;
 
   addSkipped({ index, serviceName, why }: SkippedProfile): void {
     const labels = [{ name: "service_name", value: serviceName }];
     if (why === "dropped_by_relabel_rules") this.relabelDroppedCount++;
-    if (typeof why === "string") return this.addDropped(labels, why);
+    if (typeof why === "string") return this.addDropped(index, labels, why);
     this.rejected.add(index);
     this.#add(labels, { explanation: why });
   }
 
-  addDropped(labels: Labels, reason: DropReason): void {
-    this.#add(labels, { explanation: explainDrop(reason) });
+  addDropped(index: number, labels: Labels, reason: DropReason): void {
+    const warnings = this.stripped.has(index) ? [STRIPPED_WARNING] : [];
+    this.#add(labels, { explanation: explainDrop(reason), warnings });
   }
 
   addOverQuota(labels: Labels): void {

@@ -49,11 +49,12 @@ export class ExportJudge {
     const stored = labelsToStore(labels, verdict);
     if (stored === undefined) {
       if (verdict?.fate === "refuse") this.#tally.addOverQuota(labels);
-      else this.#tally.addDropped(labels, "dropped_by_sampling_rules");
+      else this.#tally.addDropped(index, labels, "dropped_by_sampling_rules");
       return "skip";
     }
+    if (verdict?.fate === "strip") this.#tally.stripped.add(index);
     if (!keepsSampleType(this.#rules.sampleType, stored, sampleType)) {
-      this.#tally.addDropped(labels, "dropped_by_sample_type_rules");
+      this.#tally.addDropped(index, labels, "dropped_by_sample_type_rules");
       return "skip";
     }
     return verdict?.fate === "strip" ? { totalLabels: stored } : "keep";

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, RejectedError, shorten } from "@hearth/errors";
+import { DomainError, RejectedError, shorten } from "@hearth/errors";
 import { parseSelector, type Label } from "@hearth/labels";
 
 /** The parsed `name` parameter of `/ingest`, which has the form `service{key=value,key=value}`. */
@@ -66,7 +66,7 @@ function valueOf(name: string, written: string): string {
     try {
       return parseSelector(`{value=${written}}`)[0]!.value;
     } catch (error) {
-      if (!(error instanceof InvalidArgumentError)) throw error;
+      if (!(error instanceof DomainError)) throw error;
     }
   } else if (!/^[~=]?"/u.test(written)) return written;
   throw problem(

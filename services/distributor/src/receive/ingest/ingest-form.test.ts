@@ -1,5 +1,5 @@
 import { expect, it } from "@jest/globals";
-import { InvalidArgumentError } from "@hearth/errors";
+import { RejectedError } from "@hearth/errors";
 import { ManualClock } from "@hearth/testing";
 import fc from "fast-check";
 
@@ -43,7 +43,7 @@ it("either parses or refuses a malformed form, and never stalls", async () => {
     fc.asyncProperty(fc.array(anyPiece), (pieces) =>
       parse(pieces).then(
         () => true,
-        (error: unknown) => error instanceof InvalidArgumentError,
+        (error: unknown) => error instanceof RejectedError,
       ),
     ),
     { examples: [[hugeHeader]], numRuns: 500 },

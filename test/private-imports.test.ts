@@ -11,6 +11,7 @@ const PUBLIC_SUBPATHS = new Set([
   "@bufbuild/protobuf/codegenv2",
   "@bufbuild/protobuf/wire",
   "@bufbuild/protobuf/wkt",
+  "ajv/dist/2020.js",
   "preact/hooks",
 ]);
 

@@ -28,8 +28,8 @@ const PRIVATE_IMPORTS = [
  * Connect exports the parts for writing transports and servers, but most of them do not follow
  * semantic versioning. Only the packages that build on these parts, and tests, may use them.
  */
-const CONNECT_PARTS = /^@connectrpc\/connect\/protocol(?:-connect|-grpc)?$/u;
-const CONNECT_PART_USERS = /^libs\/(?:rpc|server)\/|\.test\.ts$/u;
+const CONNECT_PARTS = /^@connectrpc\/connect\/protocol(?:-[\w-]+)?$/u;
+const CONNECT_PART_USERS = /^libs\/(?:rpc|server)\/|\btest\/|\.test\.ts$/u;
 
 /** Matches text that may be an import from inside a package. Only such files are worth parsing. */
 const SUBPATH = /"(?!\.|node:|@hearth\/)(?:@[\w.-]+\/)?[\w.-]+\/[^"\s]+"|node_modules\//u;

@@ -23,7 +23,7 @@ import type { DistributorMetrics } from "../metrics.ts";
 import type { StoreOutcome } from "../prepare/batch.ts";
 import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
-import { uploadIdOf, type PushedProfile } from "../prepare/pprof/index.ts";
+import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { seriesLabels, type PushedRecording } from "../prepare/recording/pushed-recording.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { numberProfileIds, profileIdsIn } from "@hearth/profile";
 import { RecentMap, type Clock } from "@hearth/runtime";
-import { uploadIdOf, type PushedProfile } from "../prepare/pprof/index.ts";
+import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { ProfileNumbers } from "./profile-numbers.ts";
 

@@ -1,5 +1,4 @@
 export {
-  uploadIdOf,
   type IngestHints,
   type PrepareInput,
   type PrepareLimits,

@@ -1,7 +1,7 @@
 // Screenshots are compared as thumbnails. Averaging over blocks of pixels hides how a particular
 // Chromium version smooths text, and keeps the baselines small. A thumbnail reveals changes in
 // layout and color, but not in single words or digits: tests must check those as text.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import type { Page } from "playwright-core";
@@ -17,7 +17,9 @@ const CHANNELS = 4;
 const UPDATE_HINT = "if the screenshot looks right, run npm run suite -- ui --update";
 
 export function screenshotPath(name: string): string {
-  return join(import.meta.dirname, "..", "screenshots", `${name}.png`);
+  const folder = join(import.meta.dirname, "..", "screenshots");
+  mkdirSync(folder, { recursive: true });
+  return join(folder, `${name}.png`);
 }
 
 /** Saves a screenshot in `test/ui/screenshots` for people to look at. */

@@ -12,7 +12,7 @@ import { applyIngestHints, isDotnet, timeOrFrom, withProfileName } from "./inges
 import { leftOut } from "./left-out.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
 import type { PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
-import { profileRejection } from "./rejection.ts";
+import { profileRejection } from "./profile-rejection.ts";
 import { readSampleLabels } from "./sample-labels.ts";
 import { renameSampleTypes, storedTypes } from "./sample-types.ts";
 import { selectSamples } from "./select-samples.ts";

@@ -1,21 +1,7 @@
-import { InvalidArgumentError, RejectedError, rejection, type Rejection } from "@hearth/errors";
-import { InvalidPprofError } from "@hearth/formats/mend";
+import { RejectedError } from "@hearth/errors";
 
 /**
  * Thrown when a profile could be read, but is invalid or violates one of its tenant's limits. No
  * part of the profile is stored.
  */
 export class ProfileRejectedError extends RejectedError {}
-
-/**
- * Says why a profile is rejected, given the error that ended its preparation.
- *
- * @throws `error` itself, if the profile is not at fault.
- */
-export function profileRejection(error: unknown): Rejection & { readonly isUnreadable: boolean } {
-  if (!(error instanceof InvalidArgumentError)) throw error;
-  // Decoders of protobuf serve more than profiles, so their errors state no reason.
-  const stated = error.rejection ?? rejection({ reason: "malformed_profile", problem: error.message });
-  const isInvalid = error instanceof ProfileRejectedError || error instanceof InvalidPprofError;
-  return { ...stated, isUnreadable: !isInvalid };
-}

@@ -1,0 +1,17 @@
+import { InvalidArgumentError, rejection, type Rejection } from "@hearth/errors";
+import { InvalidPprofError } from "@hearth/formats/mend";
+
+import { ProfileRejectedError } from "./rejection.ts";
+
+/**
+ * Says why a profile is rejected, given the error that ended its preparation.
+ *
+ * @throws `error` itself, if the profile is not at fault.
+ */
+export function profileRejection(error: unknown): Rejection & { readonly isUnreadable: boolean } {
+  if (!(error instanceof InvalidArgumentError)) throw error;
+  // Decoders of protobuf serve more than profiles, so their errors state no reason.
+  const stated = error.rejection ?? rejection({ reason: "malformed_profile", problem: error.message });
+  const isInvalid = error instanceof ProfileRejectedError || error instanceof InvalidPprofError;
+  return { ...stated, isUnreadable: !isInvalid };
+}

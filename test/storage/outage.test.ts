@@ -70,6 +70,6 @@ it("no message sends its reader to Hearth's log, except for errors that are alwa
     .filter((path) => !/\.test\.|^libs\/proto\//u.test(path))
     .flatMap((path) => readFileSync(join(root, path), "utf8").match(pointer) ?? []);
   expect(lines.map((line) => line.trim())).toEqual([
-    `internal_error: { remedy: "look for the cause in the server's log" },`,
+    `internal_error: "look for the cause in the server's log",`,
   ]);
 });

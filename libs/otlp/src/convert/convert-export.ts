@@ -23,7 +23,7 @@ import { LinkConverter } from "./link-converter.ts";
 import { PartFates, type JudgePart } from "./part-fates.ts";
 import type { ProfileKind } from "./profile-kind.ts";
 import { PayloadNumbering, profilePayload } from "./profile-payload.ts";
-import { SampleAttributes } from "./sample-attributes.ts";
+import { SampleAttributes, type SampleSeries } from "./sample-attributes.ts";
 import { sampleValue, type ValueRules } from "./sample-value.ts";
 import { ScopeLabels } from "./scope-labels.ts";
 import { countLongStrings } from "./string-converter.ts";
@@ -232,10 +232,9 @@ class ExportConverter {
   ): PartFates | undefined {
     const { judge } = this.#options;
     if (judge === undefined) return undefined;
-    const services: string[] = [];
-    for (let i = firstSample; i < endSample; i++)
-      services.push(profile.labels.serviceOf(this.#sampleAttributes.seriesOf(this.#attributesOf(i))));
-    return new PartFates({ ...profile, services }, judge);
+    const series: SampleSeries[] = [];
+    for (let i = firstSample; i < endSample; i++) series.push(this.#seriesOf(i));
+    return new PartFates({ ...profile, series }, judge);
   }
 
   #groupSamples(
@@ -252,7 +251,8 @@ class ExportConverter {
     };
     const groups = new Map<Labels, GroupBuilder>();
     for (let i = profile.firstSample; i < profile.endSample; i++) {
-      const fate = fates?.of(i - profile.firstSample) ?? "keep";
+      const position = i - profile.firstSample;
+      const fate = fates?.of(position) ?? "keep";
       if (fate === "skip") continue;
       const isKept = fate === "keep";
       const stacktrace = isKept ? this.#symbols.stacktrace(samples.stack[i]!) : 0;
@@ -260,7 +260,10 @@ class ExportConverter {
       const value = sampleValue(samples, i, rules);
       // A negative value would reduce a total, whereas it is dropped from a complete profile.
       if (!isKept && value < 0) continue;
-      const labels = isKept ? this.#labelsOf(i, kind, scopeLabels) : scopeLabels.prepared(fate.totalLabels);
+      if (isKept) this.#checkAttributeCount(i);
+      const labels = isKept
+        ? scopeLabels.labels(kind.name, fates?.series[position] ?? this.#seriesOf(i))
+        : scopeLabels.prepared(fate.totalLabels);
       if (value === 0 || labels === undefined) {
         if (value === 0) this.#counts.zeroSamples++;
         else this.#counts.relabelDroppedSamples++;
@@ -287,23 +290,25 @@ class ExportConverter {
     });
   }
 
-  #attributesOf(sample: number): Uint32Array {
+  #seriesOf(sample: number): SampleSeries {
     const { firstAttribute, attribute } = this.#exported.samples;
-    return attribute.subarray(firstAttribute[sample], firstAttribute[sample + 1]);
+    return this.#sampleAttributes.seriesOf(
+      attribute.subarray(firstAttribute[sample], firstAttribute[sample + 1]),
+    );
   }
 
-  #labelsOf(sample: number, kind: ProfileKind, scopeLabels: ScopeLabels): Labels | undefined {
-    const indexes = this.#attributesOf(sample);
+  #checkAttributeCount(sample: number): void {
+    const { firstAttribute } = this.#exported.samples;
+    const count = firstAttribute[sample + 1]! - firstAttribute[sample]!;
     const { maxAttributesPerSample } = this.#options.limits;
-    if (maxAttributesPerSample !== 0 && indexes.length > maxAttributesPerSample) {
+    if (maxAttributesPerSample !== 0 && count > maxAttributesPerSample) {
       throw new RejectedProfile({
         reason: "sample_labels_limit",
-        problem: `sample has ${indexes.length} attributes, and the limit is ${maxAttributesPerSample} (max_profile_stacktrace_sample_labels)`,
+        problem: `sample has ${count} attributes, and the limit is ${maxAttributesPerSample} (max_profile_stacktrace_sample_labels)`,
         setting: "-validation.max-profile-stacktrace-sample-labels",
         remedy: "send fewer attributes or raise the limit",
       });
     }
-    return scopeLabels.labels(kind.name, this.#sampleAttributes.seriesOf(indexes));
   }
 }
 

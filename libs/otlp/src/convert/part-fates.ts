@@ -1,6 +1,7 @@
 import type { Labels } from "@hearth/labels";
 import type { TypeAndUnit } from "@hearth/profile";
 import type { ProfileKind } from "./profile-kind.ts";
+import type { SampleSeries } from "./sample-attributes.ts";
 import type { ScopeLabels } from "./scope-labels.ts";
 
 /**
@@ -23,20 +24,22 @@ export type JudgePart = (part: ProfilePart) => PartFate;
 
 /** Holds the fate of each part of one profile. */
 export class PartFates {
+  /** The series of each sample. Finding it is costly, so the conversion reuses it. */
+  readonly series: readonly SampleSeries[];
   readonly #services: readonly string[];
   readonly #fates = new Map<string, PartFate>();
   /** The number of samples in the parts that are kept as they are. */
   readonly keptSampleCount: number = 0;
 
-  /** @param profile.services - the service of each of the profile's samples. */
   constructor(
-    profile: { index: number; kind: ProfileKind; labels: ScopeLabels; services: readonly string[] },
+    profile: { index: number; kind: ProfileKind; labels: ScopeLabels; series: readonly SampleSeries[] },
     judge: JudgePart,
   ) {
-    const { index, kind, labels, services } = profile;
-    this.#services = services;
+    const { index, kind, labels, series } = profile;
+    this.series = series;
+    this.#services = series.map((each) => labels.serviceOf(each));
     const counts = new Map<string, number>();
-    for (const service of services) counts.set(service, (counts.get(service) ?? 0) + 1);
+    for (const service of this.#services) counts.set(service, (counts.get(service) ?? 0) + 1);
     for (const [service, sampleCount] of counts) {
       const received = labels.receivedLabels(kind.name, service);
       const fate = judge({ index, labels: received, sampleType: kind.sampleType, sampleCount });

@@ -50,6 +50,7 @@ export class ScopeLabels {
   readonly #maxCount: number;
   readonly #prepareLabels: PrepareLabels;
   readonly #outcomes = new Map<string, Map<SampleSeries, Outcome>>();
+  readonly #received = new Map<string, Labels>();
   readonly #ofOwnLabels = new Map<Labels, Outcome>();
   readonly #byContent = new Map<string, Labels>();
   /**
@@ -113,7 +114,11 @@ export class ScopeLabels {
 
   /** Returns the labels that all samples of a service share, before the tenant's rules. */
   receivedLabels(profileName: string, serviceName: string): Labels {
-    return this.#build(profileName, serviceName, []).labels;
+    const key = `${profileName.length} ${profileName}${serviceName}`;
+    let labels = this.#received.get(key);
+    if (labels === undefined)
+      this.#received.set(key, (labels = this.#build(profileName, serviceName, []).labels));
+    return labels;
   }
 
   /** Works like {@link labels}, for a label set that the caller has built. */

@@ -15,16 +15,6 @@ export function checkRange({ offset, length }: ByteRange): void {
 }
 
 /**
- * Returns a copy of the given range of an object's bytes.
- *
- * @throws {DataLossError} if the range extends past the end of the object.
- */
-export function sliceRange(key: string, bytes: Uint8Array, { offset, length }: ByteRange): Uint8Array {
-  if (offset + length > bytes.length) throw rangeBeyondEnd(key, { offset, length });
-  return new Uint8Array(bytes.subarray(offset, offset + length));
-}
-
-/**
  * Creates the error for a read past the end of an object. This counts as data loss, because the
  * object is shorter than its metadata says.
  */

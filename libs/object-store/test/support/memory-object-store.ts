@@ -11,7 +11,7 @@ import {
   type ObjectStore,
   type PutOptions,
 } from "../../src/object-store.ts";
-import { checkRange, sliceRange } from "../../src/range.ts";
+import { checkRange, rangeBeyondEnd } from "../../src/range.ts";
 
 interface StoredObject {
   readonly bytes: Uint8Array<ArrayBuffer>;
@@ -40,7 +40,10 @@ export class MemoryObjectStore implements ObjectStore {
 
   async getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array> {
     checkRange(range);
-    return sliceRange(key, this.#object(key, signal).bytes, range);
+    const { bytes } = this.#object(key, signal);
+    const end = range.offset + range.length;
+    if (end > bytes.length) throw rangeBeyondEnd(key, range);
+    return new Uint8Array(bytes.subarray(range.offset, end));
   }
 
   async head(key: string, signal: AbortSignal): Promise<ObjectInfo> {

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { DataLossError } from "@hearth/errors";
 import {
   decodeJob,
@@ -80,13 +79,6 @@ export function* encodeState(capture: StateCapture): Generator<Uint8Array, void,
     frameCount++;
   }
   yield* frames(FRAME.end, [frameCount], (count, out) => out.integer(count));
-}
-
-/** Returns the hex-encoded SHA-256 hash of the state. */
-export function hashOfState(capture: StateCapture): string {
-  const hash = createHash("sha256");
-  for (const frame of encodeState(capture)) hash.update(frame);
-  return hash.digest("hex");
 }
 
 /**

@@ -17,7 +17,8 @@ import {
   STATE_VERSION,
 } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { encodeState, hashOfState, StateDecoder } from "../../src/state/snapshot-codec.ts";
+import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
+import { hashOfState } from "../support/hash-of-state.ts";
 import { dataset, START_MS, ulidAt, wireBlock } from "../support/blocks.ts";
 import { fuzzCommands, randomCommand } from "../support/fuzz-commands.ts";
 

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { encodeAddBlocks } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { hashOfState } from "../../src/state/snapshot-codec.ts";
+import { hashOfState } from "./hash-of-state.ts";
 import { seededRandom, type Random } from "@hearth/runtime";
 import { CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt, wireBlock } from "./blocks.ts";
 

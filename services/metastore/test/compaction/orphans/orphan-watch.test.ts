@@ -16,7 +16,8 @@ import {
 } from "../../../src/state/command-codec.ts";
 import type { CommandResult } from "../../../src/state/command-result.ts";
 import { MetastoreState } from "../../../src/state/metastore-state.ts";
-import { encodeState, hashOfState, StateDecoder } from "../../../src/state/snapshot-codec.ts";
+import { encodeState, StateDecoder } from "../../../src/state/snapshot-codec.ts";
+import { hashOfState } from "../../support/hash-of-state.ts";
 import { MAX_CANDIDATES, MAX_STEP_MS } from "../../../src/compaction/orphans/orphan-watch.ts";
 import { block, START_MS, ulidAt } from "../../support/blocks.ts";
 import { mergedBlocks } from "../../support/merged-blocks.ts";

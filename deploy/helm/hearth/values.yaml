@@ -24,7 +24,7 @@ pyroscope:
   tenantOverrides: {}
   # Threads for heavy work in each service. With 0, the number follows the CPU limit, or else the size of the node.
   workerThreads: 2
-  # Keeps Hearth from profiling itself.
+  # Has no effect, because Hearth does not profile itself.
   disableSelfProfile: true
   # The service account of all pods.
   serviceAccount:

@@ -57,7 +57,7 @@ export interface RaftGroupDeps<Result> extends StorageDeps {
   readonly observer: LogObserver;
   readonly transportObserver: TransportObserver;
   /**
-   * Returns the metastore's own RPC services, which are also served on the Raft port so that other
+   * Returns the application's RPC services, which are also served on the Raft port so that other
    * nodes can call them. This function runs when the port is opened.
    */
   readonly services: () => readonly ServiceRegistration[];
@@ -86,7 +86,7 @@ const STANDING_INTERVAL_MS = 2_000;
 const CHECK_INTERVAL_MS = 5_000;
 const READ_MAX_BYTES = 1024 * 1024;
 /**
- * The maximum request size for the metastore's own RPC services when they are called on the Raft
+ * The maximum request size for the application's RPC services when they are called on the Raft
  * port. The same limit applies on their regular port.
  */
 const SERVICE_READ_MAX_BYTES = 100 * 1024 * 1024;
@@ -96,9 +96,8 @@ const TRANSFER_TIMEOUT_MS = 1_000;
 const POLL_MS = 10;
 
 /**
- * Runs one node of the metastore's Raft group. This class manages the log and state on disk,
- * listens for peers, drives the Raft clock, and makes automatic membership changes while the node
- * is the leader.
+ * Runs one node of a Raft group. This class manages the log and state on disk, listens for peers,
+ * drives the Raft clock, and makes automatic membership changes while the node is the leader.
  *
  * A node without peers becomes the leader immediately, and needs neither a port nor clock ticks.
  */

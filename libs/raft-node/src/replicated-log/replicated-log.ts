@@ -1,6 +1,6 @@
 /**
- * A durable log of commands, and the state machine that applies them. The rest of the metastore
- * uses replication only through this interface.
+ * A durable log of commands, and the state machine that applies them. The metastore proposes
+ * commands and reads its state through this interface.
  */
 export interface ReplicatedLog<Result> {
   /**

@@ -902,7 +902,7 @@ export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 23);
 
 /**
- * See `Usage` in `@hearth/usage`.
+ * See `Usage` in `@hearth/analysis/usage`.
  *
  * @generated from message hearth.query.v1.GroupUsage
  */
@@ -992,7 +992,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
   lastMs: number;
 
   /**
-   * See `LabelTally` in `@hearth/usage`.
+   * See `LabelTally` in `@hearth/analysis/usage`.
    *
    * @generated from field: double shared_count = 7;
    */

@@ -11,4 +11,9 @@ describe("-target", () => {
       expect.stringContaining("-target=overrides-exporter starts nothing"),
     ]);
   });
+
+  it("says where ad hoc files are served, although that name starts nothing", () => {
+    expect(targetsOf(["ad-hoc-profiles"])).toEqual([]);
+    expect(targetWarnings(["ad-hoc-profiles"])).toEqual([expect.stringContaining("query frontend")]);
+  });
 });

@@ -18,7 +18,7 @@ export type Target = (typeof TARGETS)[number];
 
 /**
  * Maps each `-target` name that exists only in Pyroscope to the Hearth service that replaces it, or
- * to undefined if Hearth has no equivalent.
+ * to undefined if the name starts nothing.
  */
 const SUCCESSORS = {
   ingester: "segment-writer",
@@ -46,13 +46,16 @@ export function targetsOf(names: readonly (Target | OriginalTarget)[]): Target[]
  * handles it.
  */
 export function targetWarnings(names: readonly (Target | OriginalTarget)[]): string[] {
-  return names
-    .filter(isOriginal)
-    .map((name) =>
-      SUCCESSORS[name] === undefined
-        ? `-target=${name} starts nothing, because Hearth does not have this feature; you can remove it`
-        : `-target=${name} starts the ${SUCCESSORS[name]}, which does this job in Hearth; you can remove it if that runs elsewhere`,
-    );
+  return names.filter(isOriginal).map((name) => {
+    const successor = SUCCESSORS[name];
+    if (successor !== undefined)
+      return `-target=${name} starts the ${successor}, which does this job in Hearth; you can remove it if that runs elsewhere`;
+    const reason =
+      name === "ad-hoc-profiles"
+        ? "every query frontend serves ad hoc files"
+        : "Hearth does not have this feature";
+    return `-target=${name} starts nothing, because ${reason}; you can remove it`;
+  });
 }
 
 function isOriginal(name: string): name is OriginalTarget {

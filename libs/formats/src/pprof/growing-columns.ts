@@ -1,4 +1,4 @@
-import { grown, type Memory, WORD, type ExactColumn } from "@hearth/columns";
+import { grown, type Memory, type ExactColumn } from "@hearth/columns";
 import type { WireReader } from "@hearth/columns/protobuf";
 
 const TWO_32 = 2 ** 32;
@@ -190,10 +190,4 @@ export class Int64Builder {
   finish(): ExactColumn {
     return { low: this.#low.subarray(0, this.count), high: this.#high?.subarray(0, this.count) };
   }
-}
-
-/** Returns the signed value at `index` in a column built by {@link Int64Builder}. */
-export function int64ToBigInt(column: ExactColumn, index: number): bigint {
-  const low = column.low[index]!;
-  return BigInt(column.high?.[index] ?? 0) * BigInt(WORD) + BigInt(low);
 }

@@ -2,7 +2,6 @@ export { decodePprof, type DecodePprofOptions } from "./decode-pprof.ts";
 export { encodePprofJson } from "./encode-pprof-json.ts";
 export { encodePprof } from "./encode-pprof.ts";
 export { OTLP_EXPORT, recognizeForeignFormat, type ForeignFormat } from "./foreign-format.ts";
-export { int64ToBigInt } from "./growing-columns.ts";
 export {
   MAX_GZIP_OVERHEAD_BYTES,
   GzipError,

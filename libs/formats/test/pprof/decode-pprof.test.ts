@@ -1,11 +1,9 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { decodePprof } from "../../src/pprof/decode-pprof.ts";
-import { int64ToBigInt } from "../../src/pprof/growing-columns.ts";
+import { int64ToBigInt, toPlainProfile, type PlainProfile } from "./plain-profile.ts";
 import { UNKNOWN } from "../../src/pprof/pprof-profile.ts";
 import { ProtoWriter } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
-
-import { toPlainProfile, type PlainProfile } from "./plain-profile.ts";
 
 function decode(write: (out: ProtoWriter) => unknown): PlainProfile {
   const out = new ProtoWriter();

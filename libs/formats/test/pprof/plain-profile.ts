@@ -1,4 +1,4 @@
-import { int64ToBigInt } from "../../src/pprof/growing-columns.ts";
+import { WORD, type ExactColumn } from "@hearth/columns";
 import type { PprofProfile } from "../../src/pprof/pprof-profile.ts";
 
 /**
@@ -128,4 +128,10 @@ function range(start: number, end: number): number[] {
 
 function text(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
+}
+
+/** Returns the signed value at `index` in a decoded column. */
+export function int64ToBigInt(column: ExactColumn, index: number): bigint {
+  const low = column.low[index]!;
+  return BigInt(column.high?.[index] ?? 0) * BigInt(WORD) + BigInt(low);
 }

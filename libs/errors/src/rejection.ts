@@ -50,7 +50,7 @@ export interface Rejection {
   readonly dependency?: "object_storage";
 }
 
-/** What the code that raises an error states about it. */
+/** The facts that code provides when it raises an error. */
 export interface RejectionFacts extends Pick<Rejection, "reason" | "dependency"> {
   readonly problem: string;
   readonly setting?: string;

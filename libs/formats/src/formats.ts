@@ -2,7 +2,7 @@
 // can use it without loading the parsers.
 
 export interface FormatFacts {
-  /** What messages and the UI call the format. */
+  /** The format's name in messages and the UI. */
   readonly title: string;
   /** Other names that `format=` accepts. Any name also works as a file extension. */
   readonly aliases?: readonly string[];

@@ -10,7 +10,7 @@ const DEFAULT_PART_BYTES = 16 * 2 ** 20;
 
 export interface ReadOptions extends FormatHints {
   /**
-   * What the sender of an upload says about it. Without this, the values of formats that state no
+   * The sender's description of an upload. Without this, the values of formats that state no
    * unit stay plain counts. With it, they are CPU samples at 100 Hz unless it says otherwise.
    */
   readonly upload?: UploadFacts;

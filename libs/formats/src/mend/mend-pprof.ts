@@ -20,7 +20,7 @@ export interface MendOptions {
   readonly isQueryResult?: boolean | undefined;
 }
 
-/** What {@link mendPprof} has found and changed. */
+/** The findings and changes of {@link mendPprof}. */
 export interface Mended {
   readonly language: string;
   readonly truncatedStrings: number;

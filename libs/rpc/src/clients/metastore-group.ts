@@ -5,7 +5,7 @@ import type { Clock } from "@hearth/runtime";
 import type { ClosableTransport } from "../undici-transport.ts";
 import { Connection } from "./connection.ts";
 
-/** What the local metastore node knows about the other nodes of its group. */
+/** The local metastore node's view of the other nodes of its group. */
 export interface MetastorePeers {
   readonly peerNames: readonly string[];
   connectPeer(name: string): ClosableTransport;

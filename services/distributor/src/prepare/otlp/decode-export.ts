@@ -5,7 +5,7 @@ import { isGzip, OTLP_EXPORT, recognizeForeignFormat } from "@hearth/formats/ppr
 /** Encoding of an OTLP message. */
 export type ExportEncoding = "protobuf" | "json";
 
-/** What a body seems to be instead of an export, and what the sender should do. */
+/** Describes a body that is not an export, and tells the sender what to do. */
 interface Found {
   readonly name: string;
   readonly remedy: string;

@@ -3572,6 +3572,8 @@ components:
           format: int64
         options:
           $ref: "#/components/schemas/hearth.v1.AnalysisOptions"
+        filter:
+          $ref: "#/components/schemas/hearth.v1.SampleFilter"
     hearth.v1.AnalyzeProfileResponse:
       type: object
       properties:
@@ -3743,12 +3745,38 @@ components:
         value:
           type: number
           format: double
+    hearth.v1.Cause:
+      type: object
+      properties:
+        functionName:
+          type: string
+        callee:
+          type: string
+          description: The function outside the own code that accounts for most of the change. Empty if most
+            of it is in the function itself, or is spread over many callees.
+        file:
+          type: string
+          description: Empty or 0 if the profiles don't say. The line is the one that changed most, and refers
+            to the newer side.
+        line:
+          type: integer
+          minimum: 0
+        change:
+          type: number
+          format: double
+          description: The function's part of the finding's `change`, and its 95% interval.
+        changeLow:
+          type: number
+          format: double
+        changeHigh:
+          type: number
+          format: double
     hearth.v1.ChangeEvent:
       type: object
       properties:
         type:
           type: string
-          description: '"step" for a lasting change, or "spike" for a short rise.'
+          description: '"step" for a lasting change, "leak" for lasting growth, or "spike" for a short rise.'
         timeMs:
           type: number
           format: double
@@ -3764,10 +3792,18 @@ components:
           description: For a spike, this period is the spike itself.
         release:
           $ref: "#/components/schemas/hearth.v1.Release"
-          description: The release that arrived up to an hour before a lasting change.
+          description: The release that is responsible, without its `finding`. Set only for the verdicts
+            "slower" and "leak".
         isOver:
           type: boolean
           description: True for a spike, for a lasting change that was undone, and for the return that undid it.
+        finding:
+          $ref: "#/components/schemas/hearth.v1.Finding"
+          description: What changed in the code. If the verdict is "slower", "faster" or "leak", its `change`
+            is the event's headline number. Unset for spikes, and until the event has been checked.
+        coincidingRelease:
+          $ref: "#/components/schemas/hearth.v1.Release"
+          description: A release that arrived at about the same time, but is not known to be responsible.
     hearth.v1.ChangedSetting:
       type: object
       properties:
@@ -3789,6 +3825,9 @@ components:
           $ref: "#/components/schemas/hearth.v1.ComparedSelection"
         options:
           $ref: "#/components/schemas/hearth.v1.AnalysisOptions"
+        filter:
+          $ref: "#/components/schemas/hearth.v1.SampleFilter"
+          description: Applies to both sides.
     hearth.v1.CompareProfilesResponse:
       type: object
       properties:
@@ -3836,6 +3875,9 @@ components:
           $ref: "#/components/schemas/hearth.v1.AnalysisGraph"
         ownCode:
           $ref: "#/components/schemas/hearth.v1.OwnCode"
+        finding:
+          $ref: "#/components/schemas/hearth.v1.Finding"
+          description: Its `change` equals `same_work_change`, except for a leak. Unset if a side is empty.
     hearth.v1.ComparedCallPair:
       type: object
       properties:
@@ -3855,6 +3897,16 @@ components:
           type: number
           format: double
           description: The pair's contribution to the response's `same_work_change`.
+        sameWorkChangeLow:
+          type: number
+          format: double
+          description: The 95% interval of `same_work_change`.
+        sameWorkChangeHigh:
+          type: number
+          format: double
+        isSignificant:
+          type: boolean
+          description: Whether the change is too large to be noise.
     hearth.v1.ComparedFunction:
       type: object
       properties:
@@ -3878,6 +3930,16 @@ components:
           type: number
           format: double
           description: The change of the function's total for the same work, as a fraction of all of A.
+        sameWorkChangeLow:
+          type: number
+          format: double
+          description: The 95% interval of `same_work_change`.
+        sameWorkChangeHigh:
+          type: number
+          format: double
+        isSignificant:
+          type: boolean
+          description: Whether the change is too large to be noise.
     hearth.v1.ComparedSelection:
       type: object
       properties:
@@ -3944,6 +4006,78 @@ components:
         - DEBUG_INFO_STATE_MISSING
         - DEBUG_INFO_STATE_UPLOADED
         - DEBUG_INFO_STATE_NO_BUILD_ID
+    hearth.v1.Finding:
+      type: object
+      description: The result of comparing two sets of profiles per function, with the load taken out. See
+        docs/regressions.md.
+      properties:
+        verdict:
+          type: string
+          description: >-
+            One of:
+
+            - "slower": the same work costs more, and `causes` says where.
+
+            - "leak": the memory that a function holds keeps growing.
+
+            - "faster": the same work costs less, and `causes` says where.
+
+            - "unchanged": no function clearly changed.
+
+            - "uniform": the total changed evenly across the code, which usually means a change in
+            traffic.
+
+            - "mix": one part of the program grew as a whole, so it probably ran more often.
+
+            - "moved": cost moved between functions, and the sum is about the same.
+
+            - "unclear": too much changed to separate load from code.
+
+            - "too_early": there are not enough profiles yet.
+        summary:
+          type: string
+          description: The verdict in plain English. Function names are enclosed in backticks.
+        change:
+          type: number
+          format: double
+          description: "The headline number: the change in cost for the same work, as a fraction of the old
+            total. For a leak, it is the growth as a fraction of the old heap."
+        changeLow:
+          type: number
+          format: double
+          description: The 95% interval of `change`.
+        changeHigh:
+          type: number
+          format: double
+        loadChange:
+          type: number
+          format: double
+          description: How much more work was done, as measured by the code that did not change.
+        causes:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.Cause"
+          description: The functions that the verdict is about, the most certain one first.
+        relatedName:
+          type: string
+          description: For "mix", the function or endpoint under which everything grew. For "moved", the
+            function that lost the most.
+        smallestVisibleChange:
+          type: number
+          format: double
+          description: The smallest change that the comparison would have found in a small function, and in
+            the largest one, as fractions of the old total.
+        smallestVisibleChangeInLargest:
+          type: number
+          format: double
+        isSideBySide:
+          type: boolean
+          description: Whether both sides ran at the same time, as during a canary.
+        a:
+          $ref: "#/components/schemas/hearth.v1.ComparedSelection"
+          description: What was compared. Given these selections, `CompareProfiles` returns the same numbers.
+        b:
+          $ref: "#/components/schemas/hearth.v1.ComparedSelection"
     hearth.v1.FunctionTotal:
       type: object
       properties:
@@ -4186,6 +4320,9 @@ components:
           type: integer
           minimum: 0
           description: Returns only this many services, the most important ones. 0 returns all.
+        skipChecks:
+          type: boolean
+          description: Answers from the stored findings alone, without running the checks that are missing.
     hearth.v1.ListChangesResponse:
       type: object
       properties:
@@ -4208,6 +4345,10 @@ components:
         stepMs:
           type: number
           format: double
+        pendingChecks:
+          type: integer
+          minimum: 0
+          description: The number of checks that have not run yet, so that their findings are missing.
     hearth.v1.ListProcessesRequest:
       type: object
       properties: {}
@@ -4443,6 +4584,39 @@ components:
         timeMs:
           type: number
           format: double
+        finding:
+          $ref: "#/components/schemas/hearth.v1.Finding"
+          description: The comparison with the previous version. Unset if the release has not been checked yet.
+    hearth.v1.SampleFilter:
+      type: object
+      description: Selects a part of the samples. A sample must pass every field that is not empty.
+        Functions are named as in the answers of `AnalysisService`, or as they were stored.
+      properties:
+        withFunctions:
+          type: array
+          items:
+            type: string
+          description: Keeps the stacks that contain all of these functions.
+        withoutFunctions:
+          type: array
+          items:
+            type: string
+          description: Drops the stacks that contain any of these functions.
+        profileIds:
+          type: array
+          items:
+            type: string
+          description: The IDs that `ListProfiles` returns.
+        spanIds:
+          type: array
+          items:
+            type: string
+          description: 16 hexadecimal digits each.
+        traceIds:
+          type: array
+          items:
+            type: string
+          description: 32 hexadecimal digits each.
     hearth.v1.ServiceArrival:
       type: object
       properties:
@@ -4510,6 +4684,11 @@ components:
         hasRecurringSpikes:
           type: boolean
           description: True if similar spikes repeat, as with a scheduled job. They are not listed in `events`.
+        versionLabel:
+          type: string
+          description: The label that holds the service's version. Empty if it has none.
+        profileTypeId:
+          type: string
     hearth.v1.UnsymbolizedBinary:
       type: object
       properties:

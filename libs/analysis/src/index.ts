@@ -41,3 +41,7 @@ export {
 } from "./usage/label-totals.ts";
 export { VERSION_LABELS } from "./usage/version-labels.ts";
 export type { TimeGrid } from "./usage/usage.ts";
+export { sumCells, type Cell, type CellProfile, type LineTree } from "./cells/cell-profile.ts";
+export { functionIdentity } from "./names/function-identity.ts";
+export { identifyFunctions, selfByFunctionNode, type FunctionTree } from "./names/identify-functions.ts";
+export type { Estimate, Finding, FindingCause, Verdict } from "./regressions/finding.ts";

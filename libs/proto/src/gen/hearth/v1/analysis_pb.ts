@@ -4,13 +4,17 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { ComparedSelection, Finding, Release } from "./findings_pb.ts";
+import { file_hearth_v1_findings } from "./findings_pb.ts";
+import type { SampleFilter } from "./functions_pb.ts";
+import { file_hearth_v1_functions } from "./functions_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file hearth/v1/analysis.proto.
  */
 export const file_hearth_v1_analysis: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSKRAQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMigAEKD0FuYWx5c2lzT3B0aW9ucxIRCgltYXhfbm9kZXMYASABKAUSEAoIbWF4X3Jvd3MYAiABKAUSDgoGc2VhcmNoGAMgASgJEg0KBWZvY3VzGAQgAygJEhUKDWZ1bmN0aW9uX25hbWUYBSABKAkSEgoKb21pdF9ncmFwaBgGIAEoCCKJAwoWQW5hbHl6ZVByb2ZpbGVSZXNwb25zZRINCgV0b3RhbBgBIAEoARInCgVncmFwaBgCIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEisKCWZ1bmN0aW9ucxgDIAMoCzIYLmhlYXJ0aC52MS5GdW5jdGlvblRvdGFsEhYKDmZ1bmN0aW9uX2NvdW50GAQgASgNEiIKBWNhbGxzGAUgAygLMhMuaGVhcnRoLnYxLkNhbGxQYWlyEhIKCmNhbGxfY291bnQYBiABKA0SLQoNc2VsZl9ieV9vd25lchgHIAEoCzIWLmhlYXJ0aC52MS5Pd25lclRvdGFscxIPCgdtYXRjaGVkGAggASgBEikKB2NhbGxlcnMYCSABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIpCgdjYWxsZWVzGAogASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSJAoIb3duX2NvZGUYCyABKAsyEi5oZWFydGgudjEuT3duQ29kZSJqCg1BbmFseXNpc0dyYXBoEg0KBW5hbWVzGAEgAygJEg4KBm93bmVycxgCIAMoCRIOCgZwYXJlbnQYAyADKA0SDAoEbmFtZRgEIAMoDRIMCgRzZWxmGAUgAygBEg4KBnNlbGZfYhgGIAMoASJJCg1GdW5jdGlvblRvdGFsEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoASJICghDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEg0KBXZhbHVlGAQgASgBIk4KC093bmVyVG90YWxzEgsKA293bhgBIAEoARIPCgdsaWJyYXJ5GAIgASgBEhAKCHN0YW5kYXJkGAMgASgBEg8KB3J1bnRpbWUYBCABKAEiNgoHT3duQ29kZRIQCghwcmVmaXhlcxgBIAMoCRIZChFpbmZlcnJlZF9wcmVmaXhlcxgCIAMoCSKwAQoWQ29tcGFyZVByb2ZpbGVzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSJwoBYRgCIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhInCgFiGAMgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEisKB29wdGlvbnMYBCABKAsyGi5oZWFydGgudjEuQW5hbHlzaXNPcHRpb25zIkcKEUNvbXBhcmVkU2VsZWN0aW9uEhYKDmxhYmVsX3NlbGVjdG9yGAEgASgJEg0KBXN0YXJ0GAIgASgDEgsKA2VuZBgDIAEoAyKZBAoXQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2USIgoBYRgBIAEoCzIXLmhlYXJ0aC52MS5Db21wYXJlZFNpZGUSIgoBYhgCIAEoCzIXLmhlYXJ0aC52MS5Db21wYXJlZFNpZGUSKwoGc2NhbGVzGAMgASgLMhsuaGVhcnRoLnYxLkNvbXBhcmlzb25TY2FsZXMSFAoMdG90YWxfY2hhbmdlGAQgASgBEhMKC2xvYWRfY2hhbmdlGAUgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYBiABKAESFwoPdW5jaGFuZ2VkX3NoYXJlGAcgASgBEicKBWdyYXBoGAggASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSLgoJZnVuY3Rpb25zGAkgAygLMhsuaGVhcnRoLnYxLkNvbXBhcmVkRnVuY3Rpb24SFgoOZnVuY3Rpb25fY291bnQYCiABKA0SKgoFY2FsbHMYCyADKAsyGy5oZWFydGgudjEuQ29tcGFyZWRDYWxsUGFpchISCgpjYWxsX2NvdW50GAwgASgNEikKB2NhbGxlcnMYDSABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIpCgdjYWxsZWVzGA4gASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSJAoIb3duX2NvZGUYDyABKAsyEi5oZWFydGgudjEuT3duQ29kZSKXAQoMQ29tcGFyZWRTaWRlEg0KBXRvdGFsGAEgASgBEg0KBWxldmVsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEgoKY292ZXJlZF9tcxgEIAEoARIPCgdtYXRjaGVkGAUgASgBEi0KDXNlbGZfYnlfb3duZXIYBiABKAsyFi5oZWFydGgudjEuT3duZXJUb3RhbHMiPQoQQ29tcGFyaXNvblNjYWxlcxIMCgR3b3JrGAEgASgBEgwKBHJhdGUYAiABKAESDQoFc2hhcmUYAyABKAEiiwEKEENvbXBhcmVkRnVuY3Rpb24SDAoEbmFtZRgBIAEoCRINCgVvd25lchgCIAEoCRIOCgZzZWxmX2EYAyABKAESDgoGc2VsZl9iGAQgASgBEg8KB3RvdGFsX2EYBSABKAESDwoHdG90YWxfYhgGIAEoARIYChBzYW1lX3dvcmtfY2hhbmdlGAcgASgBInEKEENvbXBhcmVkQ2FsbFBhaXISDgoGY2FsbGVyGAEgASgJEg4KBmNhbGxlZRgCIAEoCRINCgVvd25lchgDIAEoCRIJCgFhGAQgASgBEgkKAWIYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoASJ4ChVHZXRMYWJlbFRvdGFsc1JlcXVlc3QSFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhYKDmxhYmVsX3NlbGVjdG9yGAIgASgJEg0KBXN0YXJ0GAMgASgDEgsKA2VuZBgEIAEoAxISCgptYXhfdmFsdWVzGAUgASgNInQKFkdldExhYmVsVG90YWxzUmVzcG9uc2USMgoNcHJvZmlsZV90eXBlcxgBIAMoCzIbLmhlYXJ0aC52MS5Qcm9maWxlVHlwZVVzYWdlEiYKBmxhYmVscxgCIAMoCzIWLmhlYXJ0aC52MS5MYWJlbFRvdGFscyKbAQoQUHJvZmlsZVR5cGVVc2FnZRIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSEAoIaXNfZ2F1Z2UYAiABKAgSDQoFdG90YWwYAyABKAESDQoFbGV2ZWwYBCABKAESFQoNcHJvZmlsZV9jb3VudBgFIAEoARISCgpjb3ZlcmVkX21zGAYgASgBEhMKC2ludGVydmFsX21zGAcgASgBIlwKC0xhYmVsVG90YWxzEgwKBG5hbWUYASABKAkSKgoGdmFsdWVzGAIgAygLMhouaGVhcnRoLnYxLkxhYmVsVmFsdWVUb3RhbBITCgt2YWx1ZV9jb3VudBgDIAEoDSJhCg9MYWJlbFZhbHVlVG90YWwSDQoFdmFsdWUYASABKAkSDQoFdG90YWwYAiABKAESDQoFbGV2ZWwYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoASKlAQoSTGlzdENoYW5nZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSFAoMc2VydmljZV9uYW1lGAUgASgJEhYKDmluY2x1ZGVfcG9pbnRzGAYgASgIEhQKDG1heF9zZXJ2aWNlcxgHIAEoDSKjAQoTTGlzdENoYW5nZXNSZXNwb25zZRIrCghzZXJ2aWNlcxgBIAMoCzIZLmhlYXJ0aC52MS5TZXJ2aWNlQ2hhbmdlcxIZCgxmbGVldF9jaGFuZ2UYAiABKAFIAIgBARIQCghpc19nYXVnZRgDIAEoCBIQCghzdGFydF9tcxgEIAEoARIPCgdzdGVwX21zGAUgASgBQg8KDV9mbGVldF9jaGFuZ2Ui+QIKDlNlcnZpY2VDaGFuZ2VzEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRINCgVsZXZlbBgCIAEoARIbCg5wcmV2aW91c19sZXZlbBgDIAEoAUgAiAEBEhoKDXBlcmlvZF9jaGFuZ2UYBCABKAFIAYgBARIhChRjaGFuZ2VfYWdhaW5zdF9mbGVldBgFIAEoAUgCiAEBEiYKBmV2ZW50cxgGIAMoCzIWLmhlYXJ0aC52MS5DaGFuZ2VFdmVudBIkCghyZWxlYXNlcxgHIAMoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg4KBnBvaW50cxgIIAMoARIXCg9wcmV2aW91c19wb2ludHMYCSADKAESEwoLaW50ZXJ2YWxfbXMYCiABKAESHAoUaGFzX3JlY3VycmluZ19zcGlrZXMYCyABKAhCEQoPX3ByZXZpb3VzX2xldmVsQhAKDl9wZXJpb2RfY2hhbmdlQhcKFV9jaGFuZ2VfYWdhaW5zdF9mbGVldCLNAQoLQ2hhbmdlRXZlbnQSDAoEdHlwZRgBIAEoCRIPCgd0aW1lX21zGAIgASgBEhQKDHRvdGFsX2NoYW5nZRgDIAEoARIpCgZiZWZvcmUYBCABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSKAoFYWZ0ZXIYBSABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSIwoHcmVsZWFzZRgGIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg8KB2lzX292ZXIYByABKAgiQQoOTWVhc3VyZWRQZXJpb2QSEAoIc3RhcnRfbXMYASABKAESDgoGZW5kX21zGAIgASgBEg0KBWxldmVsGAMgASgBIlQKB1JlbGVhc2USDQoFbGFiZWwYASABKAkSDwoHdmVyc2lvbhgCIAEoCRIYChBwcmV2aW91c192ZXJzaW9uGAMgASgJEg8KB3RpbWVfbXMYBCABKAEy+wIKD0FuYWx5c2lzU2VydmljZRJaCg5BbmFseXplUHJvZmlsZRIgLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlcXVlc3QaIS5oZWFydGgudjEuQW5hbHl6ZVByb2ZpbGVSZXNwb25zZSIDkAIBEl0KD0NvbXBhcmVQcm9maWxlcxIhLmhlYXJ0aC52MS5Db21wYXJlUHJvZmlsZXNSZXF1ZXN0GiIuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1Jlc3BvbnNlIgOQAgESWgoOR2V0TGFiZWxUb3RhbHMSIC5oZWFydGgudjEuR2V0TGFiZWxUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVzcG9uc2UiA5ACARJRCgtMaXN0Q2hhbmdlcxIdLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1JlcXVlc3QaHi5oZWFydGgudjEuTGlzdENoYW5nZXNSZXNwb25zZSIDkAIBYgZwcm90bzM");
+  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIokDChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlImoKDUFuYWx5c2lzR3JhcGgSDQoFbmFtZXMYASADKAkSDgoGb3duZXJzGAIgAygJEg4KBnBhcmVudBgDIAMoDRIMCgRuYW1lGAQgAygNEgwKBHNlbGYYBSADKAESDgoGc2VsZl9iGAYgAygBIkkKDUZ1bmN0aW9uVG90YWwSDAoEbmFtZRgBIAEoCRINCgVvd25lchgCIAEoCRIMCgRzZWxmGAMgASgBEg0KBXRvdGFsGAQgASgBIkgKCENhbGxQYWlyEg4KBmNhbGxlchgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDQoFb3duZXIYAyABKAkSDQoFdmFsdWUYBCABKAEiTgoLT3duZXJUb3RhbHMSCwoDb3duGAEgASgBEg8KB2xpYnJhcnkYAiABKAESEAoIc3RhbmRhcmQYAyABKAESDwoHcnVudGltZRgEIAEoASI2CgdPd25Db2RlEhAKCHByZWZpeGVzGAEgAygJEhkKEWluZmVycmVkX3ByZWZpeGVzGAIgAygJItkBChZDb21wYXJlUHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRInCgFhGAIgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYAyABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SKwoHb3B0aW9ucxgEIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciK+BAoXQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2USIgoBYRgBIAEoCzIXLmhlYXJ0aC52MS5Db21wYXJlZFNpZGUSIgoBYhgCIAEoCzIXLmhlYXJ0aC52MS5Db21wYXJlZFNpZGUSKwoGc2NhbGVzGAMgASgLMhsuaGVhcnRoLnYxLkNvbXBhcmlzb25TY2FsZXMSFAoMdG90YWxfY2hhbmdlGAQgASgBEhMKC2xvYWRfY2hhbmdlGAUgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYBiABKAESFwoPdW5jaGFuZ2VkX3NoYXJlGAcgASgBEicKBWdyYXBoGAggASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSLgoJZnVuY3Rpb25zGAkgAygLMhsuaGVhcnRoLnYxLkNvbXBhcmVkRnVuY3Rpb24SFgoOZnVuY3Rpb25fY291bnQYCiABKA0SKgoFY2FsbHMYCyADKAsyGy5oZWFydGgudjEuQ29tcGFyZWRDYWxsUGFpchISCgpjYWxsX2NvdW50GAwgASgNEikKB2NhbGxlcnMYDSABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIpCgdjYWxsZWVzGA4gASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSJAoIb3duX2NvZGUYDyABKAsyEi5oZWFydGgudjEuT3duQ29kZRIjCgdmaW5kaW5nGBAgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmcilwEKDENvbXBhcmVkU2lkZRINCgV0b3RhbBgBIAEoARINCgVsZXZlbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhIKCmNvdmVyZWRfbXMYBCABKAESDwoHbWF0Y2hlZBgFIAEoARItCg1zZWxmX2J5X293bmVyGAYgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzIj0KEENvbXBhcmlzb25TY2FsZXMSDAoEd29yaxgBIAEoARIMCgRyYXRlGAIgASgBEg0KBXNoYXJlGAMgASgBIuABChBDb21wYXJlZEZ1bmN0aW9uEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDgoGc2VsZl9hGAMgASgBEg4KBnNlbGZfYhgEIAEoARIPCgd0b3RhbF9hGAUgASgBEg8KB3RvdGFsX2IYBiABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgHIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgIIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCSABKAESFgoOaXNfc2lnbmlmaWNhbnQYCiABKAgixgEKEENvbXBhcmVkQ2FsbFBhaXISDgoGY2FsbGVyGAEgASgJEg4KBmNhbGxlZRgCIAEoCRINCgVvd25lchgDIAEoCRIJCgFhGAQgASgBEgkKAWIYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgHIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCCABKAESFgoOaXNfc2lnbmlmaWNhbnQYCSABKAgieAoVR2V0TGFiZWxUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSEgoKbWF4X3ZhbHVlcxgFIAEoDSJ0ChZHZXRMYWJlbFRvdGFsc1Jlc3BvbnNlEjIKDXByb2ZpbGVfdHlwZXMYASADKAsyGy5oZWFydGgudjEuUHJvZmlsZVR5cGVVc2FnZRImCgZsYWJlbHMYAiADKAsyFi5oZWFydGgudjEuTGFiZWxUb3RhbHMimwEKEFByb2ZpbGVUeXBlVXNhZ2USFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhAKCGlzX2dhdWdlGAIgASgIEg0KBXRvdGFsGAMgASgBEg0KBWxldmVsGAQgASgBEhUKDXByb2ZpbGVfY291bnQYBSABKAESEgoKY292ZXJlZF9tcxgGIAEoARITCgtpbnRlcnZhbF9tcxgHIAEoASJcCgtMYWJlbFRvdGFscxIMCgRuYW1lGAEgASgJEioKBnZhbHVlcxgCIAMoCzIaLmhlYXJ0aC52MS5MYWJlbFZhbHVlVG90YWwSEwoLdmFsdWVfY291bnQYAyABKA0iYQoPTGFiZWxWYWx1ZVRvdGFsEg0KBXZhbHVlGAEgASgJEg0KBXRvdGFsGAIgASgBEg0KBWxldmVsGAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAEiugEKEkxpc3RDaGFuZ2VzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhQKDHNlcnZpY2VfbmFtZRgFIAEoCRIWCg5pbmNsdWRlX3BvaW50cxgGIAEoCBIUCgxtYXhfc2VydmljZXMYByABKA0SEwoLc2tpcF9jaGVja3MYCCABKAgiuwEKE0xpc3RDaGFuZ2VzUmVzcG9uc2USKwoIc2VydmljZXMYASADKAsyGS5oZWFydGgudjEuU2VydmljZUNoYW5nZXMSGQoMZmxlZXRfY2hhbmdlGAIgASgBSACIAQESEAoIaXNfZ2F1Z2UYAyABKAgSEAoIc3RhcnRfbXMYBCABKAESDwoHc3RlcF9tcxgFIAEoARIWCg5wZW5kaW5nX2NoZWNrcxgGIAEoDUIPCg1fZmxlZXRfY2hhbmdlIqkDCg5TZXJ2aWNlQ2hhbmdlcxIUCgxzZXJ2aWNlX25hbWUYASABKAkSDQoFbGV2ZWwYAiABKAESGwoOcHJldmlvdXNfbGV2ZWwYAyABKAFIAIgBARIaCg1wZXJpb2RfY2hhbmdlGAQgASgBSAGIAQESIQoUY2hhbmdlX2FnYWluc3RfZmxlZXQYBSABKAFIAogBARImCgZldmVudHMYBiADKAsyFi5oZWFydGgudjEuQ2hhbmdlRXZlbnQSJAoIcmVsZWFzZXMYByADKAsyEi5oZWFydGgudjEuUmVsZWFzZRIOCgZwb2ludHMYCCADKAESFwoPcHJldmlvdXNfcG9pbnRzGAkgAygBEhMKC2ludGVydmFsX21zGAogASgBEhwKFGhhc19yZWN1cnJpbmdfc3Bpa2VzGAsgASgIEhUKDXZlcnNpb25fbGFiZWwYDCABKAkSFwoPcHJvZmlsZV90eXBlX2lkGA0gASgJQhEKD19wcmV2aW91c19sZXZlbEIQCg5fcGVyaW9kX2NoYW5nZUIXChVfY2hhbmdlX2FnYWluc3RfZmxlZXQiogIKC0NoYW5nZUV2ZW50EgwKBHR5cGUYASABKAkSDwoHdGltZV9tcxgCIAEoARIUCgx0b3RhbF9jaGFuZ2UYAyABKAESKQoGYmVmb3JlGAQgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEigKBWFmdGVyGAUgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEiMKB3JlbGVhc2UYBiABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIPCgdpc19vdmVyGAcgASgIEiMKB2ZpbmRpbmcYCCABKAsyEi5oZWFydGgudjEuRmluZGluZxIuChJjb2luY2lkaW5nX3JlbGVhc2UYCSABKAsyEi5oZWFydGgudjEuUmVsZWFzZSJBCg5NZWFzdXJlZFBlcmlvZBIQCghzdGFydF9tcxgBIAEoARIOCgZlbmRfbXMYAiABKAESDQoFbGV2ZWwYAyABKAEy+wIKD0FuYWx5c2lzU2VydmljZRJaCg5BbmFseXplUHJvZmlsZRIgLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlcXVlc3QaIS5oZWFydGgudjEuQW5hbHl6ZVByb2ZpbGVSZXNwb25zZSIDkAIBEl0KD0NvbXBhcmVQcm9maWxlcxIhLmhlYXJ0aC52MS5Db21wYXJlUHJvZmlsZXNSZXF1ZXN0GiIuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1Jlc3BvbnNlIgOQAgESWgoOR2V0TGFiZWxUb3RhbHMSIC5oZWFydGgudjEuR2V0TGFiZWxUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVzcG9uc2UiA5ACARJRCgtMaXN0Q2hhbmdlcxIdLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1JlcXVlc3QaHi5oZWFydGgudjEuTGlzdENoYW5nZXNSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_hearth_v1_findings, file_hearth_v1_functions]);
 
 /**
  * @generated from message hearth.v1.AnalyzeProfileRequest
@@ -42,6 +46,11 @@ export type AnalyzeProfileRequest = Message<"hearth.v1.AnalyzeProfileRequest"> &
    * @generated from field: hearth.v1.AnalysisOptions options = 5;
    */
   options?: AnalysisOptions | undefined;
+
+  /**
+   * @generated from field: hearth.v1.SampleFilter filter = 6;
+   */
+  filter?: SampleFilter | undefined;
 };
 
 /**
@@ -392,6 +401,13 @@ export type CompareProfilesRequest = Message<"hearth.v1.CompareProfilesRequest">
    * @generated from field: hearth.v1.AnalysisOptions options = 4;
    */
   options?: AnalysisOptions | undefined;
+
+  /**
+   * Applies to both sides.
+   *
+   * @generated from field: hearth.v1.SampleFilter filter = 5;
+   */
+  filter?: SampleFilter | undefined;
 };
 
 /**
@@ -400,33 +416,6 @@ export type CompareProfilesRequest = Message<"hearth.v1.CompareProfilesRequest">
  */
 export const CompareProfilesRequestSchema: GenMessage<CompareProfilesRequest> = /*@__PURE__*/
   messageDesc(file_hearth_v1_analysis, 8);
-
-/**
- * @generated from message hearth.v1.ComparedSelection
- */
-export type ComparedSelection = Message<"hearth.v1.ComparedSelection"> & {
-  /**
-   * @generated from field: string label_selector = 1;
-   */
-  labelSelector: string;
-
-  /**
-   * @generated from field: int64 start = 2;
-   */
-  start: bigint;
-
-  /**
-   * @generated from field: int64 end = 3;
-   */
-  end: bigint;
-};
-
-/**
- * Describes the message hearth.v1.ComparedSelection.
- * Use `create(ComparedSelectionSchema)` to create a new message.
- */
-export const ComparedSelectionSchema: GenMessage<ComparedSelection> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 9);
 
 /**
  * @generated from message hearth.v1.CompareProfilesResponse
@@ -512,6 +501,13 @@ export type CompareProfilesResponse = Message<"hearth.v1.CompareProfilesResponse
    * @generated from field: hearth.v1.OwnCode own_code = 15;
    */
   ownCode?: OwnCode | undefined;
+
+  /**
+   * Its `change` equals `same_work_change`, except for a leak. Unset if a side is empty.
+   *
+   * @generated from field: hearth.v1.Finding finding = 16;
+   */
+  finding?: Finding | undefined;
 };
 
 /**
@@ -519,7 +515,7 @@ export type CompareProfilesResponse = Message<"hearth.v1.CompareProfilesResponse
  * Use `create(CompareProfilesResponseSchema)` to create a new message.
  */
 export const CompareProfilesResponseSchema: GenMessage<CompareProfilesResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 10);
+  messageDesc(file_hearth_v1_analysis, 9);
 
 /**
  * @generated from message hearth.v1.ComparedSide
@@ -563,7 +559,7 @@ export type ComparedSide = Message<"hearth.v1.ComparedSide"> & {
  * Use `create(ComparedSideSchema)` to create a new message.
  */
 export const ComparedSideSchema: GenMessage<ComparedSide> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 11);
+  messageDesc(file_hearth_v1_analysis, 10);
 
 /**
  * Multiply a value of B by one of these factors to compare it with a value of A.
@@ -598,7 +594,7 @@ export type ComparisonScales = Message<"hearth.v1.ComparisonScales"> & {
  * Use `create(ComparisonScalesSchema)` to create a new message.
  */
 export const ComparisonScalesSchema: GenMessage<ComparisonScales> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 12);
+  messageDesc(file_hearth_v1_analysis, 11);
 
 /**
  * @generated from message hearth.v1.ComparedFunction
@@ -640,6 +636,25 @@ export type ComparedFunction = Message<"hearth.v1.ComparedFunction"> & {
    * @generated from field: double same_work_change = 7;
    */
   sameWorkChange: number;
+
+  /**
+   * The 95% interval of `same_work_change`.
+   *
+   * @generated from field: double same_work_change_low = 8;
+   */
+  sameWorkChangeLow: number;
+
+  /**
+   * @generated from field: double same_work_change_high = 9;
+   */
+  sameWorkChangeHigh: number;
+
+  /**
+   * Whether the change is too large to be noise.
+   *
+   * @generated from field: bool is_significant = 10;
+   */
+  isSignificant: boolean;
 };
 
 /**
@@ -647,7 +662,7 @@ export type ComparedFunction = Message<"hearth.v1.ComparedFunction"> & {
  * Use `create(ComparedFunctionSchema)` to create a new message.
  */
 export const ComparedFunctionSchema: GenMessage<ComparedFunction> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 13);
+  messageDesc(file_hearth_v1_analysis, 12);
 
 /**
  * @generated from message hearth.v1.ComparedCallPair
@@ -684,6 +699,25 @@ export type ComparedCallPair = Message<"hearth.v1.ComparedCallPair"> & {
    * @generated from field: double same_work_change = 6;
    */
   sameWorkChange: number;
+
+  /**
+   * The 95% interval of `same_work_change`.
+   *
+   * @generated from field: double same_work_change_low = 7;
+   */
+  sameWorkChangeLow: number;
+
+  /**
+   * @generated from field: double same_work_change_high = 8;
+   */
+  sameWorkChangeHigh: number;
+
+  /**
+   * Whether the change is too large to be noise.
+   *
+   * @generated from field: bool is_significant = 9;
+   */
+  isSignificant: boolean;
 };
 
 /**
@@ -691,7 +725,7 @@ export type ComparedCallPair = Message<"hearth.v1.ComparedCallPair"> & {
  * Use `create(ComparedCallPairSchema)` to create a new message.
  */
 export const ComparedCallPairSchema: GenMessage<ComparedCallPair> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 14);
+  messageDesc(file_hearth_v1_analysis, 13);
 
 /**
  * @generated from message hearth.v1.GetLabelTotalsRequest
@@ -732,7 +766,7 @@ export type GetLabelTotalsRequest = Message<"hearth.v1.GetLabelTotalsRequest"> &
  * Use `create(GetLabelTotalsRequestSchema)` to create a new message.
  */
 export const GetLabelTotalsRequestSchema: GenMessage<GetLabelTotalsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 15);
+  messageDesc(file_hearth_v1_analysis, 14);
 
 /**
  * @generated from message hearth.v1.GetLabelTotalsResponse
@@ -758,7 +792,7 @@ export type GetLabelTotalsResponse = Message<"hearth.v1.GetLabelTotalsResponse">
  * Use `create(GetLabelTotalsResponseSchema)` to create a new message.
  */
 export const GetLabelTotalsResponseSchema: GenMessage<GetLabelTotalsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 16);
+  messageDesc(file_hearth_v1_analysis, 15);
 
 /**
  * @generated from message hearth.v1.ProfileTypeUsage
@@ -807,7 +841,7 @@ export type ProfileTypeUsage = Message<"hearth.v1.ProfileTypeUsage"> & {
  * Use `create(ProfileTypeUsageSchema)` to create a new message.
  */
 export const ProfileTypeUsageSchema: GenMessage<ProfileTypeUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 17);
+  messageDesc(file_hearth_v1_analysis, 16);
 
 /**
  * @generated from message hearth.v1.LabelTotals
@@ -838,7 +872,7 @@ export type LabelTotals = Message<"hearth.v1.LabelTotals"> & {
  * Use `create(LabelTotalsSchema)` to create a new message.
  */
 export const LabelTotalsSchema: GenMessage<LabelTotals> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 18);
+  messageDesc(file_hearth_v1_analysis, 17);
 
 /**
  * @generated from message hearth.v1.LabelValueTotal
@@ -879,7 +913,7 @@ export type LabelValueTotal = Message<"hearth.v1.LabelValueTotal"> & {
  * Use `create(LabelValueTotalSchema)` to create a new message.
  */
 export const LabelValueTotalSchema: GenMessage<LabelValueTotal> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 19);
+  messageDesc(file_hearth_v1_analysis, 18);
 
 /**
  * @generated from message hearth.v1.ListChangesRequest
@@ -931,6 +965,13 @@ export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
    * @generated from field: uint32 max_services = 7;
    */
   maxServices: number;
+
+  /**
+   * Answers from the stored findings alone, without running the checks that are missing.
+   *
+   * @generated from field: bool skip_checks = 8;
+   */
+  skipChecks: boolean;
 };
 
 /**
@@ -938,7 +979,7 @@ export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
  * Use `create(ListChangesRequestSchema)` to create a new message.
  */
 export const ListChangesRequestSchema: GenMessage<ListChangesRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 20);
+  messageDesc(file_hearth_v1_analysis, 19);
 
 /**
  * @generated from message hearth.v1.ListChangesResponse
@@ -974,6 +1015,13 @@ export type ListChangesResponse = Message<"hearth.v1.ListChangesResponse"> & {
    * @generated from field: double step_ms = 5;
    */
   stepMs: number;
+
+  /**
+   * The number of checks that have not run yet, so that their findings are missing.
+   *
+   * @generated from field: uint32 pending_checks = 6;
+   */
+  pendingChecks: number;
 };
 
 /**
@@ -981,7 +1029,7 @@ export type ListChangesResponse = Message<"hearth.v1.ListChangesResponse"> & {
  * Use `create(ListChangesResponseSchema)` to create a new message.
  */
 export const ListChangesResponseSchema: GenMessage<ListChangesResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 21);
+  messageDesc(file_hearth_v1_analysis, 20);
 
 /**
  * @generated from message hearth.v1.ServiceChanges
@@ -1055,6 +1103,18 @@ export type ServiceChanges = Message<"hearth.v1.ServiceChanges"> & {
    * @generated from field: bool has_recurring_spikes = 11;
    */
   hasRecurringSpikes: boolean;
+
+  /**
+   * The label that holds the service's version. Empty if it has none.
+   *
+   * @generated from field: string version_label = 12;
+   */
+  versionLabel: string;
+
+  /**
+   * @generated from field: string profile_type_id = 13;
+   */
+  profileTypeId: string;
 };
 
 /**
@@ -1062,14 +1122,14 @@ export type ServiceChanges = Message<"hearth.v1.ServiceChanges"> & {
  * Use `create(ServiceChangesSchema)` to create a new message.
  */
 export const ServiceChangesSchema: GenMessage<ServiceChanges> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 22);
+  messageDesc(file_hearth_v1_analysis, 21);
 
 /**
  * @generated from message hearth.v1.ChangeEvent
  */
 export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
   /**
-   * "step" for a lasting change, or "spike" for a short rise.
+   * "step" for a lasting change, "leak" for lasting growth, or "spike" for a short rise.
    *
    * @generated from field: string type = 1;
    */
@@ -1102,7 +1162,8 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
   after?: MeasuredPeriod | undefined;
 
   /**
-   * The release that arrived up to an hour before a lasting change.
+   * The release that is responsible, without its `finding`. Set only for the verdicts "slower" and
+   * "leak".
    *
    * @generated from field: hearth.v1.Release release = 6;
    */
@@ -1114,6 +1175,21 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
    * @generated from field: bool is_over = 7;
    */
   isOver: boolean;
+
+  /**
+   * What changed in the code. If the verdict is "slower", "faster" or "leak", its `change` is the
+   * event's headline number. Unset for spikes, and until the event has been checked.
+   *
+   * @generated from field: hearth.v1.Finding finding = 8;
+   */
+  finding?: Finding | undefined;
+
+  /**
+   * A release that arrived at about the same time, but is not known to be responsible.
+   *
+   * @generated from field: hearth.v1.Release coinciding_release = 9;
+   */
+  coincidingRelease?: Release | undefined;
 };
 
 /**
@@ -1121,7 +1197,7 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
  * Use `create(ChangeEventSchema)` to create a new message.
  */
 export const ChangeEventSchema: GenMessage<ChangeEvent> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 23);
+  messageDesc(file_hearth_v1_analysis, 22);
 
 /**
  * @generated from message hearth.v1.MeasuredPeriod
@@ -1148,41 +1224,7 @@ export type MeasuredPeriod = Message<"hearth.v1.MeasuredPeriod"> & {
  * Use `create(MeasuredPeriodSchema)` to create a new message.
  */
 export const MeasuredPeriodSchema: GenMessage<MeasuredPeriod> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 24);
-
-/**
- * @generated from message hearth.v1.Release
- */
-export type Release = Message<"hearth.v1.Release"> & {
-  /**
-   * The label that holds the version, such as "version" or "service_git_ref".
-   *
-   * @generated from field: string label = 1;
-   */
-  label: string;
-
-  /**
-   * @generated from field: string version = 2;
-   */
-  version: string;
-
-  /**
-   * @generated from field: string previous_version = 3;
-   */
-  previousVersion: string;
-
-  /**
-   * @generated from field: double time_ms = 4;
-   */
-  timeMs: number;
-};
-
-/**
- * Describes the message hearth.v1.Release.
- * Use `create(ReleaseSchema)` to create a new message.
- */
-export const ReleaseSchema: GenMessage<Release> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 25);
+  messageDesc(file_hearth_v1_analysis, 23);
 
 /**
  * Tells which code uses a resource, and how that has changed. Query frontends serve this API under

@@ -1,0 +1,42 @@
+/**
+ * A call tree with source positions, in columns. Node 0 is a virtual root, and parents come before
+ * their children. Siblings differ in their function or in their line.
+ */
+export interface LineTree {
+  /** The name and file of each function, as stored. A file is empty if it is unknown. */
+  readonly names: readonly string[];
+  readonly files: readonly string[];
+  readonly parent: ArrayLike<number>;
+  /** The function of each node, as an index into `names` and `files`. */
+  readonly name: ArrayLike<number>;
+  /** The line of each node, or 0 if it is unknown. */
+  readonly line: ArrayLike<number>;
+}
+
+/** The sum of the profiles that one group of instances recorded in one time bucket. */
+export interface Cell {
+  /** The values of the labels that the query grouped by. Absent labels are left out. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** Instances are spread over a few slots by a hash, so that a large fleet has few cells. */
+  readonly slot: number;
+  readonly startMs: number;
+  /** A profile counts once, even if sample labels split it into several series. */
+  readonly profileCount: number;
+  /** Self values in sparse form: node `nodes[i]` has `values[i]`. A node may occur twice. */
+  readonly nodes: ArrayLike<number>;
+  readonly values: ArrayLike<number>;
+}
+
+/** Cells that share one tree. No two cells have the same labels, slot and start. */
+export interface CellProfile {
+  readonly tree: LineTree;
+  readonly cells: readonly Cell[];
+}
+
+/** Returns the self value of each node of the tree, summed over the cells. */
+export function sumCells(tree: LineTree, cells: readonly Cell[]): Float64Array {
+  const self = new Float64Array(tree.parent.length);
+  for (const { nodes, values } of cells)
+    for (let i = 0; i < nodes.length; i++) self[nodes[i]!]! += values[i]!;
+  return self;
+}

@@ -70,14 +70,28 @@ browserTest("assets are compressed and immutable, and the page has a strict poli
   );
 });
 
-browserTest("a view needs only three assets before it asks for data, label totals first", async (ui) => {
-  const names = requestsOf(await ui.open("service?service=checkout"))
-    .map((request) => new URL(request.url()).pathname.replace(/^.*\/|-\w+/gu, ""))
-    .filter((name) => name !== "mark.svg");
-  expect(names.slice(0, names.indexOf("GetLabelTotals")).sort()).toEqual([
-    "archivo.woff2",
-    "main.css",
-    "main.js",
-    "service",
-  ]);
+browserTest("the page lists every asset that its view needs before it asks for data", async (ui) => {
+  // Hold back the statistics, whose arrival starts the loading of other views.
+  const labelsAsked = Promise.withResolvers<void>();
+  const page = await ui.open("service?service=checkout", {
+    prepare: async (opening) => {
+      opening.on("request", (request) => request.url().endsWith("GetLabelTotals") && labelsAsked.resolve());
+      await opening.route("**/GetProfileStats", (route) => labelsAsked.promise.then(() => route.continue()));
+    },
+  });
+  const html = await (await fetch(page.url())).text();
+  const names = requestsOf(page).map((request) => new URL(request.url()).pathname.replace(/^.*\//u, ""));
+  const before = names.slice(1, names.indexOf("GetLabelTotals"));
+  expect(before.filter((name) => !html.includes(name) && name !== "GetProfileStats")).toEqual([]);
+  expect(before.filter((name) => name.endsWith(".js")).length).toBeLessThanOrEqual(5);
+});
+
+browserTest("a view whose script is gone after an upgrade offers to reload the page", async (ui) => {
+  ui.allowErrors(/status of 404/u);
+  const page = await ui.open("");
+  await page.route("**/server-view-*.js", (route) => route.fulfill({ status: 404 }), { times: 1 });
+  await page.getByRole("link", { name: "Server" }).click();
+  expect(await page.innerText("[role=alert]")).toContain("may have been upgraded");
+  await page.getByRole("button", { name: "Reload the page" }).click();
+  await page.getByRole("heading", { name: "Processes" }).waitFor();
 });

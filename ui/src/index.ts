@@ -1,5 +1,5 @@
 // These exports are for the server. The browser's entry point is main.tsx.
-export { VIEW_PATHS } from "./address/address.ts";
+export { VIEW_PATHS, viewAt } from "./address/address.ts";
 export { PYROSCOPE_PATHS } from "./address/pyroscope-links.ts";
 export { OPERATOR_PAGES, type ServedPages } from "./api/served-pages.ts";
 export type { UiConfig } from "./api/ui-config.ts";

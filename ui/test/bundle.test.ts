@@ -17,7 +17,16 @@ it("a packaged bundle loads without sources, and stays within the size budgets",
   const { files, manifest } = await new BundleLoader(join(dir, "image")).latest();
   const gzippedBytes = (name: string): number => files.get(`${name}.gz`)!.length;
 
-  expect(gzippedBytes(manifest.script)).toBeLessThanOrEqual(60_000);
+  for (const [view, scripts] of Object.entries(manifest.viewScripts)) {
+    const firstLoad = [manifest.script, ...scripts];
+    expect(firstLoad.reduce((sum, name) => sum + gzippedBytes(name), 0)).toBeLessThanOrEqual(60_000);
+    // Only the start page is part of the main script.
+    expect([view, scripts.length > 0]).toEqual([view, view !== "services"]);
+    // A script that the page does not list would be missing from the sum, and cost a round trip.
+    const code = firstLoad.map((name) => Buffer.from(files.get(name)!).toString()).join("\n");
+    const imported = [...code.matchAll(/(?:from|import)"\.\/([^"]+)"/gu)].map(([, name]) => name);
+    expect(firstLoad).toEqual(expect.arrayContaining(imported));
+  }
   expect(gzippedBytes(manifest.style)).toBeLessThanOrEqual(10_000);
   expect(files.get(manifest.font)?.length).toBeLessThanOrEqual(50_000);
   expect([...files.keys()].filter((name) => !/-[A-Z\d]{8}\./u.test(name))).toEqual([]);

@@ -56,7 +56,10 @@ async function timeLoad(page: Page, path: string): Promise<number> {
 
 const { files, manifest } = await buildBundle(join(import.meta.dirname, "../../../ui"), "package");
 const kilobytes = (name: string): number => (files.get(`${name}.gz`) ?? files.get(name)!).length / 1000;
-report("script, gzipped", [kilobytes(manifest.script)], "60 kB");
+for (const [view, scripts] of Object.entries(manifest.viewScripts)) {
+  const total = [manifest.script, ...scripts].reduce((sum, name) => sum + kilobytes(name), 0);
+  report(`scripts of ${view}, gzipped`, [total], "60 kB");
+}
 report("style, gzipped", [kilobytes(manifest.style)], "10 kB");
 report("font", [kilobytes(manifest.font)], "50 kB");
 

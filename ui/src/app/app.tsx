@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from "preact";
-import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
+import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
 import { loadConfig, useConfig } from "../api/config.ts";
@@ -12,7 +12,7 @@ import { useNow, useRangeText } from "../time/use-time-range.ts";
 import { Header } from "./header.tsx";
 import { ServerWarning } from "./server-warning.tsx";
 import { TenantRequired } from "./tenant.tsx";
-import { VIEWS } from "./views.ts";
+import { preloadCommonViews, VIEWS } from "./views.ts";
 import "./app.css";
 
 export function App(): VNode {
@@ -66,6 +66,8 @@ function CurrentView(): ComponentChildren {
 /** Shows its children once the default time range is known, and only if the range is valid. */
 function WithTimeRange({ children }: { readonly children: ComponentChildren }): VNode {
   const stats = useQuery(["profile stats"], loadProfileStats);
+  // By the time the statistics arrive, the current view has the scripts that it needs.
+  useEffect(() => (stats.data ? preloadCommonViews() : undefined), [stats.data]);
   // Ignore the lookback limit. The server trims a range that starts too far back, so an old link
   // can still show the part of its range that is within the limit.
   const problem = rangeProblem(useRangeText(), useNow(), { ...useConfig(), maxQueryLookbackMs: 0 });

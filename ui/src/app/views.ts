@@ -1,10 +1,7 @@
 import type { ComponentType } from "preact";
 
 import type { View } from "../address/address.ts";
-import { CompareView } from "../compare/compare-view.tsx";
-import { FileView } from "../file/file-view.tsx";
-import { ServerView } from "../server/server-view.tsx";
-import { ServiceView } from "../service/service-view.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { ServicesView } from "../services/services-view.tsx";
 
 export interface ViewDefinition {
@@ -13,6 +10,17 @@ export interface ViewDefinition {
   readonly usesTimeRange: boolean;
   /** If true, the view fits the window and each pane scrolls by itself. Ignored on phones. */
   readonly fillsWindow: boolean;
+}
+
+const ServiceView = onDemand(async () => (await import("../service/service-view.tsx")).ServiceView);
+const CompareView = onDemand(async () => (await import("../compare/compare-view.tsx")).CompareView);
+const FileView = onDemand(async () => (await import("../file/file-view.tsx")).FileView);
+const ServerView = onDemand(async () => (await import("../server/server-view.tsx")).ServerView);
+
+/** Loads the views that most visits lead to, so that a click on a link does not wait for them. */
+export function preloadCommonViews(): void {
+  ServiceView.preload();
+  CompareView.preload();
 }
 
 export const VIEWS: Readonly<Record<View, ViewDefinition>> = {

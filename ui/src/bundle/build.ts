@@ -1,10 +1,11 @@
 import { stat } from "node:fs/promises";
-import { basename } from "node:path";
+import { basename, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { brotliCompress, gzip } from "node:zlib";
 
-import { build, stop, type BuildOptions, type OutputFile, type Plugin } from "esbuild";
+import { build, stop, type BuildOptions, type Metafile, type OutputFile, type Plugin } from "esbuild";
 
+import type { View } from "../address/address.ts";
 import type { Bundle, Manifest } from "./bundle.ts";
 
 export interface Build extends Bundle {
@@ -18,6 +19,15 @@ const OTHER_ENTRY_POINTS = [
   "src/operator/operator.tsx",
   "src/styles/mark.svg",
 ];
+
+/** The modules that `app/views.ts` loads on demand. The page preloads that of its own view. */
+const VIEW_MODULES: Readonly<Record<View, string | undefined>> = {
+  services: undefined,
+  service: "src/service/service-view.tsx",
+  compare: "src/compare/compare-view.tsx",
+  file: "src/file/file-view.tsx",
+  status: "src/server/server-view.tsx",
+};
 
 const OPTIONS = {
   outdir: "dist",
@@ -52,9 +62,15 @@ export async function buildBundle(packageDir: string, mode: "development" | "pac
     const main = await build({
       ...options,
       entryPoints: [MAIN],
+      splitting: true,
+      metafile: true,
+      plugins: [...options.plugins, keepMainTogether(packageDir)],
       define: { WORKER_SCRIPT: JSON.stringify(nameOf(others.outputFiles, "worker.js")) },
     });
-    const outputs = [...main.outputFiles, ...others.outputFiles];
+    // The main style sheet includes the styles of everything that is loaded on demand.
+    const isUsed = ({ path }: OutputFile): boolean =>
+      !path.includes(".css") || basename(path).startsWith("main-");
+    const outputs = [...main.outputFiles.filter(isUsed), ...others.outputFiles];
     const files = new Map<string, Uint8Array>();
     for (const { path, contents } of outputs) {
       const name = basename(path);
@@ -63,7 +79,7 @@ export async function buildBundle(packageDir: string, mode: "development" | "pac
       files.set(`${name}.gz`, await promisify(gzip)(contents, { level: 9 }));
       if (mode === "package") files.set(`${name}.br`, await promisify(brotliCompress)(contents));
     }
-    return { files, manifest: manifestOf(outputs), inputs };
+    return { files, manifest: manifestOf(outputs, main.metafile), inputs };
   } finally {
     // Otherwise, esbuild's child process would stay in memory for as long as the server runs.
     await stop();
@@ -85,9 +101,47 @@ function recordTimes(times: Map<string, number>): Plugin {
   };
 }
 
-function manifestOf(outputs: readonly OutputFile[]): Manifest {
+/**
+ * esbuild makes a chunk for each set of entry points that share code, which would cut the main
+ * script into dozens of files. To prevent that, every module that is loaded on demand gets a
+ * wrapper that also imports the main script. All entry points then share all of it, in one chunk.
+ */
+function keepMainTogether(packageDir: string): Plugin {
+  const namespace = "on-demand";
   return {
-    script: nameOf(outputs, "main.js"),
+    name: "keep-main-together",
+    setup: (plugin) => {
+      plugin.onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) =>
+        kind === "dynamic-import"
+          ? { namespace, path: relative(packageDir, join(resolveDir, path)) }
+          : undefined,
+      );
+      plugin.onLoad({ filter: /./, namespace }, ({ path }) => ({
+        contents: `import "./${MAIN}"; export * from ${JSON.stringify(`./${path}`)};`,
+        resolveDir: packageDir,
+      }));
+    },
+  };
+}
+
+/** Returns the script that contains a module, followed by the scripts that it imports. */
+function scriptsFor(module: string | undefined, { outputs }: Metafile): string[] {
+  const found = Object.entries(outputs).filter(([, { inputs }]) => module !== undefined && module in inputs);
+  const paths = new Set(found.map(([path]) => path));
+  for (const path of paths)
+    for (const each of outputs[path]!.imports) if (each.kind === "import-statement") paths.add(each.path);
+  return [...paths].map((path) => basename(path));
+}
+
+function manifestOf(outputs: readonly OutputFile[], metafile: Metafile): Manifest {
+  const [script = ""] = scriptsFor(MAIN, metafile);
+  const viewScripts = Object.entries(VIEW_MODULES).map(([view, module]) => [
+    view,
+    scriptsFor(module, metafile).filter((name) => name !== script),
+  ]);
+  return {
+    script,
+    viewScripts: Object.fromEntries(viewScripts) as Manifest["viewScripts"],
     style: nameOf(outputs, "main.css"),
     font: nameOf(outputs, "archivo.woff2"),
     icon: nameOf(outputs, "mark.svg"),

@@ -1,3 +1,5 @@
+import type { View } from "../address/address.ts";
+
 /** The URL of the assets, relative to the base path. */
 export const ASSET_PATH = "ui/assets";
 
@@ -14,6 +16,8 @@ export interface Bundle {
 /** The file names of the assets that the UI's page and the operator pages link to. */
 export interface Manifest {
   readonly script: string;
+  /** The scripts that each view needs in addition to `script`. */
+  readonly viewScripts: Readonly<Record<View, readonly string[]>>;
   readonly style: string;
   readonly font: string;
   readonly icon: string;

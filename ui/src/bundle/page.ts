@@ -1,3 +1,4 @@
+import type { View } from "../address/address.ts";
 import { ASSET_PATH, type Manifest } from "./bundle.ts";
 
 /** Forbids inline scripts and styles, `eval`, framing, and all requests to other origins. */
@@ -16,15 +17,18 @@ export const CONTENT_SECURITY_POLICY = [
 /**
  * Renders the HTML page that all views share.
  *
+ * @param view - the view whose scripts the browser should load along with the main script.
  * @param baseHref - the URL of the UI's root, escaped for HTML. It must end with a slash.
  * @param config - a `UiConfig` as JSON, escaped for HTML. It lets the UI load its data one round
  *   trip earlier. If it is empty, the UI requests the configuration instead.
  */
 export function renderUiPage(
-  { script, style, font, icon }: Manifest,
-  baseHref: string,
-  config: string,
+  { script, viewScripts, style, font, icon }: Manifest,
+  { view, baseHref, config }: { view: View | undefined; baseHref: string; config: string },
 ): string {
+  const preloads = (view ? viewScripts[view] : []).map(
+    (name) => `<link rel="modulepreload" href="${ASSET_PATH}/${name}">\n`,
+  );
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -36,7 +40,7 @@ export function renderUiPage(
 <link rel="preload" href="${ASSET_PATH}/${font}" as="font" type="font/woff2" crossorigin>
 ${config === "" ? '<link rel="preload" href="ui/config" as="fetch" crossorigin>\n' : ""}<link rel="stylesheet" href="${ASSET_PATH}/${style}">
 <script type="module" src="${ASSET_PATH}/${script}"></script>
-</head>
+${preloads.join("")}</head>
 <body data-config="${config}"><noscript>Hearth needs JavaScript to show profiles.</noscript></body>
 </html>
 `;

@@ -6,6 +6,7 @@ import { useProfileStats } from "../api/profile-stats.ts";
 import { useQuery } from "../api/use-query.ts";
 import { ArrivalsStrip } from "../arrivals/arrivals-strip.tsx";
 import { every } from "../browser/clock.ts";
+import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
@@ -14,7 +15,6 @@ import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
 import { serviceTable } from "../export/tables.ts";
 import { typeParam } from "../format/profile-types.ts";
 import { formatDuration } from "../format/times.ts";
-import { FirstProfile } from "../onboarding/first-profile.tsx";
 import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
 import { fetchOverview, type LoadedOverview } from "./fetch-overview.ts";
 import { matchesSearch, sortRows } from "./overview.ts";
@@ -31,6 +31,8 @@ import "./services.css";
  */
 const REFRESHES_PER_RANGE = 90;
 const MIN_REFRESH_MS = 10_000;
+
+const FirstProfile = onDemand(async () => (await import("../onboarding/first-profile.tsx")).FirstProfile);
 
 export function ServicesView(): VNode {
   return useProfileStats()?.hasProfiles === false ? <FirstProfile /> : <ServiceList />;

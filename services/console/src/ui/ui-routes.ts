@@ -12,6 +12,7 @@ import {
   PYROSCOPE_PATHS,
   renderUiPage,
   VIEW_PATHS,
+  viewAt,
   type Bundle,
   type UiConfig,
 } from "@hearth/ui";
@@ -51,12 +52,13 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
       const withSlash = path === "" ? redirectToSlash(request.url) : undefined;
       if (withSlash !== undefined) return reply.redirect(withSlash);
       const { manifest } = await options.loader.latest();
+      const config = escapeHtml(pageConfig(request, options));
       return reply
         .type("text/html; charset=utf-8")
         .header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
         .header("Referrer-Policy", "same-origin")
         .header("X-Content-Type-Options", "nosniff")
-        .send(renderUiPage(manifest, escapeHtml(baseHref), escapeHtml(pageConfig(request, options))));
+        .send(renderUiPage(manifest, { view: viewAt(path), baseHref: escapeHtml(baseHref), config }));
     });
   }
 }

@@ -1,7 +1,15 @@
 import { WireWriter } from "@hearth/columns/protobuf";
 
+import type { Frame } from "./frames.ts";
 import type { Profiler, ValueType } from "./profilers.ts";
-import type { Sample } from "./sampler.ts";
+
+export interface PprofSample {
+  /** The leaf comes first. */
+  readonly frames: readonly Frame[];
+  /** One value for each of the profiler's sample types. */
+  readonly values: readonly number[];
+  readonly labels?: Readonly<Record<string, string>>;
+}
 
 /** Field numbers of `google.v1.Profile`. */
 const FIELD = {
@@ -16,54 +24,64 @@ const FIELD = {
   period: 12,
 };
 
-/** The shop has only a few hundred distinct strings, so each one is encoded once. */
-const encodedStrings = new Map<string, Uint8Array>();
+/** The shop has only about a thousand names and files, so each one is encoded once. */
+const encodedSymbols = new Map<string, Uint8Array>();
 
-/** Encodes the profile of a pod that uses `cores` cores. */
-export function encodePprof(
-  profiler: Profiler,
-  samples: readonly Sample[],
-  { cores, unixMs }: { cores: number; unixMs: number },
-): Uint8Array {
-  const out = new WireWriter(16_384);
-  // Function names come first in the string table. A name's index then doubles as the ID of its
-  // function and of its location.
+export function encodePprof(profiler: Profiler, samples: readonly PprofSample[], unixMs: number): Uint8Array {
+  const out = new WireWriter(32_768);
   const strings = new Map([["", 0]]);
   const indexOf = (text: string): number => strings.get(text) ?? strings.set(text, strings.size).size - 1;
   const writeValueType = (field: number, { type, unit }: ValueType): void =>
-    writePair(out, field, [indexOf(type), indexOf(unit)]);
+    writeNumbers(out, field, [indexOf(type), indexOf(unit)]);
 
-  for (const { frames, share } of samples) {
-    const values = profiler.sampleTypes.map(({ perCore }) => Math.round(perCore * cores * share));
+  const locations = new Map<Frame, number>();
+  for (const { frames } of samples)
+    for (const frame of frames) if (!locations.has(frame)) locations.set(frame, locations.size + 1);
+  writeSymbols(out, locations, indexOf);
+  const symbolCount = strings.size;
+
+  for (const { frames, values, labels = {} } of samples) {
     const sample = out.begin(FIELD.sample);
-    writePacked(out, 1, frames.map(indexOf));
+    const locationIds = frames.map((frame) => locations.get(frame) ?? 0);
+    writePacked(out, 1, locationIds);
     writePacked(out, 2, values);
+    for (const label of Object.entries(labels)) writeNumbers(out, 3, label.map(indexOf));
     out.end(sample);
   }
-  for (let id = 1; id < strings.size; id++) writeSymbol(out, id);
   for (const type of profiler.sampleTypes) writeValueType(FIELD.sampleType, type);
   writeValueType(FIELD.periodType, profiler.periodType);
   out.number(FIELD.period, profiler.period);
   out.int64(FIELD.time, BigInt(unixMs) * 1_000_000n);
   out.number(FIELD.duration, profiler.intervalMs * 1e6);
-  for (const text of strings.keys()) out.bytes(FIELD.string, utf8(text));
+  for (const [text, index] of strings)
+    out.bytes(FIELD.string, index < symbolCount ? encodeSymbol(text) : Buffer.from(text));
   return out.finish();
 }
 
-function writeSymbol(out: WireWriter, id: number): void {
-  writePair(out, FIELD.function, [id, id]);
-  const location = out.begin(FIELD.location);
-  out.number(1, id);
-  const lineNumber = 0;
-  writePair(out, 4, [id, lineNumber]);
-  out.end(location);
+function writeSymbols(
+  out: WireWriter,
+  locations: ReadonlyMap<Frame, number>,
+  indexOf: (text: string) => number,
+): void {
+  const functions = new Map<number, number>();
+  for (const [{ name, file, line }, locationId] of locations) {
+    const [nameIndex, fileIndex] = [indexOf(name), indexOf(file)];
+    // Python functions in different files may have the same name.
+    const key = nameIndex * 2 ** 15 + fileIndex;
+    const functionId = functions.get(key) ?? functions.size + 1;
+    if (!functions.has(key)) writeNumbers(out, FIELD.function, [functionId, nameIndex, 0, fileIndex]);
+    functions.set(key, functionId);
+    const location = out.begin(FIELD.location);
+    out.number(1, locationId);
+    writeNumbers(out, 4, [functionId, line]);
+    out.end(location);
+  }
 }
 
-/** Writes a message whose fields 1 and 2 are numbers. */
-function writePair(out: WireWriter, field: number, [first, second]: readonly [number, number]): void {
+/** Writes a message whose first fields are numbers. */
+function writeNumbers(out: WireWriter, field: number, numbers: readonly number[]): void {
   const message = out.begin(field);
-  out.number(1, first);
-  out.number(2, second);
+  numbers.forEach((value, index) => out.number(index + 1, value));
   out.end(message);
 }
 
@@ -73,10 +91,10 @@ function writePacked(out: WireWriter, field: number, values: readonly number[]):
   out.end(list);
 }
 
-function utf8(text: string): Uint8Array {
-  const known = encodedStrings.get(text);
+function encodeSymbol(text: string): Uint8Array {
+  const known = encodedSymbols.get(text);
   if (known !== undefined) return known;
   const bytes = Buffer.from(text);
-  encodedStrings.set(text, bytes);
+  encodedSymbols.set(text, bytes);
   return bytes;
 }

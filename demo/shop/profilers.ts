@@ -9,6 +9,8 @@ export interface ValueType {
 interface SampleType extends ValueType {
   /** The sum of the sample values in one profile, for a pod that uses one core. */
   readonly perCore: number;
+  /** The live heap does not follow the load, and only the live heap shows a leak. */
+  readonly isLiveHeap?: boolean;
 }
 
 /** Describes one kind of profile that an SDK sends. */
@@ -24,7 +26,7 @@ export interface Profiler {
    * Returns a factor that turns a stack trace's share of the CPU time into its weight in this kind
    * of profile. A factor of 0 leaves the stack trace out.
    */
-  readonly weigh: (frames: readonly string[]) => number;
+  readonly weigh: (names: readonly string[]) => number;
 }
 
 // Real SDKs send a profile every 10 to 60 seconds. Longer intervals let the demo load quickly. Two
@@ -66,8 +68,8 @@ const mutex: Profiler = {
 };
 
 const liveHeap = [
-  { type: "inuse_objects", unit: "count", perCore: 9e5 },
-  { type: "inuse_space", unit: "bytes", perCore: 1.6e8 },
+  { type: "inuse_objects", unit: "count", perCore: 9e5, isLiveHeap: true },
+  { type: "inuse_space", unit: "bytes", perCore: 1.6e8, isLiveHeap: true },
 ];
 const goAllocations = [
   { type: "alloc_objects", unit: "count", perCore: 1.5e8 },
@@ -81,7 +83,8 @@ const javaAllocations = [
 export const PROFILERS: Record<Language, readonly Profiler[]> = {
   go: [cpu, memory([...goAllocations, ...liveHeap]), goroutines, mutex],
   java: [cpu, memory(javaAllocations)],
-  node: [cpu, memory(liveHeap)],
+  // The Node.js SDK measures CPU time with its wall-clock profiler.
+  node: [{ ...cpu, periodType: { type: "wall", unit: "nanoseconds" } }, memory(liveHeap)],
   python: [cpu],
   rust: [cpu],
 };

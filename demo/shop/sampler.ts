@@ -1,8 +1,6 @@
-import type { Profiler } from "./profilers.ts";
-import type { Stack } from "./stacks.ts";
-
 export interface Sample {
-  readonly frames: readonly string[];
+  /** Function names, leaf first. */
+  readonly names: readonly string[];
   /** The sample's value as a fraction of the total of a profile from the old release. */
   readonly share: number;
 }
@@ -10,7 +8,7 @@ export interface Sample {
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /**
- * Picks the stack traces for the profiles of one release.
+ * Picks the stack traces for the profiles of one pod.
  *
  * A few dozen random samples per profile would make comparisons noisy. The sampler therefore lines
  * up the stack traces by weight and picks at even distances (systematic sampling). The starting
@@ -20,15 +18,9 @@ export class Sampler {
   readonly #stacks: readonly Sample[];
   readonly #distance: number;
 
-  constructor(stacks: readonly Stack[], profiler: Profiler, release: "oldShare" | "newShare") {
-    const oldTotal = stacks.reduce((sum, stack) => sum + stack.oldShare * profiler.weigh(stack.frames), 0);
-    this.#stacks = stacks
-      .map((stack) => ({
-        frames: stack.frames,
-        share: (stack[release] * profiler.weigh(stack.frames)) / oldTotal,
-      }))
-      .filter(({ share }) => share > 0);
-    this.#distance = this.#stacks.reduce((sum, { share }) => sum + share, 0) / profiler.samplesPerProfile;
+  constructor(stacks: readonly Sample[], samplesPerProfile: number) {
+    this.#stacks = stacks;
+    this.#distance = stacks.reduce((sum, { share }) => sum + share, 0) / samplesPerProfile;
   }
 
   /**
@@ -39,10 +31,10 @@ export class Sampler {
     const start = index * GOLDEN_RATIO + phase;
     const samples: Sample[] = [];
     let position = start - Math.floor(start);
-    for (const { frames, share } of this.#stacks) {
+    for (const { names, share } of this.#stacks) {
       position += share / this.#distance;
       const hitCount = Math.floor(position);
-      if (hitCount > 0) samples.push({ frames, share: hitCount * this.#distance });
+      if (hitCount > 0) samples.push({ names, share: hitCount * this.#distance });
       position -= hitCount;
     }
     return samples;

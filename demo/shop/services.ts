@@ -19,6 +19,13 @@ export interface Service {
   readonly rollout?: { readonly version: string; readonly minutes: readonly number[] };
   /** A factor that applies to this service on top of the daily load curve. */
   readonly loadAt?: (minute: number) => number;
+  /**
+   * A leak in the new release. `name` is the function that allocates the memory, and `perHour` is
+   * the growth as a fraction of the old live heap.
+   */
+  readonly leak?: { readonly name: string; readonly perHour: number };
+  /** Maps handlers to the names of their spans. Samples below a handler get span labels. */
+  readonly endpoints?: Readonly<Record<string, string>>;
 }
 
 export const SERVICES: readonly Service[] = [
@@ -67,6 +74,11 @@ export const SERVICES: readonly Service[] = [
     version: "3.0.7",
     // Release 3.1.0 is harmless.
     rollout: { version: "3.1.0", minutes: [-258, -234] },
+    endpoints: {
+      "shop/cart/internal/store.(*Carts).Get": "cart.v1.Carts/Get",
+      "shop/cart/internal/store.(*Carts).Put": "cart.v1.Carts/Put",
+      "shop/cart/internal/merge.Guest": "cart.v1.Carts/Merge",
+    },
   },
   {
     name: "image-resizer",
@@ -76,10 +88,28 @@ export const SERVICES: readonly Service[] = [
     version: "0.9.2",
     loadAt: (minute) => 1 + 0.1 * wave(minute, 84),
   },
-  { name: "storefront", language: "node", namespace: "web", cores: 3.3, version: "12.3.0" },
+  {
+    name: "storefront",
+    language: "node",
+    namespace: "web",
+    cores: 3.3,
+    version: "12.3.0",
+    // Release 12.4.0 is harmless, but a sale brings 40% more requests just as it arrives.
+    rollout: { version: "12.4.0", minutes: [-74, -72] },
+    loadAt: (minute) => (minute > -73 ? 1.4 : 1),
+  },
   { name: "gateway", language: "go", namespace: "platform", cores: 1.6, version: "1.92.0" },
   { name: "inventory", language: "java", namespace: "supply", cores: 1.3, version: "4.9.3" },
-  { name: "payments", language: "go", namespace: "money", cores: 0.95, version: "5.4.1" },
+  {
+    name: "payments",
+    language: "go",
+    namespace: "money",
+    cores: 0.95,
+    version: "5.4.1",
+    // Release 5.5.0 never forgets an idempotency key.
+    rollout: { version: "5.5.0", minutes: [-152, -150] },
+    leak: { name: "shop/payments/internal/idempotency.(*Keys).Remember", perHour: 0.6 },
+  },
   { name: "ledger", language: "go", namespace: "money", cores: 0.45, version: "1.6.0" },
 ];
 

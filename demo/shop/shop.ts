@@ -1,9 +1,10 @@
-import { encodePprof } from "./encode-pprof.ts";
+import { encodePprof, type PprofSample } from "./encode-pprof.ts";
 import { jitter, noise } from "./noise.ts";
 import { podLabels, podsOf, type Pod } from "./pods.ts";
 import { PROFILERS, type Profiler } from "./profilers.ts";
-import { Sampler } from "./sampler.ts";
+import { Release } from "./release.ts";
 import { SERVICES, wave, type Service } from "./services.ts";
+import { EXAMPLE_SPAN, spanLabels } from "./spans.ts";
 import { stacksOf } from "./stacks.ts";
 
 export const MINUTE_MS = 60_000;
@@ -27,8 +28,10 @@ interface Source {
   readonly service: Service;
   readonly pod: Pod;
   readonly profiler: Profiler;
-  readonly oldRelease: Sampler;
-  readonly newRelease: Sampler;
+  readonly oldRelease: Release;
+  readonly newRelease: Release;
+  /** The stack trace that leaks in the new release, if the profiler measures the live heap. */
+  readonly leakingStack: readonly string[] | undefined;
 }
 
 /** A fictional online shop. The same arguments always produce the same profiles. */
@@ -67,17 +70,38 @@ export class Shop {
     });
   }
 
-  #generate({ service, pod, profiler, oldRelease, newRelease }: Source, unixMs: number): LabeledProfile {
+  #generate(source: Source, unixMs: number): LabeledProfile {
+    const { service, pod, profiler, leakingStack } = source;
     const minute = (unixMs - this.#nowUnixMs) / MINUTE_MS;
     const index = Math.floor(unixMs / profiler.intervalMs);
-    const { rollout } = service;
-    const isUpdated = rollout !== undefined && minute >= (rollout.minutes[pod.index] ?? Infinity);
-    const version = isUpdated ? rollout.version : service.version;
-    const samples = (isUpdated ? newRelease : oldRelease).sample(index, pod.phase);
-    const load = this.#loadAt(service, minute) * jitter(0.025, service.name, pod.index, index);
+    const updatedMinutes = minute - (service.rollout?.minutes[pod.index] ?? Infinity);
+    const release = updatedMinutes >= 0 ? source.newRelease : source.oldRelease;
+    const cores = service.cores * pod.share * jitter(0.025, service.name, pod.index, index);
+    const valuesOf = (heapShare: number, workShare: number): number[] =>
+      profiler.sampleTypes.map(({ perCore, isLiveHeap }) =>
+        Math.round(perCore * cores * (isLiveHeap ? heapShare : workShare)),
+      );
+    const load = this.#loadAt(service, minute);
+    const sinceExampleMs = (minute - EXAMPLE_SPAN.minute) * MINUTE_MS;
+    const profileKey = {
+      key: `${pod.index}/${index}`,
+      hasExample: pod.index === 0 && sinceExampleMs >= 0 && sinceExampleMs < profiler.intervalMs,
+    };
+    const hasSpans = service.endpoints !== undefined && profiler.name === "process_cpu";
+    const samples = release
+      .sample(profiler, pod, index)
+      .map(({ names, share }, sampleIndex): PprofSample => ({
+        frames: release.framesOf(names),
+        values: valuesOf(share, share * load),
+        ...(hasSpans && { labels: spanLabels(service, profileKey, { names, index: sampleIndex }) }),
+      }));
+    if (service.leak && leakingStack && updatedMinutes > 0) {
+      const leaked = (service.leak.perHour * updatedMinutes) / 60;
+      samples.push({ frames: release.framesOf(leakingStack), values: valuesOf(leaked, 0) });
+    }
     return {
-      labels: { __name__: profiler.name, ...podLabels(service, pod, version) },
-      pprof: encodePprof(profiler, samples, { cores: service.cores * pod.share * load, unixMs }),
+      labels: { __name__: profiler.name, ...podLabels(service, pod, release.version) },
+      pprof: encodePprof(profiler, samples, unixMs),
     };
   }
 
@@ -91,9 +115,11 @@ export class Shop {
 
 function sourcesOf(service: Service): Source[] {
   const stacks = stacksOf(service);
+  const oldRelease = new Release(service, stacks, service.version);
+  const newRelease = new Release(service, stacks, service.rollout?.version ?? service.version);
+  const leaking = stacks.find(({ names }) => names[0] === service.leak?.name);
   return PROFILERS[service.language].flatMap((profiler) => {
-    const oldRelease = new Sampler(stacks, profiler, "oldShare");
-    const newRelease = new Sampler(stacks, profiler, "newShare");
-    return podsOf(service).map((pod) => ({ service, pod, profiler, oldRelease, newRelease }));
+    const leakingStack = profiler.sampleTypes.some((type) => type.isLiveHeap) ? leaking?.names : undefined;
+    return podsOf(service).map((pod) => ({ service, pod, profiler, oldRelease, newRelease, leakingStack }));
   });
 }

@@ -7,7 +7,7 @@ import type { Service } from "./services.ts";
 
 export interface Stack {
   /** Function names, leaf first as in pprof. */
-  readonly frames: readonly string[];
+  readonly names: readonly string[];
   /** The stack trace's share of the CPU time of the old release. These shares add up to 1. */
   readonly oldShare: number;
   /**
@@ -22,7 +22,7 @@ export function stacksOf(service: Service): Stack[] {
   const file = readFileSync(join(import.meta.dirname, "call-trees", `${service.language}.txt`), "utf8");
   const leaves = parseCallTree(file, "leaves");
   const roots = parseCallTree(file, service.name).map((root) => withLeaves(root, leaves));
-  return flatten(roots, { frames: [], oldShare: 1, newShare: 1 });
+  return flatten(roots, { names: [], oldShare: 1, newShare: 1 });
 }
 
 /** Adds a few runtime functions below each leaf, to make the tree as ragged as a real one. */
@@ -34,11 +34,11 @@ function withLeaves(node: CallNode, leaves: readonly CallNode[]): CallNode {
 }
 
 function flatten(nodes: readonly CallNode[], caller: Stack): Stack[] {
-  const variation = (node: CallNode): number => jitter(0.2, node.name, caller.frames.length);
+  const variation = (node: CallNode): number => jitter(0.2, node.name, caller.names.length);
   const total = nodes.reduce((sum, node) => sum + node.oldWeight * variation(node), 0);
   return nodes.flatMap((node) => {
     const part = (fraction: number): Stack => ({
-      frames: node.name === SELF ? caller.frames : [node.name, ...caller.frames],
+      names: node.name === SELF ? caller.names : [node.name, ...caller.names],
       oldShare: (fraction * caller.oldShare * node.oldWeight * variation(node)) / total,
       newShare: (fraction * caller.newShare * node.newWeight * variation(node)) / total,
     });

@@ -3,6 +3,7 @@ import type { Page } from "playwright-core";
 
 import { accessibilityFindings, browserTest, NOW_UNIX_MS, saveScreenshot, settle } from "./harness/index.ts";
 import { choose, paramOf } from "./page-actions.ts";
+import { pushSmallServices } from "./small-services.ts";
 
 const verdict = (page: Page): Promise<string> => page.locator(".findings header").innerText();
 const causes = (page: Page, name: string): Promise<string[]> =>
@@ -85,6 +86,45 @@ browserTest("twice the load without a slow function is not a regression", async 
   expect(await verdict(page)).toContain("No function stands out");
   await choose(page, "Totals");
   expect(await verdict(page)).toMatch(/B uses \d{3}% more CPU/u);
+});
+
+browserTest("two pods are compared with two clicks, within the filters and the window", async (ui) => {
+  const [from, to] = [NOW_UNIX_MS - 1_800_000, NOW_UNIX_MS - 600_000];
+  const page = await ui.open(
+    `service?service=checkout&q=version="2.14.0"&window=${from / 1000}-${to / 1000}`,
+  );
+  const buttons = page.getByRole("button", { name: /^Compare pod /u });
+  const pods = await buttons.evaluateAll((all) => all.map(({ ariaLabel }) => ariaLabel?.split(" ")[2]));
+  await buttons.nth(0).click();
+  expect(await accessibilityFindings(page)).toEqual([]);
+  expect(
+    decodeURIComponent((await page.getByRole("link", { name: "all others" }).getAttribute("href"))!),
+  ).toContain(`a=version="2.14.0",pod!="${pods[0]}"&b=version="2.14.0",pod="${pods[0]}"`);
+  await buttons.nth(1).click();
+  await settle(page);
+  expect(["a", "b", "from", "to"].map((name) => paramOf(page, name))).toEqual([
+    `version="2.14.0",pod="${pods[0]}"`,
+    `version="2.14.0",pod="${pods[1]}"`,
+    String(from),
+    String(to),
+  ]);
+  expect(await page.locator(".flame canvas").count()).toBe(1);
+});
+
+browserTest("links find the CPU time of Node.js, which has a profile type of its own", async (ui) => {
+  const server = await ui.startServer();
+  await pushSmallServices(server.url, [{ name: "app" }]);
+  const paths = [
+    "compare?service=app",
+    "compare?service=app&from=now-9h&to=now-8h&afrom=now-1h&ato=now-30m&bfrom=now-30m&bto=now",
+    'service?service=app&q=version="2"',
+    "service?service=app&type=process_cpu:cpu:nanoseconds:cpu:nanoseconds",
+  ];
+  for (const path of paths) {
+    const page = await ui.open(path, { server });
+    expect([path, await page.locator(".flame canvas").count()]).toEqual([path, 1]);
+    expect(paramOf(page, "type")).toMatch(/:cpu:nanoseconds:wall:/u);
+  }
 });
 
 browserTest("an empty side is named together with its filter", async (ui) => {

@@ -12,7 +12,7 @@ browserTest("two filters are both in every query of the selection", async (ui) =
   await choose(page, "version");
   await choose(page, "2.14.0");
   const sentCount = requestsOf(page).length;
-  await page.getByRole("button", { name: "eu-west-1" }).click({ modifiers: ["Shift"] });
+  await page.getByRole("button", { name: /^eu-west-1/u }).click({ modifiers: ["Shift"] });
   await settle(page);
 
   const selectors = requestsOf(page)
@@ -61,6 +61,14 @@ browserTest("the live heap has one figure, however the chart is split", async (u
   expect(await page.innerText(".chart-head")).toContain(`${figure}\nper instance`);
   await page.getByRole("slider").hover();
   await saveScreenshot(page, "service-heap");
+});
+
+browserTest("the numbers of functions are called Self and Total, which are explained", async (ui) => {
+  const page = await ui.open(CHECKOUT);
+  expect(await page.innerText(".owners")).toMatch(/^Self/u);
+  expect(await page.innerText(".functions")).toMatch(/Total.*Total includes/su);
+  await choose(page, "All functions");
+  expect(await page.innerText(".functions")).toMatch(/Self is .* Total includes/u);
 });
 
 browserTest("a syntax error is marked, and filters that exclude everything can be removed", async (ui) => {

@@ -4,19 +4,13 @@ import { describe, expect, it } from "@jest/globals";
 import { describeEvent, sidesOfEvent } from "../src/changes/events.ts";
 import { stepFor } from "../src/chart/grid.ts";
 import { linePath } from "../src/chart/paths.ts";
-import { dropIncompleteSteps, limitSeries, spreadSparse, stack } from "../src/chart/series.ts";
+import { dropIncompleteSteps, limitSeries, limitVersions, spreadSparse, stack } from "../src/chart/series.ts";
 import { describeFactor, scalingOf } from "../src/compare/scaling.ts";
 import { blend } from "../src/flame/colors.ts";
-import { compareNames } from "../src/format/names.ts";
+import { compareNames, languageOf } from "../src/format/names.ts";
 import { formatBytes, formatChange, formatCount, formatNumber, plural } from "../src/format/numbers.ts";
-import { CPU_TYPE_ID, profileType } from "../src/format/profile-types.ts";
-import {
-  buildOverview,
-  describeServices,
-  isEquivalentType,
-  sortRows,
-  type Overview,
-} from "../src/services/overview.ts";
+import { CPU_TYPE_ID, fallbackType, isEquivalentType, profileType } from "../src/format/profile-types.ts";
+import { buildOverview, describeServices, sortRows, type Overview } from "../src/services/overview.ts";
 import { summarizeChange, summarizeLevel } from "../src/services/summary.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
@@ -83,11 +77,23 @@ describe("charts", () => {
     expect(linePath(overall, 10).match(/M/gu)).toHaveLength(2);
   });
 
-  it("combines all but seven series, and keeps a large new instance of a gauge", () => {
-    const old = Array.from({ length: 8 }, (_, index) => ({ name: `old-${index}`, levels: [2, 2] }));
+  it("combines all but eight series, and keeps a large new instance of a gauge", () => {
+    const old = Array.from({ length: 9 }, (_, index) => ({ name: `old-${index}`, levels: [2, 2] }));
     const parts = [...old, { name: "new", levels: [NaN, 3] }];
-    expect(limitSeries(parts, [16, 19], false).slice(7)).toMatchObject([{ levels: [2, 5] }]);
-    expect(limitSeries(parts, [2, 2.1], true).slice(7)).toMatchObject([{ levels: [2, 2] }]);
+    expect(limitSeries(parts, [18, 21], false).slice(8)).toMatchObject([{ levels: [2, 5] }]);
+    expect(limitSeries(parts, [2, 2.1], true).slice(8)).toMatchObject([{ levels: [2, 2] }]);
+  });
+
+  it.each([8, 9, 30])("gives the newest of %d versions colors that differ from their neighbors'", (count) => {
+    // Each version runs for one step. Like commit hashes, the names do not tell the order.
+    const overall = Array.from({ length: count }, () => 1);
+    const parts = overall.map((_, index) => ({
+      name: `v${count - index}`,
+      levels: overall.map((level, step) => (step === index ? level : NaN)),
+    }));
+    const colored = limitVersions(parts.toReversed(), overall, false).filter(({ name }) => name !== "Others");
+    expect(colored.map(({ name }) => name)).toEqual(parts.slice(-24).map(({ name }) => name));
+    expect(new Set(colored.slice(-8).map(({ color }) => color)).size).toBe(8);
   });
 
   it("hides the incomplete step, unless it has the only profiles", () => {
@@ -212,6 +218,25 @@ describe("the amounts in a comparison", () => {
 it("sorts names without regard to case, and numbers by value", () => {
   const sorted = ["2.9.1", "2.10.0", "Api", "cart", "cart-2", "cart-10"];
   expect(sorted.toReversed().toSorted(compareNames)).toEqual(sorted);
+});
+
+it.each([
+  { name: "CPU time has another ID", wanted: "", available: [NODE_CPU_ID, HEAP_ID], want: NODE_CPU_ID },
+  { name: "the link names the other ID", wanted: CPU_TYPE_ID, available: [NODE_CPU_ID], want: NODE_CPU_ID },
+  { name: "the link has no type, and there is no CPU time", wanted: "", available: [HEAP_ID], want: HEAP_ID },
+  { name: "the type has profiles", wanted: "", available: [NODE_CPU_ID, CPU_TYPE_ID], want: undefined },
+  { name: "the chosen type has no equivalent", wanted: HEAP_ID, available: [CPU_TYPE_ID], want: undefined },
+])("the profile type becomes $want if $name", ({ wanted, available, want }) => {
+  expect(fallbackType(wanted, available)).toBe(want);
+});
+
+it.each([
+  [{ pyroscope_spy: "gospy" }, "Go"],
+  [{ "otel.scope.name": "com.grafana.pyroscope/nodejs" }, "Node.js"],
+  [{ otel_scope_name: "com.grafana.pyroscope/python" }, "Python"],
+  [{ "otel.scope.name": "go.opentelemetry.io/ebpf-profiler" }, ""],
+])("the labels %j stand for the language %j", (labels: Record<string, string>, want) => {
+  expect(languageOf((name) => labels[name])).toBe(want);
 });
 
 it("separates thousands", () => {

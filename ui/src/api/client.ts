@@ -20,7 +20,8 @@ export function createClient<Service extends DescService>(serviceName: string): 
   return async (method, message, signal) => {
     const response = await request(`${serviceName}/${method.charAt(0).toUpperCase()}${method.slice(1)}`, {
       method: "POST",
-      headers: { "Content-Type": "application/json" },
+      // Without this parameter, the server hides labels with dots, such as `service.version`.
+      headers: { "Content-Type": "application/json", Accept: "*/*; allow-utf8-labelnames=true" },
       body: JSON.stringify(message),
       signal: signal ?? null,
     });

@@ -1,4 +1,4 @@
-import type { TimeGrid } from "@hearth/analysis";
+import { VERSION_LABELS, type TimeGrid } from "@hearth/analysis";
 
 import { querier } from "../api/client.ts";
 import { profileType } from "../format/profile-types.ts";
@@ -7,6 +7,7 @@ import { gridFor } from "./grid.ts";
 import {
   dropIncompleteSteps,
   limitSeries,
+  limitVersions,
   MAX_SERIES,
   spreadSparse,
   type ChartData,
@@ -14,10 +15,10 @@ import {
 } from "./series.ts";
 
 /**
- * How many series to fetch for a gauge. The server returns the series with the largest sums, but
- * the chart shows those with the largest means, so we fetch many more series than the chart shows.
+ * The server returns the series with the largest sums. The chart ranks gauges by their mean and
+ * versions by their age, so for those we fetch many more series than the chart shows.
  */
-const MAX_GAUGE_SERIES = 100;
+const MAX_CANDIDATES = 100;
 
 /** The name that is shown for profiles that lack a label. */
 export const NO_VALUE = "(not set)";
@@ -41,7 +42,8 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
     splitBy ? fetchLevels(request, grid, [splitBy], signal) : [],
   ]);
   const overall = whole?.levels ?? emptyLevels(grid);
-  const series = limitSeries(splitBy ? parts : [{ name, levels: overall }], overall, isGauge);
+  const limit = isVersion(splitBy) ? limitVersions : limitSeries;
+  const series = limit(splitBy ? parts : [{ name, levels: overall }], overall, isGauge);
   // A profile is stamped with its start time but arrives one interval later, so the data for the
   // last `intervalMs` before now is still incomplete.
   return dropIncompleteSteps({ grid, series, overall }, Math.min(selection.toMs, nowMs - intervalMs));
@@ -67,7 +69,7 @@ async function fetchLevels(
     end: start + (stepCount - 1) * stepMs,
     step: stepMs / 1000,
     groupBy,
-    limit: isGauge ? MAX_GAUGE_SERIES : MAX_SERIES + 1,
+    limit: isGauge || isVersion(groupBy[0]) ? MAX_CANDIDATES : MAX_SERIES + 1,
     aggregation: `TIME_SERIES_AGGREGATION_TYPE_${isGauge ? "AVERAGE" : "SUM"}`,
   };
   const { series = [] } = await querier("selectSeries", request, signal);
@@ -80,6 +82,10 @@ async function fetchLevels(
       levels[Math.round((Number(timestamp) - start) / stepMs)] = isGauge ? value : value / seconds;
     return { name: labels?.[0]?.value ?? NO_VALUE, levels: spreadSparse(levels, isGauge) };
   });
+}
+
+function isVersion(label = ""): boolean {
+  return VERSION_LABELS.includes(label);
 }
 
 function emptyLevels({ stepCount }: TimeGrid): number[] {

@@ -3,7 +3,11 @@ import type { TimeGrid } from "@hearth/analysis";
 import { compareNames } from "../format/names.ts";
 import { runsOf, type Run } from "./paths.ts";
 
-export const MAX_SERIES = 7;
+/** The number of colors in the palette. */
+export const MAX_SERIES = 8;
+const MAX_VERSIONS = 24;
+
+export const OTHERS_COLOR = "var(--edge)";
 
 export interface NamedLevels {
   readonly name: string;
@@ -58,22 +62,40 @@ export function limitSeries(
   isGauge: boolean,
 ): Series[] {
   const ranked = isGauge ? parts.toSorted((a, b) => meanOf(b.levels) - meanOf(a.levels)) : parts;
-  const shown = colorByName(ranked.slice(0, MAX_SERIES));
-  const rest = ranked.slice(MAX_SERIES);
-  if (rest.length === 0) return shown;
+  // Colors follow the names, so that a series keeps its color when its size changes.
+  const shown = ranked.slice(0, MAX_SERIES).sort((a, b) => compareNames(a.name, b.name));
+  return withOthers({ shown, rest: ranked.slice(MAX_SERIES) }, overall, isGauge);
+}
+
+/**
+ * Orders versions by their arrival, and combines the oldest ones if there are too many. Ranking by
+ * size would hide the newest version, which has had the least time. Colors repeat, because versions
+ * that are eight releases apart rarely run together.
+ */
+export function limitVersions(
+  parts: readonly NamedLevels[],
+  overall: readonly number[],
+  isGauge: boolean,
+): Series[] {
+  const arrivalOf = ({ levels }: NamedLevels): number => levels.findIndex(Number.isFinite);
+  const ordered = parts.toSorted((a, b) => arrivalOf(a) - arrivalOf(b) || compareNames(a.name, b.name));
+  const split = { shown: ordered.slice(-MAX_VERSIONS), rest: ordered.slice(0, -MAX_VERSIONS) };
+  return withOthers(split, overall, isGauge);
+}
+
+function withOthers(
+  { shown, rest }: Record<"shown" | "rest", readonly NamedLevels[]>,
+  overall: readonly number[],
+  isGauge: boolean,
+): Series[] {
+  const colored = shown.map((each, index) => ({ ...each, color: `var(--series-${index % MAX_SERIES})` }));
+  if (rest.length === 0) return colored;
   const levels = overall.map((total, step) =>
     isGauge
       ? meanOf(rest.map((each) => each.levels[step] ?? NaN))
       : Math.max(0, total - shown.reduce((sum, each) => sum + (each.levels[step] || 0), 0)),
   );
-  return [...shown, { name: isGauge ? "Mean of the others" : "Others", color: "var(--edge)", levels }];
-}
-
-/** Assigns colors in order of name, so that a series keeps its color when its size changes. */
-function colorByName(series: readonly NamedLevels[]): Series[] {
-  return series
-    .toSorted((a, b) => compareNames(a.name, b.name))
-    .map((each, index) => ({ ...each, color: `var(--series-${index})` }));
+  return [...colored, { name: isGauge ? "Mean of the others" : "Others", color: OTHERS_COLOR, levels }];
 }
 
 function meanOf(levels: readonly number[]): number {

@@ -3,7 +3,8 @@ import { useLayoutEffect, useState } from "preact/hooks";
 
 import { linkTo, linkWith, navigate, setParams, useAddress } from "../address/router.ts";
 import { analysis } from "../api/analysis.ts";
-import { useQuery } from "../api/use-query.ts";
+import { fetchLabelSets } from "../api/label-sets.ts";
+import { useQuery, type Query } from "../api/use-query.ts";
 import { FilterChips } from "../controls/filter-chips.tsx";
 import { Icon, IconButton } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
@@ -14,6 +15,7 @@ import { sortTypeIds, typeParam } from "../format/profile-types.ts";
 import { formatTime } from "../format/times.ts";
 import { hasFilter } from "../selection/filters.ts";
 import { selectorOf } from "../selection/selection.ts";
+import { useTypeFallback } from "../selection/use-type-fallback.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { CompareExport } from "./compare-export.tsx";
 import { ComparisonPane } from "./comparison-pane.tsx";
@@ -24,7 +26,6 @@ import "./compare.css";
 
 interface Choices {
   readonly pairs: readonly Pair[];
-  readonly typeIds: readonly string[];
   readonly isLoading: boolean;
 }
 
@@ -37,6 +38,9 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
   const { get } = useAddress();
   const sides = useSides();
   const choices = useChoices(service, sides);
+  const types = useTypeIds(service, sides);
+  const isSwitchingType = useTypeFallback(get("type"), types.isLoading ? [] : (types.data ?? []));
+  const knowsType = !isSwitchingType && (types.data !== undefined || !types.isLoading);
   const earliestMs = useEarliestMs();
   const nowMs = useNow();
   const swapped = ["", "from", "to"].flatMap((suffix) => [
@@ -53,7 +57,7 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
         </h1>
         <TypePicker
           value={sides.a.selection.typeId}
-          typeIds={choices.typeIds}
+          typeIds={types.data ?? []}
           onChange={(id) => setParams({ type: typeParam(id), focus: "", fn: "" })}
         />
         <MenuButton
@@ -82,7 +86,7 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
         <IconButton icon="swap" label="Swap A and B" onClick={() => setParams(Object.fromEntries(swapped))} />
         <SideControls service={service} side={sides.b} />
       </div>
-      <Content sides={sides} choices={choices} />
+      {knowsType ? <Content sides={sides} choices={choices} /> : <div aria-busy="true" />}
     </>
   );
 }
@@ -150,6 +154,18 @@ function Content({
   );
 }
 
+/** Loads the profile types that the service sent during the time of side B. */
+function useTypeIds(service: string, { b }: Sides): Query<string[]> {
+  const { fromMs, toMs } = b.selection;
+  return useQuery(b.problem ? undefined : ["types", service, fromMs, toMs], async (signal) => {
+    // The server answers for exactly these two labels from its metadata, without reading blocks.
+    const sets = await fetchLabelSets(["service_name", "__profile_type__"], b.selection, signal);
+    return sortTypeIds(
+      sets.flatMap((set) => (set["service_name"] === service && set["__profile_type__"]) || []),
+    );
+  });
+}
+
 function useChoices(service: string, { a, b }: Sides): Choices {
   const page = useTimeRange();
   const filters = a.filters.filter((filter) => hasFilter(b.filters, filter));
@@ -166,7 +182,6 @@ function useChoices(service: string, { a, b }: Sides): Choices {
   const periods = timePairs({ filters, range: b.problem ? page : b.selection }, useEarliestMs());
   return {
     pairs: releases ? [releases, ...periods] : periods,
-    typeIds: sortTypeIds(data?.profileTypes.map(({ profileTypeId }) => profileTypeId) ?? []),
     isLoading,
   };
 }

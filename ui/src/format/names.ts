@@ -1,14 +1,17 @@
-const LANGUAGES = new Map([
-  ["gospy", "Go"],
-  ["javaspy", "Java"],
-  ["nodespy", "Node.js"],
-  ["pyspy", "Python"],
-  ["rbspy", "Ruby"],
-  ["phpspy", "PHP"],
-  ["ebpfspy", "eBPF"],
-  ["dotnetspy", ".NET"],
-  ["pyroscope-rs", "Rust"],
-]);
+/** The labels in which SDKs name themselves. Newer SDKs may set only the scope. */
+export const LANGUAGE_LABELS = ["pyroscope_spy", "otel.scope.name", "otel_scope_name"];
+
+const LANGUAGES: readonly (readonly [RegExp, string])[] = [
+  [/^gospy$|pyroscope\/go/u, "Go"],
+  [/^javaspy$|pyroscope\/java/u, "Java"],
+  [/^nodespy$|pyroscope\/node/u, "Node.js"],
+  [/^pyspy$|pyroscope\/python/u, "Python"],
+  [/^rbspy$|pyroscope\/ruby/u, "Ruby"],
+  [/^phpspy$/u, "PHP"],
+  [/^ebpfspy$/u, "eBPF"],
+  [/^dotnetspy$|pyroscope\/dotnet/u, ".NET"],
+  [/^pyroscope-rs$|pyroscope\/rust/u, "Rust"],
+];
 
 /**
  * Sorts names alphabetically, and numbers within them by value, so that 2.9 precedes 2.10. We avoid
@@ -19,9 +22,10 @@ export function compareNames(a: string, b: string): number {
   return keyA < keyB ? -1 : Number(keyA > keyB);
 }
 
-/** Returns the language for a value of the `pyroscope_spy` label, or "" if it is unknown. */
-export function languageOf(spy = ""): string {
-  return LANGUAGES.get(spy) ?? "";
+/** Returns the language that a profile's labels reveal, or "" if they don't. */
+export function languageOf(valueOf: (label: string) => string | undefined): string {
+  const values = LANGUAGE_LABELS.map((label) => valueOf(label) ?? "");
+  return LANGUAGES.find(([pattern]) => values.some((value) => pattern.test(value)))?.[1] ?? "";
 }
 
 function sortKey(name: string): string {

@@ -79,6 +79,23 @@ export function sortTypeIds(ids: Iterable<string>): string[] {
   return [...new Set(ids)].sort((a, b) => rankOf(a) - rankOf(b) || compareNames(a, b));
 }
 
+/** Returns whether two types measure the same thing. For example, SDKs have several IDs for CPU. */
+export function isEquivalentType(a: string, b: string): boolean {
+  return profileType(a).name === profileType(b).name && a.split(":")[2] === b.split(":")[2];
+}
+
+/**
+ * Returns the type to show instead of one that has no profiles, or undefined if there is no need or
+ * no substitute. This lets one link work for every SDK.
+ *
+ * @param wanted - if it is empty, CPU time is preferred, but any type will do.
+ * @param available - in order of preference.
+ */
+export function fallbackType(wanted: string, available: readonly string[]): string | undefined {
+  if (available.includes(wanted || CPU_TYPE_ID)) return undefined;
+  return available.find((id) => wanted === "" || isEquivalentType(id, wanted));
+}
+
 /** Returns the value of the `type` parameter. Links omit the default type. */
 export function typeParam(id: string): string {
   return id === CPU_TYPE_ID ? "" : id;

@@ -38,11 +38,16 @@ export function FunctionList(props: FunctionListProps): VNode {
           />
         </span>
         {list === "calls" ? (
-          <span title="Each row includes the libraries that your function calls">With calls</span>
+          <span>Total</span>
         ) : (
           <ChoiceButtons parameter="sort" value={sort} labels={{ self: "Self", total: "Total" }} />
         )}
       </div>
+      <p class="list-caption quiet">
+        {list === "calls"
+          ? "Total includes the library call that is named below."
+          : "Self is the function alone. Total includes its calls."}
+      </p>
       {list === "calls" ? <Calls {...props} /> : <Functions {...props} sort={sort} />}
     </section>
   );

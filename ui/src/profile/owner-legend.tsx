@@ -19,7 +19,12 @@ export function OwnerLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode 
   return (
     <div class="owners grow">
       <button title="Choose which code is yours" aria-haspopup="dialog" onClick={() => setEditing(true)}>
-        <span class="quiet hide-medium">Directly in</span>
+        <span
+          class="quiet hide-medium"
+          title="Self is what a function uses itself, without the functions that it calls"
+        >
+          Self
+        </span>
         {owners.map((owner) => (
           <span key={owner}>
             <OwnerSwatch owner={owner} />

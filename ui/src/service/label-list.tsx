@@ -2,16 +2,26 @@ import type { LabelTotals, LabelValueTotal } from "@hearth/analysis";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { setParams } from "../address/router.ts";
+import { linkTo, navigate, setParams } from "../address/router.ts";
 import { NO_VALUE } from "../chart/fetch-chart.ts";
 import { maxOf } from "../chart/paths.ts";
 import { pointedSeries } from "../chart/time-chart.tsx";
+import { OTHERS_COLOR } from "../chart/series.ts";
 import { Icon } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { formatShare } from "../format/numbers.ts";
-import { addFilter, equals, formatFilters, hasFilter, removeFilter } from "../selection/filters.ts";
+import { typeParam } from "../format/profile-types.ts";
+import {
+  addFilter,
+  equals,
+  formatFilters,
+  hasFilter,
+  removeFilter,
+  type Filter,
+} from "../selection/filters.ts";
+import { fixedRange } from "../time/time-range.ts";
 import { groupLabels } from "./labels.ts";
-import type { ServiceProps, Totals } from "./use-service.ts";
+import type { Service, ServiceProps, Totals } from "./use-service.ts";
 
 const MAX_UNFOLDED_VALUES = 8;
 const FOLDED_VALUES = 5;
@@ -67,6 +77,7 @@ function Sections({ service, totals }: Omit<LabelProps, "label">): VNode {
 function LabelSection(props: LabelProps): VNode {
   const { name, values, valueCount } = props.label;
   const [isExpanded, setExpanded] = useState(false);
+  const [picked, setPicked] = useState<string | undefined>(undefined);
   const chart = props.service.chart.data;
   const isSplit = chart?.splitBy === name;
   const colorOf = ({ value }: LabelValueTotal): string | undefined =>
@@ -77,6 +88,11 @@ function LabelSection(props: LabelProps): VNode {
     (value, index) => !canFold || isExpanded || index < FOLDED_VALUES || colorOf(value),
   );
   const hiddenCount = valueCount - shown.length;
+  const sideA = shown.find(({ value }) => value === picked)?.value;
+  const pick = (value: string): void => {
+    if (sideA === undefined || sideA === value) setPicked(sideA === value ? undefined : value);
+    else navigate(compareLink(props.service, { a: equals(name, sideA), b: equals(name, value) }));
+  };
   const action = `Split the chart by ${name}`;
   return (
     <section>
@@ -96,8 +112,30 @@ function LabelSection(props: LabelProps): VNode {
         </button>
       </div>
       {shown.map((value) => (
-        <ValueButton key={value.value} {...props} entry={value} color={colorOf(value)} />
+        <div key={value.value} class="label-row">
+          <ValueButton
+            {...props}
+            entry={value}
+            color={colorOf(value) ?? (isSplit ? OTHERS_COLOR : undefined)}
+          />
+          {valueCount > 1 && <PickButton name={name} value={value.value} sideA={sideA} onPick={pick} />}
+        </div>
       ))}
+      {sideA !== undefined && (
+        <p class="label-note" role="status">
+          Choose B, or compare with{" "}
+          <a
+            class="link"
+            href={compareLink(props.service, {
+              a: { name, operator: "!=", value: sideA },
+              b: equals(name, sideA),
+            })}
+          >
+            all others
+          </a>
+          .
+        </p>
+      )}
       {isExpanded && hiddenCount > 0 && (
         <p class="label-note quiet">Use Filter to find the other {hiddenCount}.</p>
       )}
@@ -108,6 +146,42 @@ function LabelSection(props: LabelProps): VNode {
       )}
     </section>
   );
+}
+
+interface PickProps {
+  readonly name: string;
+  readonly value: string;
+  /** The value that was picked first, if any. */
+  readonly sideA: string | undefined;
+  readonly onPick: (value: string) => void;
+}
+
+/** The first click in a section picks side A, and the second one opens the comparison. */
+function PickButton({ name, value, sideA, onPick }: PickProps): VNode {
+  const label = `Compare ${name} ${value || NO_VALUE} with ${sideA === undefined || sideA === value ? "another one" : sideA || NO_VALUE}`;
+  return (
+    <button aria-label={label} title={label} aria-pressed={sideA === value} onClick={() => onPick(value)}>
+      {sideA === undefined ? (
+        <Icon name="compare" />
+      ) : (
+        <b class={sideA === value ? "less" : "more"}>{sideA === value ? "A" : "B"}</b>
+      )}
+    </button>
+  );
+}
+
+/** Links to a comparison of two parts of what the view shows. */
+function compareLink(
+  { name, filters, selection, window }: Service,
+  sides: Record<"a" | "b", Filter>,
+): string {
+  return linkTo("compare", {
+    service: name,
+    type: typeParam(selection.typeId),
+    a: formatFilters(addFilter(filters, sides.a)),
+    b: formatFilters(addFilter(filters, sides.b)),
+    ...(window && fixedRange(window)),
+  });
 }
 
 interface ValueProps extends LabelProps {

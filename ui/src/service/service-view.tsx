@@ -1,5 +1,4 @@
 import type { VNode } from "preact";
-import { useLayoutEffect } from "preact/hooks";
 
 import { linkTo, setParams, useAddress } from "../address/router.ts";
 import { sidesOfEvent } from "../changes/events.ts";
@@ -9,11 +8,11 @@ import { ErrorState } from "../controls/pane.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
 import { ALL_ROWS, functionTable } from "../export/tables.ts";
-import { languageOf } from "../format/names.ts";
-import { profileType, typeParam } from "../format/profile-types.ts";
+import { CPU_TYPE_ID, profileType, typeParam } from "../format/profile-types.ts";
 import { ProfilePanel } from "../profile/profile-panel.tsx";
 import { serverSource } from "../profile/server-source.ts";
 import { describeSelection } from "../selection/selection.ts";
+import { useTypeFallback } from "../selection/use-type-fallback.ts";
 import { ChangeNotice } from "./change-notice.tsx";
 import { ChartPane } from "./chart-pane.tsx";
 import { InvalidFilters, NoProfiles } from "./empty-states.tsx";
@@ -26,12 +25,9 @@ import "./service.css";
 export function ServiceView(): VNode {
   const service = useService();
   const { data: totals, isLoading } = service.rangeTotals;
-  const hasChosen = useAddress().get("type") !== "" || service.filters.length > 0;
-  // A link without a type should also work for a service that sends no CPU profiles.
-  const fallbackType = hasChosen || isLoading || totals?.usage ? undefined : totals?.typeIds[0];
-  useLayoutEffect(() => {
-    if (fallbackType) setParams({ type: fallbackType }, { replace: true });
-  }, [fallbackType]);
+  // A filter that matches only other kinds of profiles must not switch the view away from CPU time.
+  const wanted = useAddress().get("type", service.filters.length > 0 ? CPU_TYPE_ID : "");
+  useTypeFallback(wanted, isLoading ? [] : (totals?.typeIds ?? []));
   return (
     <>
       <ContextBar service={service} />
@@ -44,14 +40,13 @@ function ContextBar({ service }: ServiceProps): VNode {
   const { name, range, selection } = service;
   const { get } = useAddress();
   const totals = service.rangeTotals.data;
-  const spy = totals?.labels.find((label) => label.name === "pyroscope_spy")?.values[0]?.value;
   // Events concern the whole service, so they say nothing about what to compare within a filter.
   const event = service.filters.length === 0 ? service.changes.data?.events?.[0] : undefined;
   const sides = event ? sidesOfEvent(event, range) : { a: get("q"), b: get("q") };
   return (
     <div class="context">
       <h1 class="cut">{name}</h1>
-      <span class="quiet hide-phone">{languageOf(spy)}</span>
+      <span class="quiet hide-phone">{totals?.language}</span>
       <TypePicker
         value={selection.typeId}
         typeIds={totals?.typeIds ?? []}

@@ -6,6 +6,7 @@ import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
 import type { ChartData } from "../chart/series.ts";
+import { languageOf } from "../format/names.ts";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "../format/profile-types.ts";
 import { parseFilters, type Filter } from "../selection/filters.ts";
 import { selectorOf, type Selection } from "../selection/selection.ts";
@@ -22,6 +23,7 @@ export interface Totals extends LabelTotalsReport {
   readonly selection: Selection;
   readonly type: ProfileType;
   readonly typeIds: readonly string[];
+  readonly language: string;
   /** Undefined if the selection has no profiles of its type. */
   readonly usage: ProfileTypeUsage | undefined;
 }
@@ -85,6 +87,7 @@ function useTotals(wanted: Selection | undefined): Query<Totals> {
       selection,
       type: profileType(typeId),
       typeIds: sortTypeIds(report.profileTypes.map(({ profileTypeId }) => profileTypeId)),
+      language: languageOf((name) => report.labels.find((label) => label.name === name)?.values[0]?.value),
       usage: report.profileTypes.find(({ profileTypeId }) => profileTypeId === typeId),
     };
   });

@@ -2,15 +2,16 @@ import type { ChangeReport } from "@hearth/analysis";
 
 import { analysis } from "../api/analysis.ts";
 import { fetchLabelSets } from "../api/label-sets.ts";
-import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "../format/profile-types.ts";
-import type { TimeRange } from "../time/time-range.ts";
+import { LANGUAGE_LABELS } from "../format/names.ts";
 import {
-  buildOverview,
-  describeServices,
+  CPU_TYPE_ID,
   isEquivalentType,
-  type Overview,
-  type ServiceInfo,
-} from "./overview.ts";
+  profileType,
+  sortTypeIds,
+  type ProfileType,
+} from "../format/profile-types.ts";
+import type { TimeRange } from "../time/time-range.ts";
+import { buildOverview, describeServices, type Overview, type ServiceInfo } from "./overview.ts";
 
 const MAX_LABEL_VALUES = 10_000;
 
@@ -81,6 +82,6 @@ async function fetchReport(
 }
 
 async function fetchServices(range: TimeRange, signal: AbortSignal): Promise<ServiceInfo[]> {
-  const labelNames = ["service_name", "pyroscope_spy", "namespace", "__profile_type__"];
+  const labelNames = ["service_name", "namespace", "__profile_type__", ...LANGUAGE_LABELS];
   return describeServices(await fetchLabelSets(labelNames, range, signal));
 }

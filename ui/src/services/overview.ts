@@ -1,7 +1,7 @@
 import type { ChangeReport, ServiceChanges } from "@hearth/analysis";
 
 import { compareNames, languageOf } from "../format/names.ts";
-import { profileType, sortTypeIds } from "../format/profile-types.ts";
+import { sortTypeIds } from "../format/profile-types.ts";
 
 /** Smaller changes count as noise, and get no color. */
 export const MIN_CHANGE = 0.05;
@@ -31,7 +31,10 @@ export function describeServices(labelSets: readonly Readonly<Record<string, str
     Map.groupBy(labelSets, (labels) => labels["service_name"] ?? ""),
     ([serviceName, sets]) => {
       const valuesOf = (name: string): string[] => [...new Set(sets.flatMap((labels) => labels[name] ?? []))];
-      const description = [...valuesOf("pyroscope_spy").map(languageOf), ...valuesOf("namespace")];
+      const description = [
+        ...new Set(sets.map((labels) => languageOf((name) => labels[name]))),
+        ...valuesOf("namespace"),
+      ];
       return {
         serviceName,
         description: description.filter(Boolean).join(" · "),
@@ -39,11 +42,6 @@ export function describeServices(labelSets: readonly Readonly<Record<string, str
       };
     },
   );
-}
-
-/** Returns whether two types measure the same thing. For example, SDKs have several IDs for CPU. */
-export function isEquivalentType(a: string, b: string): boolean {
-  return profileType(a).name === profileType(b).name && a.split(":")[2] === b.split(":")[2];
 }
 
 /**

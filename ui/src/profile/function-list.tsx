@@ -45,7 +45,7 @@ export function FunctionList(props: FunctionListProps): VNode {
       </div>
       <p class="list-caption quiet">
         {list === "calls"
-          ? "Total includes the library call that is named below."
+          ? "Total includes the call that is named under the function."
           : "Self is the function alone. Total includes its calls."}
       </p>
       {list === "calls" ? <Calls {...props} /> : <Functions {...props} sort={sort} />}

@@ -162,7 +162,7 @@ function PickButton({ name, value, sideA, onPick }: PickProps): VNode {
   return (
     <button aria-label={label} title={label} aria-pressed={sideA === value} onClick={() => onPick(value)}>
       {sideA === undefined ? (
-        <Icon name="compare" />
+        "vs."
       ) : (
         <b class={sideA === value ? "less" : "more"}>{sideA === value ? "A" : "B"}</b>
       )}

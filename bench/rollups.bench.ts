@@ -13,7 +13,14 @@ import {
 
 const BLOCKS = 4;
 const PROFILES = 200;
-const SELECTOR = { spanIds: [], traceIds: [], profileIds: [], callSite: [] };
+const SELECTOR = {
+  spanIds: [],
+  traceIds: [],
+  profileIds: [],
+  callSite: [],
+  withFunctions: [],
+  withoutFunctions: [],
+};
 const TREE: LeafQuery = { type: "tree", selector: SELECTOR };
 const PPROF: LeafQuery = { type: "pprof", selector: SELECTOR };
 const TIME_SERIES: LeafQuery = {

@@ -1,81 +1,28 @@
-import type { DatasetCallTree, Rollup } from "@hearth/block";
 import { assertNever } from "@hearth/errors";
-import { LabelSetKeys, distinctLabelSets, labelNames, labelValues, type SeriesIndex } from "@hearth/labels";
-import type { RowColumns, SampleColumns } from "@hearth/profile";
+import { LabelSetKeys, distinctLabelSets, labelNames, labelValues } from "@hearth/labels";
 import type {
   HeatmapQuery,
   LabelSet,
   LeafQuery,
   LeafReport,
   PprofQuery,
+  ProfilesQuery,
   SampleSelector,
   TimeSeriesQuery,
   TreeQuery,
   UsageQuery,
 } from "./leaf-request.ts";
 import { DistinctByBlock } from "./distinct-by-block.ts";
+import { FunctionMarks } from "./function-marks.ts";
 import { heatmapReport } from "./heatmap-query.ts";
-import { Observations } from "./observations.ts";
-import { stacktracesBelowCallSite } from "./select-samples.ts";
-import { wantsWholeRows } from "./usable-rollups.ts";
-import { selectProfiles } from "./select-rows.ts";
-import type { SharedSymbols } from "./shared-symbols.ts";
+import { Observations, type ObservedDataset } from "./observations.ts";
+import { ProfileList } from "./profiles-query.ts";
+import { ALL_SAMPLES, SampleFilter } from "./sample-filter.ts";
+import type { Needs, Selection } from "./selection.ts";
 import type { SharedTables } from "./shared-tables.ts";
-import type { SharedTree } from "./shared-tree.ts";
 import { StackSum } from "./stack-sum.ts";
 import { TimeSeriesSum } from "./time-series-query.ts";
 import { UsageSum } from "./usage-query.ts";
-
-/** Specifies which parts of a dataset a query needs to read, besides the series. */
-export interface Needs {
-  readonly rows?: boolean;
-  /**
-   * Whether the query can use rollups (precomputed sums for each profile type) instead of reading
-   * rows.
-   */
-  readonly rollups?: boolean;
-  /**
-   * The shared call tree that the dataset's stack traces should be mapped into, if the query needs
-   * that mapping.
-   */
-  readonly nodesIn?: SharedTree;
-  /**
-   * The shared symbol table that the dataset's stack traces should be mapped into. This field is
-   * set only if the query sums values per stack trace.
-   */
-  readonly stacktracesIn?: SharedSymbols;
-  /** Whether the query needs the dataset's own call tree in order to filter by call site. */
-  readonly tree?: boolean;
-}
-
-/**
- * The data that was selected from one dataset. An optional field is filled in only if at least one
- * query needs it.
- */
-export interface Selection {
-  /** The position of the dataset's block in the request. */
-  readonly block: number;
-  readonly index: SeriesIndex;
-  /** The indexes of the matching series, in ascending order. */
-  readonly series: Uint32Array;
-  readonly rows?: RowColumns;
-  /**
-   * The indexes of the rows that belong to a matching series and fall within the query's time
-   * range. Duplicate profiles are excluded.
-   */
-  readonly selected: Uint32Array;
-  readonly samples?: SampleColumns;
-  /** Precomputed sums. When present, they are used instead of `rows` and `samples`. */
-  readonly rollups?: readonly Rollup[];
-  /** Maps each of the dataset's stack traces to its node in the shared tree, `Needs.nodesIn`. */
-  readonly nodes?: Uint32Array;
-  /**
-   * Maps each of the dataset's stack traces to its index in the shared symbol table,
-   * `Needs.stacktracesIn`.
-   */
-  readonly stacktraces?: Uint32Array;
-  readonly tree?: DatasetCallTree;
-}
 
 /** Collects the result of one query over several datasets. */
 export interface Accumulator {
@@ -105,7 +52,9 @@ export function accumulatorOf(query: LeafQuery, tables: SharedTables, blockCount
     case "tree":
       return treeAccumulator(query, tables);
     case "usage":
-      return usageAccumulator(query);
+      return usageAccumulator(query, tables);
+    case "profiles":
+      return profilesAccumulator(query, tables);
     case "pprof":
       return pprofAccumulator(query, tables);
     default:
@@ -155,13 +104,20 @@ function seriesAccumulator(names: readonly string[]): Accumulator {
 
 function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Accumulator {
   const sum = new TimeSeriesSum(query);
-  const hasCallSite = query.callSite.length > 0;
+  const filter = new SampleFilter(query.selector ?? { ...ALL_SAMPLES, callSite: query.callSite }, tables);
+  const functions = query.functions?.map((name) => [name]) ?? [];
+  const stacktracesIn = functions.length > 0 ? tables.symbols() : undefined;
+  const marks = stacktracesIn && new FunctionMarks(stacktracesIn, functions);
+  const needs = stacktracesIn
+    ? { ...filter.needs, rows: true, stacktracesIn }
+    : rowNeeds(filter.dropsSamples || query.exemplars === "span", tables, filter);
   return {
-    needs: { ...rowNeeds(hasCallSite || query.exemplars === "span", tables), tree: hasCallSite },
-    add({ index, rows, selected, samples, tree }) {
-      const below = stacktracesBelowCallSite(tree, query.callSite);
-      const includes = below && samples && ((sample: number) => below[samples.stacktrace[sample]!] === 1);
-      if (rows) sum.add({ index, rows, samples, includes }, selected);
+    needs,
+    add(selection) {
+      const { index, rows, samples, stacktraces } = selection;
+      if (!rows) return 0;
+      const dataset = { index, rows, samples, includes: filter.samples(selection) };
+      sum.add(dataset, filter.rows(selection), stacktraces && marks?.of(stacktraces));
       return 0;
     },
     report: () => ({ type: "timeSeries", series: sum.report() }),
@@ -180,66 +136,69 @@ function heatmapAccumulator(query: HeatmapQuery, tables: SharedTables): Accumula
   };
 }
 
-function rowNeeds(readsSamples: boolean, tables: SharedTables): Needs {
+function rowNeeds(readsSamples: boolean, tables: SharedTables, filter?: SampleFilter): Needs {
+  const needs = { ...filter?.needs, rows: true };
   // We request `nodesIn` only to learn how many stack traces the dataset has. The samples cannot be
   // decoded without that count.
-  return readsSamples ? { rows: true, nodesIn: tables.tree() } : { rows: true };
+  return readsSamples && !needs.stacktracesIn ? { ...needs, nodesIn: tables.tree() } : needs;
 }
 
 function treeAccumulator({ selector }: TreeQuery, tables: SharedTables): Accumulator {
   const nodesIn = tables.tree();
-  const sum = new StackSum(nodesIn, selector);
+  const filter = new SampleFilter(selector, tables);
+  const sum = new StackSum(nodesIn, filter);
   return {
-    needs: { ...stackNeeds(selector), nodesIn },
-    add: (selection) => addStacks(sum, selection, selection.nodes, selector),
+    needs: { ...filter.needs, rows: true, rollups: filter.allowsRollups, nodesIn },
+    add: (selection) => sum.add(selection, selection.nodes),
     report: () => ({ type: "tree", tree: sum.encode() }),
   };
 }
 
-function usageAccumulator(query: UsageQuery): Accumulator {
+function usageAccumulator(query: UsageQuery, tables: SharedTables): Accumulator {
   const sum = new UsageSum(query);
   return {
-    needs: { rows: true },
-    add({ index, rows, selected }) {
-      if (rows) sum.add(index, rows, selected);
+    ...rowReader(sum, query.selector, tables),
+    report: () => ({ type: "usage", usage: sum.report() }),
+  };
+}
+
+function profilesAccumulator({ selector, maxProfiles }: ProfilesQuery, tables: SharedTables): Accumulator {
+  const list = new ProfileList();
+  return {
+    ...rowReader(list, selector, tables),
+    report: () => ({ type: "profiles", ...list.largest(maxProfiles) }),
+  };
+}
+
+/** Hands the rows of each dataset to `target`, along with a test for the selected samples. */
+function rowReader(
+  target: { add(dataset: ObservedDataset, selected: Uint32Array): void },
+  selector: SampleSelector | undefined,
+  tables: SharedTables,
+): Omit<Accumulator, "report"> {
+  const filter = new SampleFilter(selector ?? ALL_SAMPLES, tables);
+  return {
+    needs: rowNeeds(filter.dropsSamples, tables, filter),
+    add(selection) {
+      const { index, rows, samples } = selection;
+      if (rows)
+        target.add({ index, rows, samples, includes: filter.samples(selection) }, filter.rows(selection));
       return 0;
     },
-    report: () => ({ type: "usage", usage: sum.report() }),
   };
 }
 
 function pprofAccumulator({ selector }: PprofQuery, tables: SharedTables): Accumulator {
   const stacktracesIn = tables.symbols();
-  const sum = new StackSum(stacktracesIn, selector);
+  const filter = new SampleFilter(selector, tables);
+  const sum = new StackSum(stacktracesIn, filter);
   let hasSeries = false;
   return {
-    needs: { ...stackNeeds(selector), stacktracesIn },
+    needs: { ...filter.needs, rows: true, rollups: filter.allowsRollups, stacktracesIn },
     add(selection) {
       hasSeries = true;
-      return addStacks(sum, selection, selection.stacktraces, selector);
+      return sum.add(selection, selection.stacktraces);
     },
     report: () => ({ type: "pprof", columns: hasSeries ? sum.encode() : new Uint8Array(0) }),
   };
-}
-
-function stackNeeds(selector: SampleSelector): Needs {
-  return { rows: true, rollups: wantsWholeRows(selector), tree: selector.callSite.length > 0 };
-}
-
-/**
- * Adds the selected samples or rollups to `sum` and returns the number of samples read.
- *
- * @param numberOf - maps each of the dataset's stack traces to its index in the shared table that
- *   `sum` uses.
- */
-function addStacks(
-  sum: StackSum,
-  { rows, selected, samples, rollups, tree }: Selection,
-  numberOf: Uint32Array | undefined,
-  { profileIds }: SampleSelector,
-): number {
-  if (!numberOf) return 0;
-  if (rollups) return sum.addRollups(rollups, numberOf);
-  if (!rows || !samples) return 0;
-  return sum.add({ rows, samples, numberOf, tree }, selectProfiles(rows, selected, profileIds));
 }

@@ -16,7 +16,14 @@ import { SharedTables } from "./shared-tables.ts";
 
 const never = new AbortController().signal;
 const START = 1_700_000_000_000;
-const ALL = { spanIds: [], traceIds: [], profileIds: [], callSite: [] };
+const ALL = {
+  spanIds: [],
+  traceIds: [],
+  profileIds: [],
+  callSite: [],
+  withFunctions: [],
+  withoutFunctions: [],
+};
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc.record({ pod: fc.constantFrom("a", "b", "c"), service_name: fc.constant("shop") }),

@@ -3,7 +3,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import type { RowColumns } from "@hearth/profile";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
-import { accumulatorOf, type Needs, type Selection } from "./accumulators.ts";
+import { accumulatorOf } from "./accumulators.ts";
 import { chooseRollups } from "./choose-rollups.ts";
 import { DatasetSource, partKey } from "./dataset-source.ts";
 import type { KnownFaults } from "./known-faults.ts";
@@ -11,6 +11,7 @@ import type { LeafReport, LeafRequest, LeafUsage, Omission } from "./leaf-reques
 import { visibleRows, visibleSeries, deletedSpansOf } from "./deleted-series.ts";
 import { Omissions } from "./omissions.ts";
 import type { SectionCache } from "./section-cache.ts";
+import type { Needs, Selection } from "./selection.ts";
 import type { SharedTables } from "./shared-tables.ts";
 import { type Run, RunBudget, RunReader } from "./run-reader.ts";
 import { RepeatFilter, selectRows } from "./select-rows.ts";

@@ -55,6 +55,7 @@ export type LeafQuery =
   | HeatmapQuery
   | TreeQuery
   | UsageQuery
+  | ProfilesQuery
   | PprofQuery;
 
 export interface TimeSeriesQuery {
@@ -75,6 +76,30 @@ export interface TimeSeriesQuery {
   readonly maxSeries: number;
   /** Saves the work of counting profiles, which only averages need. All counts are then 0. */
   readonly sumsOnly?: boolean;
+  /** Replaces `callSite`. With a selector, profiles without selected samples count as 0. */
+  readonly selector?: SampleSelector;
+  /** The functions that get sums of their own. See {@link TimeSeries.functionSums}. */
+  readonly functions?: readonly string[];
+}
+
+export interface ProfilesQuery {
+  readonly type: "profiles";
+  readonly selector: SampleSelector;
+  readonly maxProfiles: number;
+}
+
+/** See `ProfilesReport` in `query.proto`. */
+export interface ProfilesReport {
+  readonly profiles: readonly FoundProfile[];
+  readonly profileCount: number;
+}
+
+export interface FoundProfile {
+  readonly profileId: Uint8Array;
+  readonly timeMs: number;
+  readonly value: number;
+  readonly labels: LabelSet;
+  readonly summedCount: number;
 }
 
 export type ObservationKind = "profile" | "span";
@@ -98,6 +123,8 @@ export interface UsageQuery {
   readonly groupBy: readonly string[];
   /** The ID of the profile type whose label values are tallied, or an empty string for none. */
   readonly talliedType: string;
+  /** If set, only the selected samples are measured, in the profiles that have any. */
+  readonly selector?: SampleSelector;
 }
 
 export interface UsageReport {
@@ -126,6 +153,9 @@ export interface SampleSelector {
    * this prefix match.
    */
   readonly callSite: readonly string[];
+  /** A stack matches if it contains all of `withFunctions` and none of `withoutFunctions`. */
+  readonly withFunctions: readonly string[];
+  readonly withoutFunctions: readonly string[];
 }
 
 export type LeafReport =
@@ -141,6 +171,7 @@ export type LeafReport =
   /** A tree encoded by `@hearth/tree`. */
   | { readonly type: "tree"; readonly tree: Uint8Array }
   | { readonly type: "usage"; readonly usage: UsageReport }
+  | ({ readonly type: "profiles" } & ProfilesReport)
   /**
    * The merged profile, encoded by `@hearth/profile` as columns with a single row. `columns` is
    * empty if no series matched.
@@ -160,6 +191,8 @@ export interface TimeSeries {
   readonly sums: readonly number[];
   readonly counts: readonly number[];
   readonly exemplars: readonly Exemplar[];
+  /** For each point in turn, the sum of the stacks that contain each of the query's functions. */
+  readonly functionSums?: readonly number[];
 }
 
 export interface Exemplar {

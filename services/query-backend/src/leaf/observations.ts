@@ -192,10 +192,8 @@ export class Observations {
 
   #commonLabels(a: number, b: number): number {
     if (a === b) return a;
-    const [left, right] = [this.#labelSets[a]!, this.#labelSets[b]!];
-    const common = left.filter((label) =>
-      right.some(({ name, value }) => name === label.name && value === label.value),
-    );
+    const left = this.#labelSets[a]!;
+    const common = commonLabels(left, this.#labelSets[b]!);
     return common.length === left.length ? a : this.#numberOf(common);
   }
 
@@ -207,6 +205,10 @@ export class Observations {
   }
 }
 
+export function commonLabels(a: LabelSet, b: LabelSet): LabelSet {
+  return a.filter((label) => b.some(({ name, value }) => name === label.name && value === label.value));
+}
+
 /** Returns the sum of the samples in `row` that the query includes. */
 export function rowValue({ rows, samples, includes }: ObservedDataset, row: number): number {
   if (!samples || !includes) return valueAt(rows.total, row);
@@ -216,6 +218,6 @@ export function rowValue({ rows, samples, includes }: ObservedDataset, row: numb
   return sum;
 }
 
-function valueAt({ low, high }: ExactColumn, index: number): number {
+export function valueAt({ low, high }: ExactColumn, index: number): number {
   return low[index]! + (high ? high[index]! * WORD : 0);
 }

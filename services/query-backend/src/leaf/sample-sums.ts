@@ -1,9 +1,8 @@
 import { grown } from "@hearth/columns";
-import type { DatasetCallTree, Rollup } from "@hearth/block";
+import type { Rollup } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
-import type { SampleSelector } from "./leaf-request.ts";
-import { spanPredicate, stacktracesBelowCallSite, type SamplePredicate } from "./select-samples.ts";
+import type { SamplePredicate } from "./select-samples.ts";
 
 /**
  * A local copy of `WORD` from `@hearth/columns`. Reading the imported binding for every
@@ -18,8 +17,9 @@ export interface SampledDataset {
   readonly samples: SampleColumns;
   /** Maps each of the dataset's stack traces to its index in the shared table. */
   readonly numberOf: Uint32Array;
-  /** The dataset's call tree. It is loaded only for queries that filter by call site. */
-  readonly tree: DatasetCallTree | undefined;
+  /** Has a 1 for each stack trace that is summed. Undefined if all are. */
+  readonly kept: Uint8Array | undefined;
+  readonly inSpan: SamplePredicate;
 }
 
 /**
@@ -46,15 +46,13 @@ export class SampleSums {
    *
    * @returns the number of samples read.
    */
-  addRows(dataset: SampledDataset, selected: Uint32Array, selector: SampleSelector): number {
-    const { rows, samples, tree } = dataset;
-    const counts = spanPredicate(samples, selector);
-    const below = stacktracesBelowCallSite(tree, selector.callSite);
+  addRows(dataset: SampledDataset, selected: Uint32Array): number {
+    const { rows } = dataset;
     let sampleCount = 0;
     for (const row of selected) {
       const start = rows.firstSample[row]!;
       const end = rows.firstSample[row + 1]!;
-      addSamples(this, dataset, { start, end, below, counts });
+      addSamples(this, dataset, start, end);
       sampleCount += end - start;
     }
     return sampleCount;
@@ -64,16 +62,20 @@ export class SampleSums {
    * Adds a rollup's precomputed sums. Call {@link reserve} first.
    *
    * @param numberOf - maps each of the dataset's stack traces to its index in the shared table.
+   * @param kept - see {@link SampledDataset.kept}.
    * @returns the number of sums read.
    * @throws {DataLossError} if the rollup refers to a stack trace that is not in the dataset.
    */
-  addRollup({ stacktrace, value: { low, high } }: Rollup, numberOf: Uint32Array): number {
+  addRollup({ stacktrace, value: { low, high } }: Rollup, numberOf: Uint32Array, kept?: Uint8Array): number {
     const count = stacktrace.length;
     // The stack trace indexes are sorted in ascending order, so only the last one needs a bounds
     // check.
     if (count > 0 && stacktrace[count - 1]! >= numberOf.length)
       throw new DataLossError("block is damaged: stack trace out of range: section=rollup");
-    for (let i = 0; i < count; i++) this.add(numberOf[stacktrace[i]!]!, low[i]!, high ? high[i]! : 0);
+    for (let i = 0; i < count; i++) {
+      if (kept && kept[stacktrace[i]!] === 0) continue;
+      this.add(numberOf[stacktrace[i]!]!, low[i]!, high ? high[i]! : 0);
+    }
     return count;
   }
 
@@ -116,23 +118,12 @@ export class SampleSums {
   }
 }
 
-/**
- * The range of samples `[start, end)` and the filters to apply to it. `below` filters by call site,
- * and `counts` filters by span or trace ID.
- */
-interface SampleRange {
-  readonly start: number;
-  readonly end: number;
-  readonly below: Uint8Array | undefined;
-  readonly counts: SamplePredicate;
-}
-
-function addSamples(sums: SampleSums, { samples, numberOf }: SampledDataset, range: SampleRange): void {
-  const { start, end, below, counts } = range;
+function addSamples(sums: SampleSums, dataset: SampledDataset, start: number, end: number): void {
+  const { samples, numberOf, kept, inSpan } = dataset;
   const { low, high } = samples.value;
   for (let sample = start; sample < end; sample++) {
     const stacktrace = samples.stacktrace[sample]!;
-    if ((below && below[stacktrace] === 0) || (counts && !counts(sample))) continue;
+    if ((kept && kept[stacktrace] === 0) || (inSpan && !inSpan(sample))) continue;
     sums.add(numberOf[stacktrace]!, low[sample]!, high ? high[sample]! : 0);
   }
 }

@@ -15,6 +15,7 @@ export class SharedSymbols {
    */
   readonly id: number;
   readonly #builder = new SymbolsBuilder();
+  #view: Symbols | undefined;
 
   constructor(id: number) {
     this.id = id;
@@ -36,7 +37,13 @@ export class SharedSymbols {
    */
   merge(symbols: Symbols): Uint32Array {
     const all = Uint32Array.from(symbols.stacktraces.parent, (_, index) => index);
+    this.#view = undefined;
     return this.#builder.merge(symbols, all);
+  }
+
+  /** Returns all symbols without copying them. The result is valid until the next merge. */
+  view(): Symbols {
+    return (this.#view ??= this.#builder.view());
   }
 
   /**
@@ -47,7 +54,7 @@ export class SharedSymbols {
    */
   encode({ low, high }: SampleSums): Uint8Array {
     const used = nonZeroEntries(low, high);
-    const { symbols, remap } = pickSymbols(this.#builder.view(), used);
+    const { symbols, remap } = pickSymbols(this.view(), used);
     const value = { low: picked(low, used), high: high && picked(high, used) };
     return encodeProfileColumns(oneRow(symbols, { stacktrace: picked(remap, used), value }));
   }

@@ -1,6 +1,6 @@
-import type { Rollup } from "@hearth/block";
-import type { SampleSelector } from "./leaf-request.ts";
-import { SampleSums, type SampledDataset } from "./sample-sums.ts";
+import type { SampleFilter } from "./sample-filter.ts";
+import { SampleSums } from "./sample-sums.ts";
+import type { Selection } from "./selection.ts";
 
 /**
  * A table that is shared between datasets. Its entries are either call tree nodes or stack traces.
@@ -16,29 +16,29 @@ interface SharedTable {
  */
 export class StackSum {
   readonly #table: SharedTable;
-  readonly #selector: SampleSelector;
+  readonly #filter: SampleFilter;
   readonly #sums = new SampleSums();
 
-  constructor(table: SharedTable, selector: SampleSelector) {
+  constructor(table: SharedTable, filter: SampleFilter) {
     this.#table = table;
-    this.#selector = selector;
-  }
-
-  /** Adds the matching samples from the `selected` rows and returns the number of samples read. */
-  add(dataset: SampledDataset, selected: Uint32Array): number {
-    this.#sums.reserve(this.#table.count);
-    return this.#sums.addRows(dataset, selected, this.#selector);
+    this.#filter = filter;
   }
 
   /**
-   * Adds the precomputed sums from a dataset's rollups.
+   * Adds the samples or rollups that pass the filter, and returns how many were read.
    *
    * @param numberOf - maps each of the dataset's stack traces to its index in the shared table.
-   * @returns the number of sums read.
    */
-  addRollups(rollups: readonly Rollup[], numberOf: Uint32Array): number {
-    this.#sums.reserve(this.#table.count);
-    return rollups.reduce((count, rollup) => count + this.#sums.addRollup(rollup, numberOf), 0);
+  add(selection: Selection, numberOf: Uint32Array | undefined): number {
+    if (!numberOf) return 0;
+    const { rows, samples, rollups } = selection;
+    const [filter, sums] = [this.#filter, this.#sums];
+    const kept = filter.stacks(selection);
+    sums.reserve(this.#table.count);
+    if (rollups) return rollups.reduce((count, rollup) => count + sums.addRollup(rollup, numberOf, kept), 0);
+    if (!rows || !samples) return 0;
+    const dataset = { rows, samples, numberOf, kept, inSpan: filter.spans(selection) };
+    return sums.addRows(dataset, filter.rows(selection));
   }
 
   encode(): Uint8Array {

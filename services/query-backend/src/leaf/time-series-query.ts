@@ -1,13 +1,15 @@
 import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { ProfileCounter } from "@hearth/profile";
 import type { LabelSet, TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
-import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
+import { Observations, rowValue, valueAt, type ObservedDataset } from "./observations.ts";
 
 interface Bucket {
   sum: number;
   count: number;
   /** The observation that serves as the bucket's exemplar. */
   best?: number;
+  /** The sum for each of the query's functions. */
+  byFunction?: Float64Array;
 }
 
 interface Group {
@@ -42,8 +44,10 @@ export class TimeSeriesSum {
     if (query.exemplars) this.#candidates = new Observations(query.exemplars, query.groupBy);
   }
 
-  add(dataset: ObservedDataset, selected: Uint32Array): void {
+  /** @param marks - for each stack trace, bit `i` tells whether it has the query's function `i`. */
+  add(dataset: ObservedDataset, selected: Uint32Array, marks?: Int32Array): void {
     const { index, rows } = dataset;
+    const { selector, functions = [] } = this.#query;
     const places = new Map<number, Place>();
     this.#candidates?.add(dataset, selected);
     for (const row of selected) {
@@ -51,11 +55,13 @@ export class TimeSeriesSum {
       let place = places.get(series);
       if (!place) places.set(series, (place = this.#placeOf(index, series)));
       const value = rowValue(dataset, row);
-      if (value === 0) continue;
+      if (value === 0 && !selector) continue;
       const number = timeBucket(rows.timeMs[row]!, this.#query);
       let bucket = place.buckets.get(number);
       if (!bucket) place.buckets.set(number, (bucket = { sum: 0, count: 0 }));
       bucket.sum += value;
+      if (marks)
+        addFunctions((bucket.byFunction ??= new Float64Array(functions.length)), dataset, row, marks);
       if (!this.#query.sumsOnly)
         this.#bucketOfSet[this.#profiles.add(rows, row, place.scope, number)] = bucket;
     }
@@ -72,6 +78,9 @@ export class TimeSeriesSum {
         buckets: ascending.map(([index]) => index),
         sums: ascending.map(([, bucket]) => bucket.sum),
         counts: ascending.map(([, bucket]) => bucket.count),
+        ...(this.#query.functions?.length && {
+          functionSums: ascending.flatMap(([, bucket]) => [...bucket.byFunction!]),
+        }),
         exemplars: ascending.flatMap(([index, { best }]) =>
           candidates && best !== undefined ? [candidates.exemplar(best, index)] : [],
         ),
@@ -105,6 +114,17 @@ export class TimeSeriesSum {
       const bucket = buckets.get(timeBucket(candidates.timeMsOf(candidate), this.#query))!;
       bucket.best = candidates.better(bucket.best ?? candidate, candidate);
     }
+  }
+}
+
+function addFunctions(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Int32Array): void {
+  const { rows, includes } = dataset;
+  const { stacktrace, value } = dataset.samples!;
+  for (let sample = rows.firstSample[row]!; sample < rows.firstSample[row + 1]!; sample++) {
+    let bits = marks[stacktrace[sample]!]!;
+    if (bits === 0 || includes?.(sample) === false) continue;
+    // Each round takes the lowest bit that is set.
+    for (; bits !== 0; bits &= bits - 1) sums[31 - Math.clz32(bits & -bits)]! += valueAt(value, sample);
   }
 }
 

@@ -2,20 +2,12 @@ import { PROFILE_TYPE_LABEL, type DatasetMeta, type DatasetRollups } from "@hear
 import { namedAsAsked, selectSeries, type SeriesIndex } from "@hearth/labels";
 import type { DatasetSource } from "./dataset-source.ts";
 import { deletedSpansOf } from "./deleted-series.ts";
-import type { LeafRequest, SampleSelector } from "./leaf-request.ts";
+import type { LeafRequest } from "./leaf-request.ts";
 
 /*
  * Compacted blocks may hold rollups: sums over all rows of a profile type. A query that selects all
  * of these rows and needs only their sums uses the rollups and reads neither rows nor samples.
  */
-
-/**
- * Returns true if the selector has no filters, which means that the query uses every sample in each
- * selected row.
- */
-export function wantsWholeRows({ spanIds, traceIds, profileIds, callSite }: SampleSelector): boolean {
-  return spanIds.length + traceIds.length + profileIds.length + callSite.length === 0;
-}
 
 /**
  * Returns the dataset's rollups for the selected profile types. Returns undefined if the query

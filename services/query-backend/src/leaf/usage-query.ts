@@ -8,7 +8,6 @@ import {
 } from "@hearth/analysis/usage";
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
-import { WORD } from "@hearth/columns";
 import {
   checkLabelListSize,
   labelListEntrySize,
@@ -16,9 +15,10 @@ import {
   namedAsAsked,
   type SeriesIndex,
 } from "@hearth/labels";
-import { ProfileCounter, profilesInRow, type RowColumns, SharedProfiles } from "@hearth/profile";
+import { ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { groupSeries } from "./group-series.ts";
 import type { LabelSet, UsageQuery, UsageReport } from "./leaf-request.ts";
+import { type ObservedDataset, rowValue } from "./observations.ts";
 
 /** Some rows, as parallel arrays. */
 interface Rows {
@@ -42,7 +42,7 @@ interface Series extends Rows {
 const MAX_REPORTED_STEPS = 4_000_000;
 
 /**
- * Collects the times and totals of profiles. No samples are read.
+ * Collects the times and totals of profiles. No samples are read unless the query filters them.
  *
  * Sample labels split the profiles of one sender into several series. We call the series that have
  * profiles in common a source, and put their rows together again before we measure anything.
@@ -60,19 +60,21 @@ export class UsageSum {
     this.#query = query;
   }
 
-  add(stored: SeriesIndex, rows: RowColumns, selected: Uint32Array): void {
+  add(dataset: ObservedDataset, selected: Uint32Array): void {
+    const { index: stored, rows, includes } = dataset;
     // The tallied type is not among the query's matchers, but it may be a former name too.
     const isTallied = (type: string): boolean => type === this.#query.talliedType;
     const index = namedAsAsked(stored, [{ name: PROFILE_TYPE_LABEL, operator: "=", matches: isTallied }]);
-    const { low, high } = rows.total;
     const known: (Series | undefined)[] = [];
     for (const row of selected) {
+      const total = rowValue(dataset, row);
+      if (includes && total === 0) continue;
       const position = rows.series[row]!;
       const series = (known[position] ??= this.#seriesAt(index, position, rows.durationNanos[row]! / 1e6));
       const set = this.#profiles.add(rows, row, series.scope);
       this.#shared.link(series.number, set);
       series.timesMs.push(rows.timeMs[row]!);
-      series.totals.push(low[row]! + (high ? high[row]! * WORD : 0));
+      series.totals.push(total);
       series.sets.push(set);
       series.inRows.push(profilesInRow(rows, row));
     }

@@ -5,8 +5,8 @@ import {
   type Section,
   type SectionKind,
 } from "@hearth/block";
-import type { Needs } from "./accumulators.ts";
 import type { LeafRequest } from "./leaf-request.ts";
+import type { Needs } from "./selection.ts";
 import { mayRollUp } from "./usable-rollups.ts";
 import { type Run, runsOf } from "./run-reader.ts";
 

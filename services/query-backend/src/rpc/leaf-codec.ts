@@ -11,6 +11,7 @@ import { createMatchers, MatchingLimit } from "@hearth/labels";
 import {
   InvokeResponseSchema,
   AllowedOmissions,
+  ProfilesReportSchema,
   ReportSchema,
   SeriesReportSchema,
   TimeSeriesReportSchema,
@@ -23,11 +24,13 @@ import {
 } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 import type { LeafAnswer } from "../leaf/execute-leaf.ts";
+import { MAX_MARKED_GROUPS } from "../leaf/function-marks.ts";
 import type {
   LabelSet,
   LeafQuery,
   LeafReport,
   LeafRequest,
+  ProfilesReport,
   SampleSelector,
   TimeSeries,
   UsageReport,
@@ -87,6 +90,7 @@ export function leafResponseToWire(
       sampleCount: BigInt(usage.sampleCount),
     },
     omissions: [...omissions],
+    knowsFilters: true,
   });
 }
 
@@ -106,6 +110,8 @@ function queryFromWire({ query }: Query): LeafQuery {
         sumsOnly: query.value.sumsOnly,
         callSite: query.value.callSite,
         exemplars: query.value.exemplars && (query.value.spanExemplars ? "span" : "profile"),
+        ...(query.value.selector && { selector: selectorFromWire(query.value.selector) }),
+        functions: checkCount("functions", query.value.functions, MAX_MARKED_GROUPS),
       };
     case "heatmap":
       return {
@@ -119,6 +125,10 @@ function queryFromWire({ query }: Query): LeafQuery {
       return { type: "tree", selector: selectorFromWire(query.value.selector) };
     case "usage":
       return usageQueryFromWire(query.value);
+    case "profiles": {
+      const { selector, maxProfiles } = query.value;
+      return { type: "profiles", selector: selectorFromWire(selector), maxProfiles };
+    }
     case "pprof":
       return { type: "pprof", selector: selectorFromWire(query.value.selector) };
     case undefined:
@@ -129,9 +139,11 @@ function queryFromWire({ query }: Query): LeafQuery {
   }
 }
 
-function usageQueryFromWire({ startMs, stepMs, stepCount, groupBy, talliedType }: WireUsageQuery): LeafQuery {
+function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
+  const { startMs, stepMs, stepCount, groupBy, talliedType } = wire;
   if (!(stepMs > 0)) throw new InvalidArgumentError(`step_ms must be positive: got ${stepMs}`);
-  return { type: "usage", grid: { startMs, stepMs, stepCount }, groupBy, talliedType };
+  const selector = selectorFromWire(wire.selector);
+  return { type: "usage", grid: { startMs, stepMs, stepCount }, groupBy, talliedType, selector };
 }
 
 function groupingFromWire(wire: { originMs: bigint; stepMs: bigint; groupBy: string[] }) {
@@ -145,7 +157,15 @@ function selectorFromWire(wire: WireSelector | undefined): SampleSelector {
     traceIds: checkIds("trace id", wire?.traceIds ?? [], 16),
     profileIds: checkIds("profile id", wire?.profileIds ?? [], 16),
     callSite: wire?.callSite ?? [],
+    // The unwanted functions share the last group.
+    withFunctions: checkCount("with_functions", wire?.withFunctions ?? [], MAX_MARKED_GROUPS - 1),
+    withoutFunctions: wire?.withoutFunctions ?? [],
   };
+}
+
+function checkCount(field: string, names: readonly string[], limit: number): readonly string[] {
+  if (names.length <= limit) return names;
+  throw new InvalidArgumentError(`too many ${field}: count=${names.length} limit=${limit}`);
 }
 
 function checkIds(name: string, ids: readonly Uint8Array[], size: number): readonly Uint8Array[] {
@@ -174,6 +194,8 @@ function reportToWire(report: LeafReport): MessageInitShape<typeof ReportSchema>
       return { report: { case: "tree", value: { tree: report.tree } } };
     case "usage":
       return { report: { case: "usage", value: encodeUsage(report.usage) } };
+    case "profiles":
+      return { report: { case: "profiles", value: encodeProfiles(report) } };
     case "pprof":
       return { report: { case: "pprof", value: { columns: report.columns } } };
     default:
@@ -194,6 +216,14 @@ function encodeUsage({ groups, tallies }: UsageReport): Uint8Array<ArrayBuffer> 
   return toBinary(UsageReportSchema, report);
 }
 
+function encodeProfiles({ profiles, profileCount }: ProfilesReport): Uint8Array<ArrayBuffer> {
+  const report = create(ProfilesReportSchema, {
+    profiles: profiles.map((profile) => ({ ...profile, labels: [...profile.labels] })),
+    profileCount,
+  });
+  return toBinary(ProfilesReportSchema, report);
+}
+
 function encodeTimeSeries(series: readonly TimeSeries[]): Uint8Array<ArrayBuffer> {
   const report = create(TimeSeriesReportSchema, { series: series.map(timeSeriesToWire) });
   return toBinary(TimeSeriesReportSchema, report);
@@ -205,6 +235,7 @@ function timeSeriesToWire(series: TimeSeries) {
     bucket: series.buckets.map(BigInt),
     sum: [...series.sums],
     count: series.counts.map(BigInt),
+    functionSum: [...(series.functionSums ?? [])],
     exemplars: series.exemplars.map((exemplar) => ({
       ...exemplar,
       bucket: BigInt(exemplar.bucket),

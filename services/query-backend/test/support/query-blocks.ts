@@ -22,7 +22,14 @@ import { SectionCache } from "../../src/leaf/section-cache.ts";
 import { SharedTables } from "../../src/leaf/shared-tables.ts";
 
 const never = new AbortController().signal;
-export const ALL: SampleSelector = { spanIds: [], traceIds: [], profileIds: [], callSite: [] };
+export const ALL: SampleSelector = {
+  spanIds: [],
+  traceIds: [],
+  profileIds: [],
+  callSite: [],
+  withFunctions: [],
+  withoutFunctions: [],
+};
 export const TREE: LeafQuery = { type: "tree", selector: ALL };
 export const PPROF: LeafQuery = { type: "pprof", selector: ALL };
 

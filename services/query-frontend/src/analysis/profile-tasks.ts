@@ -7,15 +7,16 @@ import {
   type AnalyzeProfileRequest,
   type CompareProfilesRequest,
   type GetLabelTotalsRequest,
+  type SampleFilter,
 } from "@hearth/proto/hearth/v1";
 import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
 import type { AnalysisTask, ComparedParts } from "../merge/analysis-task.ts";
 import { fetchTrees } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { type FilteredSelection, filteredSelection, profilesOf } from "../request/sample-filter.ts";
 import {
   labelMatchers,
-  type Matcher,
   NOT_STRIPPED,
   parseProfileType,
   PROFILE_TYPE_LABEL,
@@ -34,9 +35,8 @@ const MAX_VALUES = 10_000;
  */
 const MAX_SEARCH_LENGTH = 1024;
 
-interface Selection {
+interface Selection extends FilteredSelection {
   readonly range: QueryRange | undefined;
-  readonly matchers: readonly Matcher[];
 }
 
 /** Fetches the inputs of `AnalyzeProfile`. */
@@ -64,10 +64,10 @@ export async function fetchComparisonTask(
       'a comparison needs two sides: set "a" and "b", each with labelSelector, start and end',
     );
   }
-  const { profileTypeId } = request;
+  const { profileTypeId, filter } = request;
   const options = optionsOf(frontend, call, request.options);
-  const selectionA = selectionOf(frontend, { ...request.a, profileTypeId }, call);
-  const selectionB = selectionOf(frontend, { ...request.b, profileTypeId }, call);
+  const selectionA = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
+  const selectionB = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
   const [a, b, prefixes] = await Promise.all([
     fetchSide(frontend, selectionA, call),
     fetchSide(frontend, selectionB, call),
@@ -88,7 +88,7 @@ export async function fetchLabelTotalsTask(
   const profileTypeId = request.profileTypeId && formatProfileType(parseProfileType(request.profileTypeId));
   const query = {
     range: halfOpenRange(frontend, request, call),
-    matchers: labelMatchers([request.labelSelector || "{}"], "parsing label selector"),
+    ...filteredSelection(labelMatchers([request.labelSelector || "{}"], "parsing label selector")),
     groupBy: [PROFILE_TYPE_LABEL],
     talliedType: profileTypeId,
   };
@@ -98,11 +98,15 @@ export async function fetchLabelTotalsTask(
 
 function selectionOf(
   frontend: QueryFrontend,
-  request: RequestedTimes & { readonly profileTypeId: string; readonly labelSelector: string },
+  request: RequestedTimes & {
+    readonly profileTypeId: string;
+    readonly labelSelector: string;
+    readonly filter?: SampleFilter | undefined;
+  },
   call: QueryCall,
 ): Selection {
   const { matchers } = profileSelection(request.profileTypeId, request.labelSelector || "{}");
-  return { range: halfOpenRange(frontend, request, call), matchers };
+  return { range: halfOpenRange(frontend, request, call), ...filteredSelection(matchers, request.filter) };
 }
 
 function optionsOf(
@@ -125,10 +129,10 @@ function optionsOf(
 /** Fetches trees with a node limit of 0, because truncated trees would give wrong totals. */
 async function fetchWholeTrees(
   frontend: QueryFrontend,
-  { range, matchers }: Selection,
+  { range, matchers, selector }: Selection,
   call: QueryCall,
 ): Promise<Uint8Array[]> {
-  return range ? fetchTrees(frontend, { range, matchers, selector: {}, maxNodes: 0 }, call) : [];
+  return range ? fetchTrees(frontend, { range, matchers, selector: selector ?? {}, maxNodes: 0 }, call) : [];
 }
 
 /**
@@ -142,7 +146,15 @@ async function fetchSide(
 ): Promise<ComparedParts> {
   const [trees, usage] = await Promise.all([
     fetchWholeTrees(frontend, selection, call),
-    fetchUsage(frontend, { ...selection, matchers: [...selection.matchers, NOT_STRIPPED] }, call),
+    fetchUsage(
+      frontend,
+      {
+        ...selection,
+        matchers: [...selection.matchers, NOT_STRIPPED],
+        selector: profilesOf(selection.selector),
+      },
+      call,
+    ),
   ]);
   return { trees, usage };
 }

@@ -1,9 +1,10 @@
 import type { TimeGrid } from "@hearth/analysis/usage";
 
-import { TIME_SERIES_SECTIONS } from "../execute/planned-blocks.ts";
+import { sectionsFor } from "../execute/planned-blocks.ts";
 import type { UsageParts } from "../merge/analysis-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
+import type { SampleSelector } from "../request/sample-filter.ts";
 import { type Matcher, NOT_STRIPPED } from "../request/selectors.ts";
 import { queriedRange, type RequestedTimes, type QueryRange } from "../request/time-range.ts";
 
@@ -15,6 +16,8 @@ export interface UsageQuery {
   readonly grid?: TimeGrid;
   readonly groupBy?: readonly string[];
   readonly talliedType?: string;
+  /** If set, only the selected samples are measured, in the profiles that have any. */
+  readonly selector?: Partial<SampleSelector> | undefined;
 }
 
 const DEFAULT_STEP_COUNT = 720;
@@ -39,13 +42,13 @@ export async function fetchUsage(
   query: UsageQuery,
   call: MergeCall,
 ): Promise<UsageParts> {
-  const { range, grid = gridOver(range), groupBy = [], talliedType = "" } = query;
+  const { range, grid = gridOver(range), groupBy = [], talliedType = "", selector } = query;
   if (!range) return { reports: [], grid };
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const matchers = includeStrippedProfiles ? query.matchers : [...query.matchers, NOT_STRIPPED];
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers, sections: TIME_SERIES_SECTIONS },
-    { case: "usage", value: { ...grid, groupBy: [...groupBy], talliedType } },
+    { tenants: call.tenants, range, matchers, sections: sectionsFor(selector) },
+    { case: "usage", value: { ...grid, groupBy: [...groupBy], talliedType, selector } },
     call,
   );
   return { reports: reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : [])), grid };

@@ -9,6 +9,7 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 import type { InvokeRequest } from "@hearth/proto/hearth/query/v1";
 import type { BlockToRead } from "../plan/plan-query.ts";
+import type { SampleSelector } from "../request/sample-filter.ts";
 
 import { metadataSizeBytes } from "./metadata-size.ts";
 
@@ -38,6 +39,12 @@ export const TREE_SECTIONS: readonly SectionKind[] = [
   SectionKind.SAMPLES,
 ];
 export const PPROF_SECTIONS: readonly SectionKind[] = [...TREE_SECTIONS, SectionKind.SYMBOLS];
+
+/** Returns the sections that a query reads to sum the selected samples of each profile. */
+export function sectionsFor(selector: Partial<SampleSelector> = {}): readonly SectionKind[] {
+  if (selector.withFunctions?.length || selector.withoutFunctions?.length) return PPROF_SECTIONS;
+  return selector.spanIds?.length || selector.traceIds?.length ? TREE_SECTIONS : TIME_SERIES_SECTIONS;
+}
 
 /**
  * Memoizes {@link plannedBlock}, keyed first by section list and then by metadata object. The cache

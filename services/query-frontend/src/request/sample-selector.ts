@@ -31,12 +31,12 @@ export function callSite(selector: StackTraceSelector | undefined): string[] {
   return (selector?.callSite ?? []).map(({ name }) => name);
 }
 
-function spanId(text: string): Uint8Array<ArrayBuffer> {
+export function spanId(text: string): Uint8Array<ArrayBuffer> {
   if (text.length !== 16) throw invalidId("span id length", text, "16 hex digits");
   return hexBytes(text, "span id");
 }
 
-function traceId(text: string): Uint8Array<ArrayBuffer> {
+export function traceId(text: string): Uint8Array<ArrayBuffer> {
   if (text.length !== 32) throw invalidId("trace id length", text, "32 hex digits");
   return hexBytes(text, "trace id");
 }
@@ -45,7 +45,7 @@ function traceId(text: string): Uint8Array<ArrayBuffer> {
  * Parses a profile ID, which is a UUID. The dashes are optional, and the UUID may be wrapped in
  * braces or prefixed with `urn:uuid:`.
  */
-function profileId(text: string): Uint8Array<ArrayBuffer> {
+export function profileId(text: string): Uint8Array<ArrayBuffer> {
   const bare = text.replace(/^urn:uuid:/iu, "").replace(/^\{(.*)\}$/u, "$1");
   const digits = /^[^-]{8}-[^-]{4}-[^-]{4}-[^-]{4}-[^-]{12}$/u.test(bare) ? bare.replaceAll("-", "") : bare;
   if (digits.length !== 32) throw invalidId("profile id", text, "a UUID");

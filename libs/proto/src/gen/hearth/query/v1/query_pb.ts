@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSK6AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQipwMKBVF1ZXJ5EjcKC2xhYmVsX25hbWVzGAEgASgLMiAuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNRdWVyeUgAEjkKDGxhYmVsX3ZhbHVlcxgCIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1F1ZXJ5SAASLgoGc2VyaWVzGAMgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlNlcmllc1F1ZXJ5SAASNwoLdGltZV9zZXJpZXMYBCABKAsyIC5oZWFydGgucXVlcnkudjEuVGltZVNlcmllc1F1ZXJ5SAASKgoEdHJlZRgFIAEoCzIaLmhlYXJ0aC5xdWVyeS52MS5UcmVlUXVlcnlIABIsCgVwcHJvZhgGIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlF1ZXJ5SAASLAoFdXNhZ2UYByABKAsyGy5oZWFydGgucXVlcnkudjEuVXNhZ2VRdWVyeUgAEjAKB2hlYXRtYXAYCiABKAsyHS5oZWFydGgucXVlcnkudjEuSGVhdG1hcFF1ZXJ5SABCBwoFcXVlcnkiEQoPTGFiZWxOYW1lc1F1ZXJ5IiAKEExhYmVsVmFsdWVzUXVlcnkSDAoEbmFtZRgBIAEoCSIiCgtTZXJpZXNRdWVyeRITCgtsYWJlbF9uYW1lcxgBIAMoCSKsAQoPVGltZVNlcmllc1F1ZXJ5Eg8KB3N0ZXBfbXMYASABKAMSEAoIZ3JvdXBfYnkYAiADKAkSEQoJY2FsbF9zaXRlGAMgAygJEhEKCWV4ZW1wbGFycxgEIAEoCBIRCglvcmlnaW5fbXMYBSABKAMSEgoKbWF4X3NlcmllcxgGIAEoDRIWCg5zcGFuX2V4ZW1wbGFycxgHIAEoCBIRCglzdW1zX29ubHkYCCABKAgifAoMSGVhdG1hcFF1ZXJ5EhEKCW9yaWdpbl9tcxgBIAEoAxIPCgdzdGVwX21zGAIgASgDEhAKCGdyb3VwX2J5GAMgAygJEhEKCWV4ZW1wbGFycxgEIAEoCBINCgVzcGFucxgFIAEoCBIUCgxsb3dlcl9ib3VuZHMYBiADKAEiJgoKVmFsdWVSYW5nZRILCgNtaW4YASABKAESCwoDbWF4GAIgASgBIl0KDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkiawoKVXNhZ2VRdWVyeRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhIKCnN0ZXBfY291bnQYAyABKA0SEAoIZ3JvdXBfYnkYBCADKAkSFAoMdGFsbGllZF90eXBlGAUgASgJIlEKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3IiigEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISGwoOa2VlcF9sb2NhdGlvbnMYAiABKANIAIgBARIZChFhZ2dyZWdhdGVfY2FsbGVlcxgDIAEoCEIRCg9fa2VlcF9sb2NhdGlvbnMijwEKDkludm9rZVJlc3BvbnNlEigKB3JlcG9ydHMYASADKAsyFy5oZWFydGgucXVlcnkudjEuUmVwb3J0EiUKBXVzYWdlGAIgASgLMhYuaGVhcnRoLnF1ZXJ5LnYxLlVzYWdlEiwKCW9taXNzaW9ucxgDIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5PbWlzc2lvbiJOCghPbWlzc2lvbhINCgVibG9jaxgBIAEoDRIPCgdkYXRhc2V0GAIgASgNEhIKCmlzX21pc3NpbmcYAyABKAgSDgoGcmVhc29uGAQgASgJItICCgZSZXBvcnQSOAoLbGFiZWxfbmFtZXMYASABKAsyIS5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1JlcG9ydEgAEjoKDGxhYmVsX3ZhbHVlcxgCIAEoCzIiLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1JlcG9ydEgAEhAKBnNlcmllcxgDIAEoDEgAEhUKC3RpbWVfc2VyaWVzGAQgASgMSAASKwoEdHJlZRgFIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5UcmVlUmVwb3J0SAASLQoFcHByb2YYBiABKAsyHC5oZWFydGgucXVlcnkudjEuUHByb2ZSZXBvcnRIABIPCgV1c2FnZRgHIAEoDEgAEjIKC3ZhbHVlX3JhbmdlGAogASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlZhbHVlUmFuZ2VIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMiyAEKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhciI4CgpBbm5vdGF0aW9uEg4KBmJ1Y2tldBgBIAEoAxILCgNrZXkYAiABKAkSDQoFdmFsdWUYAyABKAkioQEKCEV4ZW1wbGFyEg4KBmJ1Y2tldBgBIAEoAxIPCgd0aW1lX21zGAIgASgDEhIKCnByb2ZpbGVfaWQYAyABKAwSDQoFdmFsdWUYBCABKAESLgoGbGFiZWxzGAUgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDwoHc3Bhbl9pZBgGIAEoDBIQCgh0cmFjZV9pZBgHIAEoDCIaCgpUcmVlUmVwb3J0EgwKBHRyZWUYASABKAwiaAoLVXNhZ2VSZXBvcnQSKwoGZ3JvdXBzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2USLAoHdGFsbGllcxgCIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFRhbGx5IvABCgpHcm91cFVzYWdlEjcKBmxhYmVscxgBIAMoCzInLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlLkxhYmVsc0VudHJ5Eg0KBXRvdGFsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoARITCgtpbnRlcnZhbF9tcxgGIAEoARIMCgRzdW1zGAcgAygBEg4KBmNvdW50cxgIIAMoARotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIogBCgpMYWJlbFRhbGx5EgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSDQoFdG90YWwYAyABKAESFQoNcHJvZmlsZV9jb3VudBgEIAEoARIQCghmaXJzdF9tcxgFIAEoARIPCgdsYXN0X21zGAYgASgBEhQKDHNoYXJlZF9jb3VudBgHIAEoASIeCgtQcHJvZlJlcG9ydBIPCgdjb2x1bW5zGAEgASgMIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSK6AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQi2wMKBVF1ZXJ5EjcKC2xhYmVsX25hbWVzGAEgASgLMiAuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNRdWVyeUgAEjkKDGxhYmVsX3ZhbHVlcxgCIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1F1ZXJ5SAASLgoGc2VyaWVzGAMgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlNlcmllc1F1ZXJ5SAASNwoLdGltZV9zZXJpZXMYBCABKAsyIC5oZWFydGgucXVlcnkudjEuVGltZVNlcmllc1F1ZXJ5SAASKgoEdHJlZRgFIAEoCzIaLmhlYXJ0aC5xdWVyeS52MS5UcmVlUXVlcnlIABIsCgVwcHJvZhgGIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlF1ZXJ5SAASLAoFdXNhZ2UYByABKAsyGy5oZWFydGgucXVlcnkudjEuVXNhZ2VRdWVyeUgAEjAKB2hlYXRtYXAYCiABKAsyHS5oZWFydGgucXVlcnkudjEuSGVhdG1hcFF1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAki8gEKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCSJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEikAEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkingEKClVzYWdlUXVlcnkSEAoIc3RhcnRfbXMYASABKAESDwoHc3RlcF9tcxgCIAEoARISCgpzdGVwX2NvdW50GAMgASgNEhAKCGdyb3VwX2J5GAQgAygJEhQKDHRhbGxpZWRfdHlwZRgFIAEoCRIxCghzZWxlY3RvchgGIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvciJRCglUcmVlUXVlcnkSEQoJbWF4X25vZGVzGAEgASgDEjEKCHNlbGVjdG9yGAIgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIooBCgpQcHJvZlF1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhsKDmtlZXBfbG9jYXRpb25zGAIgASgDSACIAQESGQoRYWdncmVnYXRlX2NhbGxlZXMYAyABKAhCEQoPX2tlZXBfbG9jYXRpb25zIqYBCg5JbnZva2VSZXNwb25zZRIoCgdyZXBvcnRzGAEgAygLMhcuaGVhcnRoLnF1ZXJ5LnYxLlJlcG9ydBIlCgV1c2FnZRgCIAEoCzIWLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZRIsCglvbWlzc2lvbnMYAyADKAsyGS5oZWFydGgucXVlcnkudjEuT21pc3Npb24SFQoNa25vd3NfZmlsdGVycxgEIAEoCCJOCghPbWlzc2lvbhINCgVibG9jaxgBIAEoDRIPCgdkYXRhc2V0GAIgASgNEhIKCmlzX21pc3NpbmcYAyABKAgSDgoGcmVhc29uGAQgASgJIuYCCgZSZXBvcnQSOAoLbGFiZWxfbmFtZXMYASABKAsyIS5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1JlcG9ydEgAEjoKDGxhYmVsX3ZhbHVlcxgCIAEoCzIiLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1JlcG9ydEgAEhAKBnNlcmllcxgDIAEoDEgAEhUKC3RpbWVfc2VyaWVzGAQgASgMSAASKwoEdHJlZRgFIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5UcmVlUmVwb3J0SAASLQoFcHByb2YYBiABKAsyHC5oZWFydGgucXVlcnkudjEuUHByb2ZSZXBvcnRIABIPCgV1c2FnZRgHIAEoDEgAEjIKC3ZhbHVlX3JhbmdlGAogASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlZhbHVlUmFuZ2VIABISCghwcm9maWxlcxgMIAEoDEgAQggKBnJlcG9ydCIzChBMYWJlbE5hbWVzUmVwb3J0Eg0KBW5hbWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIjUKEUxhYmVsVmFsdWVzUmVwb3J0Eg4KBnZhbHVlcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSJBCgxTZXJpZXNSZXBvcnQSMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQiPwoQVGltZVNlcmllc1JlcG9ydBIrCgZzZXJpZXMYASADKAsyGy5oZWFydGgucXVlcnkudjEuVGltZVNlcmllcyLeAQoKVGltZVNlcmllcxIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIOCgZidWNrZXQYAiADKAMSCwoDc3VtGAMgAygBEg0KBWNvdW50GAQgAygDEjAKC2Fubm90YXRpb25zGAUgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkFubm90YXRpb24SLAoJZXhlbXBsYXJzGAYgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLkV4ZW1wbGFyEhQKDGZ1bmN0aW9uX3N1bRgHIAMoASJYCg5Qcm9maWxlc1JlcG9ydBIvCghwcm9maWxlcxgBIAMoCzIdLmhlYXJ0aC5xdWVyeS52MS5Gb3VuZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASKIAQoMRm91bmRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAwSDwoHdGltZV9tcxgCIAEoARINCgV2YWx1ZRgDIAEoARIuCgZsYWJlbHMYBCADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIUCgxzdW1tZWRfY291bnQYBSABKAEiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiGgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMImgKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseSLwAQoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAEaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKIAQoKTGFiZWxUYWxseRIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEg0KBXRvdGFsGAMgASgBEhUKDXByb2ZpbGVfY291bnQYBCABKAESEAoIZmlyc3RfbXMYBSABKAESDwoHbGFzdF9tcxgGIAEoARIUCgxzaGFyZWRfY291bnQYByABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJLCgVVc2FnZRIVCg1mZXRjaGVkX2J5dGVzGAEgASgEEhUKDXByb2ZpbGVfY291bnQYAiABKAQSFAoMc2FtcGxlX2NvdW50GAMgASgEKncKEEFsbG93ZWRPbWlzc2lvbnMSGgoWQUxMT1dFRF9PTUlTU0lPTlNfTk9ORRAAEh0KGUFMTE9XRURfT01JU1NJT05TX0RBTUFHRUQQARIoCiRBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEX09SX01JU1NJTkcQAjJiChNRdWVyeUJhY2tlbmRTZXJ2aWNlEksKBkludm9rZRIeLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXF1ZXN0Gh8uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -158,6 +158,12 @@ export type Query = Message<"hearth.query.v1.Query"> & {
      */
     value: HeatmapQuery;
     case: "heatmap";
+  } | {
+    /**
+     * @generated from field: hearth.query.v1.ProfilesQuery profiles = 12;
+     */
+    value: ProfilesQuery;
+    case: "profiles";
   } | { case: undefined; value?: undefined };
 };
 
@@ -275,6 +281,22 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
    * @generated from field: bool sums_only = 8;
    */
   sumsOnly: boolean;
+
+  /**
+   * If set, only the selected samples are summed, and `call_site` is ignored. A profile without
+   * such samples still counts, with the value 0, unless `selector.profile_ids` excludes it.
+   *
+   * @generated from field: hearth.query.v1.SampleSelector selector = 9;
+   */
+  selector?: SampleSelector | undefined;
+
+  /**
+   * At most 30 functions, named as in `SampleSelector`. For each, the report also has the sums of
+   * the selected samples whose stack trace contains it. A recursive stack trace counts once.
+   *
+   * @generated from field: repeated string functions = 10;
+   */
+  functions: string[];
 };
 
 /**
@@ -283,6 +305,32 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
  */
 export const TimeSeriesQuerySchema: GenMessage<TimeSeriesQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 5);
+
+/**
+ * Lists the profiles that have a selected sample.
+ *
+ * @generated from message hearth.query.v1.ProfilesQuery
+ */
+export type ProfilesQuery = Message<"hearth.query.v1.ProfilesQuery"> & {
+  /**
+   * @generated from field: hearth.query.v1.SampleSelector selector = 1;
+   */
+  selector?: SampleSelector | undefined;
+
+  /**
+   * The number of profiles to report. Those with the largest values are kept.
+   *
+   * @generated from field: uint32 max_profiles = 2;
+   */
+  maxProfiles: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.ProfilesQuery.
+ * Use `create(ProfilesQuerySchema)` to create a new message.
+ */
+export const ProfilesQuerySchema: GenMessage<ProfilesQuery> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 6);
 
 /**
  * Counts profiles or spans by time and value. A heatmap takes two rounds, so that no report grows
@@ -334,7 +382,7 @@ export type HeatmapQuery = Message<"hearth.query.v1.HeatmapQuery"> & {
  * Use `create(HeatmapQuerySchema)` to create a new message.
  */
 export const HeatmapQuerySchema: GenMessage<HeatmapQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 6);
+  messageDesc(file_hearth_query_v1_query, 7);
 
 /**
  * The smallest and largest value. If there are no values, `min` is greater than `max`.
@@ -358,10 +406,10 @@ export type ValueRange = Message<"hearth.query.v1.ValueRange"> & {
  * Use `create(ValueRangeSchema)` to create a new message.
  */
 export const ValueRangeSchema: GenMessage<ValueRange> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 7);
+  messageDesc(file_hearth_query_v1_query, 8);
 
 /**
- * Restricts a tree or pprof query to a subset of the samples.
+ * Restricts a query to a subset of the samples.
  *
  * @generated from message hearth.query.v1.SampleSelector
  */
@@ -394,6 +442,21 @@ export type SampleSelector = Message<"hearth.query.v1.SampleSelector"> & {
    * @generated from field: repeated string call_site = 4;
    */
   callSite: string[];
+
+  /**
+   * Selects the stack traces that contain all of these functions, of which there may be 29. A name
+   * matches a frame, inlined or not, if it equals the stored name or the function's identity.
+   *
+   * @generated from field: repeated string with_functions = 5;
+   */
+  withFunctions: string[];
+
+  /**
+   * Selects the stack traces that contain none of these functions.
+   *
+   * @generated from field: repeated string without_functions = 6;
+   */
+  withoutFunctions: string[];
 };
 
 /**
@@ -401,7 +464,7 @@ export type SampleSelector = Message<"hearth.query.v1.SampleSelector"> & {
  * Use `create(SampleSelectorSchema)` to create a new message.
  */
 export const SampleSelectorSchema: GenMessage<SampleSelector> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 8);
+  messageDesc(file_hearth_query_v1_query, 9);
 
 /**
  * Measures groups of series over time, together with the interval between their profiles.
@@ -437,6 +500,13 @@ export type UsageQuery = Message<"hearth.query.v1.UsageQuery"> & {
    * @generated from field: string tallied_type = 5;
    */
   talliedType: string;
+
+  /**
+   * If set, only the selected samples are measured, in the profiles that have any.
+   *
+   * @generated from field: hearth.query.v1.SampleSelector selector = 6;
+   */
+  selector?: SampleSelector | undefined;
 };
 
 /**
@@ -444,7 +514,7 @@ export type UsageQuery = Message<"hearth.query.v1.UsageQuery"> & {
  * Use `create(UsageQuerySchema)` to create a new message.
  */
 export const UsageQuerySchema: GenMessage<UsageQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 9);
+  messageDesc(file_hearth_query_v1_query, 10);
 
 /**
  * @generated from message hearth.query.v1.TreeQuery
@@ -469,7 +539,7 @@ export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
  * Use `create(TreeQuerySchema)` to create a new message.
  */
 export const TreeQuerySchema: GenMessage<TreeQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 10);
+  messageDesc(file_hearth_query_v1_query, 11);
 
 /**
  * @generated from message hearth.query.v1.PprofQuery
@@ -499,7 +569,7 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
  * Use `create(PprofQuerySchema)` to create a new message.
  */
 export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 11);
+  messageDesc(file_hearth_query_v1_query, 12);
 
 /**
  * @generated from message hearth.query.v1.InvokeResponse
@@ -525,6 +595,14 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
    * @generated from field: repeated hearth.query.v1.Omission omissions = 3;
    */
   omissions: Omission[];
+
+  /**
+   * Always true. Older backends leave it unset, and they ignore the function filters of a
+   * `SampleSelector`, `TimeSeriesQuery.functions`, and the selector of time series and usage.
+   *
+   * @generated from field: bool knows_filters = 4;
+   */
+  knowsFilters: boolean;
 };
 
 /**
@@ -532,7 +610,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 12);
+  messageDesc(file_hearth_query_v1_query, 13);
 
 /**
  * A dataset that could not be read.
@@ -570,7 +648,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 13);
+  messageDesc(file_hearth_query_v1_query, 14);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -636,6 +714,14 @@ export type Report = Message<"hearth.query.v1.Report"> & {
      */
     value: ValueRange;
     case: "valueRange";
+  } | {
+    /**
+     * An encoded `ProfilesReport`.
+     *
+     * @generated from field: bytes profiles = 12;
+     */
+    value: Uint8Array;
+    case: "profiles";
   } | { case: undefined; value?: undefined };
 };
 
@@ -644,7 +730,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 14);
+  messageDesc(file_hearth_query_v1_query, 15);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -674,7 +760,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 15);
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -701,7 +787,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -718,7 +804,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -735,7 +821,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -775,6 +861,13 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
    * @generated from field: repeated hearth.query.v1.Exemplar exemplars = 6;
    */
   exemplars: Exemplar[];
+
+  /**
+   * The sums of the query's `functions`: all functions for the first point, then for the second.
+   *
+   * @generated from field: repeated double function_sum = 7;
+   */
+  functionSum: number[];
 };
 
 /**
@@ -782,7 +875,74 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 20);
+
+/**
+ * @generated from message hearth.query.v1.ProfilesReport
+ */
+export type ProfilesReport = Message<"hearth.query.v1.ProfilesReport"> & {
+  /**
+   * The largest first.
+   *
+   * @generated from field: repeated hearth.query.v1.FoundProfile profiles = 1;
+   */
+  profiles: FoundProfile[];
+
+  /**
+   * Includes the profiles beyond `max_profiles`.
+   *
+   * @generated from field: double profile_count = 2;
+   */
+  profileCount: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.ProfilesReport.
+ * Use `create(ProfilesReportSchema)` to create a new message.
+ */
+export const ProfilesReportSchema: GenMessage<ProfilesReport> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 21);
+
+/**
+ * @generated from message hearth.query.v1.FoundProfile
+ */
+export type FoundProfile = Message<"hearth.query.v1.FoundProfile"> & {
+  /**
+   * @generated from field: bytes profile_id = 1;
+   */
+  profileId: Uint8Array;
+
+  /**
+   * @generated from field: double time_ms = 2;
+   */
+  timeMs: number;
+
+  /**
+   * @generated from field: double value = 3;
+   */
+  value: number;
+
+  /**
+   * The labels that the selected samples share. They include the profile type.
+   *
+   * @generated from field: repeated hearth.metastore.v1.LabelPair labels = 4;
+   */
+  labels: LabelPair[];
+
+  /**
+   * More than 1 if the profile is a sum, as after downsampling.
+   *
+   * @generated from field: double summed_count = 5;
+   */
+  summedCount: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.FoundProfile.
+ * Use `create(FoundProfileSchema)` to create a new message.
+ */
+export const FoundProfileSchema: GenMessage<FoundProfile> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -809,7 +969,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -858,7 +1018,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -877,7 +1037,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -899,7 +1059,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * See `Usage` in `@hearth/analysis/usage`.
@@ -953,7 +1113,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * The profiles that have one value of one label.
@@ -1004,7 +1164,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 28);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -1024,7 +1184,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 26);
+  messageDesc(file_hearth_query_v1_query, 29);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -1051,7 +1211,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 27);
+  messageDesc(file_hearth_query_v1_query, 30);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions

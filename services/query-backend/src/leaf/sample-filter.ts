@@ -1,0 +1,74 @@
+import { FunctionMarks } from "./function-marks.ts";
+import type { SampleSelector } from "./leaf-request.ts";
+import { selectProfiles } from "./select-rows.ts";
+import { type SamplePredicate, spanPredicate, stacktracesBelowCallSite } from "./select-samples.ts";
+import type { Needs, Selection } from "./selection.ts";
+import type { SharedTables } from "./shared-tables.ts";
+
+export const ALL_SAMPLES: SampleSelector = {
+  spanIds: [],
+  traceIds: [],
+  profileIds: [],
+  callSite: [],
+  withFunctions: [],
+  withoutFunctions: [],
+};
+
+/** Applies the selector of one query to each dataset of a leaf. */
+export class SampleFilter {
+  /** The parts of a dataset that the filter reads. A query adds them to its own needs. */
+  readonly needs: Needs;
+  /** Whether the filter can drop some of the samples of a row. */
+  readonly dropsSamples: boolean;
+  /**
+   * Whether the filter can be applied to rollups. They hold a sum for each stack trace, so
+   * functions can be filtered, but IDs cannot.
+   */
+  readonly allowsRollups: boolean;
+  readonly #selector: SampleSelector;
+  readonly #marks: FunctionMarks | undefined;
+
+  constructor(selector: SampleSelector, tables: SharedTables) {
+    const { spanIds, traceIds, profileIds, callSite, withFunctions, withoutFunctions } = selector;
+    const hasSpans = spanIds.length + traceIds.length > 0;
+    const hasCallSite = callSite.length > 0;
+    const stacktracesIn = withFunctions.length + withoutFunctions.length > 0 ? tables.symbols() : undefined;
+    this.#selector = selector;
+    this.#marks =
+      stacktracesIn &&
+      new FunctionMarks(stacktracesIn, [...withFunctions.map((name) => [name]), withoutFunctions]);
+    this.needs = { tree: hasCallSite, ...(stacktracesIn && { stacktracesIn }) };
+    this.dropsSamples = hasSpans || hasCallSite || stacktracesIn !== undefined;
+    this.allowsRollups = !hasSpans && !hasCallSite && profileIds.length === 0;
+  }
+
+  /** Returns the selected rows that belong to the wanted profiles. */
+  rows({ rows, selected }: Selection): Uint32Array {
+    return rows ? selectProfiles(rows, selected, this.#selector.profileIds) : selected;
+  }
+
+  /** Returns a 1 for each stack trace of the dataset that passes, or undefined if all do. */
+  stacks({ tree, stacktraces }: Selection): Uint8Array | undefined {
+    const below = stacktracesBelowCallSite(tree, this.#selector.callSite);
+    if (!this.#marks || !stacktraces) return below;
+    const marks = this.#marks.of(stacktraces);
+    // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
+    const wanted = 2 ** this.#selector.withFunctions.length - 1;
+    const kept = new Uint8Array(marks.length);
+    for (let i = 0; i < kept.length; i++) kept[i] = marks[i] === wanted && below?.[i] !== 0 ? 1 : 0;
+    return kept;
+  }
+
+  /** Tests only the span and trace of a sample. Use it together with {@link stacks}. */
+  spans({ samples }: Selection): SamplePredicate {
+    return samples && spanPredicate(samples, this.#selector);
+  }
+
+  /** Tests the stack trace, span and trace of a sample. */
+  samples(selection: Selection): SamplePredicate {
+    const [kept, inSpan] = [this.stacks(selection), this.spans(selection)];
+    const stacktrace = selection.samples?.stacktrace;
+    if (!kept || !stacktrace) return inSpan;
+    return (sample) => kept[stacktrace[sample]!] === 1 && (!inSpan || inSpan(sample));
+  }
+}

@@ -1,0 +1,110 @@
+import { InvalidArgumentError } from "@hearth/errors";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import type { SampleFilter } from "@hearth/proto/hearth/v1";
+
+import { profileId, spanId, traceId } from "./sample-selector.ts";
+import type { Matcher } from "./selectors.ts";
+
+type Id = Uint8Array<ArrayBuffer>;
+
+/** The fields of the backends' `SampleSelector` that a `SampleFilter` can set. */
+export interface SampleSelector {
+  readonly withFunctions: string[];
+  readonly withoutFunctions: string[];
+  readonly profileIds: Id[];
+  readonly spanIds: Id[];
+  readonly traceIds: Id[];
+}
+
+export interface FilteredSelection {
+  readonly matchers: readonly Matcher[];
+  /** Undefined if all samples are selected. */
+  readonly selector: SampleSelector | undefined;
+}
+
+const MAX_FUNCTIONS = 20;
+/** Names with expanded C++ templates reach thousands of characters. */
+const MAX_NAME_LENGTH = 65_536;
+/** The number of IDs is limited, because a backend compares every sample with each one. */
+const MAX_IDS = 100;
+
+const ID_PARSERS = { profileIds: profileId, spanIds: spanId, traceIds: traceId };
+type IdField = keyof typeof ID_PARSERS;
+
+/**
+ * Parses the `SampleFilter` of a request. SDKs send span and trace IDs as labels, so users expect
+ * `{span_id="…"}` to work. The IDs are stored with the samples and not with the series, so matchers
+ * on them are moved into the filter.
+ *
+ * @throws {InvalidArgumentError} if an ID is malformed, or if the filter exceeds a limit.
+ */
+export function filteredSelection(all: readonly Matcher[], filter?: SampleFilter): FilteredSelection {
+  const selector = {
+    withFunctions: functionNames("filter.with_functions", filter?.withFunctions ?? []),
+    withoutFunctions: functionNames("filter.without_functions", filter?.withoutFunctions ?? []),
+    profileIds: checkCount("filter.profile_ids", filter?.profileIds ?? [], MAX_IDS).map(profileId),
+    spanIds: checkCount("filter.span_ids", filter?.spanIds ?? [], MAX_IDS).map(spanId),
+    traceIds: checkCount("filter.trace_ids", filter?.traceIds ?? [], MAX_IDS).map(traceId),
+  };
+  const matchers: Matcher[] = [];
+  for (const matcher of all) {
+    const field = idFieldOf(matcher);
+    if (field) selector[field] = narrowed(selector[field], ID_PARSERS[field](matcher.value ?? ""));
+    else matchers.push(matcher);
+  }
+  return {
+    matchers,
+    selector: Object.values(selector).some((list) => list.length > 0) ? selector : undefined,
+  };
+}
+
+/**
+ * Returns the part of a selector that decides which profiles were being recorded. A profile without
+ * the wanted functions or spans still belongs to the time and the count that a level is based on.
+ */
+export function profilesOf(
+  selector: SampleSelector | undefined,
+): Pick<SampleSelector, "profileIds"> | undefined {
+  return selector?.profileIds.length ? { profileIds: selector.profileIds } : undefined;
+}
+
+/**
+ * Checks a list of function names, and removes duplicates.
+ *
+ * @throws {InvalidArgumentError} if a name is empty, or if the list exceeds a limit.
+ */
+export function functionNames(field: string, names: readonly string[]): string[] {
+  for (const { length } of checkCount(field, names, MAX_FUNCTIONS)) {
+    if (length === 0) throw new InvalidArgumentError(`${field} has an empty name`);
+    if (length > MAX_NAME_LENGTH) {
+      throw new InvalidArgumentError(
+        `${field} has a name that is too long: length=${length} limit=${MAX_NAME_LENGTH} (not configurable)`,
+      );
+    }
+  }
+  return [...new Set(names)];
+}
+
+function checkCount(field: string, items: readonly string[], limit: number): readonly string[] {
+  if (items.length <= limit) return items;
+  throw new InvalidArgumentError(
+    `${field} has too many entries: count=${items.length} limit=${limit} (not configurable)`,
+  );
+}
+
+/** Any matcher that doesn't ask for one well-formed ID is left to the labels of the series. */
+function idFieldOf({ name, value = "", type }: Matcher): IdField | undefined {
+  if (type !== MatchType.EQUAL) return undefined;
+  // Older SDKs send the span ID as `profile_id`.
+  if ((name === "span_id" || name === "profile_id") && /^[\da-f]{16}$/iu.test(value)) return "spanIds";
+  if (name === "trace_id" && /^[\da-f]{32}$/iu.test(value)) return "traceIds";
+  if (name === "profile_id" && /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/iu.test(value))
+    return "profileIds";
+  return undefined;
+}
+
+/** Restricts a list of wanted IDs to `id`. An ID of zeros stands for none, and selects nothing. */
+function narrowed(ids: readonly Id[], id: Id): Id[] {
+  const isWanted = ids.length === 0 || ids.some((other) => Buffer.compare(other, id) === 0);
+  return [isWanted ? id : new Uint8Array(id.length)];
+}

@@ -19,7 +19,7 @@ export {
   type ComparedCallPair,
   type ComparedFunction,
   type ComparedSide,
-  type ComparedTrees,
+  type ComparedCells,
   type Comparison,
   type Normalization,
 } from "./functions/compare-profiles.ts";

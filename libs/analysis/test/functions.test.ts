@@ -138,10 +138,13 @@ describe("analyzeProfile", () => {
 describe("compareProfiles", () => {
   function compare(a: number[], b: number[], coveredMs = 1000) {
     const nodes = treeOf({ "main.x": 0, "main.y": 0, "main.z": 0 });
+    const cellsOf = (values: number[]) => [
+      { labels: {}, slot: 0, startMs: 0, profileCount: 1, nodes: [1, 2, 3], values },
+    ];
     return compareProfiles({
-      ...nodes,
-      a: { self: [0, ...a], profileCount: 1, coveredMs: 1000 },
-      b: { self: [0, ...b], profileCount: 1, coveredMs },
+      tree: { ...nodes, files: ["", "", "", ""], line: [0, 0, 0, 0] },
+      a: { cells: cellsOf(a), profileCount: 1, coveredMs: 1000 },
+      b: { cells: cellsOf(b), profileCount: 1, coveredMs },
       isGauge: false,
     });
   }

@@ -6,7 +6,6 @@ import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { ResponseLimit } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 import type { QueryLimits } from "@hearth/tenant-config/limits";
-import { encodeTree, TreeBuilder } from "@hearth/tree";
 import { describe, expect, it } from "@jest/globals";
 
 import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
@@ -14,6 +13,7 @@ import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
 import { QueryParameters } from "../src/http/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
 import { changes } from "../src/http/changes.ts";
+import { encodedColumns } from "./answers.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
 const HOUR_MS = 3_600_000;
@@ -37,19 +37,15 @@ function usageReport({ startMs, stepMs, stepCount }: UsageQuery): Report {
   return { case: "usage", value: toBinary(UsageReportSchema, create(UsageReportSchema, { groups })) };
 }
 
-function treeReport(): Report {
-  const tree = new TreeBuilder();
-  tree.addSelf(tree.child(tree.child(0, tree.name("a.io/x.Run")), tree.name("b.io/y.Run")), 5);
-  return { case: "tree", value: { tree: encodeTree(tree.build()) } };
-}
-
 function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[]") {
   const test = testFrontend({ maxQueryLengthMs: HOUR_MS, ...limits });
   // The analysis runs on this thread. The worker thread is covered by test/tiers.
   test.frontend.merger.warmUpAnalysis = () => {};
   test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   test.backend.answer = ({ queries: [first] = [] }) =>
-    first?.query?.case === "usage" ? usageReport(first.query.value as UsageQuery) : treeReport();
+    first?.query?.case === "usage"
+      ? usageReport(first.query.value as UsageQuery)
+      : { case: "cells", value: { columns: encodedColumns("a.io/x.Run;b.io/y.Run 5") } };
   const asTenant: Interceptor = (next) => (request) => {
     request.contextValues.set(tenantsKey, ["acme"]);
     return next(request);
@@ -119,16 +115,14 @@ describe("AnalysisService", () => {
   });
 
   it("refuses call pairs that repeat long names too often", () => {
-    const tree = new TreeBuilder();
     const names = (prefix: string) =>
-      Array.from({ length: 20 }, (_, n) => tree.name(`${prefix}${n}`.padEnd(60_000, "x")));
+      Array.from({ length: 20 }, (_, n) => `${prefix}${n}`.padEnd(60_000, "x"));
     const callees = names("fmt.F");
-    for (const caller of names("main.f"))
-      for (const callee of callees) tree.addSelf(tree.child(tree.child(0, caller), callee), 1);
-    const trees = [encodeTree(tree.build())];
+    const stacks = names("main.f").flatMap((caller) => callees.map((callee) => `${caller};${callee} 1`));
+    const cells = [encodedColumns(...stacks)];
     const analyze = (maxRows: number) =>
       encodeAnalysis(
-        { type: "profile", trees, options: { maxRows } },
+        { type: "profile", cells, options: { maxRows } },
         "json",
         new ResponseLimit(32 * 2 ** 20),
       );

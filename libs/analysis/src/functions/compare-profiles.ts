@@ -1,6 +1,7 @@
 import { type Coverage, levelOf } from "../usage/usage.ts";
 
-import type { CallNodes } from "../weighted-call-tree.ts";
+import { type Cell, type LineTree, sumCells } from "../cells/cell-profile.ts";
+import { identifyFunctions, selfByFunctionNode } from "../names/identify-functions.ts";
 import type { Owner } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
 import { buildGraphs } from "./build-graphs.ts";
@@ -16,10 +17,11 @@ import type { Graphs } from "./graph.ts";
 import type { AnalysisOptions } from "./options.ts";
 import { byCallPair, byName, topRows } from "./rows.ts";
 
-/** Two profiles that share one call tree. Each side has its own self value for every node. */
-export interface ComparedTrees extends CallNodes {
-  readonly a: Coverage & { readonly self: ArrayLike<number> };
-  readonly b: Coverage & { readonly self: ArrayLike<number> };
+/** Two profiles that share one call tree. Each side has its own cells. */
+export interface ComparedCells {
+  readonly tree: LineTree;
+  readonly a: Coverage & { readonly cells: readonly Cell[] };
+  readonly b: Coverage & { readonly cells: readonly Cell[] };
   readonly isGauge: boolean;
 }
 
@@ -76,12 +78,14 @@ export interface ComparedCallPair extends CallPair {
  * Compares two profiles, and splits their difference into two parts: the change in load, and the
  * change in what the same work costs.
  */
-export function compareProfiles(trees: ComparedTrees, options: AnalysisOptions = {}): Comparison {
-  const self = new Float64Array(trees.a.self).map((value, node) => value + trees.b.self[node]!);
-  const index = indexFunctions({ ...trees, self }, options);
-  const sums = { a: sumFunctions(index, trees.a.self), b: sumFunctions(index, trees.b.self) };
-  const a = sideOf(sums.a, trees.a, trees.isGauge);
-  const b = sideOf(sums.b, trees.b, trees.isGauge);
+export function compareProfiles(sides: ComparedCells, options: AnalysisOptions = {}): Comparison {
+  const tree = identifyFunctions(sides.tree);
+  const selfA = selfByFunctionNode(tree, sumCells(sides.tree, sides.a.cells));
+  const selfB = selfByFunctionNode(tree, sumCells(sides.tree, sides.b.cells));
+  const index = indexFunctions({ ...tree, self: selfA.map((value, node) => value + selfB[node]!) }, options);
+  const sums = { a: sumFunctions(index, selfA), b: sumFunctions(index, selfB) };
+  const a = sideOf(sums.a, sides.a, sides.isGauge);
+  const b = sideOf(sums.b, sides.b, sides.isGauge);
   const load = a.total > 0 && b.total > 0 ? estimateLoad(sums.a, sums.b) : undefined;
   const share = load ? a.total / b.total : 1;
   const work = 1 / (load?.ratio ?? 1);

@@ -13,4 +13,5 @@ export {
   type TimeGrid,
   type Usage,
 } from "./usage.ts";
+export { isGauge } from "./gauge.ts";
 export { VERSION_LABELS } from "./version-labels.ts";

@@ -1,6 +1,7 @@
 import { assertNever } from "@hearth/errors";
 import { LabelSetKeys, distinctLabelSets, labelNames, labelValues } from "@hearth/labels";
 import type {
+  CellsQuery,
   HeatmapQuery,
   LabelSet,
   LeafQuery,
@@ -12,6 +13,7 @@ import type {
   TreeQuery,
   UsageQuery,
 } from "./leaf-request.ts";
+import { CellSums } from "./cells-query.ts";
 import { DistinctByBlock } from "./distinct-by-block.ts";
 import { FunctionMarks } from "./function-marks.ts";
 import { heatmapReport } from "./heatmap-query.ts";
@@ -57,6 +59,8 @@ export function accumulatorOf(query: LeafQuery, tables: SharedTables, blockCount
       return profilesAccumulator(query, tables);
     case "pprof":
       return pprofAccumulator(query, tables);
+    case "cells":
+      return cellsAccumulator(query, tables);
     default:
       return assertNever(query);
   }
@@ -200,5 +204,23 @@ function pprofAccumulator({ selector }: PprofQuery, tables: SharedTables): Accum
       return sum.add(selection, selection.stacktraces);
     },
     report: () => ({ type: "pprof", columns: hasSeries ? sum.encode() : new Uint8Array(0) }),
+  };
+}
+
+function cellsAccumulator(query: CellsQuery, tables: SharedTables): Accumulator {
+  const stacktracesIn = tables.symbols();
+  const filter = new SampleFilter(query.selector, tables);
+  const sums = new CellSums(query, stacktracesIn, filter);
+  return {
+    needs: {
+      ...filter.needs,
+      rows: true,
+      // Rollups know the number of rows, but not the number of profiles.
+      rollups: filter.allowsRollups && query.sumsOnly,
+      acceptsRollups: (dataset, index, series) => sums.isOneCell(dataset, index, series),
+      stacktracesIn,
+    },
+    add: (selection) => sums.add(selection),
+    report: () => ({ type: "cells", cells: sums.report() }),
   };
 }

@@ -4,7 +4,7 @@ import { throwIfAborted, type Turns } from "@hearth/runtime";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
 import type { DatasetSource } from "./dataset-source.ts";
 import type { LeafRequest } from "./leaf-request.ts";
-import { usableRollups } from "./usable-rollups.ts";
+import { type RollupRequest, usableRollups } from "./usable-rollups.ts";
 
 /** A time range that includes both endpoints, like the ranges in dataset metadata. */
 interface DatasetSpan {
@@ -26,7 +26,7 @@ interface DatasetSpan {
  */
 export async function chooseRollups(
   sources: readonly DatasetSource[],
-  request: LeafRequest,
+  request: LeafRequest & RollupRequest,
   { reads, turns }: { reads: number; turns: Pick<Turns, "pass"> },
   signal: AbortSignal,
 ): Promise<ReadonlyMap<DatasetSource, DatasetRollups>> {

@@ -61,7 +61,12 @@ export async function executeLeaf(
   const { turns } = deps;
   const { sources, readers } = openBlocks(request, needs, deps);
   const rollups = needs.rollups
-    ? await chooseRollups(sources, request, { reads: deps.readAhead, turns }, signal)
+    ? await chooseRollups(
+        sources,
+        { ...request, acceptsRollups: needs.acceptsRollups },
+        { reads: deps.readAhead, turns },
+        signal,
+      )
     : NO_ROLLUPS;
   const repeats = new RepeatFilter();
   const omissions = new Omissions(request.omit, deps.faults);
@@ -164,7 +169,8 @@ async function read(
   if (!needs.rows) return { block, index, series, selected: NO_ROWS };
   if (rollups) {
     const stacks = await readStackNumbers(source, needs, signal);
-    return { block, index, series, selected: NO_ROWS, rollups: rollups.types, ...stacks };
+    const rollupsStartMs = source.meta.minTimeMs;
+    return { block, index, series, selected: NO_ROWS, rollups: rollups.types, rollupsStartMs, ...stacks };
   }
   const rows = await source.rows(signal);
   const inRange = selectRows(rows, series, index.count, request);
@@ -183,6 +189,7 @@ function combinedNeeds(all: readonly Needs[]): Needs {
   return {
     rows: all.some((needs) => needs.rows),
     rollups: all.some((needs) => needs.rollups) && all.every((needs) => needs.rollups || !needs.rows),
+    acceptsRollups: (...dataset) => all.every((needs) => needs.acceptsRollups?.(...dataset) ?? true),
     tree: all.some((needs) => needs.tree),
     ...(nodesIn && { nodesIn }),
     ...(stacktracesIn && { stacktracesIn }),

@@ -56,7 +56,8 @@ export type LeafQuery =
   | TreeQuery
   | UsageQuery
   | ProfilesQuery
-  | PprofQuery;
+  | PprofQuery
+  | CellsQuery;
 
 export interface TimeSeriesQuery {
   readonly type: "timeSeries";
@@ -137,6 +138,28 @@ export interface PprofQuery {
   readonly selector: SampleSelector;
 }
 
+/** See `CellsQuery` in `query.proto`. */
+export interface CellsQuery {
+  readonly type: "cells";
+  readonly selector: SampleSelector;
+  readonly groupBy: readonly string[];
+  readonly optionalGroupBy: readonly string[];
+  readonly maxOptionalValues: number;
+  readonly bySlot: boolean;
+  readonly stepMs: number;
+  readonly sumsOnly: boolean;
+  readonly maxCells: number;
+  readonly maxSums: number;
+}
+
+/** See `CellsReport` in `query.proto`. */
+export interface CellsReport {
+  readonly columns: Uint8Array;
+  readonly optionalValues: LabelSet;
+  readonly cellCount: number;
+  readonly sumCount: number;
+}
+
 /**
  * Filters that restrict a query to a subset of the samples. A filter with an empty list matches
  * every sample.
@@ -172,6 +195,7 @@ export type LeafReport =
   | { readonly type: "tree"; readonly tree: Uint8Array }
   | { readonly type: "usage"; readonly usage: UsageReport }
   | ({ readonly type: "profiles" } & ProfilesReport)
+  | { readonly type: "cells"; readonly cells: CellsReport }
   /**
    * The merged profile, encoded by `@hearth/profile` as columns with a single row. `columns` is
    * empty if no series matched.

@@ -3,6 +3,7 @@ import type { SeriesIndex } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import type { SharedSymbols } from "./shared-symbols.ts";
 import type { SharedTree } from "./shared-tree.ts";
+import type { RollupCheck } from "./usable-rollups.ts";
 
 /** Specifies which parts of a dataset a query needs to read, besides the series. */
 export interface Needs {
@@ -12,6 +13,8 @@ export interface Needs {
    * rows.
    */
   readonly rollups?: boolean;
+  /** Restricts the use of rollups to the datasets that pass this check. */
+  readonly acceptsRollups?: RollupCheck;
   /**
    * The shared call tree that the dataset's stack traces should be mapped into, if the query needs
    * that mapping.
@@ -45,6 +48,8 @@ export interface Selection {
   readonly samples?: SampleColumns;
   /** Precomputed sums. When present, they are used instead of `rows` and `samples`. */
   readonly rollups?: readonly Rollup[];
+  /** The time of the first profile in `rollups`. */
+  readonly rollupsStartMs?: number;
   /** Maps each of the dataset's stack traces to its node in the shared tree, `Needs.nodesIn`. */
   readonly nodes?: Uint32Array;
   /**

@@ -9,18 +9,26 @@ import type { LeafRequest } from "./leaf-request.ts";
  * of these rows and needs only their sums uses the rollups and reads neither rows nor samples.
  */
 
+/** Tells whether a query can use one sum over the selected series of a dataset. */
+export type RollupCheck = (dataset: DatasetMeta, index: SeriesIndex, series: Uint32Array) => boolean;
+
+export interface RollupRequest extends Pick<LeafRequest, "matchers" | "startMs" | "endMs" | "deletions"> {
+  readonly acceptsRollups?: RollupCheck | undefined;
+}
+
 /**
  * Returns the dataset's rollups for the selected profile types. Returns undefined if the query
  * cannot use rollups and has to read the rows instead.
  */
 export async function usableRollups(
   source: DatasetSource,
-  request: Pick<LeafRequest, "matchers" | "startMs" | "endMs" | "deletions">,
+  request: RollupRequest,
   signal: AbortSignal,
 ): Promise<DatasetRollups | undefined> {
   if (!mayRollUp(source.meta, request)) return undefined;
   const index = await source.series(signal);
   const series = selectSeries(namedAsAsked(index, request.matchers), request.matchers);
+  if (request.acceptsRollups?.(source.meta, index, series) === false) return undefined;
   // Rollups are never updated and still include deleted rows, so we cannot use them if a deletion
   // affects any of the selected series.
   const deleted = deletedSpansOf(index, source.meta, request.deletions.get(source.blockPosition) ?? []);

@@ -16,6 +16,7 @@ import {
   SeriesReportSchema,
   TimeSeriesReportSchema,
   UsageReportSchema,
+  type CellsQuery as WireCellsQuery,
   type InvokeRequest,
   type InvokeResponse,
   type Query,
@@ -77,9 +78,9 @@ export function leafResponseToWire(
   { reports, usage, omissions }: LeafAnswer,
   limit: ResponseLimit,
 ): InvokeResponse {
-  // Trees and profiles are exempt, because they hold each name once and are truncated later.
+  // Reports with stacks are exempt, because they hold each name once and are truncated later.
   limit.checkValue(
-    reports.filter(({ type }) => type !== "tree" && type !== "pprof"),
+    reports.filter(({ type }) => type !== "tree" && type !== "pprof" && type !== "cells"),
     "binary",
   );
   return create(InvokeResponseSchema, {
@@ -131,6 +132,8 @@ function queryFromWire({ query }: Query): LeafQuery {
     }
     case "pprof":
       return { type: "pprof", selector: selectorFromWire(query.value.selector) };
+    case "cells":
+      return cellsQueryFromWire(query.value);
     case undefined:
     default:
       throw new InvalidArgumentError(
@@ -144,6 +147,11 @@ function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
   if (!(stepMs > 0)) throw new InvalidArgumentError(`step_ms must be positive: got ${stepMs}`);
   const selector = selectorFromWire(wire.selector);
   return { type: "usage", grid: { startMs, stepMs, stepCount }, groupBy, talliedType, selector };
+}
+
+function cellsQueryFromWire(wire: WireCellsQuery): LeafQuery {
+  if (wire.stepMs < 0n) throw new InvalidArgumentError(`step_ms must not be negative: got ${wire.stepMs}`);
+  return { ...wire, type: "cells", selector: selectorFromWire(wire.selector), stepMs: Number(wire.stepMs) };
 }
 
 function groupingFromWire(wire: { originMs: bigint; stepMs: bigint; groupBy: string[] }) {
@@ -198,6 +206,13 @@ function reportToWire(report: LeafReport): MessageInitShape<typeof ReportSchema>
       return { report: { case: "profiles", value: encodeProfiles(report) } };
     case "pprof":
       return { report: { case: "pprof", value: { columns: report.columns } } };
+    case "cells":
+      return {
+        report: {
+          case: "cells",
+          value: { ...report.cells, optionalValues: [...report.cells.optionalValues] },
+        },
+      };
     default:
       return assertNever(report);
   }

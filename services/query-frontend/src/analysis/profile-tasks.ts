@@ -11,18 +11,18 @@ import {
 } from "@hearth/proto/hearth/v1";
 import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
-import type { AnalysisTask, ComparedParts } from "../merge/analysis-task.ts";
-import { fetchTrees } from "../fetch/tree-query.ts";
+import type { AnalysisTask } from "../merge/analysis-task.ts";
+import { type CellSelection, fetchCells } from "../fetch/cells-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { type FilteredSelection, filteredSelection, profilesOf } from "../request/sample-filter.ts";
+import { filteredSelection } from "../request/sample-filter.ts";
 import {
   labelMatchers,
-  NOT_STRIPPED,
   parseProfileType,
   PROFILE_TYPE_LABEL,
   profileSelection,
 } from "../request/selectors.ts";
-import type { RequestedTimes, QueryRange } from "../request/time-range.ts";
+import type { RequestedTimes } from "../request/time-range.ts";
+import { fetchComparison } from "./comparison-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 
@@ -35,10 +35,6 @@ const MAX_VALUES = 10_000;
  */
 const MAX_SEARCH_LENGTH = 1024;
 
-interface Selection extends FilteredSelection {
-  readonly range: QueryRange | undefined;
-}
-
 /** Fetches the inputs of `AnalyzeProfile`. */
 export async function fetchProfileTask(
   frontend: QueryFrontend,
@@ -46,11 +42,11 @@ export async function fetchProfileTask(
   call: QueryCall,
 ): Promise<AnalysisTask> {
   const options = optionsOf(frontend, call, request.options);
-  const [trees, prefixes] = await Promise.all([
-    fetchWholeTrees(frontend, selectionOf(frontend, request, call), call),
+  const [cells, prefixes] = await Promise.all([
+    fetchCells(frontend, selectionOf(frontend, request, call), { sumsOnly: true }, call),
     fetchOwnCodePrefixes(frontend, call),
   ]);
-  return { type: "profile", trees, options: { ...options, prefixes } };
+  return { type: "profile", cells, options: { ...options, prefixes } };
 }
 
 /** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */
@@ -66,14 +62,13 @@ export async function fetchComparisonTask(
   }
   const { profileTypeId, filter } = request;
   const options = optionsOf(frontend, call, request.options);
-  const selectionA = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
-  const selectionB = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
-  const [a, b, prefixes] = await Promise.all([
-    fetchSide(frontend, selectionA, call),
-    fetchSide(frontend, selectionB, call),
+  const a = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
+  const b = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
+  const [inputs, prefixes] = await Promise.all([
+    fetchComparison(frontend, { profileTypeId, a, b }, call),
     fetchOwnCodePrefixes(frontend, call),
   ]);
-  return { type: "comparison", profileTypeId, a, b, options: { ...options, prefixes } };
+  return { type: "comparison", ...inputs, options: { ...options, prefixes } };
 }
 
 /** Fetches the inputs of `GetLabelTotals`. */
@@ -104,7 +99,7 @@ function selectionOf(
     readonly filter?: SampleFilter | undefined;
   },
   call: QueryCall,
-): Selection {
+): CellSelection {
   const { matchers } = profileSelection(request.profileTypeId, request.labelSelector || "{}");
   return { range: halfOpenRange(frontend, request, call), ...filteredSelection(matchers, request.filter) };
 }
@@ -124,37 +119,4 @@ function optionsOf(
     maxNodes: allowedMaxNodes(BigInt(options.maxNodes), frontend.limitsFor(call.tenants)),
     maxRows: Math.max(0, options.maxRows || DEFAULT_MAX_ROWS),
   };
-}
-
-/** Fetches trees with a node limit of 0, because truncated trees would give wrong totals. */
-async function fetchWholeTrees(
-  frontend: QueryFrontend,
-  { range, matchers, selector }: Selection,
-  call: QueryCall,
-): Promise<Uint8Array[]> {
-  return range ? fetchTrees(frontend, { range, matchers, selector: selector ?? {}, maxNodes: 0 }, call) : [];
-}
-
-/**
- * Fetches the trees and the usage for one side of a comparison. The usage needs the rows of
- * individual profiles, so combining both in one query would stop the trees from using rollups.
- */
-async function fetchSide(
-  frontend: QueryFrontend,
-  selection: Selection,
-  call: QueryCall,
-): Promise<ComparedParts> {
-  const [trees, usage] = await Promise.all([
-    fetchWholeTrees(frontend, selection, call),
-    fetchUsage(
-      frontend,
-      {
-        ...selection,
-        matchers: [...selection.matchers, NOT_STRIPPED],
-        selector: profilesOf(selection.selector),
-      },
-      call,
-    ),
-  ]);
-  return { trees, usage };
 }

@@ -1,6 +1,7 @@
 import type { AnalysisOptions, ChangeOptions } from "@hearth/analysis";
 import type { TimeGrid } from "@hearth/analysis/usage";
-import type { EncodedTrees } from "@hearth/render/flame-graph";
+
+import type { EncodedCells } from "./decode-cells.ts";
 
 /** Encoded `UsageReport` messages from the backends, and the grid that they share. */
 export interface UsageParts {
@@ -9,20 +10,20 @@ export interface UsageParts {
 }
 
 export interface ComparedParts {
-  readonly trees: EncodedTrees;
+  readonly cells: EncodedCells;
   readonly usage: UsageParts;
+}
+
+export interface ComparisonInputs {
+  readonly profileTypeId: string;
+  readonly a: ComparedParts;
+  readonly b: ComparedParts;
 }
 
 /** The computation that turns the backends' reports into a `hearth.v1.AnalysisService` response. */
 export type AnalysisTask =
-  | { readonly type: "profile"; readonly trees: EncodedTrees; readonly options: AnalysisOptions }
-  | {
-      readonly type: "comparison";
-      readonly profileTypeId: string;
-      readonly a: ComparedParts;
-      readonly b: ComparedParts;
-      readonly options: AnalysisOptions;
-    }
+  | { readonly type: "profile"; readonly cells: EncodedCells; readonly options: AnalysisOptions }
+  | ({ readonly type: "comparison"; readonly options: AnalysisOptions } & ComparisonInputs)
   | {
       readonly type: "label-totals";
       readonly profileTypeId: string;
@@ -39,6 +40,6 @@ export type AnalysisTask =
 /** Returns the encoded inputs of a task. */
 export function analysisParts(task: AnalysisTask): readonly Uint8Array[] {
   if (task.type === "comparison")
-    return [task.a, task.b].flatMap(({ trees, usage }) => [...trees, ...usage.reports]);
-  return task.type === "profile" ? task.trees : task.usage.reports;
+    return [task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]);
+  return task.type === "profile" ? task.cells : task.usage.reports;
 }

@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSK6AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQi2wMKBVF1ZXJ5EjcKC2xhYmVsX25hbWVzGAEgASgLMiAuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNRdWVyeUgAEjkKDGxhYmVsX3ZhbHVlcxgCIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1F1ZXJ5SAASLgoGc2VyaWVzGAMgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlNlcmllc1F1ZXJ5SAASNwoLdGltZV9zZXJpZXMYBCABKAsyIC5oZWFydGgucXVlcnkudjEuVGltZVNlcmllc1F1ZXJ5SAASKgoEdHJlZRgFIAEoCzIaLmhlYXJ0aC5xdWVyeS52MS5UcmVlUXVlcnlIABIsCgVwcHJvZhgGIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlF1ZXJ5SAASLAoFdXNhZ2UYByABKAsyGy5oZWFydGgucXVlcnkudjEuVXNhZ2VRdWVyeUgAEjAKB2hlYXRtYXAYCiABKAsyHS5oZWFydGgucXVlcnkudjEuSGVhdG1hcFF1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAki8gEKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCSJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEikAEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkingEKClVzYWdlUXVlcnkSEAoIc3RhcnRfbXMYASABKAESDwoHc3RlcF9tcxgCIAEoARISCgpzdGVwX2NvdW50GAMgASgNEhAKCGdyb3VwX2J5GAQgAygJEhQKDHRhbGxpZWRfdHlwZRgFIAEoCRIxCghzZWxlY3RvchgGIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvciJRCglUcmVlUXVlcnkSEQoJbWF4X25vZGVzGAEgASgDEjEKCHNlbGVjdG9yGAIgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIooBCgpQcHJvZlF1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhsKDmtlZXBfbG9jYXRpb25zGAIgASgDSACIAQESGQoRYWdncmVnYXRlX2NhbGxlZXMYAyABKAhCEQoPX2tlZXBfbG9jYXRpb25zIqYBCg5JbnZva2VSZXNwb25zZRIoCgdyZXBvcnRzGAEgAygLMhcuaGVhcnRoLnF1ZXJ5LnYxLlJlcG9ydBIlCgV1c2FnZRgCIAEoCzIWLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZRIsCglvbWlzc2lvbnMYAyADKAsyGS5oZWFydGgucXVlcnkudjEuT21pc3Npb24SFQoNa25vd3NfZmlsdGVycxgEIAEoCCJOCghPbWlzc2lvbhINCgVibG9jaxgBIAEoDRIPCgdkYXRhc2V0GAIgASgNEhIKCmlzX21pc3NpbmcYAyABKAgSDgoGcmVhc29uGAQgASgJIuYCCgZSZXBvcnQSOAoLbGFiZWxfbmFtZXMYASABKAsyIS5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1JlcG9ydEgAEjoKDGxhYmVsX3ZhbHVlcxgCIAEoCzIiLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1JlcG9ydEgAEhAKBnNlcmllcxgDIAEoDEgAEhUKC3RpbWVfc2VyaWVzGAQgASgMSAASKwoEdHJlZRgFIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5UcmVlUmVwb3J0SAASLQoFcHByb2YYBiABKAsyHC5oZWFydGgucXVlcnkudjEuUHByb2ZSZXBvcnRIABIPCgV1c2FnZRgHIAEoDEgAEjIKC3ZhbHVlX3JhbmdlGAogASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlZhbHVlUmFuZ2VIABISCghwcm9maWxlcxgMIAEoDEgAQggKBnJlcG9ydCIzChBMYWJlbE5hbWVzUmVwb3J0Eg0KBW5hbWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIjUKEUxhYmVsVmFsdWVzUmVwb3J0Eg4KBnZhbHVlcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSJBCgxTZXJpZXNSZXBvcnQSMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQiPwoQVGltZVNlcmllc1JlcG9ydBIrCgZzZXJpZXMYASADKAsyGy5oZWFydGgucXVlcnkudjEuVGltZVNlcmllcyLeAQoKVGltZVNlcmllcxIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIOCgZidWNrZXQYAiADKAMSCwoDc3VtGAMgAygBEg0KBWNvdW50GAQgAygDEjAKC2Fubm90YXRpb25zGAUgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkFubm90YXRpb24SLAoJZXhlbXBsYXJzGAYgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLkV4ZW1wbGFyEhQKDGZ1bmN0aW9uX3N1bRgHIAMoASJYCg5Qcm9maWxlc1JlcG9ydBIvCghwcm9maWxlcxgBIAMoCzIdLmhlYXJ0aC5xdWVyeS52MS5Gb3VuZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASKIAQoMRm91bmRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAwSDwoHdGltZV9tcxgCIAEoARINCgV2YWx1ZRgDIAEoARIuCgZsYWJlbHMYBCADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIUCgxzdW1tZWRfY291bnQYBSABKAEiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiGgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMImgKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseSLwAQoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAEaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKIAQoKTGFiZWxUYWxseRIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEg0KBXRvdGFsGAMgASgBEhUKDXByb2ZpbGVfY291bnQYBCABKAESEAoIZmlyc3RfbXMYBSABKAESDwoHbGFzdF9tcxgGIAEoARIUCgxzaGFyZWRfY291bnQYByABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJLCgVVc2FnZRIVCg1mZXRjaGVkX2J5dGVzGAEgASgEEhUKDXByb2ZpbGVfY291bnQYAiABKAQSFAoMc2FtcGxlX2NvdW50GAMgASgEKncKEEFsbG93ZWRPbWlzc2lvbnMSGgoWQUxMT1dFRF9PTUlTU0lPTlNfTk9ORRAAEh0KGUFMTE9XRURfT01JU1NJT05TX0RBTUFHRUQQARIoCiRBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEX09SX01JU1NJTkcQAjJiChNRdWVyeUJhY2tlbmRTZXJ2aWNlEksKBkludm9rZRIeLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXF1ZXN0Gh8uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSK6AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQiiQQKBVF1ZXJ5EjcKC2xhYmVsX25hbWVzGAEgASgLMiAuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNRdWVyeUgAEjkKDGxhYmVsX3ZhbHVlcxgCIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1F1ZXJ5SAASLgoGc2VyaWVzGAMgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlNlcmllc1F1ZXJ5SAASNwoLdGltZV9zZXJpZXMYBCABKAsyIC5oZWFydGgucXVlcnkudjEuVGltZVNlcmllc1F1ZXJ5SAASKgoEdHJlZRgFIAEoCzIaLmhlYXJ0aC5xdWVyeS52MS5UcmVlUXVlcnlIABIsCgVwcHJvZhgGIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlF1ZXJ5SAASLAoFdXNhZ2UYByABKAsyGy5oZWFydGgucXVlcnkudjEuVXNhZ2VRdWVyeUgAEjAKB2hlYXRtYXAYCiABKAsyHS5oZWFydGgucXVlcnkudjEuSGVhdG1hcFF1ZXJ5SAASLAoFY2VsbHMYCyABKAsyGy5oZWFydGgucXVlcnkudjEuQ2VsbHNRdWVyeUgAEjIKCHByb2ZpbGVzGAwgASgLMh4uaGVhcnRoLnF1ZXJ5LnYxLlByb2ZpbGVzUXVlcnlIAEIHCgVxdWVyeSIRCg9MYWJlbE5hbWVzUXVlcnkiIAoQTGFiZWxWYWx1ZXNRdWVyeRIMCgRuYW1lGAEgASgJIiIKC1Nlcmllc1F1ZXJ5EhMKC2xhYmVsX25hbWVzGAEgAygJIvIBCg9UaW1lU2VyaWVzUXVlcnkSDwoHc3RlcF9tcxgBIAEoAxIQCghncm91cF9ieRgCIAMoCRIRCgljYWxsX3NpdGUYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEhEKCW9yaWdpbl9tcxgFIAEoAxISCgptYXhfc2VyaWVzGAYgASgNEhYKDnNwYW5fZXhlbXBsYXJzGAcgASgIEhEKCXN1bXNfb25seRgIIAEoCBIxCghzZWxlY3RvchgJIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIRCglmdW5jdGlvbnMYCiADKAkiWAoNUHJvZmlsZXNRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIUCgxtYXhfcHJvZmlsZXMYAiABKA0ifAoMSGVhdG1hcFF1ZXJ5EhEKCW9yaWdpbl9tcxgBIAEoAxIPCgdzdGVwX21zGAIgASgDEhAKCGdyb3VwX2J5GAMgAygJEhEKCWV4ZW1wbGFycxgEIAEoCBINCgVzcGFucxgFIAEoCBIUCgxsb3dlcl9ib3VuZHMYBiADKAEiJgoKVmFsdWVSYW5nZRILCgNtaW4YASABKAESCwoDbWF4GAIgASgBIpABCg5TYW1wbGVTZWxlY3RvchIQCghzcGFuX2lkcxgBIAMoDBIRCgl0cmFjZV9pZHMYAiADKAwSEwoLcHJvZmlsZV9pZHMYAyADKAwSEQoJY2FsbF9zaXRlGAQgAygJEhYKDndpdGhfZnVuY3Rpb25zGAUgAygJEhkKEXdpdGhvdXRfZnVuY3Rpb25zGAYgAygJIp4BCgpVc2FnZVF1ZXJ5EhAKCHN0YXJ0X21zGAEgASgBEg8KB3N0ZXBfbXMYAiABKAESEgoKc3RlcF9jb3VudBgDIAEoDRIQCghncm91cF9ieRgEIAMoCRIUCgx0YWxsaWVkX3R5cGUYBSABKAkSMQoIc2VsZWN0b3IYBiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3IiUQoJVHJlZVF1ZXJ5EhEKCW1heF9ub2RlcxgBIAEoAxIxCghzZWxlY3RvchgCIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvciKKAQoKUHByb2ZRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIbCg5rZWVwX2xvY2F0aW9ucxgCIAEoA0gAiAEBEhkKEWFnZ3JlZ2F0ZV9jYWxsZWVzGAMgASgIQhEKD19rZWVwX2xvY2F0aW9ucyLjAQoKQ2VsbHNRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIQCghncm91cF9ieRgCIAMoCRIZChFvcHRpb25hbF9ncm91cF9ieRgDIAMoCRIbChNtYXhfb3B0aW9uYWxfdmFsdWVzGAQgASgNEg8KB2J5X3Nsb3QYBSABKAgSDwoHc3RlcF9tcxgGIAEoAxIRCglzdW1zX29ubHkYByABKAgSEQoJbWF4X2NlbGxzGAggASgNEhAKCG1heF9zdW1zGAkgASgNIqYBCg5JbnZva2VSZXNwb25zZRIoCgdyZXBvcnRzGAEgAygLMhcuaGVhcnRoLnF1ZXJ5LnYxLlJlcG9ydBIlCgV1c2FnZRgCIAEoCzIWLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZRIsCglvbWlzc2lvbnMYAyADKAsyGS5oZWFydGgucXVlcnkudjEuT21pc3Npb24SFQoNa25vd3NfZmlsdGVycxgEIAEoCCJOCghPbWlzc2lvbhINCgVibG9jaxgBIAEoDRIPCgdkYXRhc2V0GAIgASgNEhIKCmlzX21pc3NpbmcYAyABKAgSDgoGcmVhc29uGAQgASgJIpUDCgZSZXBvcnQSOAoLbGFiZWxfbmFtZXMYASABKAsyIS5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1JlcG9ydEgAEjoKDGxhYmVsX3ZhbHVlcxgCIAEoCzIiLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1JlcG9ydEgAEhAKBnNlcmllcxgDIAEoDEgAEhUKC3RpbWVfc2VyaWVzGAQgASgMSAASKwoEdHJlZRgFIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5UcmVlUmVwb3J0SAASLQoFcHByb2YYBiABKAsyHC5oZWFydGgucXVlcnkudjEuUHByb2ZSZXBvcnRIABIPCgV1c2FnZRgHIAEoDEgAEjIKC3ZhbHVlX3JhbmdlGAogASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlZhbHVlUmFuZ2VIABItCgVjZWxscxgLIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1JlcG9ydEgAEhIKCHByb2ZpbGVzGAwgASgMSABCCAoGcmVwb3J0IjMKEExhYmVsTmFtZXNSZXBvcnQSDQoFbmFtZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iNQoRTGFiZWxWYWx1ZXNSZXBvcnQSDgoGdmFsdWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIkEKDFNlcmllc1JlcG9ydBIxCgpsYWJlbF9zZXRzGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFNldCI/ChBUaW1lU2VyaWVzUmVwb3J0EisKBnNlcmllcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzIt4BCgpUaW1lU2VyaWVzEi4KBmxhYmVscxgBIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg4KBmJ1Y2tldBgCIAMoAxILCgNzdW0YAyADKAESDQoFY291bnQYBCADKAMSMAoLYW5ub3RhdGlvbnMYBSADKAsyGy5oZWFydGgucXVlcnkudjEuQW5ub3RhdGlvbhIsCglleGVtcGxhcnMYBiADKAsyGS5oZWFydGgucXVlcnkudjEuRXhlbXBsYXISFAoMZnVuY3Rpb25fc3VtGAcgAygBIlgKDlByb2ZpbGVzUmVwb3J0Ei8KCHByb2ZpbGVzGAEgAygLMh0uaGVhcnRoLnF1ZXJ5LnYxLkZvdW5kUHJvZmlsZRIVCg1wcm9maWxlX2NvdW50GAIgASgBIogBCgxGb3VuZFByb2ZpbGUSEgoKcHJvZmlsZV9pZBgBIAEoDBIPCgd0aW1lX21zGAIgASgBEg0KBXZhbHVlGAMgASgBEi4KBmxhYmVscxgEIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhQKDHN1bW1lZF9jb3VudBgFIAEoASI4CgpBbm5vdGF0aW9uEg4KBmJ1Y2tldBgBIAEoAxILCgNrZXkYAiABKAkSDQoFdmFsdWUYAyABKAkioQEKCEV4ZW1wbGFyEg4KBmJ1Y2tldBgBIAEoAxIPCgd0aW1lX21zGAIgASgDEhIKCnByb2ZpbGVfaWQYAyABKAwSDQoFdmFsdWUYBCABKAESLgoGbGFiZWxzGAUgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDwoHc3Bhbl9pZBgGIAEoDBIQCgh0cmFjZV9pZBgHIAEoDCIaCgpUcmVlUmVwb3J0EgwKBHRyZWUYASABKAwiaAoLVXNhZ2VSZXBvcnQSKwoGZ3JvdXBzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2USLAoHdGFsbGllcxgCIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFRhbGx5IvABCgpHcm91cFVzYWdlEjcKBmxhYmVscxgBIAMoCzInLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlLkxhYmVsc0VudHJ5Eg0KBXRvdGFsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoARITCgtpbnRlcnZhbF9tcxgGIAEoARIMCgRzdW1zGAcgAygBEg4KBmNvdW50cxgIIAMoARotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIogBCgpMYWJlbFRhbGx5EgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSDQoFdG90YWwYAyABKAESFQoNcHJvZmlsZV9jb3VudBgEIAEoARIQCghmaXJzdF9tcxgFIAEoARIPCgdsYXN0X21zGAYgASgBEhQKDHNoYXJlZF9jb3VudBgHIAEoASIeCgtQcHJvZlJlcG9ydBIPCgdjb2x1bW5zGAEgASgMIn4KC0NlbGxzUmVwb3J0Eg8KB2NvbHVtbnMYASABKAwSNwoPb3B0aW9uYWxfdmFsdWVzGAIgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISEgoKY2VsbF9jb3VudBgDIAEoDRIRCglzdW1fY291bnQYBCABKA0iSwoFVXNhZ2USFQoNZmV0Y2hlZF9ieXRlcxgBIAEoBBIVCg1wcm9maWxlX2NvdW50GAIgASgEEhQKDHNhbXBsZV9jb3VudBgDIAEoBCp3ChBBbGxvd2VkT21pc3Npb25zEhoKFkFMTE9XRURfT01JU1NJT05TX05PTkUQABIdChlBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEEAESKAokQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRF9PUl9NSVNTSU5HEAIyYgoTUXVlcnlCYWNrZW5kU2VydmljZRJLCgZJbnZva2USHi5oZWFydGgucXVlcnkudjEuSW52b2tlUmVxdWVzdBofLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXNwb25zZSIAYgZwcm90bzM", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -158,6 +158,12 @@ export type Query = Message<"hearth.query.v1.Query"> & {
      */
     value: HeatmapQuery;
     case: "heatmap";
+  } | {
+    /**
+     * @generated from field: hearth.query.v1.CellsQuery cells = 11;
+     */
+    value: CellsQuery;
+    case: "cells";
   } | {
     /**
      * @generated from field: hearth.query.v1.ProfilesQuery profiles = 12;
@@ -572,6 +578,78 @@ export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 12);
 
 /**
+ * Sums the samples of each stack trace in cells. A cell holds the profiles that have the same
+ * values of the grouping labels, the same instance slot and the same time bucket.
+ *
+ * @generated from message hearth.query.v1.CellsQuery
+ */
+export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
+  /**
+   * @generated from field: hearth.query.v1.SampleSelector selector = 1;
+   */
+  selector?: SampleSelector | undefined;
+
+  /**
+   * @generated from field: repeated string group_by = 2;
+   */
+  groupBy: string[];
+
+  /**
+   * More labels to group by. If one has more than `max_optional_values` values, the report has no
+   * cells, and the caller asks again without that label.
+   *
+   * @generated from field: repeated string optional_group_by = 3;
+   */
+  optionalGroupBy: string[];
+
+  /**
+   * @generated from field: uint32 max_optional_values = 4;
+   */
+  maxOptionalValues: number;
+
+  /**
+   * Whether to keep instances apart. See `InstanceSlots` in `@hearth/analysis/cell-layout`.
+   *
+   * @generated from field: bool by_slot = 5;
+   */
+  bySlot: boolean;
+
+  /**
+   * Buckets start at multiples of the step. With 0, there is one bucket, which starts at 0.
+   *
+   * @generated from field: int64 step_ms = 6;
+   */
+  stepMs: bigint;
+
+  /**
+   * Saves the work of counting profiles, so that the backend can use rollups. All counts are then
+   * 0.
+   *
+   * @generated from field: bool sums_only = 7;
+   */
+  sumsOnly: boolean;
+
+  /**
+   * The backend gives up if it has more cells than this, or more sums in all cells together.
+   *
+   * @generated from field: uint32 max_cells = 8;
+   */
+  maxCells: number;
+
+  /**
+   * @generated from field: uint32 max_sums = 9;
+   */
+  maxSums: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.CellsQuery.
+ * Use `create(CellsQuerySchema)` to create a new message.
+ */
+export const CellsQuerySchema: GenMessage<CellsQuery> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 13);
+
+/**
  * @generated from message hearth.query.v1.InvokeResponse
  */
 export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
@@ -610,7 +688,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 13);
+  messageDesc(file_hearth_query_v1_query, 14);
 
 /**
  * A dataset that could not be read.
@@ -648,7 +726,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 14);
+  messageDesc(file_hearth_query_v1_query, 15);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -716,6 +794,12 @@ export type Report = Message<"hearth.query.v1.Report"> & {
     case: "valueRange";
   } | {
     /**
+     * @generated from field: hearth.query.v1.CellsReport cells = 11;
+     */
+    value: CellsReport;
+    case: "cells";
+  } | {
+    /**
      * An encoded `ProfilesReport`.
      *
      * @generated from field: bytes profiles = 12;
@@ -730,7 +814,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 15);
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -760,7 +844,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -787,7 +871,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -804,7 +888,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -821,7 +905,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 20);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -875,7 +959,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 21);
 
 /**
  * @generated from message hearth.query.v1.ProfilesReport
@@ -901,7 +985,7 @@ export type ProfilesReport = Message<"hearth.query.v1.ProfilesReport"> & {
  * Use `create(ProfilesReportSchema)` to create a new message.
  */
 export const ProfilesReportSchema: GenMessage<ProfilesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * @generated from message hearth.query.v1.FoundProfile
@@ -942,7 +1026,7 @@ export type FoundProfile = Message<"hearth.query.v1.FoundProfile"> & {
  * Use `create(FoundProfileSchema)` to create a new message.
  */
 export const FoundProfileSchema: GenMessage<FoundProfile> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -969,7 +1053,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -1018,7 +1102,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -1037,7 +1121,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -1059,7 +1143,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 26);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * See `Usage` in `@hearth/analysis/usage`.
@@ -1113,7 +1197,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 27);
+  messageDesc(file_hearth_query_v1_query, 28);
 
 /**
  * The profiles that have one value of one label.
@@ -1164,7 +1248,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 28);
+  messageDesc(file_hearth_query_v1_query, 29);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -1184,7 +1268,47 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 29);
+  messageDesc(file_hearth_query_v1_query, 30);
+
+/**
+ * @generated from message hearth.query.v1.CellsReport
+ */
+export type CellsReport = Message<"hearth.query.v1.CellsReport"> & {
+  /**
+   * The cells, encoded by `@hearth/profile` as columns with one row per cell. A row has the start
+   * of its bucket as its time, and its series has the slot in the label `__slot__`. The field is
+   * empty if there are no cells, or if a limit of the query was exceeded.
+   *
+   * @generated from field: bytes columns = 1;
+   */
+  columns: Uint8Array;
+
+  /**
+   * The values of the labels in `optional_group_by`. A label lists at most one value too many.
+   *
+   * @generated from field: repeated hearth.metastore.v1.LabelPair optional_values = 2;
+   */
+  optionalValues: LabelPair[];
+
+  /**
+   * If the backend gave up, these are the counts that it had reached.
+   *
+   * @generated from field: uint32 cell_count = 3;
+   */
+  cellCount: number;
+
+  /**
+   * @generated from field: uint32 sum_count = 4;
+   */
+  sumCount: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.CellsReport.
+ * Use `create(CellsReportSchema)` to create a new message.
+ */
+export const CellsReportSchema: GenMessage<CellsReport> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 31);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -1211,7 +1335,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 30);
+  messageDesc(file_hearth_query_v1_query, 32);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions

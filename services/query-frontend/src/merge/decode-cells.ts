@@ -1,0 +1,91 @@
+import type { Cell, CellProfile, LineTree } from "@hearth/analysis";
+import { finalSlots, SLOT_LABEL } from "@hearth/analysis/cell-layout";
+import { WORD } from "@hearth/columns";
+import { decodeProfileColumns, type ProfileColumns, profilesInRow } from "@hearth/profile";
+
+import { LineTreeBuilder } from "./line-tree-builder.ts";
+
+/** The `columns` of the backends' `CellsReport` messages for one selection. */
+export type EncodedCells = readonly Uint8Array[];
+
+/** One backend's part of a cell. */
+interface CellPart extends Cell {
+  /** Stands for the labels. */
+  readonly group: string;
+  readonly nodes: Uint32Array;
+  readonly values: Float64Array;
+}
+
+/** Merges the reports of one selection. Cells are sorted by their labels, start and slot. */
+export function decodeCells(reports: EncodedCells): CellProfile {
+  const { tree, sides } = decodeCellsOfSides([reports]);
+  return { tree, cells: sides[0]! };
+}
+
+/** Like {@link decodeCells}, for several selections that share one tree. */
+export function decodeCellsOfSides(encoded: readonly EncodedCells[]): { tree: LineTree; sides: Cell[][] } {
+  const builder = new LineTreeBuilder();
+  const sides = encoded.map((reports) =>
+    joinParts(reports.flatMap((report) => partsOf(decodeProfileColumns(report), builder))),
+  );
+  return { tree: builder.build(), sides };
+}
+
+function partsOf({ series, rows, samples, symbols }: ProfileColumns, builder: LineTreeBuilder): CellPart[] {
+  const nodeOf = builder.merge(symbols);
+  const {
+    stacktrace,
+    value: { low, high },
+  } = samples;
+  const nodes = new Uint32Array(samples.count);
+  const values = new Float64Array(samples.count);
+  for (let i = 0; i < nodes.length; i++) {
+    nodes[i] = nodeOf[stacktrace[i]!]!;
+    // As in a flame graph, a sample without frames does not count.
+    if (nodes[i] !== 0) values[i] = low[i]! + (high ? high[i]! * WORD : 0);
+  }
+  const groups = series.map((one) => {
+    const { [SLOT_LABEL]: slot = "0", ...labels } = Object.fromEntries(
+      one.labels.map(({ name, value }) => [name, value]),
+    );
+    return { labels, group: JSON.stringify(labels), slot: Number(slot) };
+  });
+  return Array.from(rows.series, (group, row) => ({
+    ...groups[group]!,
+    startMs: rows.timeMs[row]!,
+    profileCount: profilesInRow(rows, row),
+    nodes: nodes.subarray(rows.firstSample[row], rows.firstSample[row + 1]),
+    values: values.subarray(rows.firstSample[row], rows.firstSample[row + 1]),
+  }));
+}
+
+function joinParts(parts: readonly CellPart[]): Cell[] {
+  const slots = finalSlots(parts.map(({ slot }) => slot));
+  const sorted = parts
+    .map((part) => ({ ...part, slot: slots.get(part.slot)! }))
+    .sort((a, b) =>
+      a.group < b.group ? -1 : a.group > b.group ? 1 : a.startMs - b.startMs || a.slot - b.slot,
+    );
+  const byCell = Map.groupBy(sorted, ({ group, startMs, slot }) => `${startMs} ${slot} ${group}`);
+  return Array.from(byCell.values(), joinCell);
+}
+
+function joinCell(parts: readonly CellPart[]): Cell {
+  const { group: _, ...first } = parts[0]!;
+  if (parts.length === 1) return first;
+  const length = parts.reduce((sum, { nodes }) => sum + nodes.length, 0);
+  const cell = {
+    ...first,
+    profileCount: 0,
+    nodes: new Uint32Array(length),
+    values: new Float64Array(length),
+  };
+  let at = 0;
+  for (const { profileCount, nodes, values } of parts) {
+    cell.profileCount += profileCount;
+    cell.nodes.set(nodes, at);
+    cell.values.set(values, at);
+    at += nodes.length;
+  }
+  return cell;
+}

@@ -1,0 +1,21 @@
+import { type ComparedCells, coverageOf, isGauge } from "@hearth/analysis";
+import { type Coverage, mergeUsage } from "@hearth/analysis/usage";
+
+import type { ComparedParts, ComparisonInputs } from "./analysis-task.ts";
+import { decodeCellsOfSides } from "./decode-cells.ts";
+import { decodeUsage } from "./decode-usage.ts";
+
+/** Turns the result of `fetchComparison` into the input of `compareProfiles`. */
+export function decodeComparison({ profileTypeId, a, b }: ComparisonInputs): ComparedCells {
+  const { tree, sides } = decodeCellsOfSides([a.cells, b.cells]);
+  return {
+    tree,
+    a: { ...coverage(a), cells: sides[0]! },
+    b: { ...coverage(b), cells: sides[1]! },
+    isGauge: isGauge(profileTypeId),
+  };
+}
+
+function coverage({ usage }: ComparedParts): Coverage {
+  return coverageOf(mergeUsage(decodeUsage(usage).groups, usage.grid), usage.grid);
+}

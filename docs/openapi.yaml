@@ -4488,7 +4488,11 @@ components:
           type: array
           items:
             type: string
-          description: The prefixes that were inferred from the stacks, because no function matched the setting.
+          description: The guess, as up to 20 prefixes that the setting accepts. Empty if `rule` is "prefixes".
+        rule:
+          type: string
+          description: 'What decided: "prefixes", "files" (their paths) or "position" (in the stacks).
+            Prefixes that start with `+` or `-` correct the result of each rule.'
     hearth.v1.OwnerTotals:
       type: object
       properties:

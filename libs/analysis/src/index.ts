@@ -42,6 +42,12 @@ export {
 export { VERSION_LABELS } from "./usage/version-labels.ts";
 export type { TimeGrid } from "./usage/usage.ts";
 export { sumCells, type Cell, type CellProfile, type LineTree } from "./cells/cell-profile.ts";
-export { functionIdentity } from "./names/function-identity.ts";
-export { identifyFunctions, selfByFunctionNode, type FunctionTree } from "./names/identify-functions.ts";
+export { codePrefixesOf } from "./names/code-prefixes.ts";
+export { functionIdentity, sourceFileOf } from "./names/function-identity.ts";
+export {
+  identifyFunctions,
+  identifyWeightedTree,
+  selfByFunctionNode,
+  type FunctionTree,
+} from "./names/identify-functions.ts";
 export type { Estimate, Finding, FindingCause, Verdict } from "./regressions/finding.ts";

@@ -8,6 +8,7 @@ import {
 import type { Owner } from "../names/known-code.ts";
 import { findOwners, type Ownership } from "../names/own-code.ts";
 import type { AnalysisOptions } from "./options.ts";
+import { ownCallers } from "./own-callers.ts";
 
 /** The last own function on a stack, and the function that it called. */
 export interface CallPair {
@@ -27,6 +28,8 @@ export interface FunctionIndex extends Ownership {
   readonly tree: WeightedCallTree;
   readonly links: ChildLinks;
   readonly isOutermost: Uint8Array;
+  /** The node of the own function that each node counts toward, or 0. See `ownCallers`. */
+  readonly callers: Uint32Array;
   readonly pairs: readonly CallPair[];
   /** The index of the call pair that gets each node's self value. */
   readonly pairOf: Uint32Array;
@@ -58,6 +61,7 @@ const MIN_OWN_SHARE = 0.05;
 
 export function indexFunctions(tree: WeightedCallTree, options: AnalysisOptions): FunctionIndex {
   const ownership = findOwners(tree, options.prefixes ?? []);
+  const callers = ownCallers(tree, ownership);
   const links = childLinks(tree.parent);
   const search = options.search?.toLowerCase() ?? "";
   // Each name is searched only once, because it can be part of thousands of call pairs.
@@ -67,7 +71,8 @@ export function indexFunctions(tree: WeightedCallTree, options: AnalysisOptions)
   const matches = (name: string): boolean => search === "" || found.has(name);
   return {
     ...ownership,
-    ...callPairs(tree, ownership.owners),
+    ...callPairs(tree, ownership.owners, callers),
+    callers,
     tree,
     links,
     isOutermost: outermostCalls(tree, links),
@@ -96,6 +101,7 @@ export function sumFunctions(index: FunctionIndex, selfByNode: ArrayLike<number>
 function callPairs(
   tree: WeightedCallTree,
   owners: readonly Owner[],
+  callers: Uint32Array,
 ): { pairs: CallPair[]; pairOf: Uint32Array } {
   const { names, parent, name } = tree;
   const pairs: CallPair[] = [];
@@ -115,9 +121,9 @@ function callPairs(
   const pairOf = new Uint32Array(parent.length);
   for (let node = 1; node < parent.length; node++) {
     const above = parent[node]!;
-    if (isOwn[name[node]!]) pairOf[node] = pair(name[node]!, NO_NAME);
+    if (isOwn[name[node]!]) pairOf[node] = pair(name[callers[node]!]!, NO_NAME);
     else if (above === 0 || (usesLeaves && belowOwn[node] === 0)) pairOf[node] = pair(NO_NAME, name[node]!);
-    else pairOf[node] = isOwn[name[above]!] ? pair(name[above]!, name[node]!) : pairOf[above]!;
+    else pairOf[node] = isOwn[name[above]!] ? pair(name[callers[above]!]!, name[node]!) : pairOf[above]!;
   }
   return { pairs, pairOf };
 }

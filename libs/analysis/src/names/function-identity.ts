@@ -1,10 +1,145 @@
+/*
+ * Profilers spell the same function differently from one release to the next: with its line, its
+ * number among the closures of a method, a hash, or the folder of the release. A function's
+ * identity is its name without these parts. It depends on nothing but the name and the file, so
+ * query backends can filter by it.
+ */
+import { splitScriptFrame } from "./script-frame.ts";
+import { stablePath } from "./source-path.ts";
+
+type Rule = readonly [pattern: RegExp, replacement: string];
+
+/** Longer names and files are left as they are, which bounds the time spent on matching. */
+const MAX_LENGTH = 600;
+/** One rule can uncover work for another. Real names settle after the first round. */
+const MAX_ROUNDS = 8;
+
+const SCRIPT_RULES: readonly Rule[] = [
+  [/^(?:\(anonymous[: ].*)?$/u, "(anonymous)"],
+  // Python and Ruby tell which function contains a lambda, a comprehension or a block.
+  [/\.<locals>\.<(?:lambda|genexpr|(?:list|set|dict)comp)>.*$/u, ""],
+  [/^(?:(?:block|rescue|ensure)(?: \(\d+ levels\))? in )+/u, ""],
+  [/^(?:[\w\\]*\\)?\{closure[:}].*$/u, "{closure}"],
+  [/@anonymous.*::/u, "@anonymous::"],
+  // Rails compiles each template to a method whose name ends in a hash.
+  [/(?<=_erb|_haml|_slim|_jbuilder)_+\d+_\d+$/u, ""],
+];
+
+const JVM_RULES: readonly Rule[] = [
+  [/\$\$Lambda.*(?=\.[^.]+$)/u, "$$$$Lambda"],
+  [/(\$\$\w*(?:CGLIB|Guice)|\$(?:HibernateProxy|ByteBuddy|MockitoMock))\$[\w$]*/u, "$1"],
+  [/[./+]0x[\da-f]{6,}(?:[./]\d+)?(?=\.[^.]+$)/u, ""],
+  [/(Generated\w*Accessor|\$Proxy|^jdk[./]proxy|_closure)\d+/gu, "$1"],
+  // Lambdas of Java, Kotlin and Scala, then anonymous classes, then functions of Clojure.
+  [/(\.(?:lambda|\$anonfun)\$[^.]*?)(?:\$\d+|\$[\da-f]{7,8}(?=\$))+(?:\$adapted)?$/u, "$1"],
+  [/(?:\$lambda[$-]\d+)+$/u, "$$lambda"],
+  [/\$\d+(?=[$.])/gu, "$$_"],
+  [/(\$[\w-]+?)__\d+(?=[$.])/gu, "$1"],
+];
+
+const DOTNET_RULES: readonly Rule[] = [
+  [/[.+]<>c(?:__DisplayClass[\d_]+)?(?=[.+])/u, ""],
+  [/[.+]<+([\w.]+)(?:>\$)?>g__(\w+)\|[\d_]+(?:>d\.MoveNext)?/u, ".$1.$2"],
+  [/[.+]<+([\w.]+)(?:>\$)?>(?:b__[\d_]+(?:>d\.MoveNext)?|d__\d+\.MoveNext)/u, ".$1"],
+  [/(lambda_method)\d+/u, "$1"],
+];
+
+const NATIVE_RULES: readonly Rule[] = [
+  [/\+0x[\da-f]+$/u, ""],
+  [/(?:\.(?:isra|part|constprop|llvm|lto_priv|cold)\.\d+)+(?:\.cold)?$|(?<=_\w{1,80})\.cold$/u, ""],
+  [/(?:::\{\{closure\}\}|::\{(?:closure|async_block|async_fn)(?:_env)?#\d+\})+$/u, ""],
+  [/(\{(?:lambda\([^{}]*\)|closure|impl))#\d+\}/gu, "$1}"],
+  [/(?<=\w)\[[\da-f]{8,16}\](?=::)/gu, ""],
+  [/(?:-[\da-f]{16,}|-\d+(?:\.\d+)+|\.cpython-[\w-]+)(?=\.so\b)|(?<=\.so)(?:\.\d+)+(?![\w!])/gu, ""],
+];
+
+const GO_CLOSURE = /(?<=\.[^/]*[^./])(?:\.\.?(?:func|gowrap|deferwrap)\d+(?:\.\d+)*|-range\d+|-fm)+$/u;
+
 /**
  * Returns the name under which a function is analyzed. It stays the same when the function moves
- * within its file, and differs between functions of the same name in different files.
+ * within its file, and differs between functions of the same name in different files. It ends in
+ * the function's name, and the identity of an identity is that identity.
+ *
+ * A closure has the identity of the function that contains it, if its name tells which one that is.
  */
 export function functionIdentity(name: string, file: string): string {
-  if (/\.[cm]?[jt]sx?:/u.test(name) || name.startsWith("node:")) return name.replace(/:\d+$/u, "");
-  if (file.endsWith(".py") && !name.includes(".py"))
-    return `${file.replace(/^.*\/(?=site-packages\/)/u, "")}:${name}`;
-  return name.replace(/(?:\.func\d+)+$/u, "").replace(/(?<=lambda\$\w+)\$\d+$/u, "");
+  let identity = name;
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    const next = simplify(identity, file);
+    if (next === identity) break;
+    identity = next;
+  }
+  return identity;
+}
+
+/**
+ * Returns a function's source file: the stored one, or else the one that its name reveals. For
+ * Java, that is the file of the outer class, such as `com/acme/App.java`. Empty if it is unknown.
+ */
+export function sourceFileOf(name: string, file: string): string {
+  if (file !== "" || !isMatchable(name)) return file;
+  const script = splitScriptFrame(name, "");
+  if (script) return script.file;
+  const identity = functionIdentity(name, "");
+  const [, path, type] =
+    /^((?:[a-z_]\w*\/)+|(?:[a-z_]\w*\.){2,})(\p{Lu}\w*)(?:\$[^.]*)?\.[^.]+$/u.exec(identity) ?? [];
+  if (path === undefined || type === undefined) return "";
+  // Kotlin compiles the top-level functions of `Cart.kt` to the class `CartKt`.
+  return path.replaceAll(".", "/") + (type.endsWith("Kt") ? `${type.slice(0, -2)}.kt` : `${type}.java`);
+}
+
+/** Tells whether an identity is that of a generated class, which only passes calls on. */
+export function isTrampoline(identity: string): boolean {
+  return identity.includes("$$") && /\$\$(?:Lambda|\w{0,40}(?:CGLIB|Guice))\./u.test(identity);
+}
+
+/** Tells whether a stored name is that of a closure which shares its container's identity. */
+export function isNamedClosure(name: string): boolean {
+  return /(?:\.(?:func|gowrap|deferwrap)\d|-range\d|-fm$|<locals>\.<|\bblock (?:\(\d+ levels\) )?in |::\{+closure|>b__\d)/u.test(
+    name,
+  );
+}
+
+function simplify(stored: string, file: string): string {
+  const name = withoutLongParts(stored);
+  if (!isMatchable(name) || !isMatchable(file)) return name;
+  const script = splitScriptFrame(name, file);
+  if (script) return `${stablePath(script.file)}:${applied(SCRIPT_RULES, script.name)}`;
+  if (name.startsWith("|lm:")) return withoutTags(name);
+  const method = javaMethodOf(name.replace(/_\[[ji01]\]$/u, ""));
+  const rules = /[$]|Accessor\d|0x/u.test(method) ? [...JVM_RULES, ...DOTNET_RULES] : DOTNET_RULES;
+  return applied(NATIVE_RULES, applied(rules, method)).replace(GO_CLOSURE, "");
+}
+
+/** Removes Go's type arguments and Rust's hash, which also occur in very long names. */
+function withoutLongParts(name: string): string {
+  if (/^::h[\da-f]{16}$/u.test(name.slice(-19))) return name.slice(0, -19);
+  const [open, close] = [name.indexOf("["), name.lastIndexOf("]")];
+  if (open < 0 || open > MAX_LENGTH || close < open + 3) return name;
+  const start = name.slice(0, open);
+  return /^[\w.~%/-]+\.(?:\(\*)?\w+$/u.test(start) ? start + name.slice(close + 1) : name;
+}
+
+/** Drops the return type, the parameters and the line: `int shop.Cart.size(long)`. */
+function javaMethodOf(name: string): string {
+  const [, path, member] = /^[\w$.[\]]+ ((?:\w+\.)*)([^\s.(]+\.[\w$<>]+)\(.*\)$/u.exec(name) ?? [];
+  if (path !== undefined) return path.replaceAll(".", "/") + member;
+  return /^([\w$./]+\.[\w$<>]+)(?::\d+|\(\w+\.(?:java|kt|scala):\d+\))$/u.exec(name)?.[1] ?? name;
+}
+
+/** Turns .NET's `|ns:Namespace |ct:Type |fn:Method` into `Namespace!Type.Method`. */
+export function withoutTags(text: string): string {
+  // A value ends at the next tag, so that no part of the name is used twice.
+  const fields = text.split(/ \||\|(?=[a-z]{2}:)/u);
+  const tag = (key: string): string => fields.find((field) => field.startsWith(`${key}:`))?.slice(3) ?? "";
+  return `${tag("ns") || tag("lm")}!${tag("ct")}.${tag("fn")}`;
+}
+
+/** A pattern that ends in `.*$` would fail at a line break, and retry from every position. */
+function isMatchable(text: string): boolean {
+  return text.length <= MAX_LENGTH && !/[\n\r\u2028\u2029]/u.test(text);
+}
+
+function applied(rules: readonly Rule[], name: string): string {
+  return rules.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), name);
 }

@@ -1,3 +1,6 @@
+import { withoutTags } from "./function-identity.ts";
+import { splitScriptFrame, type ScriptFrame } from "./script-frame.ts";
+
 /** The naming convention of a function. A "plain" name has neither a package nor a file. */
 export type Syntax = "go" | "java" | "dotnet" | "script" | "scoped" | "plain";
 
@@ -16,15 +19,6 @@ export interface FunctionName {
 /** Names are truncated to this length before parsing, which bounds the time spent on matching. */
 const MAX_PARSED_LENGTH = 600;
 
-const SCRIPT_FILE = String.raw`(?<file>node:[\w/.-]+|<(?:frozen |internal:)[^>]*>|[^\s(]\S*?\.(?:[cm]?[jt]sx?|py|e?rb|rake|php))`;
-
-/** Profilers for scripting languages put the file before or after the function. */
-const SCRIPT_PATTERNS = [
-  new RegExp(String.raw`^(?!JS:)${SCRIPT_FILE}(?::\d+ - |:| )(?<name>.*?)(?::\d+)?$`, "u"),
-  new RegExp(String.raw`^(?:JS:[~^*+]?)?(?<name>.*?) (?:- |\()?${SCRIPT_FILE}(?::\d+){0,2}\)?$`, "u"),
-  /^(?<file>):(?<name>[^:].*):\d+$/u,
-];
-
 /**
  * Splits a function name into its parts. The syntax is recognized from the name alone, because one
  * profile can mix several languages.
@@ -37,8 +31,7 @@ export function parseFunctionName(name: string, file = ""): FunctionName {
   return (
     parseAddress(text) ??
     parseJavaSignature(text) ??
-    parseScript(text) ??
-    (file === "" ? undefined : parseScript(`${oneLine(file.slice(-MAX_PARSED_LENGTH))} ${text}`)) ??
+    parseScript(splitScriptFrame(text, oneLine(file.slice(-MAX_PARSED_LENGTH)))) ??
     parseDotnet(text) ??
     parseNative(text) ??
     parseDotted(text) ??
@@ -72,19 +65,18 @@ function parseJavaSignature(text: string): FunctionName | undefined {
   return parsed("java", path.slice(0, -1), [`${path}${type}.${method}`, `${type}.${method}`, method]);
 }
 
-function parseScript(text: string): FunctionName | undefined {
-  if (!/[ :]/u.test(text)) return undefined;
-  for (const pattern of SCRIPT_PATTERNS) {
-    const groups = pattern.exec(text)?.groups;
-    if (!groups) continue;
-    const file = groups["file"] ?? "";
-    const name = groups["name"] || "(anonymous)";
-    // Many files have a function called `<module>` or `(anonymous)`, so lists also show the file.
-    const short = /^[<(]/u.test(name) ? `${name} ${after(file, "/")}`.trim() : name;
-    const forms = [`${name} ${file}`.trim(), short, name, after(name, ".")] as const;
-    return parsed("script", scriptPackage(file), [...forms], file);
-  }
-  return undefined;
+function parseScript(frame: ScriptFrame | undefined): FunctionName | undefined {
+  if (!frame) return undefined;
+  const { file } = frame;
+  const name = frame.name || "(anonymous)";
+  // Many files have a function called `<module>` or `(anonymous)`, so lists also show the file.
+  const short = /^[<({]/u.test(name) ? `${name} ${after(file, "/")}`.trim() : name;
+  return parsed(
+    "script",
+    scriptPackage(file),
+    [`${name} ${file}`.trim(), short, name, after(name, ".")],
+    file,
+  );
 }
 
 function scriptPackage(file: string): string {
@@ -100,13 +92,6 @@ function parseDotnet(name: string): FunctionName | undefined {
   if (namespace === undefined || member === undefined) return undefined;
   const parts = withoutArguments(member).split(/(?<!\.)\./u);
   return parsed("dotnet", namespace, [text, parts.slice(-2).join("."), parts.at(-1) ?? ""]);
-}
-
-/** A value ends at the next tag, so that no part of the name is used twice. */
-function withoutTags(text: string): string {
-  const fields = text.split(/ \||\|(?=[a-z]{2}:)/u);
-  const tag = (key: string): string => fields.find((field) => field.startsWith(`${key}:`))?.slice(3) ?? "";
-  return `${tag("ns") || tag("lm")}!${tag("ct")}.${tag("fn")}`;
 }
 
 /** Parses C++ and Rust names, and names that start with their shared library. */

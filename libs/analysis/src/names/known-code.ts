@@ -1,8 +1,9 @@
 /*
- * Recognizes standard libraries, runtimes and popular third-party code by name. The lists of
- * libraries need not be complete, because `own-code.ts` also looks at who calls whom.
+ * Recognizes standard libraries and runtimes by name, and dependencies by their files. The lists
+ * of popular libraries are only hints, for profiles that have no useful files.
  */
 import type { FunctionName } from "./function-name.ts";
+import { installedPackageOf, stablePath } from "./source-path.ts";
 
 /** Tells whose code a function is. The kernel counts as "runtime". */
 export type Owner = "own" | "library" | "standard" | "runtime";
@@ -64,49 +65,64 @@ const RUNTIME_LIBRARY =
 /** Matches a frame without symbols in the executable of an interpreter or the kernel. */
 const RUNTIME_ADDRESS = /^(?:python|pypy|node|ruby|perl|php(?:-fpm)?|java|dotnet|beam\.smp|vmlinux)[\d.]*!/u;
 
-/** Returns the owner of a function, or undefined if the name alone does not tell. */
-export function knownOwner(name: FunctionName): Owner | undefined {
+/** Returns the owner of a function, or undefined if its name and its stored file do not tell. */
+export function knownOwner(name: FunctionName, file: string): Owner | undefined {
   const pkg = name.package;
-  if (name.syntax === "script") return scriptOwner(name.file.replaceAll("\\", "/"));
+  if (name.syntax === "script") return scriptOwner(stablePath(name.file));
   if (name.file !== "") return sharedLibraryOwner(name.file);
   switch (name.syntax) {
     case "go":
-      return goOwner(pkg);
+      return goOwner(pkg, file);
     case "java":
-      return PYTHON_LIBRARY.test(pkg) ? "library" : listedOwner(pkg, JAVA_STANDARD, JAVA_LIBRARY);
+      return JAVA_STANDARD.test(pkg) ? "standard" : undefined;
     case "dotnet":
-      return listedOwner(pkg, DOTNET_STANDARD, DOTNET_LIBRARY);
+      return DOTNET_STANDARD.test(pkg) ? "standard" : undefined;
     case "scoped":
-      return SCOPED_RUNTIME.test(pkg) ? "runtime" : listedOwner(pkg, SCOPED_STANDARD, SCOPED_LIBRARY);
+      if (SCOPED_RUNTIME.test(pkg)) return "runtime";
+      return SCOPED_STANDARD.test(pkg) ? "standard" : nativeFileOwner(file);
     default:
-      return plainOwner(name.short);
+      return plainOwner(name.short) ?? nativeFileOwner(file);
   }
 }
 
-function listedOwner(text: string, standard: RegExp, library: RegExp): Owner | undefined {
-  if (standard.test(text)) return "standard";
-  return library.test(text) ? "library" : undefined;
+export function isPopularLibrary({ syntax, package: pkg, file }: FunctionName): boolean {
+  if (syntax === "script") return PYTHON_LIBRARY.test(file.replace(/^.*-packages\//u, ""));
+  if (syntax === "dotnet") return DOTNET_LIBRARY.test(pkg);
+  if (syntax === "scoped") return SCOPED_LIBRARY.test(pkg);
+  // Python names such as `numpy.dot` parse as Go or Java.
+  return (syntax === "go" ? GO_LIBRARY : JAVA_LIBRARY).test(pkg) || PYTHON_LIBRARY.test(pkg);
 }
 
-function goOwner(path: string): Owner | undefined {
-  if (/^[^/]*\./u.test(path)) return GO_LIBRARY.test(path) ? "library" : undefined;
+function goOwner(path: string, file: string): Owner | undefined {
+  const hasHost = /^[^/]*\./u.test(path);
   // async-profiler reports the JVM's launcher as `java.main`.
   if (GO_RUNTIME.test(path) || path === "java") return "runtime";
-  // Go can only download modules whose path starts with a host name, so any other module outside
-  // the standard library is own code. We also check for Python libraries here, because names such
-  // as `numpy.dot` parse as Go.
-  return listedOwner(path, GO_STANDARD, PYTHON_LIBRARY) ?? "own";
+  if (!hasHost && GO_STANDARD.test(path)) return "standard";
+  if (path === "main") return "own";
+  // Dependencies are in the module cache, in `vendor`, or in Bazel's `external`.
+  if (file.endsWith(".go")) return /@v\d|(?:^|\/)vendor\/[^/]*\.|^external\//u.test(file) ? "library" : "own";
+  // Go can only download modules whose path starts with a host name.
+  if (hasHost) return undefined;
+  return PYTHON_LIBRARY.test(path) ? "library" : "own";
 }
 
-function scriptOwner(file: string): Owner {
-  if (file === "") return "runtime";
-  if (/(?:^|\/)(?:node_modules|(?:site|dist)-packages|gems|vendor)\//u.test(file)) return "library";
-  // The production bundles of React are often reported without their folder.
-  if (/^react[\w.-]*\.production\b/u.test(file)) return "library";
-  if (/^node:|^<|^internal\/.*\.js$|\/lib(?:64)?\/(?:python\d|ruby\/)/u.test(file)) return "standard";
-  // py-spy removes the installation folder from paths, so we have to recognize Python's standard
-  // modules and popular libraries by name.
-  return (file.endsWith(".py") ? listedOwner(file, PYTHON_STANDARD, PYTHON_LIBRARY) : undefined) ?? "own";
+function scriptOwner(path: string): Owner {
+  if (path === "") return "runtime";
+  if (installedPackageOf(path) !== undefined) return "library";
+  if (/^node:|^<|^internal\/.*\.js$|^lib\/(?:python3|ruby)\//u.test(path)) return "standard";
+  // Package managers generate launchers such as `/opt/venv/bin/gunicorn`. The production bundles of
+  // React are often reported without their folder.
+  if (/(?:usr|local|env|conda\d*|envs\/[^/]+)\/bin\/[\w-]+$|^react[\w.-]*\.production\b/u.test(path))
+    return "library";
+  // py-spy removes the installation folder from paths.
+  return path.endsWith(".py") && PYTHON_STANDARD.test(path) ? "standard" : "own";
+}
+
+function nativeFileOwner(file: string): Owner | undefined {
+  if (/^\/rustc\/|\/include\/c\+\+\//u.test(file)) return "standard";
+  if (/cargo\/(?:registry|git)\/|(?:^|\/)(?:vendor|third_party|external)\/|^\/usr\/include\//u.test(file))
+    return "library";
+  return file.endsWith(".rs") ? "own" : undefined;
 }
 
 function sharedLibraryOwner(file: string): Owner {

@@ -1,83 +1,185 @@
 /*
- * A name does not tell whether `github.com/acme/shop` is the application or a dependency, but its
- * position in the stacks does. On the way from the root to the leaf, the first code that is not a
- * known framework is usually the application. Unknown code that only appears closer to the leaf is
- * a library.
+ * Three rules decide which functions are the application's own, in this order: the tenant's
+ * prefixes, the paths of source files, and the position of the code in the stacks.
  */
 import { type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
+import { findApplication } from "./application.ts";
+import { codePrefixesOf, commonPrefixes, type Mark, markOf } from "./code-prefixes.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
-import { knownOwner, type Owner } from "./known-code.ts";
+import { isPopularLibrary, knownOwner, type Owner } from "./known-code.ts";
+import { installedPackageOf, stablePath } from "./source-path.ts";
 
+/** The JSON form of `hearth.v1.OwnCode`, which documents the fields. */
 export interface OwnCode {
-  /** The prefixes that the tenant has set. */
   readonly prefixes: readonly string[];
-  /** The prefixes that were inferred from the stacks, because no function matched `prefixes`. */
   readonly inferredPrefixes: readonly string[];
+  readonly rule: "prefixes" | "files" | "position";
 }
 
 export interface Ownership {
   /** The owner of each of the tree's names. */
   readonly owners: readonly Owner[];
+  /** The parts of each of the tree's names. Names without a value are parsed as empty. */
+  readonly parsedNames: readonly FunctionName[];
   readonly ownCode: OwnCode;
 }
 
 interface Described {
   readonly name: FunctionName;
+  /** The owner, if the function's name or file tells it. */
   readonly known: Owner | undefined;
+  readonly mark: Mark | undefined;
+  readonly isUsed: boolean;
+}
+
+interface Guess {
+  readonly owners: readonly Owner[];
+  readonly rule: OwnCode["rule"];
 }
 
 /**
- * Each stack's value is credited to the first organization (see `organizationOf`) on it that is not
- * a known library. An organization counts as own code if it is credited with at least this fraction
- * of the value of the top organization.
- */
-const MIN_RELATIVE_VALUE = 0.25;
-
-/**
- * Decides whose code each function is. If any function matches the tenant's `prefixes`, those
- * prefixes define the own code. Otherwise, own code is inferred from the stacks. As a result, one
- * team's prefixes do not affect the services of another team.
+ * Decides whose code each function is. A plain prefix replaces the guess in the profiles in which
+ * it matches a function, so one team's prefixes do not affect the services of another team. A
+ * prefix that starts with `+` or `-` adds to the guess or takes from it.
  */
 export function findOwners(tree: WeightedCallTree, prefixes: readonly string[]): Ownership {
   const totals = nodeTotals(tree.parent, tree.self);
-  const used = new Uint8Array(tree.names.length);
-  for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
-  const functions = describe(tree, used);
-  const matches = functions.map(({ name }, i) => used[i] === 1 && hasPrefix(tree.names[i]!, name, prefixes));
-  if (matches.includes(true)) {
-    const owners = functions.map(({ name, known }, i): Owner => {
-      if (matches[i] || name.package === "main") return "own";
-      return known === undefined || known === "own" ? "library" : known;
-    });
-    return { owners, ownCode: { prefixes, inferredPrefixes: [] } };
-  }
-  const inferred = outermostOrganizations(tree, totals, functions);
-  const owners = functions.map(({ name, known }): Owner => {
-    const organization = organizationOf(name);
-    return known ?? (organization === "" || inferred.has(organization) ? "own" : "library");
+  const functions = describe(tree, totals, prefixes);
+  const guess = functions.some(({ mark }) => mark === "only")
+    ? onlyMarked(functions)
+    : (byFiles(tree, totals, functions) ?? byPosition(tree, totals, functions));
+  const owners = functions.map(({ mark }, i): Owner => {
+    const owner = guess.owners[i]!;
+    if (mark === undefined) return owner;
+    return mark === "foreign" ? foreign(owner) : "own";
   });
-  return { owners, ownCode: { prefixes, inferredPrefixes: [...inferred].sort() } };
+  const guessed = functions.filter(
+    ({ isUsed, mark }, i) =>
+      isUsed && guess.rule !== "prefixes" && guess.owners[i] === "own" && mark !== "foreign",
+  );
+  const inferredPrefixes = commonPrefixes(guessed.map(({ name }) => name));
+  const parsedNames = functions.map(({ name }) => name);
+  return { owners, parsedNames, ownCode: { prefixes, inferredPrefixes, rule: guess.rule } };
 }
 
-function describe(tree: WeightedCallTree, used: Uint8Array): Described[] {
-  const functions = tree.names.map((text, i): Described => {
-    const name = parseFunctionName(used[i] === 1 ? text : "", tree.files?.[i]);
-    return { name, known: text.endsWith("_[k]") ? "runtime" : knownOwner(name) };
+function foreign(owner: Owner | undefined): Owner {
+  return owner === undefined || owner === "own" ? "library" : owner;
+}
+
+function onlyMarked(functions: readonly Described[]): Guess {
+  const owners = functions.map(({ name, known }) => (name.package === "main" ? "own" : foreign(known)));
+  return { owners, rule: "prefixes" };
+}
+
+/** Returns undefined if no file belongs to the application. */
+function byFiles(
+  tree: WeightedCallTree,
+  totals: Float64Array,
+  functions: readonly Described[],
+): Guess | undefined {
+  const hasOwnFile = functions.some(
+    ({ name, known, mark }, i) => known === "own" && mark !== "foreign" && (name.file || tree.files?.[i]),
+  );
+  if (!hasOwnFile) return undefined;
+  // Some Python profilers cut every path down to its module, so libraries look like own files.
+  const isShortened = !functions.some(({ name }) =>
+    /^(?!\w[\w-]*\/|[\w-]+\.py$|<).*\.py$|-packages\//u.test(name.file),
+  );
+  const folders = functions.map(({ name, known }) =>
+    isShortened && known === "own" ? (/^\w+\/(?=.*\.py$)/u.exec(name.file)?.[0] ?? "") : "",
+  );
+  const frameworks = folders.some(Boolean) ? contest(tree, totals, functions, folders).frameworks : undefined;
+  const owners = functions.map(({ name, known }, i) =>
+    folders[i] && (isPopularLibrary(name) || frameworks?.has(folders[i])) ? "library" : (known ?? "library"),
+  );
+  return { owners, rule: "files" };
+}
+
+function byPosition(tree: WeightedCallTree, totals: Float64Array, functions: readonly Described[]): Guess {
+  const organizations = functions.map(({ name, known, mark }) => {
+    if (mark === "foreign") return "";
+    // A Python application may be installed next to its dependencies.
+    if (name.file.includes("-packages/") && !isPopularLibrary(name))
+      return installedPackageOf(stablePath(name.file)) ?? "";
+    return known === undefined || known === "own" ? organizationOf(name) : "";
   });
-  const isManaged = functions.some(({ name }) => !isNative(name) && revealsLanguage(name));
+  const { own } = contest(tree, totals, functions, organizations);
+  const owners = functions.map(({ name, known }, i): Owner => {
+    if (own.has(organizations[i]!)) return "own";
+    return known ?? (organizationOf(name) === "" ? "own" : "library");
+  });
+  return { owners, rule: "position" };
+}
+
+function contest(
+  tree: WeightedCallTree,
+  totals: Float64Array,
+  functions: readonly Described[],
+  organizations: readonly string[],
+): ReturnType<typeof findApplication> {
+  return findApplication(
+    tree,
+    totals,
+    functions.map(({ name, known }, i) => ({
+      organization: organizations[i]!,
+      package: known === "runtime" ? "" : name.package,
+      isPopular: isPopularLibrary(name),
+    })),
+  );
+}
+
+function organizationOf(name: FunctionName): string {
+  return name.syntax === "script" || name.syntax === "plain" ? "" : (codePrefixesOf(name).at(-1) ?? "");
+}
+
+function describe(tree: WeightedCallTree, totals: Float64Array, prefixes: readonly string[]): Described[] {
+  const used = new Uint8Array(tree.names.length);
+  for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
+  const fileOf = (i: number): string => (used[i] === 1 ? (tree.files?.[i] ?? "") : "");
+  const names = tree.names.map((text, i) => parseFunctionName(used[i] === 1 ? text : "", fileOf(i)));
+  const isManaged = names.some((name) => !isNative(name) && revealsLanguage(name));
+  const isJava = names.some(({ syntax }) => syntax === "java");
   const inKernel = kernelFunctions(tree);
-  const isJava = functions.some(({ name }) => name.syntax === "java");
-  return functions.map(({ name, known }, i) => {
-    if (known !== undefined || !isNative(name)) return { name, known };
-    if (inKernel[i] === 1) return { name, known: "runtime" };
+  const goPackages = goPackageOwners(names, fileOf);
+  const ownerOf = (name: FunctionName, i: number): Owner | undefined => {
+    if (tree.names[i]!.endsWith("_[k]")) return "runtime";
+    const known =
+      (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOwner(name, fileOf(i));
+    if (known !== undefined || !isNative(name)) return known;
+    if (inKernel[i] === 1) return "runtime";
     // A Java class in the default package has a plain name, such as `Main.run`.
-    if (!isManaged || (isJava && /^[A-Z][\w$]*\./u.test(name.short))) return { name, known };
+    if (/^[A-Z][\w$]*\./u.test(name.short) && isJava) return "own";
+    if (!isManaged) return organizationOf(name) === "" ? "own" : undefined;
     // In a managed language, native frames belong to the virtual machine or to an extension.
-    return {
-      name,
-      known: organizationOf(name) === "" || name.package.startsWith("java_") ? "runtime" : "library",
-    };
-  });
+    return organizationOf(name) === "" || name.package.startsWith("java_") ? "runtime" : "library";
+  };
+  const marks = markOf(prefixes);
+  return names.map((name, i) => ({
+    name,
+    known: ownerOf(name, i),
+    mark: used[i] === 1 ? marks(tree.names[i]!, name, fileOf(i)) : undefined,
+    isUsed: used[i] === 1,
+  }));
+}
+
+/** Decides for whole packages, because some functions of a package have no real file. */
+function goPackageOwners(
+  names: readonly FunctionName[],
+  fileOf: (index: number) => string,
+): Map<string, Owner> {
+  const sources = names.flatMap((name, i) =>
+    name.syntax === "go" && fileOf(i).endsWith(".go") ? [{ name, file: fileOf(i) }] : [],
+  );
+  // After `go install`, the main module has a version in its path, like its dependencies.
+  const mainModule = /^[^@]*@v[^/]*\//u.exec(
+    sources.find(({ name }) => name.package === "main")?.file ?? "",
+  )?.[0];
+  return new Map(
+    sources.map(({ name, file }) => {
+      const isOwn = mainModule !== undefined && file.startsWith(mainModule);
+      return [name.package, isOwn ? "own" : (knownOwner(name, file) ?? "library")];
+    }),
+  );
 }
 
 function isNative({ syntax }: FunctionName): boolean {
@@ -100,66 +202,4 @@ function kernelFunctions({ names, parent, name }: WeightedCallTree): Uint8Array 
     if (below[parent[node]!] === 1 || isEntry[name[node]!]) below[node] = flags[name[node]!] = 1;
   }
   return flags;
-}
-
-function hasPrefix(text: string, { forms, file }: FunctionName, prefixes: readonly string[]): boolean {
-  if (prefixes.length === 0) return false;
-  // Dependencies are often installed inside the application's folder. A prefix such as `/app/` must
-  // not match them, so a dependency matches only a prefix that names the dependency itself.
-  const installed = /^.*(?:node_modules|-packages|gems|vendor)\//u.exec(file)?.[0] ?? "";
-  const spellings = [
-    text.replace(/^</u, ""),
-    forms[0] ?? "",
-    file,
-    file.slice(installed.length).replace(/^\.\//u, ""),
-  ];
-  return prefixes.some(
-    (prefix) => !installed.startsWith(prefix) && spellings.some((spelling) => spelling.startsWith(prefix)),
-  );
-}
-
-/**
- * Returns the function's organization: the package prefix that it shares with other code by the
- * same authors, such as `github.com/acme/` or `com.acme.`. Returns an empty string if the name
- * reveals none.
- */
-function organizationOf({ syntax, package: pkg }: FunctionName): string {
-  switch (syntax) {
-    case "go":
-      return /^(?:(?:github\.com|gitlab\.com|bitbucket\.org|codeberg\.org)\/)?[^/]*\/?/u.exec(pkg)?.[0] ?? "";
-    case "java":
-      if (pkg === "") return "";
-      return `${/^(?:(?:com|org|net|dev|edu|\w\w)\.(?:github\.|co\.|com\.)?)?\w*/u.exec(pkg)?.[0]}.`;
-    case "dotnet":
-      return pkg.replace(/\..*/u, "");
-    case "scoped":
-      // A capital letter marks a C++ class outside any namespace.
-      return /^[a-z]/u.test(pkg) ? `${pkg}::` : "";
-    default:
-      return "";
-  }
-}
-
-function outermostOrganizations(
-  tree: WeightedCallTree,
-  totals: Float64Array,
-  functions: readonly Described[],
-): Set<string> {
-  // Go's package `main` is skipped, because it does not reveal the path of its module.
-  const candidates = functions.map(({ name, known }) => {
-    const isLocalModule = known === "own" && name.package !== "main";
-    return known === undefined || isLocalModule ? organizationOf(name) : "";
-  });
-  const values = new Map<string, number>();
-  const isClaimed = new Uint8Array(totals.length);
-  for (let node = 1; node < totals.length; node++) {
-    const candidate = candidates[tree.name[node]!]!;
-    isClaimed[node] = isClaimed[tree.parent[node]!]!;
-    if (isClaimed[node] === 1 || candidate === "") continue;
-    isClaimed[node] = 1;
-    values.set(candidate, (values.get(candidate) ?? 0) + totals[node]!);
-  }
-  const ranked = [...values].sort((a, b) => b[1] - a[1]);
-  const minValue = (ranked[0]?.[1] ?? 0) * MIN_RELATIVE_VALUE;
-  return new Set(ranked.filter(([, value]) => value >= minValue).map(([prefix]) => prefix));
 }

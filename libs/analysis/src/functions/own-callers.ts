@@ -1,0 +1,59 @@
+import type { FunctionName } from "../names/function-name.ts";
+import type { Ownership } from "../names/own-code.ts";
+import type { CallNodes } from "../weighted-call-tree.ts";
+
+/** The search for an anonymous function's container ends after this many own functions. */
+const MAX_HOPS = 16;
+
+/**
+ * Returns, for each node, the node of the own function that its self value counts toward, or 0 if
+ * its stack has no own code. That is the deepest own frame, unless it is anonymous. An anonymous
+ * function counts toward the nearest named own caller that can contain it: one in the same file,
+ * or for a Java lambda the method in its name. Without such a caller, it counts as itself.
+ */
+export function ownCallers(
+  { names, parent, name }: CallNodes,
+  { owners, parsedNames }: Pick<Ownership, "owners" | "parsedNames">,
+): Uint32Array {
+  const containerOf = parsedNames.map((parsed, i) =>
+    owners[i] === "own" ? container(names[i]!, parsed) : undefined,
+  );
+  const callers = new Uint32Array(parent.length);
+  // The nearest named own frame, and the library function that called the stack's first own frame.
+  const named = new Uint32Array(parent.length);
+  const framework = new Int32Array(parent.length).fill(-1);
+  for (let node = 1; node < parent.length; node++) {
+    const [above, current] = [parent[node]!, name[node]!];
+    callers[node] = callers[above]!;
+    named[node] = named[above]!;
+    framework[node] = framework[above]!;
+    if (owners[current] === "library") {
+      if (callers[above] === 0) framework[node] = current;
+      // A middleware has handed the request back, so it doesn't contain the handler that follows.
+      else if (parsedNames[framework[node]!]?.package === parsedNames[current]!.package) named[node] = 0;
+    }
+    if (owners[current] !== "own") continue;
+    const contains = containerOf[current];
+    let caller = contains ? named[above]! : (named[node] = node);
+    for (let hops = 0; contains && caller !== 0; caller = ++hops < MAX_HOPS ? named[parent[caller]!]! : 0) {
+      if (contains(names[name[caller]!]!, parsedNames[name[caller]!]!)) break;
+    }
+    callers[node] = caller || node;
+  }
+  return callers;
+}
+
+/** Returns a test for the functions that can contain an anonymous one. Undefined if it has a name. */
+function container(
+  text: string,
+  { syntax, file }: FunctionName,
+): ((text: string, parsed: FunctionName) => boolean) | undefined {
+  if (syntax === "script") {
+    const isAnonymous = /:(?:\(anonymous\)|\{closure\}|<(?:lambda|genexpr|(?:list|set|dict)comp)>)$/u.test(
+      text,
+    );
+    return isAnonymous ? (_, caller) => caller.file === file : undefined;
+  }
+  const method = text.replace(/\.(?:lambda|\$anonfun)\$/u, ".").replace(/\$lambda$/u, "");
+  return method === text ? undefined : (caller) => caller === method;
+}

@@ -23,7 +23,8 @@ export function register(): void {
     bench("search", () => analyzeProfile(tree, { ...LIMITS, omitGraph: true, search: "method12" }));
     bench("callers and callees", () =>
       analyzeProfile(tree, { ...LIMITS, omitGraph: true, functionName: names[1] }));
-    bench("comparison", () => compareProfiles({ tree: lines, a, b, isGauge: false }, LIMITS));
+    bench("comparison", () =>
+      compareProfiles({ tree: lines, a, b, isGauge: false }, { ...LIMITS, profileTypeId: "" }));
   });
   const fleet = Array.from({ length: 500 }, (_, i) =>
     simulate({ ...SCENARIOS[i % SCENARIOS.length]![2], name: `service-${i}` }, i),

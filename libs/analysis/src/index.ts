@@ -19,7 +19,7 @@ export {
   type ComparedCallPair,
   type ComparedFunction,
   type ComparedSide,
-  type ComparedCells,
+  type ComparedProfiles,
   type Comparison,
   type Normalization,
 } from "./functions/compare-profiles.ts";
@@ -51,3 +51,15 @@ export {
   type FunctionTree,
 } from "./names/identify-functions.ts";
 export type { Estimate, Finding, FindingCause, Verdict } from "./regressions/finding.ts";
+export {
+  compareCells,
+  MIN_SIDE_MS,
+  tooEarly,
+  type ComparedCells,
+  type FindingOptions,
+} from "./regressions/compare-cells.ts";
+export {
+  findLastingChange,
+  type LastingChange,
+  type LastingChangeOptions,
+} from "./regressions/lasting-change.ts";

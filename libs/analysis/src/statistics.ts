@@ -66,3 +66,19 @@ export function deviation(values: readonly number[]): number {
 export function between(values: readonly number[], start: number, end: number): number[] {
   return values.slice(Math.max(0, start), Math.max(0, end));
 }
+
+export function sum(values: ArrayLike<number>): number {
+  let total = 0;
+  for (let i = 0; i < values.length; i++) total += values[i]!;
+  return total;
+}
+
+/** Returns the first item with the largest score, or undefined if there are no items. */
+export function largest<Item>(items: Iterable<Item>, scoreOf: (item: Item) => number): Item | undefined {
+  let best: { item: Item; score: number } | undefined;
+  for (const item of items) {
+    const score = scoreOf(item);
+    if (!best || score > best.score) best = { item, score };
+  }
+  return best?.item;
+}

@@ -141,12 +141,15 @@ describe("compareProfiles", () => {
     const cellsOf = (values: number[]) => [
       { labels: {}, slot: 0, startMs: 0, profileCount: 1, nodes: [1, 2, 3], values },
     ];
-    return compareProfiles({
-      tree: { ...nodes, files: ["", "", "", ""], line: [0, 0, 0, 0] },
-      a: { cells: cellsOf(a), profileCount: 1, coveredMs: 1000 },
-      b: { cells: cellsOf(b), profileCount: 1, coveredMs },
-      isGauge: false,
-    });
+    return compareProfiles(
+      {
+        tree: { ...nodes, files: ["", "", "", ""], line: [0, 0, 0, 0] },
+        a: { cells: cellsOf(a), profileCount: 1, coveredMs: 1000 },
+        b: { cells: cellsOf(b), profileCount: 1, coveredMs },
+        isGauge: false,
+      },
+      { profileTypeId: "process_cpu:cpu:nanoseconds:cpu:nanoseconds" },
+    );
   }
 
   it.each([

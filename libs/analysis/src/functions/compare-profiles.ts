@@ -1,24 +1,23 @@
 import { type Coverage, levelOf } from "../usage/usage.ts";
 
 import { type Cell, type LineTree, sumCells } from "../cells/cell-profile.ts";
-import { identifyFunctions, selfByFunctionNode } from "../names/identify-functions.ts";
+import { selfByFunctionNode } from "../names/identify-functions.ts";
 import type { Owner } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
+import { attribute } from "../regressions/attribution.ts";
+import { mapSides } from "../regressions/cell-table.ts";
+import { type FindingOptions, findingOf } from "../regressions/compare-cells.ts";
+import type { Finding } from "../regressions/finding.ts";
+import { measure } from "../regressions/measure.ts";
+import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "../regressions/row-changes.ts";
 import { buildGraphs } from "./build-graphs.ts";
-import { estimateLoad } from "./estimate-load.ts";
-import {
-  type CallPair,
-  type FunctionIndex,
-  type FunctionSums,
-  indexFunctions,
-  sumFunctions,
-} from "./function-index.ts";
+import { type CallPair, type FunctionIndex, type FunctionSums, sumFunctions } from "./function-index.ts";
 import type { Graphs } from "./graph.ts";
 import type { AnalysisOptions } from "./options.ts";
 import { byCallPair, byName, topRows } from "./rows.ts";
 
 /** Two profiles that share one call tree. Each side has its own cells. */
-export interface ComparedCells {
+export interface ComparedProfiles {
   readonly tree: LineTree;
   readonly a: Coverage & { readonly cells: readonly Cell[] };
   readonly b: Coverage & { readonly cells: readonly Cell[] };
@@ -41,6 +40,8 @@ export interface Comparison extends Graphs, ComparedLists {
   readonly loadChange: number;
   readonly sameWorkChange: number;
   readonly unchangedShare: number;
+  /** Absent if a side is empty. */
+  readonly finding?: Finding;
   readonly ownCode: OwnCode;
 }
 
@@ -58,48 +59,55 @@ export interface ComparedSide extends Coverage {
   readonly selfByOwner: Readonly<Record<Owner, number>>;
 }
 
-export interface ComparedFunction {
+export interface ComparedFunction extends RowChange {
   readonly name: string;
   readonly owner: Owner;
   readonly selfA: number;
   readonly selfB: number;
   readonly totalA: number;
   readonly totalB: number;
-  readonly sameWorkChange: number;
 }
 
-export interface ComparedCallPair extends CallPair {
+export interface ComparedCallPair extends CallPair, RowChange {
   readonly a: number;
   readonly b: number;
-  readonly sameWorkChange: number;
 }
 
 /**
  * Compares two profiles, and splits their difference into two parts: the change in load, and the
  * change in what the same work costs.
  */
-export function compareProfiles(sides: ComparedCells, options: AnalysisOptions = {}): Comparison {
-  const tree = identifyFunctions(sides.tree);
-  const selfA = selfByFunctionNode(tree, sumCells(sides.tree, sides.a.cells));
-  const selfB = selfByFunctionNode(tree, sumCells(sides.tree, sides.b.cells));
-  const index = indexFunctions({ ...tree, self: selfA.map((value, node) => value + selfB[node]!) }, options);
-  const sums = { a: sumFunctions(index, selfA), b: sumFunctions(index, selfB) };
-  const a = sideOf(sums.a, sides.a, sides.isGauge);
-  const b = sideOf(sums.b, sides.b, sides.isGauge);
-  const load = a.total > 0 && b.total > 0 ? estimateLoad(sums.a, sums.b) : undefined;
-  const share = load ? a.total / b.total : 1;
-  const work = 1 / (load?.ratio ?? 1);
+export function compareProfiles(
+  sides: ComparedProfiles,
+  options: AnalysisOptions & Pick<FindingOptions, "profileTypeId" | "version">,
+): Comparison {
+  const { tree, isGauge } = sides;
+  const cells = mapSides(sides, (side) => side.cells);
+  const attribution = attribute(tree, [...cells.a, ...cells.b], options);
+  const { functions, index } = attribution;
+  const sums = mapSides(cells, (side) =>
+    sumFunctions(index, selfByFunctionNode(functions, sumCells(tree, side))),
+  );
+  const { a, b } = mapSides(sums, (side, key) => sideOf(side, sides[key], isGauge));
+  const hasBothSides = a.total > 0 && b.total > 0;
+  const share = hasBothSides ? a.total / b.total : 1;
   const rate = a.level > 0 && b.level > 0 ? (share * b.level) / a.level : 1;
+  const totalChange = rate / share - 1;
+  const measurement = hasBothSides ? measure(attribution, cells, totalChange) : undefined;
+  const finding =
+    measurement && findingOf(measurement, { ...cells, tree, isGauge }, { ...options, totalChange });
+  const loadChange = finding?.loadChange ?? 0;
   return {
     a,
     b,
-    scales: { work, rate, share },
-    totalChange: rate / share - 1,
-    loadChange: rate / work - 1,
-    sameWorkChange: work / share - 1,
-    unchangedShare: load?.unchangedShare ?? 0,
+    scales: { work: rate / (1 + loadChange), rate, share },
+    totalChange,
+    loadChange,
+    sameWorkChange: isGauge ? totalChange : (finding?.change ?? 0),
+    unchangedShare: measurement?.tests.unchangedShare ?? 0,
+    ...(finding && { finding }),
     ownCode: index.ownCode,
-    ...listsOf(index, sums, (valueA, valueB) => (load ? (valueB * work - valueA) / a.total : 0), options),
+    ...listsOf(index, sums, measurement ? rowChangesOf(measurement, isGauge) : NO_ROW_CHANGES, options),
     ...buildGraphs(index, sums, options),
   };
 }
@@ -116,7 +124,7 @@ function sideOf(
 function listsOf(
   { tree, owners, pairs, matches }: FunctionIndex,
   sums: Record<"a" | "b", FunctionSums>,
-  changeOf: (a: number, b: number) => number,
+  changes: RowChanges,
   { maxRows }: AnalysisOptions,
 ): ComparedLists {
   const functions = tree.names
@@ -127,14 +135,14 @@ function listsOf(
       selfB: sums.b.selfByName[i]!,
       totalA: sums.a.totalByName[i]!,
       totalB: sums.b.totalByName[i]!,
-      sameWorkChange: changeOf(sums.a.totalByName[i]!, sums.b.totalByName[i]!),
+      ...changes.ofFunction(i),
     }))
     .filter(({ name, totalA, totalB }) => totalA + totalB > 0 && matches(name))
     .sort(byName);
   const calls = pairs
     .map(({ caller, callee, owner }, i) => {
       const [a, b] = [sums.a.byPair[i]!, sums.b.byPair[i]!];
-      return { caller, callee, owner, a, b, sameWorkChange: changeOf(a, b) };
+      return { caller, callee, owner, a, b, ...changes.ofPair(i) };
     })
     .filter(({ caller, callee, a, b }) => a + b > 0 && (matches(caller) || matches(callee)))
     .sort(byCallPair);

@@ -1,10 +1,14 @@
-import { create } from "@bufbuild/protobuf";
+import { create, type JsonValue, toJson } from "@bufbuild/protobuf";
 import type { AnalysisOptions } from "@hearth/analysis";
+import { VERSION_LABELS } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { formatProfileType } from "@hearth/labels";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import {
   AnalysisOptionsSchema,
   type AnalyzeProfileRequest,
+  type ComparedSelection,
+  ComparedSelectionSchema,
   type CompareProfilesRequest,
   type GetLabelTotalsRequest,
   type SampleFilter,
@@ -17,6 +21,7 @@ import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { filteredSelection } from "../request/sample-filter.ts";
 import {
   labelMatchers,
+  type Matcher,
   parseProfileType,
   PROFILE_TYPE_LABEL,
   profileSelection,
@@ -68,7 +73,21 @@ export async function fetchComparisonTask(
     fetchComparison(frontend, { profileTypeId, a, b }, call),
     fetchOwnCodePrefixes(frontend, call),
   ]);
-  return { type: "comparison", ...inputs, options: { ...options, prefixes } };
+  const selections = { a: selectionJson(request.a), b: selectionJson(request.b) };
+  const version = newVersionOf(a.matchers, b.matchers);
+  return { type: "comparison", ...inputs, selections, options: { ...options, prefixes, version } };
+}
+
+function selectionJson(selection: ComparedSelection): JsonValue {
+  return toJson(ComparedSelectionSchema, selection);
+}
+
+/** Returns the version that side B selects, if side A selects another one. */
+function newVersionOf(a: readonly Matcher[], b: readonly Matcher[]): string | undefined {
+  const isVersion = ({ name = "", type }: Matcher): boolean =>
+    type === MatchType.EQUAL && VERSION_LABELS.some((label) => label === name);
+  const [before, after] = [a.find(isVersion)?.value, b.find(isVersion)?.value];
+  return before !== undefined && before !== after ? after : undefined;
 }
 
 /** Fetches the inputs of `GetLabelTotals`. */

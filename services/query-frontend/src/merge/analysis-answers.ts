@@ -43,8 +43,14 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
       const self = selfByFunctionNode(functions, sumCells(tree, cells));
       return [method.analyzeProfile.output, analyzeProfile({ ...functions, self }, task.options)];
     }
-    case "comparison":
-      return [method.compareProfiles.output, compareProfiles(decodeComparison(task), task.options)];
+    case "comparison": {
+      const { profileTypeId, options, selections } = task;
+      const { finding, ...rest } = compareProfiles(decodeComparison(task), { ...options, profileTypeId });
+      return [
+        method.compareProfiles.output,
+        { ...rest, ...(finding && { finding: { ...finding, ...selections } }) },
+      ];
+    }
     case "label-totals": {
       const { groups, tallies } = decodeUsage(task.usage);
       const byType = Map.groupBy(groups, ({ labels }) => labels["__profile_type__"] ?? "");

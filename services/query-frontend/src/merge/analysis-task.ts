@@ -1,3 +1,4 @@
+import type { JsonValue } from "@bufbuild/protobuf";
 import type { AnalysisOptions, ChangeOptions } from "@hearth/analysis";
 import type { TimeGrid } from "@hearth/analysis/usage";
 
@@ -23,7 +24,12 @@ export interface ComparisonInputs {
 /** The computation that turns the backends' reports into a `hearth.v1.AnalysisService` response. */
 export type AnalysisTask =
   | { readonly type: "profile"; readonly cells: EncodedCells; readonly options: AnalysisOptions }
-  | ({ readonly type: "comparison"; readonly options: AnalysisOptions } & ComparisonInputs)
+  | ({
+      readonly type: "comparison";
+      /** The request's selections, which the finding repeats. */
+      readonly selections: Record<"a" | "b", JsonValue>;
+      readonly options: AnalysisOptions & { readonly version: string | undefined };
+    } & ComparisonInputs)
   | {
       readonly type: "label-totals";
       readonly profileTypeId: string;

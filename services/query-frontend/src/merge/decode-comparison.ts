@@ -1,4 +1,4 @@
-import { type ComparedCells, coverageOf, isGauge } from "@hearth/analysis";
+import { type ComparedProfiles, coverageOf, isGauge } from "@hearth/analysis";
 import { type Coverage, mergeUsage } from "@hearth/analysis/usage";
 
 import type { ComparedParts, ComparisonInputs } from "./analysis-task.ts";
@@ -6,7 +6,7 @@ import { decodeCellsOfSides } from "./decode-cells.ts";
 import { decodeUsage } from "./decode-usage.ts";
 
 /** Turns the result of `fetchComparison` into the input of `compareProfiles`. */
-export function decodeComparison({ profileTypeId, a, b }: ComparisonInputs): ComparedCells {
+export function decodeComparison({ profileTypeId, a, b }: ComparisonInputs): ComparedProfiles {
   const { tree, sides } = decodeCellsOfSides([a.cells, b.cells]);
   return {
     tree,

@@ -1,0 +1,77 @@
+import type { Finding, FindingCause } from "./finding.ts";
+
+export interface Subject {
+  /** The ID of the profile type, which decides what the resource is called. */
+  readonly profileTypeId: string;
+  /** The newer side's version, if the sides are releases. */
+  readonly version?: string | undefined;
+  readonly isGauge: boolean;
+  /** The change of the level from A to B, including any change in load. */
+  readonly totalChange: number;
+}
+
+/** Puts a finding into words. Every client shows these sentences, so that they all agree. */
+export function summarize(finding: Omit<Finding, "summary">, subject: Subject): string {
+  const { verdict, change, causes, relatedName } = finding;
+  const resource = resourceOf(subject.profileTypeId);
+  const first = `\`${causes[0]?.functionName}\``;
+  if (verdict === "leak") {
+    const held =
+      resource === "memory" ? `Memory held by ${first}` : `The number of ${resource} under ${first}`;
+    const since = subject.version ? ` since ${subject.version}` : "";
+    return `${held} has kept growing${since}, by ${percent(change)} of the earlier total so far.`;
+  }
+  if (subject.isGauge) {
+    const level = Math.abs(subject.totalChange) < 0.05 ? "" : ` The total ${moved(subject.totalChange)}.`;
+    return `No sign of a new leak: nothing has started to grow steadily.${level}`;
+  }
+  if (verdict === "slower" || verdict === "faster") {
+    const [low, high] = [finding.changeLow, finding.changeHigh].map((end) =>
+      Math.max(0, end * Math.sign(change)),
+    );
+    const range = `${Math.round(100 * Math.min(low!, high!))}–${percent(Math.max(low!, high!))}`;
+    return (
+      `${subject.version ? `${subject.version} needs` : "The same work now needs"} about ${percent(change)} ` +
+      `${change > 0 ? "more" : "less"} ${resource}${subject.version ? " for the same work" : ""} ` +
+      `(likely ${range}). ${placeOf(causes[0]!, change)}`
+    );
+  }
+  if (verdict === "mix")
+    return `Everything under \`${relatedName}\` grew together. It probably ran more often.`;
+  if (verdict === "moved")
+    return `Cost moved from \`${relatedName}\` to ${first}; the sum is about the same.`;
+  if (verdict === "unclear") return "Cannot tell: too much changed to separate load from code.";
+  if (verdict === "uniform") {
+    const [traffic, machines] = subject.totalChange > 0 ? ["more", "slower"] : ["less", "faster"];
+    return (
+      `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(subject.totalChange)}, evenly across the ` +
+      `code. That is usually ${traffic} traffic, but may be ${machines} machines.`
+    );
+  }
+  return (
+    `No function clearly changed. Less than ${percent(finding.smallestVisibleChange)} in a small function, ` +
+    `or ${percent(finding.smallestVisibleChangeInLargest)} in the largest, would not show.`
+  );
+}
+
+function placeOf({ functionName, callee, change }: FindingCause, total: number): string {
+  const part = change / total >= 0.5 ? "Most of it" : "The clearest part";
+  return `${part} is in \`${functionName}\`${callee === "" ? "" : `, calling \`${callee}\``}.`;
+}
+
+function resourceOf(profileTypeId: string): string {
+  const [name = "", sampleType = "", unit = ""] = profileTypeId.split(":");
+  if (sampleType === "cpu" || name === "process_cpu") return "CPU";
+  if (unit === "bytes") return "memory";
+  if (unit.endsWith("seconds")) return "time";
+  if (sampleType.startsWith("goroutine")) return "goroutines";
+  return /objects|live/u.test(sampleType) ? "objects" : sampleType.replaceAll("_", " ") || "samples";
+}
+
+function moved(change: number): string {
+  return `${change > 0 ? "rose" : "fell"} by ${percent(change)}`;
+}
+
+function percent(fraction: number): string {
+  return `${Math.round(100 * Math.abs(fraction))}%`;
+}

@@ -47,6 +47,11 @@ export const SUITES = {
     needs: "the toolchains of their languages",
     file: "test/clients/run.ts",
   },
+  releases: {
+    about: "Records real services with known regressions, and counts how many are found.",
+    needs: "Linux, go, npm, python3, a JDK and mvn",
+    file: "test/releases/run.ts",
+  },
   stores: {
     about: "Tests the object stores against real servers, and lasting faults of S3.",
     needs: "versitygw, radosgw, azurite and fake-gcs-server",

@@ -64,7 +64,7 @@ async function runCommand(command: string, options: ShellOptions, signal: AbortS
  * Returns our environment without the profilers' variables, which could make a profiler send its
  * profiles to the developer's real server. Package managers keep their configuration.
  */
-function inheritedEnvironment(): NodeJS.ProcessEnv {
+export function inheritedEnvironment(): NodeJS.ProcessEnv {
   const foreign = /^(?:PYROSCOPE_|OTEL_)/u;
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !foreign.test(name)));
 }

@@ -1,0 +1,55 @@
+/**
+ * The fixture's format. It holds the CPU profiles of some runs as Hearth stores them, with one
+ * table of frames and one of stacks per service, and is far smaller than the uploads.
+ */
+import { join } from "node:path";
+
+import { buildPprof } from "@hearth/testing";
+
+import type { Clip } from "./replay.ts";
+import { pushRequest, withTime } from "./upload-clips.ts";
+
+export const FIXTURE_PATH = join(import.meta.dirname, "fixtures", "tuning.json.gz");
+
+export type Frame = readonly [name: string, file: string, line: number];
+
+export interface Tables {
+  readonly frames: readonly Frame[];
+  /** Each stack lists indexes into `frames`, leaf first. */
+  readonly stacks: readonly (readonly number[])[];
+}
+
+export interface CompactService extends Tables {
+  readonly profileType: string;
+  readonly runs: Readonly<Record<string, readonly CompactUpload[]>>;
+}
+
+export interface CompactUpload extends Omit<Clip, "request"> {
+  readonly samples: readonly (readonly [stack: number, value: number, endpoint?: string])[];
+}
+
+export function compactClip(service: Tables & { readonly profileType: string }, upload: CompactUpload): Clip {
+  const { pod, startMs, durationMs } = upload;
+  const [name = "", type = "", unit = "", periodType = "", periodUnit = ""] = service.profileType.split(":");
+  const pprof = buildPprof({
+    sampleTypes: [[type, unit]],
+    periodType: [periodType, periodUnit],
+    durationNanos: durationMs * 1e6,
+    samples: upload.samples.map(([stack, value, endpoint]) => ({
+      stack: framesOf(service, stack).map((frame) => ({ name: frame[0], file: frame[1], line: frame[2] })),
+      values: [value],
+      labels: endpoint === undefined ? {} : { endpoint },
+    })),
+  });
+  return {
+    pod,
+    startMs,
+    durationMs,
+    request: (timeMs, labels) =>
+      pushRequest({ __name__: name, __delta__: "false", pod, ...labels }, withTime(pprof, timeMs)),
+  };
+}
+
+export function framesOf({ frames, stacks }: Tables, stack: number): Frame[] {
+  return (stacks[stack] ?? []).map((index) => frames[index] as Frame);
+}

@@ -1,0 +1,1 @@
+"""Tickets, and what the agents do with them."""

@@ -1,0 +1,146 @@
+import { fromJsonString, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
+
+import { ListChangesResponseSchema, type ServiceChanges } from "@hearth/proto/hearth/v1";
+import { mapAhead, retry, systemClock, systemRandom } from "@hearth/runtime";
+
+const MINUTE_MS = 60_000;
+/** How long each version runs in a replayed history. */
+export const SIDE_MS = 15 * MINUTE_MS;
+/** Releases fall on multiples of this, so that the result does not depend on the time of day. */
+const ALIGNMENT_MS = 5 * MINUTE_MS;
+/** A push waits for the next flush, so many have to be under way at once. */
+const CONCURRENT_PUSHES = 96;
+const RETRIES = {
+  attempts: 30,
+  minBackoffMs: 200,
+  maxBackoffMs: 5000,
+  isRetryable: (error: unknown) => error instanceof BusyError,
+};
+
+export interface Target {
+  readonly url: string;
+  readonly tenant?: string | undefined;
+}
+
+/** One recorded profile, which can be sent as if it had been taken at another time. */
+export interface Clip {
+  readonly pod: string;
+  readonly startMs: number;
+  readonly durationMs: number;
+  request(timeMs: number, labels: ReplayLabels): HttpRequest;
+}
+
+export interface ReplayLabels {
+  readonly service_name: string;
+  readonly version: string;
+}
+
+export interface HttpRequest {
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body: Uint8Array | string | FormData;
+}
+
+/** A clip, and its time since the start of its version. */
+export interface TimedClip {
+  readonly clip: Clip;
+  readonly offsetMs: number;
+}
+
+/** The history of a service in which version 2.0.0 replaces version 1.0.0. */
+export interface History {
+  readonly serviceName: string;
+  readonly profileType: string;
+  readonly before: readonly TimedClip[];
+  readonly after: readonly TimedClip[];
+}
+
+class BusyError extends Error {}
+
+/** Repeats each pod's clips, in order and at their recorded distances, until a side is full. */
+export function looped(clips: readonly Clip[]): TimedClip[] {
+  return byPod(clips).flatMap(({ own, startMs, lengthMs }) =>
+    Array.from({ length: Math.ceil(SIDE_MS / lengthMs) }, (_, round) =>
+      own.map((clip) => ({ clip, offsetMs: round * lengthMs + clip.startMs - startMs })),
+    )
+      .flat()
+      .filter(({ offsetMs }) => offsetMs < SIDE_MS),
+  );
+}
+
+/** Spreads each pod's clips over a side. This is for heaps, where a loop would undo a leak. */
+export function stretched(clips: readonly Clip[]): TimedClip[] {
+  return byPod(clips).flatMap(({ own }) =>
+    own.map((clip, index) => ({ clip, offsetMs: Math.floor((index * SIDE_MS) / own.length) })),
+  );
+}
+
+function byPod(clips: readonly Clip[]): { own: Clip[]; startMs: number; lengthMs: number }[] {
+  return [...Map.groupBy(clips, ({ pod }) => pod).values()].map((own) => {
+    const startMs = Math.min(...own.map((clip) => clip.startMs));
+    const endMs = Math.max(...own.map((clip) => clip.startMs + clip.durationMs));
+    return { own, startMs, lengthMs: endMs - startMs };
+  });
+}
+
+/** Sends a history that ends shortly before `nowMs`, and returns what `ListChanges` says of it. */
+export async function replay(
+  target: Target,
+  { serviceName, profileType, before, after }: History,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<ServiceChanges> {
+  const end = nowMs - (nowMs % ALIGNMENT_MS);
+  const start = end - 2 * SIDE_MS;
+  const labels = (version: string): ReplayLabels => ({ service_name: serviceName, version });
+  const requests = [
+    ...before.map(({ clip, offsetMs }) => clip.request(start + offsetMs, labels("1.0.0"))),
+    ...after.map(({ clip, offsetMs }) => clip.request(start + SIDE_MS + offsetMs, labels("2.0.0"))),
+  ];
+  await postAll(target, requests, signal);
+  const { services } = await ask(
+    target,
+    {
+      method: "hearth.v1.AnalysisService/ListChanges",
+      request: { profileTypeId: profileType, labelSelector: `{service_name="${serviceName}"}`, start, end },
+      response: ListChangesResponseSchema,
+    },
+    signal,
+  );
+  if (services[0] === undefined) throw new Error(`ListChanges does not list ${serviceName}`);
+  return services[0];
+}
+
+export async function postAll(
+  target: Target,
+  requests: readonly HttpRequest[],
+  signal: AbortSignal,
+): Promise<void> {
+  await Array.fromAsync(mapAhead(requests, CONCURRENT_PUSHES, (request) => post(target, request, signal)));
+}
+
+export async function ask<Response extends DescMessage>(
+  target: Target,
+  call: { readonly method: string; readonly request: object; readonly response: Response },
+  signal: AbortSignal,
+): Promise<MessageShape<Response>> {
+  const headers = { "content-type": "application/json" };
+  const text = await post(
+    target,
+    { path: `/${call.method}`, headers, body: JSON.stringify(call.request) },
+    signal,
+  );
+  return fromJsonString(call.response, text);
+}
+
+function post({ url, tenant }: Target, request: HttpRequest, signal: AbortSignal): Promise<string> {
+  const headers = { ...request.headers, ...(tenant === undefined ? {} : { "x-scope-orgid": tenant }) };
+  const attempt = async (): Promise<string> => {
+    const response = await fetch(url + request.path, { method: "POST", headers, body: request.body });
+    const text = await response.text();
+    if (response.ok) return text;
+    const message = `${request.path.split("?")[0]} returned ${response.status}: ${text}`;
+    throw [429, 503].includes(response.status) ? new BusyError(message) : new Error(message);
+  };
+  return retry(attempt, RETRIES, { clock: systemClock, random: systemRandom }, signal);
+}

@@ -1,6 +1,6 @@
 import { bench, group } from "mitata";
 
-import type { LeafQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
+import type { LeafQuery, TimeSeriesQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
 import {
   runQuery,
   depsOf,
@@ -23,7 +23,7 @@ const SELECTOR = {
 };
 const TREE: LeafQuery = { type: "tree", selector: SELECTOR };
 const PPROF: LeafQuery = { type: "pprof", selector: SELECTOR };
-const TIME_SERIES: LeafQuery = {
+const TIME_SERIES: TimeSeriesQuery = {
   type: "timeSeries",
   originMs: 0,
   stepMs: 60_000,
@@ -32,6 +32,14 @@ const TIME_SERIES: LeafQuery = {
   exemplars: false,
   maxSeries: 0,
 };
+
+/** Some of the functions in the profiles of `goCpuProfile`. */
+const FUNCTIONS = Array.from({ length: 10 }, (_, i) => `runtime.(*Handler${30 + 15 * i}).Serve`);
+const FILTERED_TREE: LeafQuery = {
+  type: "tree",
+  selector: { ...SELECTOR, withoutFunctions: FUNCTIONS.slice(0, 1) },
+};
+const HISTORY: LeafQuery = { ...TIME_SERIES, selector: SELECTOR, functions: FUNCTIONS };
 
 /**
  * Benchmarks queries with and without rollups. Each query covers the full time range of the
@@ -43,9 +51,12 @@ export async function register(): Promise<void> {
   const queries: readonly [string, LeafQuery, readonly StoredBlock[]][] = [
     ["flame graph, rows", TREE, without],
     ["flame graph, rollups", TREE, blocks],
+    ["filtered flame graph, rows", FILTERED_TREE, without],
+    ["filtered flame graph, rollups", FILTERED_TREE, blocks],
     ["pprof, rows", PPROF, without],
     ["pprof, rollups", PPROF, blocks],
     ["time series", TIME_SERIES, blocks],
+    [`history of ${FUNCTIONS.length} functions`, HISTORY, blocks],
   ];
   const reads = await Promise.all(queries.map(([, query, queried]) => readsOf(query, queried)));
   const total = blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);

@@ -1427,6 +1427,58 @@ paths:
             application/proto: {}
         default:
           $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/GetFunctionHistory:
+    post:
+      operationId: AnalysisService_GetFunctionHistory
+      tags:
+        - hearth.v1.AnalysisService
+      summary: GetFunctionHistory
+      description: Returns the level of some functions, or of the top functions, over time.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.GetFunctionHistoryRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.GetFunctionHistoryResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/ListProfiles:
+    post:
+      operationId: AnalysisService_ListProfiles
+      tags:
+        - hearth.v1.AnalysisService
+      summary: ListProfiles
+      description: Lists single profiles, such as those behind a point of a chart or those with a span.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ListProfilesRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ListProfilesResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/GetLabelTotals:
     post:
       operationId: AnalysisService_GetLabelTotals
@@ -4078,6 +4130,21 @@ components:
           description: What was compared. Given these selections, `CompareProfiles` returns the same numbers.
         b:
           $ref: "#/components/schemas/hearth.v1.ComparedSelection"
+    hearth.v1.FunctionHistory:
+      type: object
+      properties:
+        name:
+          type: string
+        total:
+          type: number
+          format: double
+          description: The sum over the whole range.
+        points:
+          type: array
+          items:
+            type: number
+            format: double
+          description: The level over time. -1 means that there are no profiles.
     hearth.v1.FunctionTotal:
       type: object
       properties:
@@ -4092,6 +4159,65 @@ components:
           type: number
           format: double
           description: The value of all stacks that contain the function. A recursive stack counts once.
+    hearth.v1.GetFunctionHistoryRequest:
+      type: object
+      properties:
+        profileTypeId:
+          type: string
+        labelSelector:
+          type: string
+        start:
+          type:
+            - string
+            - integer
+          format: int64
+        end:
+          type:
+            - string
+            - integer
+          format: int64
+        stepMs:
+          type:
+            - string
+            - integer
+          format: int64
+          description: Steps start at multiples of their length. 0 selects about 100 steps of whole profile
+            intervals.
+        functionNames:
+          type: array
+          items:
+            type: string
+          description: The functions to follow. A function's value includes its callees. If the list is empty,
+            the top functions are returned instead, and each stack counts toward its deepest own
+            function.
+        maxFunctions:
+          type: integer
+          minimum: 0
+          description: The number of top functions. 0 selects 7.
+        filter:
+          $ref: "#/components/schemas/hearth.v1.SampleFilter"
+    hearth.v1.GetFunctionHistoryResponse:
+      type: object
+      properties:
+        startMs:
+          type: number
+          format: double
+          description: Point `i` starts at `start_ms + i * step_ms`.
+        stepMs:
+          type: number
+          format: double
+        isGauge:
+          type: boolean
+        functions:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.FunctionHistory"
+        totalPoints:
+          type: array
+          items:
+            type: number
+            format: double
+          description: The level of all stacks that pass the filter. -1 means that there are no profiles.
     hearth.v1.GetLabelTotalsRequest:
       type: object
       properties:
@@ -4370,6 +4496,43 @@ components:
           items:
             type: string
           description: Reasons why the list may be incomplete.
+    hearth.v1.ListProfilesRequest:
+      type: object
+      properties:
+        profileTypeId:
+          type: string
+          description: May be empty if the filter has a span, trace or profile ID. All types are then searched.
+        labelSelector:
+          type: string
+        start:
+          type:
+            - string
+            - integer
+          format: int64
+        end:
+          type:
+            - string
+            - integer
+          format: int64
+        filter:
+          $ref: "#/components/schemas/hearth.v1.SampleFilter"
+          description: Only profiles with a sample that passes the filter are listed.
+        maxProfiles:
+          type: integer
+          minimum: 0
+          description: 0 selects 50.
+    hearth.v1.ListProfilesResponse:
+      type: object
+      properties:
+        profiles:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.ListedProfile"
+          description: The largest first.
+        profileCount:
+          type: number
+          format: double
+          description: The number of matching profiles, including those beyond `max_profiles`.
     hearth.v1.ListUnsymbolizedBinariesRequest:
       type: object
       properties:
@@ -4400,6 +4563,30 @@ components:
           type: integer
           minimum: 0
           description: The number of binaries, including those beyond the first 1,000.
+    hearth.v1.ListedProfile:
+      type: object
+      properties:
+        profileId:
+          type: string
+        profileTypeId:
+          type: string
+        timeMs:
+          type: number
+          format: double
+        value:
+          type: number
+          format: double
+          description: The sum of the samples that pass the filter.
+        labels:
+          type: object
+          additionalProperties:
+            type: string
+          description: The labels that all of these samples share, apart from those that start with two
+            underscores.
+        summedCount:
+          type: number
+          format: double
+          description: More than 1 if several profiles were stored as their sum, as after downsampling.
     hearth.v1.MeasuredPeriod:
       type: object
       properties:

@@ -1,8 +1,13 @@
-import type { ChangeEvent, ChangeReport, Comparison, ServiceChanges } from "@hearth/analysis";
+import {
+  type ChangeEvent,
+  type ChangeReport,
+  type Comparison,
+  type ServiceChanges,
+  stepFor,
+} from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
 import { describeEvent, sidesOfEvent } from "../src/changes/events.ts";
-import { stepFor } from "../src/chart/grid.ts";
 import { linePath } from "../src/chart/paths.ts";
 import { dropIncompleteSteps, limitSeries, limitVersions, spreadSparse, stack } from "../src/chart/series.ts";
 import { describeFactor, scalingOf } from "../src/compare/scaling.ts";

@@ -63,3 +63,12 @@ export {
   type LastingChange,
   type LastingChangeOptions,
 } from "./regressions/lasting-change.ts";
+export {
+  reportHistory,
+  topFunctionSums,
+  type FunctionHistory,
+  type HistoryReport,
+  type HistoryTimes,
+  type StepSums,
+} from "./functions/function-history.ts";
+export { stepFor } from "./usage/chart-step.ts";

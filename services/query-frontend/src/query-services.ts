@@ -4,6 +4,8 @@ import type { ServiceRegistration } from "@hearth/rpc";
 
 import { analysisQuery } from "./analysis/analysis-query.ts";
 import { fetchChangesTask } from "./analysis/changes-task.ts";
+import { fetchHistoryTask } from "./analysis/history-task.ts";
+import { fetchProfileListTask } from "./analysis/profile-list-task.ts";
 import { fetchComparisonTask, fetchLabelTotalsTask, fetchProfileTask } from "./analysis/profile-tasks.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
@@ -46,6 +48,8 @@ export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueri
     implementQueries(AnalysisService, frontend, {
       analyzeProfile: analysisQuery(analyses.analyzeProfile, fetchProfileTask),
       compareProfiles: analysisQuery(analyses.compareProfiles, fetchComparisonTask),
+      getFunctionHistory: analysisQuery(analyses.getFunctionHistory, fetchHistoryTask),
+      listProfiles: analysisQuery(analyses.listProfiles, fetchProfileListTask),
       getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
       listChanges: analysisQuery(analyses.listChanges, fetchChangesTask),
     }),

@@ -114,6 +114,48 @@ describe("AnalysisService", () => {
     await expect(setUp().client.analyzeProfile(request)).rejects.toThrow("options.search is too long");
   });
 
+  it.each([
+    [
+      { filter: { withFunctions: Array<string>(21).fill("f") } },
+      "filter.with_functions has too many entries",
+    ],
+    [
+      { filter: { withoutFunctions: ["f".repeat(65_537)] } },
+      "filter.without_functions has a name that is too",
+    ],
+    [
+      { filter: { spanIds: Array<string>(101).fill("1".repeat(16)) } },
+      "filter.span_ids has too many entries",
+    ],
+    [{ filter: { traceIds: ["12"] } }, "invalid trace id length"],
+    [{ functionNames: [""] }, "function_names has an empty name"],
+    [{ maxFunctions: 101 }, "max_functions must be at most 100"],
+    [{ stepMs: -1n }, "step_ms must be between"],
+    [{ stepMs: 1n }, "the step is too small"],
+  ])("refuses history request %#", async (fields, message) => {
+    const request = { profileTypeId, ...hoursAgo(1, 0), ...fields };
+    await expect(setUp().client.getFunctionHistory(request)).rejects.toThrow(message);
+  });
+
+  it.each([
+    [{ profileTypeId, maxProfiles: 1001 }, "max_profiles must be at most 1000"],
+    [{ filter: { withFunctions: ["f"] } }, "profile_type_id is required"],
+  ])("refuses to list profiles for %j", async (fields, message) => {
+    await expect(setUp().client.listProfiles({ ...hoursAgo(1, 0), ...fields })).rejects.toThrow(message);
+  });
+
+  it("refuses the answer of an older backend only if that would ignore a filter", async () => {
+    const { client, backend } = setUp();
+    backend.knowsFilters = false;
+    const request = { profileTypeId, ...hoursAgo(1, 0) };
+    const inSpan = { ...request, labelSelector: `{span_id="${"1".repeat(16)}"}` };
+    await expect(client.getLabelTotals(request)).resolves.toBeDefined();
+    await expect(client.getLabelTotals(inSpan)).rejects.toThrow("upgrade the query backends");
+    await expect(client.getFunctionHistory({ ...request, functionNames: ["f"] })).rejects.toThrow(
+      "upgrade the query backends",
+    );
+  });
+
   it("refuses call pairs that repeat long names too often", () => {
     const names = (prefix: string) =>
       Array.from({ length: 20 }, (_, n) => `${prefix}${n}`.padEnd(60_000, "x"));

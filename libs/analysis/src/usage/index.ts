@@ -13,5 +13,6 @@ export {
   type TimeGrid,
   type Usage,
 } from "./usage.ts";
+export { stepFor } from "./chart-step.ts";
 export { isGauge } from "./gauge.ts";
 export { VERSION_LABELS } from "./version-labels.ts";

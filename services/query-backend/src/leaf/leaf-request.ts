@@ -179,6 +179,8 @@ export interface SampleSelector {
   /** A stack matches if it contains all of `withFunctions` and none of `withoutFunctions`. */
   readonly withFunctions: readonly string[];
   readonly withoutFunctions: readonly string[];
+  /** Whether an ID also matches all samples of a series that has the ID as a label. */
+  readonly idsInLabels?: boolean;
 }
 
 export type LeafReport =

@@ -118,6 +118,8 @@ const anyQueries = fc.constantFrom<LeafQuery[][]>(
   [PPROF],
   [TREE, PPROF],
   [TREE, { type: "labelNames" }],
+  [{ type: "tree", selector: { ...ALL, withFunctions: ["work"] } }],
+  [{ type: "pprof", selector: { ...ALL, withoutFunctions: ["work"] } }],
   [TREE, { type: "tree", selector: { ...ALL, callSite: ["main"] } }],
   [
     PPROF,
@@ -209,6 +211,16 @@ describe("rollups", () => {
     expect([...read].filter((kind) => want.includes(kind)).sort()).toEqual(want);
     expect(requestCount).toBe(1);
     expect(usage).toMatchObject({ profileCount: 4, sampleCount: 2 });
+  });
+
+  it.each([
+    { filter: { withFunctions: ["work"] }, stack: "main;work", value: 20n },
+    { filter: { withoutFunctions: ["work"] }, stack: "main", value: 4n },
+  ])("are filtered by $filter", async ({ filter, stack, value }) => {
+    const queries: LeafQuery[] = [{ type: "tree", selector: { ...ALL, ...filter } }];
+    const filtered = await runQueries([damaged(one(), ["profiles", "samples"])], { queries });
+    const alone = await runQueries([segment([row(1, { samples: [[stack, value]] })], 1)], {});
+    expect(filtered.reports.map(contentOf)).toEqual(alone.reports.map(contentOf));
   });
 
   it.each<{ name: string; request: Partial<LeafRequest> }>([

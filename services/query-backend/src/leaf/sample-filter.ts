@@ -1,7 +1,12 @@
 import { FunctionMarks } from "./function-marks.ts";
 import type { SampleSelector } from "./leaf-request.ts";
 import { selectProfiles } from "./select-rows.ts";
-import { type SamplePredicate, spanPredicate, stacktracesBelowCallSite } from "./select-samples.ts";
+import {
+  idPredicate,
+  type SamplePredicate,
+  seriesWithIds,
+  stacktracesBelowCallSite,
+} from "./select-samples.ts";
 import type { Needs, Selection } from "./selection.ts";
 import type { SharedTables } from "./shared-tables.ts";
 
@@ -43,8 +48,10 @@ export class SampleFilter {
   }
 
   /** Returns the selected rows that belong to the wanted profiles. */
-  rows({ rows, selected }: Selection): Uint32Array {
-    return rows ? selectProfiles(rows, selected, this.#selector.profileIds) : selected;
+  rows({ index, rows, selected }: Selection): Uint32Array {
+    const { profileIds, idsInLabels } = this.#selector;
+    const labeled = idsInLabels ? seriesWithIds(index, ["profile_id"], profileIds) : undefined;
+    return rows ? selectProfiles(rows, selected, profileIds, labeled) : selected;
   }
 
   /** Returns a 1 for each stack trace of the dataset that passes, or undefined if all do. */
@@ -60,15 +67,40 @@ export class SampleFilter {
   }
 
   /** Tests only the span and trace of a sample. Use it together with {@link stacks}. */
-  spans({ samples }: Selection): SamplePredicate {
-    return samples && spanPredicate(samples, this.#selector);
+  spans(selection: Selection): SamplePredicate {
+    const { spanIds, traceIds } = this.#selector;
+    const bySpan = idPredicate(selection.samples?.spanId, spanIds, 8);
+    const byTrace = idPredicate(selection.samples?.traceId, traceIds, 16);
+    return both(
+      // Older SDKs call the span ID `profile_id`.
+      bySpan && this.#orLabeled(bySpan, selection, ["span_id", "profile_id"], spanIds),
+      byTrace && this.#orLabeled(byTrace, selection, ["trace_id"], traceIds),
+    );
   }
 
   /** Tests the stack trace, span and trace of a sample. */
   samples(selection: Selection): SamplePredicate {
-    const [kept, inSpan] = [this.stacks(selection), this.spans(selection)];
+    const kept = this.stacks(selection);
     const stacktrace = selection.samples?.stacktrace;
-    if (!kept || !stacktrace) return inSpan;
-    return (sample) => kept[stacktrace[sample]!] === 1 && (!inSpan || inSpan(sample));
+    return both(kept && stacktrace && ((sample) => kept[stacktrace[sample]!] === 1), this.spans(selection));
   }
+
+  /** Extends `hasId` to all samples of the series that have one of the IDs as a label. */
+  #orLabeled(
+    hasId: NonNullable<SamplePredicate>,
+    { index, rows, samples, selected }: Selection,
+    names: readonly string[],
+    ids: readonly Uint8Array[],
+  ): SamplePredicate {
+    const labeled = this.#selector.idsInLabels && seriesWithIds(index, names, ids);
+    if (!labeled || !rows || !samples) return hasId;
+    const mask = new Uint8Array(samples.count);
+    for (const row of selected)
+      mask.fill(labeled[rows.series[row]!]!, rows.firstSample[row], rows.firstSample[row + 1]);
+    return (sample) => mask[sample] === 1 || hasId(sample);
+  }
+}
+
+function both(a: SamplePredicate, b: SamplePredicate): SamplePredicate {
+  return a && b ? (sample) => a(sample) && b(sample) : (a ?? b);
 }

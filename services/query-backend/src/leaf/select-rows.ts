@@ -29,14 +29,18 @@ export function selectRows(
 /**
  * Filters `selected` down to the rows whose profile ID is in `profileIds`. If `profileIds` is
  * empty, all rows are kept.
+ *
+ * @param labeled - has a 1 for each series whose rows are kept in any case.
  */
 export function selectProfiles(
   rows: RowColumns,
   selected: Uint32Array,
   profileIds: readonly Uint8Array[],
+  labeled?: Uint8Array,
 ): Uint32Array {
   if (profileIds.length === 0) return selected;
   const matches = (row: number): boolean =>
+    labeled?.[rows.series[row]!] === 1 ||
     profileIds.some((id) => sameBytes(id, 0, rows.profileId, row * 16, 16));
   return selected.filter(matches);
 }

@@ -168,6 +168,7 @@ function selectorFromWire(wire: WireSelector | undefined): SampleSelector {
     // The unwanted functions share the last group.
     withFunctions: checkCount("with_functions", wire?.withFunctions ?? [], MAX_MARKED_GROUPS - 1),
     withoutFunctions: wire?.withoutFunctions ?? [],
+    idsInLabels: wire?.idsInLabels ?? false,
   };
 }
 

@@ -5,9 +5,11 @@ import {
   identifyFunctions,
   isGauge,
   reportChanges,
+  reportHistory,
   reportLabelTotals,
   selfByFunctionNode,
   sumCells,
+  topFunctionSums,
 } from "@hearth/analysis";
 import { assertNever } from "@hearth/errors";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
@@ -17,7 +19,9 @@ import type { ResponseLimit, Encoding } from "@hearth/runtime";
 import type { AnalysisTask } from "./analysis-task.ts";
 import { decodeCells } from "./decode-cells.ts";
 import { decodeComparison } from "./decode-comparison.ts";
+import { decodeHistory } from "./decode-history.ts";
 import { decodeUsage } from "./decode-usage.ts";
+import { mergeProfileLists } from "./profile-list.ts";
 
 /**
  * Runs a task and encodes its response. The analysis library returns objects that already follow
@@ -51,6 +55,17 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
         { ...rest, ...(finding && { finding: { ...finding, ...selections } }) },
       ];
     }
+    case "history":
+    case "top-history": {
+      const { grid } = task.times;
+      const sums =
+        task.type === "history"
+          ? decodeHistory(task.reports, task.names, grid.stepCount)
+          : topFunctionSums(decodeCells(task.cells), grid, task);
+      return [method.getFunctionHistory.output, reportHistory(sums, task.times, isGauge(task.profileTypeId))];
+    }
+    case "profile-list":
+      return [method.listProfiles.output, mergeProfileLists(task.reports, task.maxProfiles)];
     case "label-totals": {
       const { groups, tallies } = decodeUsage(task.usage);
       const byType = Map.groupBy(groups, ({ labels }) => labels["__profile_type__"] ?? "");

@@ -1,5 +1,5 @@
 import type { JsonValue } from "@bufbuild/protobuf";
-import type { AnalysisOptions, ChangeOptions } from "@hearth/analysis";
+import type { AnalysisOptions, ChangeOptions, HistoryTimes } from "@hearth/analysis";
 import type { TimeGrid } from "@hearth/analysis/usage";
 
 import type { EncodedCells } from "./decode-cells.ts";
@@ -21,6 +21,11 @@ export interface ComparisonInputs {
   readonly b: ComparedParts;
 }
 
+interface HistoryInputs {
+  readonly profileTypeId: string;
+  readonly times: HistoryTimes;
+}
+
 /** The computation that turns the backends' reports into a `hearth.v1.AnalysisService` response. */
 export type AnalysisTask =
   | { readonly type: "profile"; readonly cells: EncodedCells; readonly options: AnalysisOptions }
@@ -30,6 +35,19 @@ export type AnalysisTask =
       readonly selections: Record<"a" | "b", JsonValue>;
       readonly options: AnalysisOptions & { readonly version: string | undefined };
     } & ComparisonInputs)
+  | ({
+      readonly type: "history";
+      readonly names: readonly string[];
+      /** Encoded `TimeSeriesReport` messages. */
+      readonly reports: readonly Uint8Array[];
+    } & HistoryInputs)
+  | ({
+      readonly type: "top-history";
+      readonly count: number;
+      readonly prefixes: readonly string[];
+      readonly cells: EncodedCells;
+    } & HistoryInputs)
+  | { readonly type: "profile-list"; readonly reports: readonly Uint8Array[]; readonly maxProfiles: number }
   | {
       readonly type: "label-totals";
       readonly profileTypeId: string;
@@ -47,5 +65,6 @@ export type AnalysisTask =
 export function analysisParts(task: AnalysisTask): readonly Uint8Array[] {
   if (task.type === "comparison")
     return [task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]);
-  return task.type === "profile" ? task.cells : task.usage.reports;
+  if ("reports" in task) return task.reports;
+  return "cells" in task ? task.cells : task.usage.reports;
 }

@@ -14,6 +14,7 @@ export interface SampleSelector {
   readonly profileIds: Id[];
   readonly spanIds: Id[];
   readonly traceIds: Id[];
+  readonly idsInLabels: true;
 }
 
 export interface FilteredSelection {
@@ -33,8 +34,8 @@ type IdField = keyof typeof ID_PARSERS;
 
 /**
  * Parses the `SampleFilter` of a request. SDKs send span and trace IDs as labels, so users expect
- * `{span_id="…"}` to work. The IDs are stored with the samples and not with the series, so matchers
- * on them are moved into the filter.
+ * `{span_id="…"}` to work. Such IDs are usually stored with the samples and not with the series, so
+ * matchers on them are moved into the filter, which finds them in either place.
  *
  * @throws {InvalidArgumentError} if an ID is malformed, or if the filter exceeds a limit.
  */
@@ -52,20 +53,16 @@ export function filteredSelection(all: readonly Matcher[], filter?: SampleFilter
     if (field) selector[field] = narrowed(selector[field], ID_PARSERS[field](matcher.value ?? ""));
     else matchers.push(matcher);
   }
-  return {
-    matchers,
-    selector: Object.values(selector).some((list) => list.length > 0) ? selector : undefined,
-  };
+  const isEmpty = Object.values(selector).every((list) => list.length === 0);
+  return { matchers, selector: isEmpty ? undefined : { ...selector, idsInLabels: true } };
 }
 
 /**
  * Returns the part of a selector that decides which profiles were being recorded. A profile without
  * the wanted functions or spans still belongs to the time and the count that a level is based on.
  */
-export function profilesOf(
-  selector: SampleSelector | undefined,
-): Pick<SampleSelector, "profileIds"> | undefined {
-  return selector?.profileIds.length ? { profileIds: selector.profileIds } : undefined;
+export function profilesOf(selector: SampleSelector | undefined): Partial<SampleSelector> | undefined {
+  return selector?.profileIds.length ? { profileIds: selector.profileIds, idsInLabels: true } : undefined;
 }
 
 /**

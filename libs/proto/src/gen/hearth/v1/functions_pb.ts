@@ -562,7 +562,7 @@ export const ServiceAmountSchema: GenMessage<ServiceAmount> = /*@__PURE__*/
  */
 export type ListProfilesRequest = Message<"hearth.v1.ListProfilesRequest"> & {
   /**
-   * May be empty if the filter has a span or trace ID. All types are then searched.
+   * May be empty if the filter has a span, trace or profile ID. All types are then searched.
    *
    * @generated from field: string profile_type_id = 1;
    */

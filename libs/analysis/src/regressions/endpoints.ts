@@ -6,7 +6,15 @@
 import type { Cell } from "../cells/cell-profile.ts";
 import { largest, sum } from "../statistics.ts";
 import type { Attribution } from "./attribution.ts";
-import { addColumns, mapSides, ratioOf, type Sides, totalOf } from "./cell-table.ts";
+import {
+  addColumns,
+  type Column,
+  largerShare,
+  mapSides,
+  ratioOf,
+  type Sides,
+  totalOf,
+} from "./cell-table.ts";
 import { findUnchangedCode } from "./unchanged-code.ts";
 import { type UnitTable, unitTableOf } from "./unit-table.ts";
 
@@ -21,6 +29,9 @@ export interface EvenMix {
 
 /** An endpoint is compared by itself if it has this share of a side. The others are pooled. */
 const MIN_ENDPOINT_SHARE = 0.02;
+
+/** A unit dominates its endpoint if it has this share of it on either side. */
+const MIN_DOMINANT_SHARE = 2 / 3;
 
 /** Code can vouch for the traffic of its endpoint if it has this share of side A. */
 const MIN_WITNESS_SHARE = 0.005;
@@ -83,13 +94,11 @@ function groupByEndpoint(cells: Sides<readonly Cell[]>, totals: Sides<number>): 
 function endpointLoad(table: UnitTable, serviceLoad: number, minWitness: number): number {
   // A function that dominates its endpoint can double without changing its share much. It must not
   // pass for traffic if the rest of the endpoint stayed closer to the load of the service.
-  const mover = largest(table.units, ({ a, b }) => Math.abs(sum(b) - serviceLoad * sum(a)));
-  const units = table.units.filter((unit) => unit !== mover);
+  const main = table.units.find((unit) => largerShare(table.layout, unit) >= MIN_DOMINANT_SHARE);
+  const units = table.units.filter((unit) => unit !== main);
   const witness = addColumns(table.layout, [table.rest, ...units]);
-  const isAlone =
-    mover !== undefined &&
-    sum(witness.a) >= minWitness &&
-    Math.log(ratioOf(witness) / serviceLoad) / Math.log(ratioOf(mover) / serviceLoad) < 0.5;
+  const distanceOf = (column: Column): number => Math.abs(Math.log(ratioOf(column) / serviceLoad));
+  const isAlone = main && sum(witness.a) >= minWitness && distanceOf(witness) < distanceOf(main) / 2;
   return findUnchangedCode(isAlone ? { ...table, units } : table, serviceLoad).load;
 }
 

@@ -1,7 +1,7 @@
-import { largest, sum } from "../statistics.ts";
+import { largest } from "../statistics.ts";
 import type { Verdict } from "./finding.ts";
 import type { Measurement } from "./measure.ts";
-import { findOffsets } from "./moved-cost.ts";
+import { findOffsets, neighborsOf } from "./moved-cost.ts";
 import { findBusierPath } from "./traffic-mix.ts";
 import { type Direction, MIN_CHANGE, movedUnits, type TestedUnit, totalChangeOf } from "./unit-tests.ts";
 
@@ -67,13 +67,10 @@ function explain(
     const source = largest(offsets, ({ change }) => -change);
     return { verdict: "moved", causes, counted: [...causes, ...offsets], source };
   }
-  // A change often spills into functions that moved too little to be named.
+  // A change often spills into a caller or callee that moved too little to be named.
+  const neighbors = neighborsOf(attribution, causes);
   const followers = tests.units.filter(
-    (unit) =>
-      unit.direction === 0 &&
-      direction * unit.z > 0 &&
-      sum(unit.column.a) > 0 &&
-      !tests.unchanged.units.has(unit.column),
+    ({ z, column }) => direction * z > 0 && neighbors.has(column.unit) && !tests.unchanged.units.has(column),
   );
   return {
     verdict: direction > 0 ? "slower" : "faster",

@@ -43,7 +43,9 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
   const columns = mapSides(rows, (side) => sumInclusive(attribution, side, names));
   const leaks = names.flatMap((name, i) => {
     const growths = mapSides(rows, (side, key) => growthsOf(side, columns[key][i]!, oldHeap));
-    return isLeak(growths.b) && !isLeak(growths.a) ? { name, growths: growths.b.filter((x) => x > 0) } : [];
+    return leakingShare(growths.b) > 0.5 && leakingShare(growths.a) < 0.5
+      ? { name, growths: growths.b.filter((x) => x > 0) }
+      : [];
   });
   // Every caller of a leaking function leaks too. The smallest of them is closest to the cause.
   const maxGrowth = Math.max(...leaks.map(({ growths }) => median(growths)));
@@ -91,8 +93,8 @@ function growthsOf({ rows, slots }: SideRows, column: Float64Array, oldHeap: num
     });
 }
 
-function isLeak(growths: readonly number[]): boolean {
-  return growths.length > 0 && growths.filter((growth) => growth > 0).length >= growths.length / 2;
+function leakingShare(growths: readonly number[]): number {
+  return growths.filter((growth) => growth > 0).length / (growths.length || 1);
 }
 
 /** Returns the unit whose mean value grew most in the stacks that contain a function. */

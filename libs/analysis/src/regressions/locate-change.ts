@@ -97,9 +97,9 @@ function alignLines({ a, b }: Sides<readonly Line[]>): { number: number; change:
   });
 }
 
+/** Returns the cost that two lines have in common, reduced by how much their sizes differ. */
 function sharedCost(a: Line, b: Line): number {
   let shared = 0;
   for (const [part, value] of a.byPart) shared += Math.min(value, b.byPart.get(part) ?? 0);
-  // Among lines that share as much, the one of the most similar size is the likeliest match.
-  return shared * (1 + (0.01 * shared) / Math.max(a.total, b.total));
+  return shared ** 2 / Math.max(a.total, b.total);
 }

@@ -39,7 +39,10 @@ function isOneSided({ column }: TestedUnit): boolean {
 }
 
 /** Returns the units that call one of `units`, or are called by one, with no other unit between. */
-function neighborsOf({ lines, parts, partOf }: Attribution, units: readonly TestedUnit[]): Set<number> {
+export function neighborsOf(
+  { lines, parts, partOf }: Attribution,
+  units: readonly TestedUnit[],
+): Set<number> {
   const given = new Set(units.map(({ column }) => column.unit));
   const neighbors = new Set<number>();
   for (let node = 1; given.size > 0 && node < partOf.length; node++) {

@@ -25,6 +25,13 @@ export {
 } from "./functions/compare-profiles.ts";
 export type { CallPair } from "./functions/function-index.ts";
 export { OTHER_NAME, ROOT_NAME, type Graph } from "./functions/graph.ts";
+export { reportLineCosts, type LineCost, type LineCosts, type VersionLines } from "./functions/line-costs.ts";
+export {
+  reportTopFunctions,
+  type TopFunction,
+  type TopFunctions,
+  type TopFunctionsOptions,
+} from "./functions/top-functions.ts";
 export type { AnalysisOptions } from "./functions/options.ts";
 export { MIN_CAUSE_CHANGE, rankCauses, type Cause, type Causes } from "./functions/rank-causes.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";

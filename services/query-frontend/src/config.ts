@@ -57,6 +57,25 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     min: 1,
     doc: "Refuse time series whose range has more steps than this.",
   }),
+  pricePerCoreHour: setting.float({
+    flag: "query-frontend.price-per-core-hour",
+    default: 0,
+    min: 0,
+    max: 1e9,
+    doc: "What you pay for one CPU core for an hour. The list of top functions then shows monthly costs. 0 shows none.",
+  }),
+  pricePerGbHour: setting.float({
+    flag: "query-frontend.price-per-gb-hour",
+    default: 0,
+    min: 0,
+    max: 1e9,
+    doc: "What you pay for one GB (2^30 bytes) of memory for an hour. The list of top functions then shows monthly costs. 0 shows none.",
+  }),
+  priceCurrency: setting.string({
+    flag: "query-frontend.price-currency",
+    default: "USD",
+    doc: "The currency of the prices per core and GB, such as EUR.",
+  }),
   workerMergeBytes: setting.sizeBytes({
     flag: "query-frontend.worker-merge-size",
     default: 256 * 2 ** 10,

@@ -7,6 +7,8 @@ import { fetchChangesTask } from "./analysis/changes-task.ts";
 import { fetchHistoryTask } from "./analysis/history-task.ts";
 import { fetchProfileListTask } from "./analysis/profile-list-task.ts";
 import { fetchComparisonTask, fetchLabelTotalsTask, fetchProfileTask } from "./analysis/profile-tasks.ts";
+import { fetchLineCostsTask } from "./analysis/line-costs-task.ts";
+import { fetchTopFunctionsTask } from "./analysis/top-functions-task.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
 import { implementQueries } from "./implement-queries.ts";
@@ -50,6 +52,8 @@ export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueri
       compareProfiles: analysisQuery(analyses.compareProfiles, fetchComparisonTask),
       getFunctionHistory: analysisQuery(analyses.getFunctionHistory, fetchHistoryTask),
       listProfiles: analysisQuery(analyses.listProfiles, fetchProfileListTask),
+      getLineCosts: analysisQuery(analyses.getLineCosts, fetchLineCostsTask),
+      listTopFunctions: analysisQuery(analyses.listTopFunctions, fetchTopFunctionsTask),
       getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
       listChanges: analysisQuery(analyses.listChanges, fetchChangesTask),
     }),

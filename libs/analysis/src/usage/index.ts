@@ -15,4 +15,4 @@ export {
 } from "./usage.ts";
 export { stepFor } from "./chart-step.ts";
 export { isGauge } from "./gauge.ts";
-export { VERSION_LABELS } from "./version-labels.ts";
+export { SOURCE_LABELS, VERSION_LABELS } from "./version-labels.ts";

@@ -28,6 +28,11 @@ export interface LabelTally extends Tally {
 export interface Usage extends Readonly<Tally> {
   /** The usual time between two profiles of one series. */
   readonly intervalMs: number;
+  /**
+   * Where profiles were summed, as by downsampling, `intervalMs` is the time between the sums. This
+   * is then the time between the original profiles. Otherwise, it is absent or 0.
+   */
+  readonly unsummedIntervalMs?: number;
   /** The value in each step of the grid. */
   readonly sums: readonly number[];
   /** The number of profiles in each step. A profile can be divided among several steps. */
@@ -103,7 +108,15 @@ export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, 
       }
     }
   }
-  return { ...series.map(tallyOf).reduce(addTally, emptyTally()), intervalMs, sums, counts };
+  const tally = series.map(tallyOf).reduce(addTally, emptyTally());
+  const hasSums = series.some(({ profileCounts }) => profileCounts?.some((count) => count > 1));
+  return {
+    ...tally,
+    intervalMs,
+    sums,
+    counts,
+    ...(hasSums && { unsummedIntervalMs: unsummedInterval(series, intervalMs) }),
+  };
 }
 
 /**
@@ -138,6 +151,24 @@ const MAX_SAMPLED_INTERVALS = 64;
 function intervalsOf({ timesMs }: SeriesProfiles): number[] {
   const sorted = new Float64Array(timesMs).sort().slice(-MAX_SAMPLED_INTERVALS - 1);
   return Array.from(sorted.subarray(1), (timeMs, i) => timeMs - sorted[i]!).filter((ms) => ms > 0);
+}
+
+/**
+ * A sum has the time of its last profile, so its profiles fill the time since the sum before it. A
+ * lone sum is assumed to fill `intervalMs`.
+ */
+function unsummedInterval(series: readonly SeriesProfiles[], intervalMs: number): number {
+  const entries = series.map(({ timesMs, profileCounts }) =>
+    timesMs
+      .map((timeMs, i) => ({ timeMs, count: profileCounts?.[i] ?? 1 }))
+      .sort((a, b) => a.timeMs - b.timeMs)
+      .slice(-MAX_SAMPLED_INTERVALS - 1),
+  );
+  const measured = entries
+    .flatMap((own) => own.slice(1).map(({ timeMs, count }, i) => (timeMs - own[i]!.timeMs) / count))
+    .filter((ms) => ms > 0);
+  const intervalsMs = measured.length > 0 ? measured : entries.flat().map(({ count }) => intervalMs / count);
+  return new Float64Array(intervalsMs).sort()[intervalsMs.length >> 1]!;
 }
 
 function zeros({ stepCount }: TimeGrid): number[] {

@@ -110,7 +110,15 @@ export async function fetchLabelTotalsTask(
   return { type: "label-totals", profileTypeId, usage, maxValues: request.maxValues || DEFAULT_MAX_VALUES };
 }
 
-function selectionOf(
+/** @throws {InvalidArgumentError} if the search text is too long. */
+export function checkSearch(field: string, search: string): string {
+  if (search.length <= MAX_SEARCH_LENGTH) return search;
+  throw new InvalidArgumentError(
+    `${field} is too long: length=${search.length} limit=${MAX_SEARCH_LENGTH} (not configurable); search for a part of the name`,
+  );
+}
+
+export function selectionOf(
   frontend: QueryFrontend,
   request: RequestedTimes & {
     readonly profileTypeId: string;
@@ -128,11 +136,7 @@ function optionsOf(
   call: QueryCall,
   options = create(AnalysisOptionsSchema),
 ): AnalysisOptions {
-  if (options.search.length > MAX_SEARCH_LENGTH) {
-    throw new InvalidArgumentError(
-      `options.search is too long: length=${options.search.length} limit=${MAX_SEARCH_LENGTH} (not configurable); search for a part of the name`,
-    );
-  }
+  checkSearch("options.search", options.search);
   return {
     ...options,
     maxNodes: allowedMaxNodes(BigInt(options.maxNodes), frontend.limitsFor(call.tenants)),

@@ -54,6 +54,11 @@ export async function fetchUsage(
   return { reports: reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : [])), grid };
 }
 
+/** Returns a grid with a single step, for callers that need only totals, times and intervals. */
+export function oneStep({ startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 }): TimeGrid {
+  return { startMs, stepMs: endMs + 1 - startMs, stepCount: 1 };
+}
+
 function gridOver({ startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 }): TimeGrid {
   return { startMs, stepMs: (endMs + 1 - startMs) / DEFAULT_STEP_COUNT, stepCount: DEFAULT_STEP_COUNT };
 }

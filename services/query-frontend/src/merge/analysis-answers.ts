@@ -7,6 +7,8 @@ import {
   reportChanges,
   reportHistory,
   reportLabelTotals,
+  reportLineCosts,
+  reportTopFunctions,
   selfByFunctionNode,
   sumCells,
   topFunctionSums,
@@ -66,6 +68,16 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
     }
     case "profile-list":
       return [method.listProfiles.output, mergeProfileLists(task.reports, task.maxProfiles)];
+    case "line-costs":
+      return [
+        method.getLineCosts.output,
+        reportLineCosts(decodeCells(task.cells), task.functionName, decodeUsage(task.usage).groups),
+      ];
+    case "top-functions":
+      return [
+        method.listTopFunctions.output,
+        reportTopFunctions(decodeCells(task.cells), decodeUsage(task.usage).groups, task.options),
+      ];
     case "label-totals": {
       const { groups, tallies } = decodeUsage(task.usage);
       const byType = Map.groupBy(groups, ({ labels }) => labels["__profile_type__"] ?? "");

@@ -1,5 +1,5 @@
 import type { JsonValue } from "@bufbuild/protobuf";
-import type { AnalysisOptions, ChangeOptions, HistoryTimes } from "@hearth/analysis";
+import type { AnalysisOptions, ChangeOptions, HistoryTimes, TopFunctionsOptions } from "@hearth/analysis";
 import type { TimeGrid } from "@hearth/analysis/usage";
 
 import type { EncodedCells } from "./decode-cells.ts";
@@ -10,15 +10,15 @@ export interface UsageParts {
   readonly grid: TimeGrid;
 }
 
-export interface ComparedParts {
+export interface CellsAndUsage {
   readonly cells: EncodedCells;
   readonly usage: UsageParts;
 }
 
 export interface ComparisonInputs {
   readonly profileTypeId: string;
-  readonly a: ComparedParts;
-  readonly b: ComparedParts;
+  readonly a: CellsAndUsage;
+  readonly b: CellsAndUsage;
 }
 
 interface HistoryInputs {
@@ -48,6 +48,8 @@ export type AnalysisTask =
       readonly cells: EncodedCells;
     } & HistoryInputs)
   | { readonly type: "profile-list"; readonly reports: readonly Uint8Array[]; readonly maxProfiles: number }
+  | ({ readonly type: "line-costs"; readonly functionName: string } & CellsAndUsage)
+  | ({ readonly type: "top-functions"; readonly options: TopFunctionsOptions } & CellsAndUsage)
   | {
       readonly type: "label-totals";
       readonly profileTypeId: string;
@@ -66,5 +68,5 @@ export function analysisParts(task: AnalysisTask): readonly Uint8Array[] {
   if (task.type === "comparison")
     return [task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]);
   if ("reports" in task) return task.reports;
-  return "cells" in task ? task.cells : task.usage.reports;
+  return [...("cells" in task ? task.cells : []), ...("usage" in task ? task.usage.reports : [])];
 }

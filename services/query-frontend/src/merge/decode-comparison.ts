@@ -1,7 +1,7 @@
 import { type ComparedProfiles, coverageOf, isGauge } from "@hearth/analysis";
 import { type Coverage, mergeUsage } from "@hearth/analysis/usage";
 
-import type { ComparedParts, ComparisonInputs } from "./analysis-task.ts";
+import type { CellsAndUsage, ComparisonInputs } from "./analysis-task.ts";
 import { decodeCellsOfSides } from "./decode-cells.ts";
 import { decodeUsage } from "./decode-usage.ts";
 
@@ -16,6 +16,6 @@ export function decodeComparison({ profileTypeId, a, b }: ComparisonInputs): Com
   };
 }
 
-function coverage({ usage }: ComparedParts): Coverage {
+function coverage({ usage }: CellsAndUsage): Coverage {
   return coverageOf(mergeUsage(decodeUsage(usage).groups, usage.grid), usage.grid);
 }

@@ -1479,6 +1479,58 @@ paths:
             application/proto: {}
         default:
           $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/GetLineCosts:
+    post:
+      operationId: AnalysisService_GetLineCosts
+      tags:
+        - hearth.v1.AnalysisService
+      summary: GetLineCosts
+      description: Returns the cost of each line of a function, separately for each version.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.GetLineCostsRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.GetLineCostsResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/ListTopFunctions:
+    post:
+      operationId: AnalysisService_ListTopFunctions
+      tags:
+        - hearth.v1.AnalysisService
+      summary: ListTopFunctions
+      description: Ranks the functions of all services by the cores or bytes that they use, and by their price.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ListTopFunctionsRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ListTopFunctionsResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/GetLabelTotals:
     post:
       operationId: AnalysisService_GetLabelTotals
@@ -3892,8 +3944,9 @@ components:
         totalChange:
           type: number
           format: double
-          description: (1 + total_change) = (1 + load_change) * (1 + same_work_change). All are 0 if a side is
-            empty.
+          description: (1 + total_change) is about (1 + load_change) * (1 + same_work_change). The rest is due
+            to the runtime and to noise. All are 0 if a side is empty. For a gauge, `load_change` is
+            always 0.
         loadChange:
           type: number
           format: double
@@ -3903,7 +3956,8 @@ components:
         unchangedShare:
           type: number
           format: double
-          description: The share of the profile that moved with the load. Below 0.5, the load is only a guess.
+          description: The share of A, without the runtime, that moved with the load. Below 1/3, the load is a
+            guess.
         graph:
           $ref: "#/components/schemas/hearth.v1.AnalysisGraph"
         functions:
@@ -4277,6 +4331,43 @@ components:
           items:
             $ref: "#/components/schemas/hearth.v1.Limit"
           description: The limits that senders and queries can run into, formatted for display.
+    hearth.v1.GetLineCostsRequest:
+      type: object
+      properties:
+        profileTypeId:
+          type: string
+        labelSelector:
+          type: string
+        start:
+          type:
+            - string
+            - integer
+          format: int64
+        end:
+          type:
+            - string
+            - integer
+          format: int64
+        functionName:
+          type: string
+        filter:
+          $ref: "#/components/schemas/hearth.v1.SampleFilter"
+    hearth.v1.GetLineCostsResponse:
+      type: object
+      properties:
+        versionLabel:
+          type: string
+          description: The label that holds the version. Empty if the profiles have none.
+        versions:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.VersionLines"
+          description: Line numbers differ between versions, so each version that ran the function has its own
+            entry. The newest comes first, and there are at most 50.
+        versionCount:
+          type: integer
+          minimum: 0
+          description: The number of versions that ran the function, including those beyond the limit.
     hearth.v1.GetMetricHistoryRequest:
       type: object
       properties: {}
@@ -4343,6 +4434,35 @@ components:
         value:
           type: string
           description: The value with its unit, or `unlimited`.
+    hearth.v1.LineCallee:
+      type: object
+      properties:
+        name:
+          type: string
+        total:
+          type: number
+          format: double
+    hearth.v1.LineCost:
+      type: object
+      properties:
+        file:
+          type: string
+          description: Empty or 0 if the profiles don't say.
+        line:
+          type: integer
+          minimum: 0
+        self:
+          type: number
+          format: double
+        total:
+          type: number
+          format: double
+          description: Includes callees. A recursive stack counts once for each distinct line on it.
+        callees:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.LineCallee"
+          description: The largest first.
     hearth.v1.ListArrivalsRequest:
       type: object
       description: The fields of the request select `arrivals`. The rest of the response covers the whole
@@ -4533,6 +4653,61 @@ components:
           type: number
           format: double
           description: The number of matching profiles, including those beyond `max_profiles`.
+    hearth.v1.ListTopFunctionsRequest:
+      type: object
+      properties:
+        profileTypeId:
+          type: string
+          description: Defaults to every type of CPU time.
+        labelSelector:
+          type: string
+        start:
+          type:
+            - string
+            - integer
+          format: int64
+        end:
+          type:
+            - string
+            - integer
+          format: int64
+        measure:
+          type: string
+          description: '"own" (the default) counts each stack toward its deepest own function, "self" toward
+            its last function, and "total" toward every function on it.'
+        maxFunctions:
+          type: integer
+          minimum: 0
+          description: At most 10,000. 0 selects 100.
+        search:
+          type: string
+          description: Restricts the list to function names that contain this text, ignoring case.
+    hearth.v1.ListTopFunctionsResponse:
+      type: object
+      properties:
+        functions:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.TopFunction"
+          description: The largest first.
+        functionCount:
+          type: integer
+          minimum: 0
+          description: The number of functions that match the search, including those beyond `max_functions`.
+        unit:
+          type: string
+          description: "The unit of all amounts: \"cores\", \"bytes\" for a heap, or empty for the profile
+            type's own unit (per second, unless it is a gauge). An amount is the mean over the
+            range, summed over all instances."
+        totalAmount:
+          type: number
+          format: double
+        totalMonthlyCost:
+          type: number
+          format: double
+          description: Costs are set only if the operator has set a price for the unit.
+        currency:
+          type: string
     hearth.v1.ListUnsymbolizedBinariesRequest:
       type: object
       properties:
@@ -4808,6 +4983,16 @@ components:
           items:
             type: string
           description: 32 hexadecimal digits each.
+    hearth.v1.ServiceAmount:
+      type: object
+      properties:
+        serviceName:
+          type: string
+        profileTypeId:
+          type: string
+        amount:
+          type: number
+          format: double
     hearth.v1.ServiceArrival:
       type: object
       properties:
@@ -4880,6 +5065,27 @@ components:
           description: The label that holds the service's version. Empty if it has none.
         profileTypeId:
           type: string
+    hearth.v1.TopFunction:
+      type: object
+      properties:
+        name:
+          type: string
+        owner:
+          type: string
+        amount:
+          type: number
+          format: double
+        monthlyCost:
+          type: number
+          format: double
+        services:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.ServiceAmount"
+          description: The ten services that spend the most in the function, the largest first.
+        serviceCount:
+          type: integer
+          minimum: 0
     hearth.v1.UnsymbolizedBinary:
       type: object
       properties:
@@ -4891,6 +5097,30 @@ components:
           description: The path of the binary. If it ran under several paths, this is the one that sorts first.
         debugInfo:
           $ref: "#/components/schemas/hearth.v1.DebugInfoState"
+    hearth.v1.VersionLines:
+      type: object
+      properties:
+        version:
+          type: string
+        repository:
+          type: string
+          description: The labels `service_repository`, `service_git_ref` and `service_root_path`, if set.
+        gitRef:
+          type: string
+        rootPath:
+          type: string
+        functionTotal:
+          type: number
+          format: double
+          description: The value of the stacks that contain the function, and of all of the version's stacks.
+        profileTotal:
+          type: number
+          format: double
+        lines:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.LineCost"
+          description: Sorted by file and line.
     opentelemetry.proto.collector.profiles.v1development.ExportProfilesPartialSuccess:
       type: object
       description: Reports rejected profiles. Senders must not retry a partially successful request.

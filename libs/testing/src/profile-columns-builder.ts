@@ -16,6 +16,7 @@ export interface RowSketch {
 /**
  * A sample in a test row. `stack` lists the function names, root first and separated by `;`. Write
  * `outer+inlined` for an inlined call, and an address such as `0x1f` for a frame without symbols.
+ * A function gets a file and a line if it is written as `name at file:line`.
  */
 export type SampleOfRow = readonly [stack: string, value: bigint, spanId?: number];
 
@@ -109,9 +110,11 @@ function frameOf({ locations, lines, functions, strings }: Symbols, location: nu
 export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; stacktraces: number[] } {
   const frames = [...new Set(stacks.flatMap(framesOf))];
   const calls = frames.map((frame) => (frame.startsWith("0x") ? [] : frame.split("+").toReversed()));
-  const names = [...new Set(calls.flat())];
+  const positions = calls.flat().map(positionOf);
+  const functions = [...new Map(positions.map((position) => [position.key, position])).values()];
+  const numbers = new Map(functions.map(({ key }, i) => [key, i + 1]));
   const strings = new StringInterner();
-  const file = strings.internString("/srv/main.go");
+  const files = functions.map(({ file }) => strings.internString(file));
   const pairs = new PairInterner();
   pairs.intern(0, 0);
   const stacktraces = stacks.map((stack) =>
@@ -121,10 +124,10 @@ export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; sta
     stacktraces,
     symbols: {
       functions: {
-        name: Uint32Array.of(0, ...names.map((name) => strings.internString(name))),
-        systemName: Uint32Array.of(0, ...names.map((name) => strings.internString(name))),
-        filename: new Uint32Array(names.length + 1).fill(file, 1),
-        startLine: new Int32Array(names.length + 1).fill(3, 1),
+        name: Uint32Array.of(0, ...functions.map(({ name }) => strings.internString(name))),
+        systemName: Uint32Array.of(0, ...functions.map(({ name }) => strings.internString(name))),
+        filename: Uint32Array.of(0, ...files),
+        startLine: new Int32Array(functions.length + 1).fill(3, 1),
       },
       mappings: oneMapping(strings.internString("/usr/bin/app"), strings.internString("ab12")),
       locations: {
@@ -140,8 +143,8 @@ export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; sta
         isFolded: new Uint8Array(frames.length + 1),
       },
       lines: {
-        functionIndex: Uint32Array.from(calls.flat(), (name) => names.indexOf(name) + 1),
-        line: Int32Array.from(calls.flat(), (_, i) => 10 + i),
+        functionIndex: Uint32Array.from(positions, ({ key }) => numbers.get(key)!),
+        line: Int32Array.from(positions, ({ line }, i) => line ?? 10 + i),
       },
       stacktraces: {
         parent: pairs.first.slice(0, pairs.count),
@@ -158,6 +161,11 @@ export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; sta
  */
 function fingerprintOf(key: string): bigint {
   return BigInt(crc32(key));
+}
+
+function positionOf(text: string): { key: string; name: string; file: string; line: number | undefined } {
+  const [, name = text, file = "/srv/main.go", line] = /^(.*) at (.*):(\d+)$/u.exec(text) ?? [];
+  return { key: `${name} ${file}`, name, file, line: line === undefined ? undefined : Number(line) };
 }
 
 function framesOf(stack: string): string[] {

@@ -215,8 +215,9 @@ function cellsAccumulator(query: CellsQuery, tables: SharedTables): Accumulator 
     needs: {
       ...filter.needs,
       rows: true,
-      // Rollups know the number of rows, but not the number of profiles.
-      rollups: filter.allowsRollups && query.sumsOnly,
+      // Datasets rarely hold only one instance or endpoint, so looking for rollups wouldn't pay.
+      rollups: filter.allowsRollups && !query.bySlot && query.optionalGroupBy.length === 0,
+      rowsWithRollups: !query.sumsOnly,
       acceptsRollups: (dataset, index, series) => sums.isOneCell(dataset, index, series),
       stacktracesIn,
     },

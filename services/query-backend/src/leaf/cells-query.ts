@@ -2,7 +2,7 @@ import { INSTANCE_LABELS, InstanceSlots, SLOT_LABEL } from "@hearth/analysis/cel
 import type { DatasetMeta } from "@hearth/block";
 import { ExactSums, grown, LARGEST_HIGH, WORD } from "@hearth/columns";
 import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
-import { encodeProfileColumns, ProfileCounter } from "@hearth/profile";
+import { encodeProfileColumns, ProfileCounter, type RowColumns } from "@hearth/profile";
 import { pickSymbols } from "@hearth/symbols";
 import type { CellsQuery, CellsReport, LabelSet } from "./leaf-request.ts";
 import type { SampleFilter } from "./sample-filter.ts";
@@ -74,6 +74,10 @@ export class CellSums {
       const length = rollups.reduce((sum, { stacktrace }) => sum + stacktrace.length, 0);
       const cell = this.#openCell(this.#groupOf(index, series[0]!), rollupsStartMs, length);
       for (const rollup of rollups) cell?.sums.addRollup(rollup, numberOf, kept);
+      if (cell && rows) {
+        const service = this.#serviceOf(index, series[0]!);
+        for (const row of selection.selected) this.#count(cell, rows, row, service);
+      }
       return length;
     }
     if (!rows || !samples) return 0;
@@ -113,10 +117,13 @@ export class CellSums {
       if (!cell) continue;
       cell.sums.addRow(dataset, row);
       sampleCount += length;
-      if (!this.#query.sumsOnly)
-        this.#cellOfSet[this.#profiles.add(rows, row, place.service, cell.number)] = cell.number;
+      this.#count(cell, rows, row, place.service);
     }
     return sampleCount;
+  }
+
+  #count({ number }: Cell, rows: RowColumns, row: number, service: number): void {
+    if (!this.#query.sumsOnly) this.#cellOfSet[this.#profiles.add(rows, row, service, number)] = number;
   }
 
   #isOverLimit(): boolean {

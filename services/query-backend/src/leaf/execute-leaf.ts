@@ -91,7 +91,7 @@ export async function executeLeaf(
     throwIfAborted(signal);
     if (!selection) continue;
     const distinct = withoutRepeats(selection, source, repeats);
-    profileCount += distinct.selected.length + rowCountOf(distinct);
+    profileCount += distinct.rows ? distinct.selected.length : rowCountOf(distinct);
     for (const accumulator of accumulators) sampleCount += accumulator.add(distinct);
   }
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
@@ -170,7 +170,10 @@ async function read(
   if (rollups) {
     const stacks = await readStackNumbers(source, needs, signal);
     const rollupsStartMs = source.meta.minTimeMs;
-    return { block, index, series, selected: NO_ROWS, rollups: rollups.types, rollupsStartMs, ...stacks };
+    const summed = { block, index, series, rollups: rollups.types, rollupsStartMs, ...stacks };
+    if (!needs.rowsWithRollups) return { ...summed, selected: NO_ROWS };
+    const rows = await source.rows(signal);
+    return { ...summed, rows, selected: selectRows(rows, series, index.count, request) };
   }
   const rows = await source.rows(signal);
   const inRange = selectRows(rows, series, index.count, request);
@@ -189,6 +192,7 @@ function combinedNeeds(all: readonly Needs[]): Needs {
   return {
     rows: all.some((needs) => needs.rows),
     rollups: all.some((needs) => needs.rollups) && all.every((needs) => needs.rollups || !needs.rows),
+    rowsWithRollups: all.some((needs) => needs.rowsWithRollups),
     acceptsRollups: (...dataset) => all.every((needs) => needs.acceptsRollups?.(...dataset) ?? true),
     tree: all.some((needs) => needs.tree),
     ...(nodesIn && { nodesIn }),

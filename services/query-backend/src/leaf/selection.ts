@@ -13,6 +13,8 @@ export interface Needs {
    * rows.
    */
   readonly rollups?: boolean;
+  /** Whether the query also needs the rows behind a rollup, in order to count their profiles. */
+  readonly rowsWithRollups?: boolean;
   /** Restricts the use of rollups to the datasets that pass this check. */
   readonly acceptsRollups?: RollupCheck;
   /**
@@ -46,7 +48,7 @@ export interface Selection {
    */
   readonly selected: Uint32Array;
   readonly samples?: SampleColumns;
-  /** Precomputed sums. When present, they are used instead of `rows` and `samples`. */
+  /** Precomputed sums. When present, they are used instead of `samples`. */
   readonly rollups?: readonly Rollup[];
   /** The time of the first profile in `rollups`. */
   readonly rollupsStartMs?: number;

@@ -50,7 +50,8 @@ function wantedKinds(dataset: DatasetMeta, request: RunRequest): ReadonlySet<Sec
   if (!needs.rows) return kinds;
   const isRolledUp = needs.rollups === true && mustMatch(request) && mayRollUp(dataset, request);
   const readsStacks = needs.nodesIn !== undefined || needs.stacktracesIn !== undefined;
-  kinds.add(isRolledUp ? "rollup" : "profiles");
+  if (isRolledUp) kinds.add("rollup");
+  if (!isRolledUp || needs.rowsWithRollups) kinds.add("profiles");
   if (readsStacks) kinds.add("names");
   if (readsStacks && !isRolledUp) kinds.add("samples");
   if (needs.nodesIn || needs.tree) kinds.add("tree");

@@ -1,7 +1,12 @@
 import { cellStepMs, ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
 
-import { type CellLayout, type CellSelection, fetchCellsOfSides } from "../fetch/cells-query.ts";
+import {
+  type CellLayout,
+  type CellSelection,
+  countSamples,
+  fetchCellsOfSides,
+} from "../fetch/cells-query.ts";
 import type { ComparisonInputs, UsageParts } from "../merge/analysis-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
@@ -15,6 +20,13 @@ export interface ComparisonQuery {
   readonly a: CellSelection;
   readonly b: CellSelection;
 }
+
+/**
+ * A side that exceeds both limits is read from rollups. That is many times as fast, but rollups
+ * cannot tell endpoints or instances apart.
+ */
+const MAX_DETAILED_MS = 6 * 3_600_000;
+const MAX_DETAILED_SAMPLES = 20_000_000;
 
 /**
  * Fetches what `decodeComparison` needs to compare two selections. All comparisons start here, so
@@ -32,7 +44,9 @@ export async function fetchComparison(
       call,
     );
   const [cells, usageA, usageB] = await Promise.all([
-    fetchCellsOfSides(frontend, [query.a, query.b], layoutOf(query), call),
+    layoutOf(frontend, query, call).then((layout) =>
+      fetchCellsOfSides(frontend, [query.a, query.b], layout, call),
+    ),
     usageOf(query.a),
     usageOf(query.b),
   ]);
@@ -43,12 +57,19 @@ export async function fetchComparison(
   };
 }
 
-function layoutOf({ profileTypeId, a, b }: ComparisonQuery): CellLayout {
-  const rangeMs = Math.max(...[a, b].map(({ range }) => (range ? range.endMs + 1 - range.startMs : 0)));
-  return {
-    optionalGroupBy: ENDPOINT_LABELS,
-    bySlot: true,
-    stepMs: cellStepMs(rangeMs, isGauge(profileTypeId)),
-    maxStepMs: rangeMs / 2,
-  };
+async function layoutOf(
+  frontend: QueryFrontend,
+  { profileTypeId, a, b }: ComparisonQuery,
+  call: MergeCall,
+): Promise<CellLayout> {
+  const rangeMs = Math.max(lengthOf(a), lengthOf(b));
+  const buckets = { stepMs: cellStepMs(rangeMs, isGauge(profileTypeId)), maxStepMs: rangeMs / 2 };
+  const long = [a, b].filter((side) => lengthOf(side) > MAX_DETAILED_MS);
+  const counts = await Promise.all(long.map((side) => countSamples(frontend, side, call)));
+  if (counts.some((count) => count > MAX_DETAILED_SAMPLES)) return buckets;
+  return { ...buckets, optionalGroupBy: ENDPOINT_LABELS, bySlot: true };
+}
+
+function lengthOf({ range }: CellSelection): number {
+  return range ? range.endMs + 1 - range.startMs : 0;
 }

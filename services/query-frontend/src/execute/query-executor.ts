@@ -46,6 +46,9 @@ export interface QueryScope {
 
 export type Query = NonNullable<MessageInitShape<typeof QuerySchema>["query"]>;
 
+/** Makes a query that depends on the plan, for example to divide a limit among the leaves. */
+type QueryOfPlan = (leafCount: number) => Query;
+
 export interface QueryExecutorSettings extends PlanBounds {
   /** Maximum number of reads that one query runs concurrently. */
   readonly maxConcurrentReads: number;
@@ -100,7 +103,7 @@ export class QueryExecutor {
    * out of the result. Damaged data is left out without retrying the query. In both cases, we warn
    * the caller and record the block for the operator.
    */
-  async run(scope: QueryScope, query: Query, context: QueryContext): Promise<Report[]> {
+  async run(scope: QueryScope, query: Query | QueryOfPlan, context: QueryContext): Promise<Report[]> {
     return this.#running.run(scope.tenants, () =>
       this.#withReplanning(context, (attempt) => this.#attempt(scope, query, attempt)),
     );
@@ -189,8 +192,9 @@ export class QueryExecutor {
     return blocks;
   }
 
-  async #attempt(scope: QueryScope, query: Query, attempt: Attempt): Promise<Report[]> {
+  async #attempt(scope: QueryScope, given: Query | QueryOfPlan, attempt: Attempt): Promise<Report[]> {
     const plan = await this.plan(scope, attempt);
+    const query = typeof given === "function" ? given(plan.leaves.length) : given;
     const responses = await this.#read(scope, query, plan, attempt);
     await this.#reportOmissions(omittedBlocks(plan, responses), attempt);
     return responses.flatMap(({ reports }) => reports);

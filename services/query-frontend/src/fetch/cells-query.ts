@@ -27,13 +27,16 @@ export interface CellLayout {
   readonly stepMs?: number;
   /** Allows steps up to this length if there would be too many cells otherwise. */
   readonly maxStepMs?: number;
-  /** Leaves all profile counts at 0, so that the backends can use rollups. */
+  /** Leaves all profile counts at 0, which saves the backends some reading. */
   readonly sumsOnly?: boolean;
 }
 
 /** A label with more values than this probably contains IDs. */
 const MAX_OPTIONAL_VALUES = 100;
-/** These two limits apply to the reports of one selection together. A sum takes 12 bytes. */
+/**
+ * If the reports of a selection together exceed one of these limits, its layout is made coarser. In
+ * the coarsest layout, they apply to each report. A sum takes 12 bytes.
+ */
 const MAX_CELLS = 100_000;
 const MAX_SUMS = 8_000_000;
 
@@ -64,22 +67,30 @@ export async function fetchCellsOfSides(
     selections.map((selection) => fetchReports(frontend, selection, layout, call)),
   );
   const crowded = new Set(sides.flatMap(crowdedLabels));
-  if (crowded.size === 0 && !sides.some(isTooLarge))
-    return sides.map((reports) => reports.map(({ columns }) => columns).filter(({ length }) => length > 0));
   const next =
     crowded.size > 0
       ? { ...layout, optionalGroupBy: (layout.optionalGroupBy ?? []).filter((name) => !crowded.has(name)) }
-      : coarser(layout, sides.flat());
-  return fetchCellsOfSides(frontend, selections, next, call);
+      : sides.some(isTooLarge) && coarser(layout);
+  if (next) return fetchCellsOfSides(frontend, selections, next, call);
+  if (sides.flat().some(hasGivenUp)) {
+    throw new InvalidArgumentError(
+      `one read has too many stacks or groups to analyze: stack_limit=${MAX_SUMS} group_limit=${MAX_CELLS}; ` +
+        "shorten the time range, narrow the label selector, or lower -query-frontend.read-size",
+    );
+  }
+  return sides.map((reports) => reports.map(({ columns }) => columns).filter(({ length }) => length > 0));
 }
 
 async function fetchReports(
   frontend: QueryFrontend,
   { range, matchers, selector }: CellSelection,
-  { groupBy = [], optionalGroupBy = [], bySlot = false, stepMs = 0, sumsOnly = false }: CellLayout,
+  layout: CellLayout,
   call: MergeCall,
 ): Promise<CellsReport[]> {
   if (!range) return [];
+  const { groupBy = [], optionalGroupBy = [], bySlot = false, stepMs = 0, sumsOnly = false } = layout;
+  // If a coarser layout is possible, the backends give up before their reports pile up here.
+  const shareOf = (leafCount: number): number => (coarser(layout) ? Math.min(1, 3 / leafCount) : 1);
   const query = {
     selector: selector ?? {},
     groupBy: [...groupBy],
@@ -89,11 +100,13 @@ async function fetchReports(
     stepMs: BigInt(stepMs),
     sumsOnly,
     maxCells: MAX_CELLS,
-    maxSums: MAX_SUMS,
   };
   const reports = await frontend.executor.run(
     { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: PPROF_SECTIONS },
-    { case: "cells", value: query },
+    (leafCount) => ({
+      case: "cells",
+      value: { ...query, maxSums: Math.ceil(MAX_SUMS * shareOf(leafCount)) },
+    }),
     call,
   );
   return reports.flatMap(({ report }) => (report.case === "cells" ? [report.value] : []));
@@ -111,20 +124,35 @@ function crowdedLabels(reports: readonly CellsReport[]): string[] {
 
 function isTooLarge(reports: readonly CellsReport[]): boolean {
   return (
+    reports.some(hasGivenUp) ||
     reports.reduce((sum, { cellCount }) => sum + cellCount, 0) > MAX_CELLS ||
     reports.reduce((sum, { sumCount }) => sum + sumCount, 0) > MAX_SUMS
   );
 }
 
+function hasGivenUp({ cellCount, columns }: CellsReport): boolean {
+  return cellCount > 0 && columns.length === 0;
+}
+
 /** Gives up detail: first in time, then the optional labels, and then the slots. */
-function coarser(layout: CellLayout, reports: readonly CellsReport[]): CellLayout {
-  const { stepMs = 0, maxStepMs = 0 } = layout;
+function coarser(layout: CellLayout): CellLayout | undefined {
+  const { stepMs = 0, maxStepMs = 0, optionalGroupBy = [], bySlot } = layout;
   if (stepMs > 0 && 4 * stepMs <= maxStepMs) return { ...layout, stepMs: 4 * stepMs };
-  if (reports.some(({ optionalValues }) => optionalValues.length > 0))
-    return { ...layout, optionalGroupBy: [] };
-  if (layout.bySlot) return { ...layout, bySlot: false };
-  throw new InvalidArgumentError(
-    `the selection has too many stacks or groups to analyze: stack_limit=${MAX_SUMS} group_limit=${MAX_CELLS} ` +
-      "(not configurable); shorten the time range or narrow the label selector",
-  );
+  if (optionalGroupBy.length > 0) return { ...layout, optionalGroupBy: [] };
+  return bySlot ? { ...layout, bySlot: false } : undefined;
+}
+
+/** Returns an upper bound on the samples of a selection. It asks only the metastore. */
+export async function countSamples(
+  frontend: QueryFrontend,
+  { range, matchers }: CellSelection,
+  call: MergeCall,
+): Promise<number> {
+  if (!range) return 0;
+  const scope = { tenants: call.tenants, range, matchers, sections: PPROF_SECTIONS };
+  const { leaves } = await frontend.executor.plan(scope, call);
+  let count = 0;
+  for (const { meta } of new Set(leaves.flatMap(({ blocks }) => blocks)))
+    for (const { sampleCount } of meta.datasets) count += Number(sampleCount);
+  return count;
 }

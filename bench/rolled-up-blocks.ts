@@ -2,8 +2,12 @@ import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { systemClock, Turns } from "@hearth/runtime";
 
-import { executeLeaf, type LeafDeps } from "../services/query-backend/src/leaf/execute-leaf.ts";
-import type { LeafQuery, LeafRequest, LeafUsage } from "../services/query-backend/src/leaf/leaf-request.ts";
+import {
+  executeLeaf,
+  type LeafAnswer,
+  type LeafDeps,
+} from "../services/query-backend/src/leaf/execute-leaf.ts";
+import type { LeafQuery, LeafRequest } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { KnownFaults } from "../services/query-backend/src/leaf/known-faults.ts";
 import { SectionCache } from "../services/query-backend/src/leaf/section-cache.ts";
 import { SharedTables } from "../services/query-backend/src/leaf/shared-tables.ts";
@@ -29,7 +33,7 @@ export async function runQuery(
   query: LeafQuery,
   blocks: readonly StoredBlock[],
   deps: LeafDeps,
-): Promise<LeafUsage> {
+): Promise<LeafAnswer> {
   const request: LeafRequest = {
     tenants: ["anonymous"],
     startMs: 0,
@@ -40,7 +44,7 @@ export async function runQuery(
     deletions: new Map(),
     omit: "nothing",
   };
-  return (await executeLeaf(request, deps, never)).usage;
+  return executeLeaf(request, deps, never);
 }
 
 /**
@@ -81,8 +85,8 @@ export async function readsOf(
       },
     };
   };
-  const { fetchedBytes } = await runQuery(query, blocks, { ...deps, openBlock });
-  return { bytes: fetchedBytes, requests };
+  const { usage } = await runQuery(query, blocks, { ...deps, openBlock });
+  return { bytes: usage.fetchedBytes, requests };
 }
 
 /**

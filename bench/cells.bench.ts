@@ -1,0 +1,78 @@
+import { reportTopFunctions } from "@hearth/analysis";
+import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { bench, group } from "mitata";
+
+import type { CellsQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
+import { ALL_SAMPLES } from "../services/query-backend/src/leaf/sample-filter.ts";
+import { decodeCells } from "../services/query-frontend/src/merge/decode-cells.ts";
+import { depsOf, rolledUpBlocks, runQuery, SAMPLES } from "./rolled-up-blocks.ts";
+
+const BLOCKS = 4;
+const PROFILES = 200;
+const SERVICES = 100;
+
+const ONE_CELL: CellsQuery = {
+  type: "cells",
+  selector: ALL_SAMPLES,
+  groupBy: [],
+  optionalGroupBy: [],
+  maxOptionalValues: 100,
+  bySlot: false,
+  stepMs: 0,
+  sumsOnly: true,
+  maxCells: Infinity,
+  maxSums: Infinity,
+};
+const LAYOUTS: Readonly<Record<string, CellsQuery>> = {
+  "one cell": ONE_CELL,
+  "a long comparison": { ...ONE_CELL, sumsOnly: false, stepMs: 86_400_000 },
+  "a comparison": {
+    ...ONE_CELL,
+    sumsOnly: false,
+    stepMs: 300_000,
+    bySlot: true,
+    optionalGroupBy: ENDPOINT_LABELS,
+  },
+};
+
+const TOP_FUNCTIONS = {
+  profileTypeId: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
+  rangeMs: 3_600_000,
+  measure: "own",
+  maxFunctions: 100,
+  search: "",
+  prefixes: [],
+  prices: { perCoreHour: 0, perGbHour: 0, currency: "" },
+} as const;
+
+/** Benchmarks the cells query in the backend, and what the frontend does with its report. */
+export async function register(): Promise<void> {
+  const blocks = rolledUpBlocks({ blocks: BLOCKS, profiles: PROFILES });
+  const cached = depsOf(blocks, 1 << 30);
+  const columnsOf = async (query: CellsQuery): Promise<Uint8Array> => {
+    const [report] = (await runQuery(query, blocks, cached)).reports;
+    return report?.type === "cells" ? report.cells.columns : new Uint8Array(0);
+  };
+  const reports = await Promise.all(Object.values(LAYOUTS).map(columnsOf));
+  group(`${BLOCKS} blocks of ${PROFILES} profiles of ${SAMPLES} samples`, () => {
+    bench("tree, for reference", () =>
+      runQuery({ type: "tree", selector: ALL_SAMPLES }, blocks, depsOf(blocks, 0)));
+    for (const [i, [name, query]] of Object.entries(LAYOUTS).entries()) {
+      bench(name, () => runQuery(query, blocks, depsOf(blocks, 0)));
+      bench(`${name}, cached`, () => runQuery(query, blocks, cached));
+      bench(`${name}, decoding ${(reports[i]!.length / 1e6).toFixed(1)} MB`, () =>
+        decodeCells([reports[i]!]));
+    }
+  });
+  const { tree, cells } = decodeCells([reports[0]!]);
+  const fleet = Array.from({ length: SERVICES }, (_, i) => ({
+    ...cells[0]!,
+    labels: { service_name: `s${i}` },
+  }));
+  group(
+    `${SERVICES} services with ${tree.parent.length} nodes and ${tree.names.length} functions each`,
+    () => {
+      bench("top functions", () => reportTopFunctions({ tree, cells: fleet }, [], TOP_FUNCTIONS));
+    },
+  );
+}

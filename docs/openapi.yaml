@@ -1583,6 +1583,59 @@ paths:
             application/proto: {}
         default:
           $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/ListFindings:
+    post:
+      operationId: AnalysisService_ListFindings
+      tags:
+        - hearth.v1.AnalysisService
+      summary: ListFindings
+      description: Returns the slowdowns and leaks that `RefreshFindings` has stored. It reads no profiles.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ListFindingsRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ListFindingsResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/RefreshFindings:
+    post:
+      operationId: AnalysisService_RefreshFindings
+      tags:
+        - hearth.v1.AnalysisService
+      summary: RefreshFindings
+      description: Runs the checks that are due for the last six hours, and updates the stored findings.
+        The monitor calls this method regularly.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.RefreshFindingsRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.RefreshFindingsResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
   /hearth.v1.BinariesService/ListUnsymbolizedBinaries:
     post:
       operationId: BinariesService_ListUnsymbolizedBinaries
@@ -4539,7 +4592,7 @@ components:
       properties:
         profileTypeId:
           type: string
-          description: Defaults to CPU time.
+          description: Defaults to every type of CPU time. Each service is then listed once.
         labelSelector:
           type: string
           description: "Selects the fleet: the services that are analyzed together."
@@ -4576,7 +4629,8 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/hearth.v1.ServiceChanges"
-          description: Services with events come first. The order is otherwise by level.
+          description: Services with regressions come first, then those with other events. The order is
+            otherwise by level.
         fleetChange:
           type: number
           format: double
@@ -4594,7 +4648,19 @@ components:
         pendingChecks:
           type: integer
           minimum: 0
-          description: The number of checks that have not run yet, so that their findings are missing.
+          description: The number of checks that have not run yet or have failed. Their findings are missing
+            or old.
+    hearth.v1.ListFindingsRequest:
+      type: object
+      properties: {}
+    hearth.v1.ListFindingsResponse:
+      type: object
+      properties:
+        findings:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.ServiceFinding"
+          description: The newest come first.
     hearth.v1.ListProcessesRequest:
       type: object
       properties: {}
@@ -4937,6 +5003,28 @@ components:
           type: number
           format: double
           description: The usual time between two profiles of one series.
+    hearth.v1.RefreshFindingsRequest:
+      type: object
+      properties:
+        profileTypeIds:
+          type: array
+          items:
+            type: string
+          description: Defaults to every type of CPU time, and the live heap.
+    hearth.v1.RefreshFindingsResponse:
+      type: object
+      properties:
+        completedChecks:
+          type: integer
+          minimum: 0
+        pendingChecks:
+          type: integer
+          minimum: 0
+          description: The number of checks that are due but did not fit into this call. Call again to run them.
+        failedChecks:
+          type: integer
+          minimum: 0
+          description: The number of checks that have failed. They are tried again after a few minutes.
     hearth.v1.Release:
       type: object
       properties:
@@ -5065,6 +5153,28 @@ components:
           description: The label that holds the service's version. Empty if it has none.
         profileTypeId:
           type: string
+    hearth.v1.ServiceFinding:
+      type: object
+      description: A stored finding with the verdict "slower" or "leak".
+      properties:
+        serviceName:
+          type: string
+        profileTypeId:
+          type: string
+        timeMs:
+          type: number
+          format: double
+          description: When the change began.
+        release:
+          $ref: "#/components/schemas/hearth.v1.Release"
+          description: The release that is responsible, without its `finding`. Unset if the version did not
+            change.
+        finding:
+          $ref: "#/components/schemas/hearth.v1.Finding"
+        endMs:
+          type: number
+          format: double
+          description: When a rollback or a fix ended the change, or 0 if it still lasts.
     hearth.v1.TopFunction:
       type: object
       properties:

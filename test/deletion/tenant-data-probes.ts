@@ -1,4 +1,5 @@
 import type { DeletableKind } from "@hearth/tenant-config/store";
+import { pushSlowRelease } from "../findings/push-history.ts";
 import { uploadDebugInfo } from "../support/native-binaries.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { Tenant, TYPE } from "./deletion-client.ts";
@@ -52,6 +53,12 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
   },
   async arrivals({ frontend }) {
     return () => frontend.call("hearth.v1.ArrivalsService/ListArrivals", {});
+  },
+  async findings({ distributor, frontend }, mark) {
+    const service = `${mark}-slow`;
+    await pushSlowRelease(distributor, service);
+    await frontend.call("hearth.v1.AnalysisService/RefreshFindings", {});
+    return () => frontend.call("hearth.v1.AnalysisService/ListFindings", {});
   },
   changes: { testedIn: "services/monitor/src/change-monitor.test.ts" },
   damagedBlocks: { testedIn: "services/query-frontend/src/damage/forget-tenant.test.ts" },

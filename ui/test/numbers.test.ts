@@ -180,9 +180,12 @@ function report(services: Record<string, Partial<ServiceChanges>>): ChangeReport
     isGauge: false,
     startMs: 0,
     stepMs: 1,
+    pendingChecks: 0,
     services: Object.entries(services).map(([serviceName, fields]) => ({
       serviceName,
       hasRecurringSpikes: false,
+      versionLabel: "",
+      profileTypeId: CPU_TYPE_ID,
       ...defaults,
       ...fields,
     })),

@@ -3,11 +3,26 @@ export {
   NO_PROFILES,
   type ChangeEvent,
   type ChangeReport,
+  type CheckedFinding,
+  type ComparedSelection,
   type MeasuredPeriod,
   type Release,
   type ServiceChanges,
+  type ServiceFinding,
 } from "./changes/change-report.ts";
-export { reportChanges, type ChangeOptions } from "./changes/report-changes.ts";
+export { reportChanges, type ChangeOptions, type ChangeReview } from "./changes/report-changes.ts";
+export type {
+  Check,
+  CheckRecord,
+  Comparison as PlannedComparison,
+  DueCheck,
+  Regression,
+  Scan,
+  Side,
+  Subject,
+} from "./changes/checks/check.ts";
+export { listFindings } from "./changes/checks/list-findings.ts";
+export { finishScan } from "./changes/checks/scans.ts";
 export {
   analyzeProfile,
   type CallPairTotal,
@@ -61,6 +76,7 @@ export type { Estimate, Finding, FindingCause, Verdict } from "./regressions/fin
 export {
   compareCells,
   MIN_SIDE_MS,
+  NO_SAMPLES,
   tooEarly,
   type ComparedCells,
   type FindingOptions,

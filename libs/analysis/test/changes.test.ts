@@ -7,6 +7,7 @@ import { median } from "../src/statistics.ts";
 import {
   during,
   GRID,
+  HEAP,
   MINUTE_MS,
   report,
   ROLLOUT,
@@ -32,7 +33,7 @@ describe("reportChanges", () => {
     const usages = simulate({ ...ROLLOUT, noise: 0.01 });
     const events = report(usages).services[0]?.events;
     expect(events).toMatchObject([
-      { totalChange: expect.closeTo(0.5, 1), release: { previousVersion: "1" } },
+      { totalChange: expect.closeTo(0.5, 1), coincidingRelease: { previousVersion: "1" } },
     ]);
     expect(report(usages, { periodSteps: 60, serviceName: "shop" }).services[0]?.events).toEqual(events);
   });
@@ -60,7 +61,7 @@ describe("reportChanges", () => {
 
   it("reports a gauge per instance, so more instances are no change", () => {
     const usages = simulate({ noise: 0, level: (minute, pod) => Number(pod === 0 || minute > 250) });
-    expect(report(usages, { isGauge: true }).services).toMatchObject([
+    expect(report(usages, { profileTypeId: HEAP }).services).toMatchObject([
       { level: expect.closeTo(30), events: [] },
     ]);
   });

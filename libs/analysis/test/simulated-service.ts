@@ -5,6 +5,9 @@ import { type ChangeOptions, type ChangeReport, reportChanges } from "../src/ind
 
 export const MINUTE_MS = 60_000;
 
+export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
+export const HEAP = "memory:inuse_space:bytes:space:bytes";
+
 /** Six hours that start at time 0. */
 export const GRID = { startMs: 0, stepMs: MINUTE_MS, stepCount: 360 };
 
@@ -68,12 +71,15 @@ export function report(usages: readonly LabeledUsage[], options: Partial<ChangeO
   const defaults = {
     grid: GRID,
     periodSteps: 180,
-    isGauge: false,
+    endMs: GRID.stepCount * MINUTE_MS,
+    profileTypeId: CPU,
+    matchers: [],
+    scanIntervalMs: 30 * MINUTE_MS,
     serviceName: "",
     maxServices: 0,
     includePoints: true,
   };
-  return reportChanges(usages, { ...defaults, ...options });
+  return reportChanges(usages, { ...defaults, ...options }, () => []).report;
 }
 
 export function during(start: number, end: number, inside: number): (minute: number) => number {
@@ -131,7 +137,7 @@ export const SCENARIOS: readonly (readonly [name: string, events: string, Servic
 export function summarize({ services }: ChangeReport): string {
   return services
     .flatMap(({ events }) => events)
-    .map(({ type, totalChange, release, isOver }) => {
+    .map(({ type, totalChange, coincidingRelease: release, isOver }) => {
       const kind = type === "spike" ? type : totalChange > 0 ? "up" : "down";
       return `${kind}${release ? ` with ${release.version}` : ""}${isOver ? " (over)" : ""}`;
     })

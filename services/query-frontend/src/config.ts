@@ -10,6 +10,12 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     min: "1ms",
     doc: "Time limit of a query. When it passes, the query and all its reads are canceled.",
   }),
+  checkTimeMs: setting.durationMs({
+    flag: "query-frontend.check-time",
+    default: "10s",
+    min: "1ms",
+    doc: "How long one call may wait for the regression checks of many services. It reports the remaining checks as pending.",
+  }),
   leafBytes: setting.sizeBytes({
     flag: "query-frontend.read-size",
     default: 64 * 2 ** 20,

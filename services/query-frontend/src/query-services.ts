@@ -3,7 +3,6 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 
 import { analysisQuery } from "./analysis/analysis-query.ts";
-import { fetchChangesTask } from "./analysis/changes-task.ts";
 import { fetchHistoryTask } from "./analysis/history-task.ts";
 import { fetchProfileListTask } from "./analysis/profile-list-task.ts";
 import { fetchComparisonTask, fetchLabelTotalsTask, fetchProfileTask } from "./analysis/profile-tasks.ts";
@@ -18,9 +17,12 @@ import { diff } from "./rpc/diff.ts";
 import { getProfileStats } from "./rpc/get-profile-stats.ts";
 import { labelNames } from "./rpc/label-names.ts";
 import { labelValues } from "./rpc/label-values.ts";
+import { listChanges } from "./rpc/list-changes.ts";
+import { listFindings } from "./rpc/list-findings.ts";
 import { listUnsymbolizedBinaries } from "./rpc/list-unsymbolized-binaries.ts";
 import { profileTypes } from "./rpc/profile-types.ts";
 import { queryAnomalies } from "./rpc/query-anomalies.ts";
+import { refreshFindings } from "./rpc/refresh-findings.ts";
 import { selectHeatmap } from "./rpc/select-heatmap.ts";
 import { selectMergeProfile } from "./rpc/select-merge-profile.ts";
 import { selectMergeSpanProfile } from "./rpc/select-merge-span-profile.ts";
@@ -55,7 +57,9 @@ export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueri
       getLineCosts: analysisQuery(analyses.getLineCosts, fetchLineCostsTask),
       listTopFunctions: analysisQuery(analyses.listTopFunctions, fetchTopFunctionsTask),
       getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
-      listChanges: analysisQuery(analyses.listChanges, fetchChangesTask),
+      listChanges,
+      listFindings,
+      refreshFindings,
     }),
   ];
 }

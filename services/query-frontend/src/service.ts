@@ -2,7 +2,7 @@ import type { ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import type { QueryLimits } from "@hearth/tenant-config/limits";
-import type { TenantDeletions } from "@hearth/tenant-config/store";
+import { StoredFindings, type TenantDeletions } from "@hearth/tenant-config/store";
 import type { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
@@ -11,6 +11,7 @@ import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
 import type { BackendClient, MetadataClient } from "./clients.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
+import { CheckRunner } from "./findings/check-runner.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
 import type { QueryFrontend } from "./query-frontend.ts";
@@ -58,6 +59,11 @@ export class QueryFrontendService implements AsyncDisposable {
     this.#frontend = {
       executor: new QueryExecutor(plan, measured),
       merger: this.#merger,
+      checks: new CheckRunner({
+        ...measured,
+        store: new StoredFindings({ ...deps, openObjectStore: deps.openBucket }),
+        lastDeletion: (tenants, signal) => deps.tenantDeletions.lastNumber(tenants, signal),
+      }),
       metadata: deps.metadata,
       hasDebugInfo: deps.hasDebugInfo,
       tenantSetting: deps.tenantSetting,
@@ -96,6 +102,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#asyncQueries?.[Symbol.asyncDispose]();
+    await this.#frontend.checks[Symbol.asyncDispose]();
     await this.#merger[Symbol.asyncDispose]();
   }
 }

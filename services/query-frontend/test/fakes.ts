@@ -1,6 +1,8 @@
 import { create, type DescService, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { type Client, createClient, type Interceptor } from "@connectrpc/connect";
 import { defaultsOf } from "@hearth/config";
+import type { ObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { type BlockMeta, BlockMetaSchema, SectionKind } from "@hearth/proto/hearth/block/v1";
 import {
   GetBlocksResponseSchema,
@@ -11,8 +13,10 @@ import {
 import { InvokeResponseSchema, type OmissionSchema, type ReportSchema } from "@hearth/proto/hearth/query/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
+import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { limitsSettings, type QueryLimits } from "@hearth/tenant-config/limits";
+import { StoredFindings, TenantDeletions } from "@hearth/tenant-config/store";
 import { ManualClock } from "@hearth/testing";
 import { afterAll } from "@jest/globals";
 
@@ -22,6 +26,7 @@ import { queryFrontendSettings, type QueryFrontendSettings } from "../src/config
 import { DamagedBlocks } from "../src/damage/damaged-blocks.ts";
 import type { BackendClient, MetadataClient } from "../src/clients.ts";
 import { QueryExecutor } from "../src/execute/query-executor.ts";
+import { CheckRunner } from "../src/findings/check-runner.ts";
 import { Merger } from "../src/merge/merger.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
 import type { QueryCall, QueryFrontend } from "../src/query-frontend.ts";
@@ -146,6 +151,7 @@ afterAll(() => Promise.all(mergers.map((merger) => merger[Symbol.asyncDispose]()
 export function testFrontend(
   limits: Partial<QueryLimits> = {},
   overrides: Partial<QueryFrontendSettings> = {},
+  bucket: ObjectStore = new MemoryObjectStore({ clock: new ManualClock() }),
 ): TestFrontend {
   const settings = { ...defaultsOf(queryFrontendSettings), ...overrides };
   const metastore = new FakeMetastore();
@@ -156,12 +162,27 @@ export function testFrontend(
   const damagedBlocks = new DamagedBlocks({ metadata: metastore, clock, logger: noopLogger });
   const merger = new Merger(settings, { clock, metrics });
   mergers.push(merger);
+  const tenantDeletions = new TenantDeletions({
+    fetch: async () => ({ lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] }),
+    clock,
+  });
   const frontend: QueryFrontend = {
     executor: new QueryExecutor(
       { ...settings, blockCostBytes: 1, timeoutMs: settings.queryTimeoutMs },
       { metadata: metastore, backend, damagedBlocks, clock, metrics, logger: noopLogger },
     ),
     merger,
+    checks: new CheckRunner({
+      store: new StoredFindings({
+        openObjectStore: async () => bucket,
+        tenantDeletions,
+        clock,
+        random: seededRandom(1),
+      }),
+      lastDeletion: (tenants, signal) => tenantDeletions.lastNumber(tenants, signal),
+      metrics,
+      logger: noopLogger,
+    }),
     metadata: metastore,
     limitsFor: () => ({ ...noLimits, ...limits }),
     hasDebugInfo: async () => false,

@@ -1,3 +1,5 @@
+import type { Finding } from "../regressions/finding.ts";
+
 /** The JSON form of `hearth.v1.ListChangesResponse`, which documents the fields. */
 export interface ChangeReport {
   readonly services: readonly ServiceChanges[];
@@ -5,6 +7,7 @@ export interface ChangeReport {
   readonly isGauge: boolean;
   readonly startMs: number;
   readonly stepMs: number;
+  readonly pendingChecks: number;
 }
 
 export interface ServiceChanges {
@@ -25,18 +28,23 @@ export interface ServiceChanges {
   readonly previousPoints: readonly number[];
   readonly intervalMs: number;
   readonly hasRecurringSpikes: boolean;
+  readonly versionLabel: string;
+  readonly profileTypeId: string;
 }
 
 export interface ChangeEvent {
-  readonly type: "step" | "spike";
+  readonly type: "step" | "leak" | "spike";
   readonly timeMs: number;
   /** `after.level / before.level - 1`. The UI shows this number as the change "in total". */
   readonly totalChange: number;
   readonly before: MeasuredPeriod;
   /** For a spike, this period is the spike itself. */
   readonly after: MeasuredPeriod;
+  /** The release that is responsible. */
   readonly release?: Release;
   readonly isOver: boolean;
+  readonly finding?: CheckedFinding;
+  readonly coincidingRelease?: Release;
 }
 
 export interface MeasuredPeriod {
@@ -50,6 +58,29 @@ export interface Release {
   readonly version: string;
   readonly previousVersion: string;
   readonly timeMs: number;
+  readonly finding?: CheckedFinding;
+}
+
+/** A finding with the selections that were compared. They are absent if it is too early. */
+export interface CheckedFinding extends Finding {
+  readonly a?: ComparedSelection;
+  readonly b?: ComparedSelection;
+}
+
+export interface ComparedSelection {
+  readonly labelSelector: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The JSON form of `hearth.v1.ServiceFinding`. */
+export interface ServiceFinding {
+  readonly serviceName: string;
+  readonly profileTypeId: string;
+  readonly timeMs: number;
+  readonly release?: Release;
+  readonly finding: CheckedFinding;
+  readonly endMs: number;
 }
 
 /** Marks a point without profiles, because JSON has no NaN. */

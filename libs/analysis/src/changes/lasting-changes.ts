@@ -33,7 +33,10 @@ const MEASURED_MINUTES = 60;
  */
 const MIN_AGREEMENT = 0.85;
 
-/** Returns the lasting changes, oldest first. The caller must remove the spikes from `line`. */
+/**
+ * Returns the lasting changes of the totals, oldest first. Totals cannot tell whether a release is
+ * responsible, so these events never blame one. The caller must remove the spikes from `line`.
+ */
 export function findLastingChanges(line: Timeline, rollouts: readonly Rollout[]): ChangeEvent[] {
   // A service with a short history needs fewer points on each side of a change, so that its changes
   // can be reported early.
@@ -49,7 +52,8 @@ export function findLastingChanges(line: Timeline, rollouts: readonly Rollout[])
   const events = lasting
     .map((_, i) => eventOf(line, surroundings(line, lasting, i), rollouts))
     .filter(
-      ({ totalChange, release }) => Math.abs(totalChange) >= (release ? MIN_CHANGE_WITH_RELEASE : MIN_CHANGE),
+      ({ totalChange, coincidingRelease }) =>
+        Math.abs(totalChange) >= (coincidingRelease ? MIN_CHANGE_WITH_RELEASE : MIN_CHANGE),
     );
   return markOver(events);
 }
@@ -159,7 +163,15 @@ function eventOf(line: Timeline, around: Surroundings, rollouts: readonly Rollou
   )?.release;
   const timeMs = release && release.timeMs >= before.endMs ? release.timeMs : halfwayMs;
   const totalChange = after.level / before.level - 1;
-  return { type: "step", timeMs, totalChange, before, after, ...(release && { release }), isOver: false };
+  return {
+    type: "step",
+    timeMs,
+    totalChange,
+    before,
+    after,
+    ...(release && { coincidingRelease: release }),
+    isOver: false,
+  };
 }
 
 /** Estimates the point at which the transition is half done. */

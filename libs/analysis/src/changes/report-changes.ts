@@ -6,7 +6,17 @@ import { coverageOf, levelsOf } from "../usage/coverage.ts";
 import { type ChangeEvent, type ChangeReport, NO_PROFILES, type ServiceChanges } from "./change-report.ts";
 import { fleetTrend, MIN_FLEET_SIZE } from "./fleet-trend.ts";
 import { findLastingChanges } from "./lasting-changes.ts";
-import { findRollouts } from "./releases.ts";
+import { findVersions } from "./releases.ts";
+import { CheckBook } from "./checks/check-book.ts";
+import {
+  type CheckRecord,
+  type DueCheck,
+  isRegression,
+  type Regression,
+  type Subject,
+} from "./checks/check.ts";
+import { reviewService } from "./checks/review-service.ts";
+import { isGauge as isGaugeType } from "../usage/gauge.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./spikes.ts";
 import { timelineOf, without } from "./timeline.ts";
 
@@ -17,7 +27,14 @@ export interface ChangeOptions {
    */
   readonly grid: TimeGrid;
   readonly periodSteps: number;
-  readonly isGauge: boolean;
+  /** The end of the requested period, which lies within the grid's last step. */
+  readonly endMs: number;
+  /** The type of the usages that have no `__profile_type__` label. */
+  readonly profileTypeId: string;
+  /** The request's matchers that narrow down a service's series, such as `region="eu"`. */
+  readonly matchers: readonly string[];
+  /** How long a service's new profiles may wait until they are scanned for changes. */
+  readonly scanIntervalMs: number;
   /** The only service to report, or an empty string for all services. */
   readonly serviceName: string;
   /** The maximum number of services to report, or 0 for no limit. */
@@ -25,8 +42,19 @@ export interface ChangeOptions {
   readonly includePoints: boolean;
 }
 
-interface Service extends Usage {
-  readonly name: string;
+export interface ChangeReview {
+  readonly report: ChangeReport;
+  /** The checks that the report lacks or that are out of date, the most urgent one first. */
+  readonly due: readonly DueCheck[];
+  /** The regressions of each reviewed service, which replace its known ones. */
+  readonly regressions: readonly (Subject & { readonly records: readonly Regression[] })[];
+}
+
+/** Returns what is kept about a service. */
+export type KnownChecks = (subject: Subject) => readonly CheckRecord[];
+
+interface Service extends Usage, Subject {
+  readonly isGauge: boolean;
   readonly parts: readonly LabeledUsage[];
   readonly levels: readonly number[];
   readonly level: number;
@@ -34,54 +62,89 @@ interface Service extends Usage {
 }
 
 const MAX_POINTS = 100;
+const RECENT_MS = 15 * 60_000;
 
 /** The previous period counts only if profiles cover this share of it. */
 const MIN_PREVIOUS_COVERAGE = 0.25;
 
 /**
- * Finds the lasting changes, spikes and releases of all services.
+ * Finds the lasting changes, spikes and releases of all services, and plans their checks. If the
+ * usages include both CPU time and heaps, each kind is a fleet of its own.
  *
  * @param usages - grouped by `service_name` and the version labels. Groups may repeat.
  */
-export function reportChanges(usages: readonly LabeledUsage[], options: ChangeOptions): ChangeReport {
-  const { grid, periodSteps, isGauge, serviceName } = options;
+export function reportChanges(
+  usages: readonly LabeledUsage[],
+  options: ChangeOptions,
+  known: KnownChecks,
+): ChangeReview {
+  const { grid, periodSteps } = options;
+  const isGauge = isGaugeType(options.profileTypeId);
+  const byKind = Map.groupBy(usages, (usage) => isGaugeType(typeOf(usage, options)));
+  const main = reviewFleet(byKind.get(isGauge) ?? [], options, known);
+  const other = reviewFleet(byKind.get(!isGauge) ?? [], options, known);
+  const reviews = [...main.reviews, ...other.reviews];
+  const kindOf = ({ profileTypeId }: Subject): number => Number(isGaugeType(profileTypeId));
+  const services = reviews
+    .map(({ changes }) => changes)
+    .sort(
+      (a, b) =>
+        byImportance(a.events[0], b.events[0], kindOf(a) - kindOf(b)) ||
+        b.level - a.level ||
+        compareText(a.serviceName, b.serviceName),
+    );
+  const due = reviews
+    .flatMap((review) => review.due)
+    .sort((a, b) => a.priority - b.priority || b.check.timeMs - a.check.timeMs);
+  const report = {
+    services: services.slice(0, options.maxServices || Infinity),
+    ...(main.ratio !== undefined && { fleetChange: main.ratio - 1 }),
+    isGauge,
+    startMs: periodStartMs(options, 1),
+    stepMs: grid.stepMs * Math.ceil(periodSteps / MAX_POINTS),
+    pendingChecks: due.length,
+  };
+  const regressions = reviews.map(({ changes: { serviceName, profileTypeId }, regressions: records }) => ({
+    serviceName,
+    profileTypeId,
+    records,
+  }));
+  return { report, due, regressions };
+}
+
+function typeOf({ labels }: LabeledUsage, { profileTypeId }: ChangeOptions): string {
+  return labels["__profile_type__"] ?? profileTypeId;
+}
+
+function reviewFleet(usages: readonly LabeledUsage[], options: ChangeOptions, known: KnownChecks) {
   const byName = Map.groupBy(usages, ({ labels }) => labels["service_name"] ?? "");
   const fleet = Array.from(byName, ([name, parts]) => serviceOf(name, parts, options));
   const trend = fleetTrend(
     fleet.map(({ levels }) => levels),
-    grid.stepCount,
+    options.grid.stepCount,
   );
   const ratios = fleet.flatMap(({ level, previousLevel }) =>
     level > 0 && previousLevel ? level / previousLevel : [],
   );
-  const fleetRatio = ratios.length >= MIN_FLEET_SIZE ? median(ratios) : undefined;
-  const services = fleet
-    .filter(
-      ({ name, lastMs }) =>
-        lastMs >= periodStartMs(options, 2) && (serviceName === "" || name === serviceName),
-    )
-    .map((service) => ({
-      serviceName: service.name,
-      level: service.level,
-      ...periodChanges(service, fleetRatio ?? 1),
-      ...historyOf(service, trend, options),
-      points: pointsOf(service, 1, options),
-      previousPoints: pointsOf(service, 2, options),
-      intervalMs: service.intervalMs,
-    }))
-    .sort(
-      (a, b) =>
-        byImportance(a.events[0], b.events[0]) ||
-        b.level - a.level ||
-        compareText(a.serviceName, b.serviceName),
-    );
-  return {
-    services: services.slice(0, options.maxServices || Infinity),
-    ...(fleetRatio !== undefined && { fleetChange: fleetRatio - 1 }),
-    isGauge,
-    startMs: periodStartMs(options, 1),
-    stepMs: grid.stepMs * Math.ceil(periodSteps / MAX_POINTS),
-  };
+  const ratio = ratios.length >= MIN_FLEET_SIZE ? median(ratios) : undefined;
+  const reviews = fleet
+    .filter(({ lastMs }) => lastMs >= periodStartMs(options, 2))
+    .filter(({ serviceName }) => options.serviceName === "" || serviceName === options.serviceName)
+    .map((service) => {
+      const { due, regressions, ...history } = historyOf(service, trend, options, known(service));
+      const changes: ServiceChanges = {
+        serviceName: service.serviceName,
+        profileTypeId: service.profileTypeId,
+        level: service.level,
+        ...periodChanges(service, ratio ?? 1),
+        ...history,
+        points: pointsOf(service, 1, options),
+        previousPoints: pointsOf(service, 2, options),
+        intervalMs: service.intervalMs,
+      };
+      return { changes, due, regressions };
+    });
+  return { reviews, ratio };
 }
 
 /** 1 is the current period, and 2 is the previous period. */
@@ -96,8 +159,16 @@ function during(values: readonly number[], period: Period, { periodSteps }: Chan
   return between(values, start, start + periodSteps);
 }
 
-function serviceOf(name: string, parts: readonly LabeledUsage[], options: ChangeOptions): Service {
-  const { grid, isGauge, periodSteps } = options;
+/** A service may report the same resource under several types. We use the one that is current. */
+function serviceOf(serviceName: string, all: readonly LabeledUsage[], options: ChangeOptions): Service {
+  const { grid, periodSteps } = options;
+  const recentMs = Math.max(...all.map(({ lastMs }) => lastMs)) - RECENT_MS;
+  const [profileTypeId] = all
+    .filter(({ lastMs }) => lastMs >= recentMs)
+    .map((part) => typeOf(part, options))
+    .sort(compareText) as [string];
+  const parts = all.filter((part) => typeOf(part, options) === profileTypeId);
+  const isGauge = isGaugeType(profileTypeId);
   const usage = mergeUsage(parts, grid);
   const levels = levelsOf(usage, grid, isGauge);
   // A service that has just started has no complete step yet, so its level is computed from the
@@ -108,7 +179,7 @@ function serviceOf(name: string, parts: readonly LabeledUsage[], options: Change
     (isActive ? levelOf(usage.total, coverageOf(usage, grid), isGauge) : 0);
   const previous = present(during(levels, 2, options));
   const previousLevel = previous.length >= MIN_PREVIOUS_COVERAGE * periodSteps ? mean(previous) : undefined;
-  return { ...usage, name, parts, levels, level, previousLevel };
+  return { ...usage, serviceName, profileTypeId, isGauge, parts, levels, level, previousLevel };
 }
 
 function periodChanges(
@@ -124,39 +195,52 @@ function historyOf(
   service: Service,
   trend: readonly number[],
   options: ChangeOptions,
-): Pick<ServiceChanges, "events" | "releases" | "hasRecurringSpikes"> {
-  const line = timelineOf(service, trend, options.grid);
-  const rollouts = findRollouts(service.parts, service, options.grid);
+  records: readonly CheckRecord[],
+) {
+  const { grid, endMs, matchers } = options;
+  const { serviceName, profileTypeId, levels, isGauge } = service;
+  const line = timelineOf(service, trend, grid);
+  const versions = findVersions(service.parts, service, grid);
   const spikes = findSpikes(line);
   const { recurring, single } = classifySpikes(line, spikes);
+  const book = new CheckBook(
+    { serviceName, profileTypeId, usage: service, levels, isGauge, ...versions, grid, endMs, matchers },
+    records,
+  );
+  const totals = findLastingChanges(without(line, spikes), versions.rollouts);
+  const review = reviewService(book, totals, options.scanIntervalMs);
   // Lasting changes from the previous period are included, because they explain why the two periods
   // differ. Spikes are included only from the current period.
   const events = [
-    ...findLastingChanges(without(line, spikes), rollouts).filter(
-      ({ after }) => after.startMs > periodStartMs(options, 2),
-    ),
+    ...review.events.filter(({ after }) => after.startMs > periodStartMs(options, 2)),
     ...spikeEvents(line, single).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
   ];
-  const releases = rollouts
-    .map(({ release }) => release)
-    .filter(({ timeMs }) => timeMs >= periodStartMs(options, 2));
-  const firstStep = options.grid.stepCount - options.periodSteps;
-  const hasRecurringSpikes = recurring.some(({ start }) => line.steps[start]! >= firstStep);
-  return { events: events.sort(byImportance), releases, hasRecurringSpikes };
+  const firstStep = grid.stepCount - options.periodSteps;
+  return {
+    events: events.sort((a, b) => byImportance(a, b)),
+    releases: review.releases.filter(({ timeMs }) => timeMs >= periodStartMs(options, 2)),
+    hasRecurringSpikes: recurring.some(({ start }) => line.steps[start]! >= firstStep),
+    versionLabel: versions.label,
+    due: book.due,
+    regressions: review.regressions,
+  };
 }
 
 /**
- * Orders ongoing rises first, then ongoing falls, then rises and falls that are over. Within each
- * group, the largest absolute change in level comes first.
+ * Orders regressions first, then other rises, then falls, and then the events that are over in the
+ * same order. Within each group, the largest absolute change in level comes first.
+ *
+ * @param kindOrder - orders levels that have different units, and so cannot be compared.
  */
-function byImportance(a: ChangeEvent | undefined, b: ChangeEvent | undefined): number {
-  if (!a || !b) return Number(!a) - Number(!b);
-  const size = ({ before, after }: ChangeEvent): number => Math.abs(after.level - before.level);
-  return (
-    Number(a.isOver) - Number(b.isOver) ||
-    Math.sign(b.totalChange) - Math.sign(a.totalChange) ||
-    size(b) - size(a)
-  );
+function byImportance(a: ChangeEvent | undefined, b: ChangeEvent | undefined, kindOrder = 0): number {
+  if (!a || !b) return Number(!a) - Number(!b) || kindOrder;
+  const rank = ({ finding, totalChange }: ChangeEvent): number =>
+    isRegression(finding) ? 0 : totalChange > 0 ? 1 : 2;
+  const size = ({ before, after, finding }: ChangeEvent): number =>
+    finding && isRegression(finding)
+      ? finding.change * (before.level || after.level)
+      : Math.abs(after.level - before.level);
+  return Number(a.isOver) - Number(b.isOver) || rank(a) - rank(b) || kindOrder || size(b) - size(a);
 }
 
 function pointsOf({ levels }: Service, period: Period, options: ChangeOptions): number[] {

@@ -40,13 +40,18 @@ export const NOTHING_MEASURED: Omit<Finding, "verdict" | "summary"> = {
   isSideBySide: false,
 };
 
+export const NO_SAMPLES: Finding = {
+  ...NOTHING_MEASURED,
+  verdict: "unclear",
+  summary: "Cannot tell: one side has no samples.",
+};
+
 /**
  * Tells whether the same work costs more in B than in A, and where. The verdict for a gauge is
  * "leak" or "unchanged", because a heap does not follow the load as CPU time does.
  */
 export function compareCells(sides: ComparedCells, options: FindingOptions): Finding {
-  if (totalOf(sides.a) === 0 || totalOf(sides.b) === 0)
-    return { ...NOTHING_MEASURED, verdict: "unclear", summary: "Cannot tell: one side has no samples." };
+  if (totalOf(sides.a) === 0 || totalOf(sides.b) === 0) return NO_SAMPLES;
   const attribution = attribute(sides.tree, [...sides.a, ...sides.b], options);
   return findingOf(measure(attribution, sides, options.totalChange), sides, options);
 }

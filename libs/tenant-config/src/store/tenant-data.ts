@@ -42,6 +42,11 @@ export const TENANT_DATA = {
   },
   arrivals: { title: "arrivals", deletedWith: "profiles" },
   changes: { title: "lasting changes in the metrics", deletedWith: "profiles" },
+  findings: {
+    title: "findings about releases and other changes",
+    deletedWith: "profiles",
+    prefixes: [`${TENANTS_PREFIX}*/findings/`],
+  },
   damagedBlocks: { title: "entries in the list of damaged blocks", deletedWith: "tenant" },
   settings: { title: "settings", deletedWith: "tenant", prefixes: [`${TENANTS_PREFIX}*/settings/`] },
   recordingRules: {

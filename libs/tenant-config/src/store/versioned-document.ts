@@ -25,7 +25,13 @@ import type { TenantDeletions } from "./tenant-deletions.ts";
 
 /** Version `n` is removed only after version `n + KEPT_VERSIONS` has been written. */
 export const KEPT_VERSIONS = 16;
-const MAX_DOCUMENT_BYTES = 2 ** 20;
+
+export interface DocumentLimits {
+  readonly maxBytes: number;
+  readonly keptVersions: number;
+}
+
+const DEFAULT_LIMITS: DocumentLimits = { maxBytes: 2 ** 20, keptVersions: KEPT_VERSIONS };
 
 const CONFLICT_RETRIES: RetryPolicy = {
   attempts: 30,
@@ -46,6 +52,7 @@ export class VersionedDocument<Entry> {
   readonly #name: DocumentName;
   readonly #schema: z.ZodType<{ entries: Entry[] }>;
   readonly #deps: TenantStoreDeps;
+  readonly #limits: DocumentLimits;
   /** A tenant's writers in this process take turns, so that they don't conflict with each other. */
   readonly #writes = new OwnerSemaphore({ perOwner: 1, total: Infinity });
   /**
@@ -54,8 +61,9 @@ export class VersionedDocument<Entry> {
    */
   readonly #reads = new OwnerSemaphore({ perOwner: 1, total: 32 });
 
-  constructor(name: DocumentName, entry: z.ZodType<Entry>, deps: TenantStoreDeps) {
+  constructor(name: DocumentName, entry: z.ZodType<Entry>, deps: TenantStoreDeps, limits = DEFAULT_LIMITS) {
     this.#name = name;
+    this.#limits = limits;
     this.#schema = z.object({ entries: z.array(entry) });
     this.#deps = deps;
   }
@@ -124,6 +132,7 @@ export class VersionedDocument<Entry> {
     signal: AbortSignal,
   ): Promise<void> {
     const { version } = document;
+    const { keptVersions } = this.#limits;
     await bucket.put(
       documentKey(tenant, this.#name, version),
       this.#encode(document),
@@ -134,11 +143,11 @@ export class VersionedDocument<Entry> {
     // If this process stalled for a long time, other writers may have created this version and
     // removed it again. Our put then succeeded, but the newest version lacks our change, so we must
     // not report success.
-    if (versions.some((other) => other >= version + KEPT_VERSIONS)) throw this.#contended();
+    if (versions.some((other) => other >= version + keptVersions)) throw this.#contended();
     // The next update retries any removal that fails.
     await Promise.allSettled(
       versions
-        .filter((old) => old <= version - KEPT_VERSIONS)
+        .filter((old) => old <= version - keptVersions)
         .map((old) => bucket.delete(documentKey(tenant, this.#name, old), signal)),
     );
   }
@@ -149,9 +158,9 @@ export class VersionedDocument<Entry> {
     // two writers that make the same change cannot both succeed.
     const writeId = Buffer.from(this.#deps.random.fill(new Uint8Array(12))).toString("hex");
     const bytes = new TextEncoder().encode(JSON.stringify({ tenantDeletedMs, writeId, entries }));
-    if (bytes.length <= MAX_DOCUMENT_BYTES) return bytes;
+    if (bytes.length <= this.#limits.maxBytes) return bytes;
     throw new ResourceExhaustedError(
-      `the tenant's ${this.#name} are too large: size_bytes=${bytes.length} limit_bytes=${MAX_DOCUMENT_BYTES} (not configurable); delete or shorten some`,
+      `the tenant's ${this.#name} are too large: size_bytes=${bytes.length} limit_bytes=${this.#limits.maxBytes} (not configurable); delete or shorten some`,
     );
   }
 

@@ -1,3 +1,4 @@
+import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import type { LabelSet } from "./leaf-request.ts";
 
 /** The limit on the groups per value of the first label, such as the versions of one service. */
@@ -5,8 +6,8 @@ const MAX_SUBGROUPS = 200;
 
 /**
  * Groups series by the values of some labels. If one value of the first label has too many groups,
- * they are combined. One service that puts an ID into its version label therefore cannot make a
- * query over all services exceed its limit.
+ * those of the same profile type are combined. One service that puts an ID into its version label
+ * therefore cannot make a query over all services exceed its limit.
  *
  * @returns the groups, each keyed by its labels as a JSON object.
  */
@@ -14,10 +15,11 @@ export function groupSeries<Series extends { readonly labels: LabelSet }>(
   series: readonly Series[],
   groupBy: readonly string[],
 ): Map<string, Series[]> {
+  const kept = groupBy.filter((name, i) => i === 0 || name === PROFILE_TYPE_LABEL);
   return new Map(
-    [...byLabels(series, groupBy.slice(0, 1))].flatMap(([key, members]) => {
+    [...byLabels(series, kept).values()].flatMap((members) => {
       const subgroups = byLabels(members, groupBy);
-      return subgroups.size > MAX_SUBGROUPS ? [[key, members] as const] : [...subgroups];
+      return subgroups.size > MAX_SUBGROUPS ? [...byLabels(members, kept)] : [...subgroups];
     }),
   );
 }

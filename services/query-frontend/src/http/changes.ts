@@ -1,5 +1,5 @@
-import { fetchChangesTask } from "../analysis/changes-task.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { encodeChanges } from "../rpc/list-changes.ts";
 import type { QueryParameters } from "./query-parameters.ts";
 
 /** Handles `GET /api/v1/changes`, which is `ListChanges` for scripts. No parameter is required. */
@@ -15,6 +15,7 @@ export async function changes(
     serviceName: parameters.get("service"),
     start: parameters.time("from", nowMs) ?? 0n,
     end: parameters.time("until", nowMs) ?? 0n,
+    includesHeap: true,
   };
-  return frontend.merger.analysis(await fetchChangesTask(frontend, request, call), "json", call);
+  return encodeChanges(frontend, request, "json", call);
 }

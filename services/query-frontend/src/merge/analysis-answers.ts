@@ -4,7 +4,8 @@ import {
   compareProfiles,
   identifyFunctions,
   isGauge,
-  reportChanges,
+  listFindings,
+  type Regression,
   reportHistory,
   reportLabelTotals,
   reportLineCosts,
@@ -35,6 +36,15 @@ export function encodeAnalysis(
   limit: ResponseLimit,
 ): Uint8Array<ArrayBuffer> {
   const [schema, result] = analyze(task);
+  return encodeResult(schema, result, format, limit);
+}
+
+export function encodeResult(
+  schema: DescMessage,
+  result: unknown,
+  format: Encoding,
+  limit: ResponseLimit,
+): Uint8Array<ArrayBuffer> {
   if (format === "json") return encodeJson(result, limit);
   limit.checkValue(result, format);
   return toBinary(schema, fromJson(schema, result as JsonValue));
@@ -86,9 +96,12 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
         reportLabelTotals(byType, tallies, { ...task, grid: task.usage.grid }),
       ];
     }
-    case "changes": {
-      const options = { ...task.options, grid: task.usage.grid, isGauge: isGauge(task.profileTypeId) };
-      return [method.listChanges.output, reportChanges(decodeUsage(task.usage).groups, options)];
+    case "findings": {
+      const regressions = task.regressions.map((each) => ({
+        ...each,
+        record: JSON.parse(each.json) as Regression,
+      }));
+      return [method.listFindings.output, { findings: listFindings(regressions, task.nowMs) }];
     }
     default:
       return assertNever(task);

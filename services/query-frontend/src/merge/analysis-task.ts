@@ -1,8 +1,15 @@
 import type { JsonValue } from "@bufbuild/protobuf";
-import type { AnalysisOptions, ChangeOptions, HistoryTimes, TopFunctionsOptions } from "@hearth/analysis";
+import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions } from "@hearth/analysis";
 import type { TimeGrid } from "@hearth/analysis/usage";
 
 import type { EncodedCells } from "./decode-cells.ts";
+
+/** A stored check or regression of a service, as JSON. */
+export interface KnownRecord {
+  readonly serviceName: string;
+  readonly profileTypeId: string;
+  readonly json: string;
+}
 
 /** Encoded `UsageReport` messages from the backends, and the grid that they share. */
 export interface UsageParts {
@@ -56,15 +63,11 @@ export type AnalysisTask =
       readonly usage: UsageParts;
       readonly maxValues: number;
     }
-  | {
-      readonly type: "changes";
-      readonly profileTypeId: string;
-      readonly usage: UsageParts;
-      readonly options: Omit<ChangeOptions, "grid" | "isGauge">;
-    };
+  | { readonly type: "findings"; readonly regressions: readonly KnownRecord[]; readonly nowMs: number };
 
 /** Returns the encoded inputs of a task. */
 export function analysisParts(task: AnalysisTask): readonly Uint8Array[] {
+  if (task.type === "findings") return [];
   if (task.type === "comparison")
     return [task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]);
   if ("reports" in task) return task.reports;

@@ -3,6 +3,8 @@ import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
+import { finishCheck, review } from "./findings-answers.ts";
+import type { ReviewTask } from "./findings-task.ts";
 
 interface AnalysisCall {
   readonly task: AnalysisTask;
@@ -17,3 +19,10 @@ export const analyze = workerTask(({ task, format, maxBytes }: AnalysisCall) => 
   const bytes = encodeAnalysis(task, format, new ResponseLimit(maxBytes));
   return transferring(bytes, [bytes.buffer]);
 });
+
+export const reviewChanges = workerTask(({ task, maxBytes }: { task: ReviewTask; maxBytes: number }) => {
+  const result = review(task, new ResponseLimit(maxBytes));
+  return transferring(result, [result.answer.buffer]);
+});
+
+export const check = workerTask(finishCheck);

@@ -9,6 +9,7 @@ import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
+import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
 
@@ -107,33 +108,54 @@ export class Merger implements AsyncDisposable {
   }
 
   /** Builds a response of `hearth.v1.AnalysisService`, always on a worker thread. */
-  async analysis(task: AnalysisTask, format: Encoding, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
-    const { clock, metrics } = this.#deps;
+  analysis(task: AnalysisTask, format: Encoding, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
     const parts = analysisParts(task);
-    // The UI cancels calls while the user types. Stopping a task means replacing its thread, so it
-    // is cheaper to let a small task finish.
-    const isLarge = parts.reduce((sum, part) => sum + part.length, 0) > CANCELED_ANALYSIS_BYTES;
-    using limit = deadline(this.#settings.queryTimeoutMs, clock, isLarge ? call.signal : undefined);
-    const startMs = clock.monotonicMs();
-    try {
-      return await this.#analysisPool.run(
-        "analyze",
-        { task, format, maxBytes: this.#settings.maxResponseBytes },
-        ownBuffers(parts),
-        limit.signal,
-        shareOf(call.tenants),
-      );
-    } catch (error) {
-      throw queryError(error, limit.signal);
-    } finally {
-      metrics.mergeSeconds.observe({ place: "worker" }, (clock.monotonicMs() - startMs) / 1000);
-    }
+    const input = { task, format, maxBytes: this.#settings.maxResponseBytes };
+    return this.#analyze(parts, call, (signal, share) =>
+      this.#analysisPool.run("analyze", input, ownBuffers(parts), signal, share),
+    );
+  }
+
+  /** Reviews the totals of services. They are copied, because a call may review them again. */
+  review(task: ReviewTask, call: MergeCall): Promise<Review> {
+    const input = { task, maxBytes: this.#settings.maxResponseBytes };
+    return this.#analyze(task.usage.reports, call, (signal, share) =>
+      this.#analysisPool.run("reviewChanges", input, [], signal, share),
+    );
+  }
+
+  /** Judges the profiles that a check for regressions has fetched. */
+  check(task: CheckTask, call: MergeCall): Promise<EncodedRecord> {
+    const parts = "cells" in task ? task.cells : [...task.inputs.a.cells, ...task.inputs.b.cells];
+    return this.#analyze(parts, call, (signal, share) =>
+      this.#analysisPool.run("check", task, ownBuffers(parts), signal, share),
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#analysisPool[Symbol.asyncDispose]();
     await this.#pool[Symbol.asyncDispose]();
     await this.#threads[Symbol.asyncDispose]();
+  }
+
+  async #analyze<Result>(
+    parts: readonly Uint8Array[],
+    call: MergeCall,
+    run: (signal: AbortSignal, share: ReturnType<typeof shareOf>) => Promise<Result>,
+  ): Promise<Result> {
+    const { clock, metrics } = this.#deps;
+    // The UI cancels calls while the user types. Stopping a task means replacing its thread, so it
+    // is cheaper to let a small task finish.
+    const isLarge = parts.reduce((sum, part) => sum + part.length, 0) > CANCELED_ANALYSIS_BYTES;
+    using limit = deadline(this.#settings.queryTimeoutMs, clock, isLarge ? call.signal : undefined);
+    const startMs = clock.monotonicMs();
+    try {
+      return await run(limit.signal, shareOf(call.tenants));
+    } catch (error) {
+      throw queryError(error, limit.signal);
+    } finally {
+      metrics.mergeSeconds.observe({ place: "worker" }, (clock.monotonicMs() - startMs) / 1000);
+    }
   }
 
   /**

@@ -1,6 +1,6 @@
 import { tenantDeletedMs } from "@hearth/block/deletions";
 import { parseTenantObjectKey, TENANTS_PREFIX } from "@hearth/object-store";
-import { isDeletedObject, removeOutdatedQueries } from "@hearth/tenant-config/store";
+import { isDeletedObject, removeOutdatedQueries, sweepFindings } from "@hearth/tenant-config/store";
 import { readCutoffs } from "./cutoff-record.ts";
 import type { DebugInfoRetentionDeps } from "./debug-info-retention.ts";
 import { wantedCutoffs } from "./retention.ts";
@@ -13,9 +13,9 @@ export interface TenantObjectRetentionDeps extends Omit<DebugInfoRetentionDeps, 
 }
 
 /**
- * Removes expired ad hoc profiles, everything that a deleted tenant has below `tenants/`, and
- * asynchronous results that may contain deleted profiles. The leader sweeps only once a day and
- * after each new deletion, so that an idle server sends few requests to the bucket.
+ * Removes expired ad hoc profiles, everything that a deleted tenant has below `tenants/`, and the
+ * findings and asynchronous results that may stem from deleted profiles. The leader sweeps only
+ * once a day and after each new deletion, so that an idle server sends few requests to the bucket.
  */
 export async function expireTenantObjectsUntil(
   deps: TenantObjectRetentionDeps,
@@ -48,6 +48,7 @@ async function sweep(
   signal: AbortSignal,
 ): Promise<void> {
   const applied = await readCutoffs(objectStore, signal);
+  const findingCutoffs = new Map<string, number>();
   for await (const entry of objectStore.list(TENANTS_PREFIX, {}, signal)) {
     const parsed = entry.type === "object" ? parseTenantObjectKey(entry.key) : undefined;
     if (entry.type !== "object" || parsed === undefined) continue;
@@ -57,12 +58,22 @@ async function sweep(
     // Ad hoc files must not expire before stored profiles do. When the retention cutoff jumps
     // ahead, it takes effect only a day later, so we also respect the cutoff that was really
     // applied.
-    const cutoffMs = folder === "ad-hoc" ? Math.min(wantedMs, applied?.get(tenant)?.cutoffMs ?? wantedMs) : 0;
+    const cutoffMs = Math.min(wantedMs, applied?.get(tenant)?.cutoffMs ?? wantedMs);
+    if (folder === "findings") {
+      findingCutoffs.set(tenant, cutoffMs);
+      continue;
+    }
     const deletedMs = tenantDeletedMs(deletionsOf(tenant));
     if (
-      entry.modifiedUnixMs < cutoffMs ||
+      (folder === "ad-hoc" && entry.modifiedUnixMs < cutoffMs) ||
       (await isDeletedObject(objectStore, { ...entry, folder }, deletedMs, signal))
     )
       await objectStore.delete(entry.key, signal);
   }
+  for (const [tenant, cutoffMs] of findingCutoffs)
+    await sweepFindings(
+      objectStore,
+      { tenant, cutoffMs, deletions: deletionsOf(tenant), nowMs: clock.nowMs() },
+      signal,
+    );
 }

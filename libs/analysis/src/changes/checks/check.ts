@@ -1,0 +1,103 @@
+/*
+ * The totals of profiles are cheap to read, but only their samples can tell code from load. A check
+ * is one read of samples. Checks are planned from the totals, run by the query frontend, and kept,
+ * so that the next plan asks only for those that are missing or out of date.
+ */
+import type { Finding } from "../../regressions/finding.ts";
+import type { CheckedFinding, ComparedSelection, Release } from "../change-report.ts";
+
+/** Identifies a check or a regression among those of one service and profile type. */
+export interface Topic {
+  readonly key: string;
+  /** When the change happened. Two plans may differ by a few minutes on this. */
+  readonly timeMs: number;
+}
+
+export interface Side extends ComparedSelection {
+  /** The version that the side selects. It is absent if the side selects all versions. */
+  readonly version?: string;
+  /** How many profiles the plan expected. If there are more later, they have arrived late. */
+  readonly profileCount: number;
+}
+
+/**
+ * Compares two selections:
+ * - `release`: a version with its predecessor.
+ * - `step`: the times before and after a change that came without a release.
+ * - `recovery`: the time before a regression with a later time, to see whether it still lasts.
+ */
+export interface Comparison extends Topic {
+  readonly type: "release" | "step" | "recovery";
+  readonly a: Side;
+  readonly b: Side;
+  readonly release?: Release;
+}
+
+/** Searches one version's profiles for times at which a function changed. */
+export interface Scan extends Topic {
+  readonly type: "scan";
+  readonly side: Side;
+  /** Earlier scans have covered the time from here to `side`. */
+  readonly coveredFromMs: number;
+  /** Before the scan has run, these are the cuts that earlier scans found. */
+  readonly cuts: readonly Cut[];
+}
+
+/** A time at which the code's proportions changed. */
+export interface Cut {
+  readonly timeMs: number;
+  readonly beforeEndMs: number;
+  readonly afterStartMs: number;
+  readonly isRise: boolean;
+  /** Set for a leak that was growing from the start. Side A is then only its first minutes. */
+  readonly beforeStartMs?: number;
+}
+
+export type Check = Comparison | Scan;
+
+export interface FinishedComparison extends Comparison {
+  readonly finding: Finding;
+}
+
+/** A slowdown or a leak. It is kept, because it may last longer than the time that a plan sees. */
+export interface Regression extends Topic {
+  readonly type: "regression";
+  readonly check: FinishedComparison;
+  /** When a rollback or a fix ended it, or 0. */
+  readonly endMs: number;
+  /** The service is known to have run until this time. */
+  readonly lastSeenMs: number;
+}
+
+/** What is kept between two plans. */
+export type CheckRecord = FinishedComparison | Scan | Regression;
+
+export interface Subject {
+  readonly serviceName: string;
+  readonly profileTypeId: string;
+}
+
+export interface DueCheck extends Subject {
+  readonly check: Check;
+  /** Whether the check looks at an earlier time than a kept one, which it must not replace. */
+  readonly isRetrospective: boolean;
+  /** Checks with a lower number should run first. */
+  readonly priority: number;
+}
+
+export function isRegression(finding: Finding | undefined): boolean {
+  return finding?.verdict === "slower" || finding?.verdict === "leak";
+}
+
+export function findingOf({ finding, a, b }: FinishedComparison): CheckedFinding {
+  const selection = ({ labelSelector, start, end }: Side): ComparedSelection => ({
+    labelSelector,
+    start,
+    end,
+  });
+  return { ...finding, a: selection(a), b: selection(b) };
+}
+
+export function lengthOf({ start, end }: Pick<Side, "start" | "end">): number {
+  return end - start;
+}

@@ -1,0 +1,137 @@
+/*
+ * A regression lasts as long as a version that has it is running. Whether a later version still has
+ * it, or whether it went away by itself, is decided by a comparison with the time before it began.
+ */
+import { MIN_SIDE_MS } from "../../regressions/compare-cells.ts";
+import type { Finding } from "../../regressions/finding.ts";
+import type { Run } from "../releases.ts";
+import type { CheckBook } from "./check-book.ts";
+import { type FinishedComparison, isRegression, lengthOf, type Side } from "./check.ts";
+import { fullLengthMs, measuredMsOf, sideFrom } from "./plan-comparisons.ts";
+import { HOUR_MS, sideOf } from "./service-history.ts";
+
+/** A leak is fixed only after the time in which it would have grown by this share of the heap. */
+const CLEAR_LEAK_GROWTH = 0.4;
+/** A regression without a release is compared with each of this many last full hours. */
+const FOLLOWED_HOURS = 6;
+
+/**
+ * Returns when a regression ended, or 0 if it is not known to have ended.
+ *
+ * @param others - the finished comparisons of the service's releases and steps.
+ */
+export function endOfRegression(
+  book: CheckBook,
+  regression: FinishedComparison,
+  others: readonly FinishedComparison[],
+): number {
+  const replacedMs = replacementTime(book, regression, others);
+  const later = others
+    .filter(({ type, timeMs }) => type === "step" && timeMs > regression.b.start && timeMs < replacedMs)
+    .filter(({ finding }) => !isRegression(finding))
+    // A healthy version that runs beside a slow canary says nothing about the canary.
+    .filter(({ b }) => !regression.release || (b.version !== undefined && b.version !== regression.a.version))
+    .map(({ timeMs, b }) => ({ timeMs, b }));
+  const recovery = [...later, ...(regression.release ? [] : lastHours(book, regression, replacedMs))]
+    .sort((x, y) => x.timeMs - y.timeMs)
+    .find(({ timeMs, b }) => isRecovered(book, regression, { name: timeMs, b, isComplete: false }));
+  const endMs = recovery?.timeMs ?? replacedMs;
+  return endMs === Infinity ? 0 : endMs;
+}
+
+/** Returns when the last version with the regression stopped, or Infinity. */
+function replacementTime(
+  book: CheckBook,
+  regression: FinishedComparison,
+  others: readonly FinishedComparison[],
+): number {
+  const { history } = book;
+  const { version } = regression.b;
+  const own = history.runs.findLast(
+    (run) =>
+      run.version === version && run.startMs < Math.max(regression.b.end, history.grid.startMs + HOUR_MS),
+  );
+  if (own?.isCurrent) return Infinity;
+  const affected = new Set([version]);
+  let endMs = own?.endMs ?? Math.max(regression.b.end, history.grid.startMs);
+  for (const run of history.runs) {
+    if (run === own || run.endMs <= endMs || !inherits(run)) continue;
+    if (run.version !== version) {
+      const b = sideFrom(history, run.version, { start: run.startMs, end: run.endMs });
+      const release = others.find((other) => other.type === "release" && other.b.version === run.version);
+      const isComplete = !run.isCurrent || lengthOf(b) >= fullLengthMs(history);
+      if (isRecovered(book, regression, { name: run.version, b, isComplete, own: release?.finding }))
+        continue;
+    }
+    if (run.isCurrent) return Infinity;
+    affected.add(run.version);
+    endMs = run.endMs;
+  }
+  return Math.min(endMs, history.endMs);
+
+  /** A version that replaced a healthy one is judged against that one, and blamed by itself. */
+  function inherits(run: Run): boolean {
+    if (regression.release && run.version === regression.a.version) return false;
+    const rollout = history.rollouts.find((each) => each.run === run);
+    return rollout ? affected.has(rollout.previous.version) : !regression.release || own === undefined;
+  }
+}
+
+function lastHours(
+  { history }: CheckBook,
+  regression: FinishedComparison,
+  untilMs: number,
+): { timeMs: number; b: Side }[] {
+  const lastMs = Math.floor(Math.min(history.endMs, untilMs) / HOUR_MS) * HOUR_MS;
+  const lengthMs = Math.ceil(neededMs(regression) / HOUR_MS) * HOUR_MS;
+  return Array.from({ length: FOLLOWED_HOURS }, (_, i) => lastMs - i * HOUR_MS - lengthMs)
+    .filter((start) => start >= Math.max(regression.b.start, history.grid.startMs))
+    .map((start) => ({
+      timeMs: start + lengthMs,
+      b: sideOf(history, undefined, { start, end: start + lengthMs }),
+    }));
+}
+
+interface Candidate {
+  /** Tells this candidate from the others of the same regression. */
+  readonly name: string | number;
+  readonly b: Side;
+  readonly isComplete: boolean;
+  /** The verdict on the candidate's own release. */
+  readonly own?: Finding | undefined;
+}
+
+function isRecovered(
+  book: CheckBook,
+  regression: FinishedComparison,
+  { name, b, isComplete, own }: Candidate,
+): boolean {
+  const minMs = neededMs(regression);
+  if (lengthOf(b) < minMs || measuredMsOf(book.history, b) < Math.max(MIN_SIDE_MS, minMs / 2)) return false;
+  const { key, timeMs, a } = regression;
+  const result = book.compare({
+    type: "recovery",
+    key: JSON.stringify(["recovery", key, name]),
+    timeMs,
+    a,
+    b,
+    isComplete,
+  });
+  return (
+    result !== undefined && lengthOf(result.b) >= minMs && !persists(regression.finding, result.finding, own)
+  );
+}
+
+function neededMs({ finding, b }: FinishedComparison): number {
+  if (finding.verdict !== "leak") return MIN_SIDE_MS;
+  return Math.max(MIN_SIDE_MS, lengthOf(b) * Math.min(1, CLEAR_LEAK_GROWTH / finding.change));
+}
+
+function persists(original: Finding, now: Finding, own: Finding | undefined): boolean {
+  if (now.verdict === "unclear" || now.verdict === "too_early") return true;
+  if (!isRegression(now) && now.verdict !== "mix") return false;
+  const names = new Set(original.causes.map(({ functionName }) => functionName));
+  if (now.causes.some(({ functionName }) => names.has(functionName))) return true;
+  // The function may have been renamed, unless the newer release has a regression of its own.
+  return now.verdict === original.verdict && now.change >= original.change / 2 && !isRegression(own);
+}

@@ -1,0 +1,23 @@
+import type { ServiceFinding } from "../change-report.ts";
+import { findingOf, type Regression, type Subject } from "./check.ts";
+import { MINUTE_MS } from "./service-history.ts";
+
+/** A service is gone after an hour without profiles. `lastSeenMs` is up to 15 minutes early. */
+const GONE_MS = 75 * MINUTE_MS;
+
+/** Describes kept regressions, newest first. The regressions of a service end when it is gone. */
+export function listFindings(
+  regressions: readonly (Subject & { readonly record: Regression })[],
+  nowMs: number,
+): ServiceFinding[] {
+  return regressions
+    .map(({ serviceName, profileTypeId, record: { timeMs, check, endMs, lastSeenMs } }) => ({
+      serviceName,
+      profileTypeId,
+      timeMs,
+      ...(check.release && { release: check.release }),
+      finding: findingOf(check),
+      endMs: endMs || (nowMs - lastSeenMs > GONE_MS ? Math.max(lastSeenMs, check.b.end) : 0),
+    }))
+    .sort((a, b) => b.timeMs - a.timeMs);
+}

@@ -1,0 +1,197 @@
+/*
+ * The results of a tenant's checks for regressions. They are derived from profiles, so each entry
+ * says which profiles it may stem from. Readers hide the entries that a later deletion touches, and
+ * the metastore's leader removes them from the bucket. The results themselves are opaque here, so
+ * that only the analysis thread has to parse them.
+ */
+import { type DeletionInForce, mayCover } from "@hearth/block/deletions";
+import {
+  documentKey,
+  documentPrefix,
+  ObjectNotFoundError,
+  type ObjectStore,
+  parseDocumentVersion,
+} from "@hearth/object-store";
+import { nextRound } from "@hearth/runtime";
+import { z } from "zod";
+
+import type { TenantDeletions } from "./tenant-deletions.ts";
+import { type TenantStoreDeps, VersionedDocument } from "./versioned-document.ts";
+
+const DAY_MS = 24 * 3_600_000;
+const MAX_CHECK_AGE_MS = 7 * DAY_MS;
+const MAX_REGRESSION_AGE_MS = 30 * DAY_MS;
+const MAX_BYTES = 3 * 2 ** 20;
+/** The size of an entry's field names, numbers and punctuation, rounded up. */
+const ENTRY_BYTES = 256;
+
+const entrySchema = z.object({
+  serviceName: z.string(),
+  profileTypeId: z.string(),
+  /** Unique within the service and profile type. */
+  id: z.string(),
+  /** A regression is kept longer than a check, and only the checks can be repeated at any time. */
+  isRegression: z.boolean(),
+  /** The profiles that the entry stems from lie within `[startMs, endMs]`. */
+  startMs: z.number(),
+  endMs: z.number(),
+  /** The entry respects all deletions up to this number. */
+  lastDeletion: z.number(),
+  createdMs: z.number(),
+  /** A hash of the setting for own code that the check used. */
+  ownCode: z.string(),
+  json: z.string(),
+});
+
+export type FindingEntry = Readonly<z.infer<typeof entrySchema>>;
+
+export interface StoredFindingsDeps extends TenantStoreDeps {
+  readonly tenantDeletions: TenantStoreDeps["tenantDeletions"] & Pick<TenantDeletions, "after">;
+}
+
+export class StoredFindings {
+  readonly #deps: StoredFindingsDeps;
+  readonly #document: VersionedDocument<FindingEntry>;
+
+  constructor(deps: StoredFindingsDeps) {
+    this.#deps = deps;
+    const limits = { maxBytes: MAX_BYTES + ENTRY_BYTES, keptVersions: 4 };
+    this.#document = new VersionedDocument("findings", entrySchema, deps, limits);
+  }
+
+  /** Returns the entries that have neither expired nor been deleted. */
+  async read(tenant: string, signal: AbortSignal): Promise<readonly FindingEntry[]> {
+    const nowMs = this.#deps.clock.nowMs();
+    const entries = await this.#document.read(tenant, signal);
+    return this.withoutDeleted(
+      [tenant],
+      entries.filter((entry) => !isTooOld(entry, nowMs)),
+      signal,
+    );
+  }
+
+  /** Drops the entries that may stem from profiles that one of the tenants has deleted since. */
+  async withoutDeleted<Entry extends FindingEntry>(
+    tenants: readonly string[],
+    entries: readonly Entry[],
+    signal: AbortSignal,
+  ): Promise<readonly Entry[]> {
+    if (entries.length === 0) return entries;
+    const number = entries.reduce((lowest, { lastDeletion }) => Math.min(lowest, lastDeletion), Infinity);
+    let kept = entries;
+    for await (const deletion of this.#deps.tenantDeletions.after(number, tenants, signal))
+      kept = kept.filter((entry) => !isDeletedBy(entry, deletion));
+    return kept;
+  }
+
+  /**
+   * Adds or replaces some entries, and removes others. If the entries exceed their limit in bytes,
+   * the checks of the oldest profiles go first.
+   */
+  async update(
+    tenant: string,
+    { put, remove }: { readonly put: readonly FindingEntry[]; readonly remove: readonly FindingEntry[] },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const nowMs = this.#deps.clock.nowMs();
+    const replaced = new Set([...put, ...remove].map(entryKey));
+    // The leader may already have swept the bucket for a deletion that came during the checks.
+    const added = await this.withoutDeleted([tenant], put, signal);
+    const change = (entries: readonly FindingEntry[]): FindingEntry[] =>
+      fitEntries([
+        ...added,
+        ...entries.filter((entry) => !replaced.has(entryKey(entry)) && !isTooOld(entry, nowMs)),
+      ]);
+    await this.#document.update(tenant, change, signal);
+  }
+}
+
+export function entryKey({
+  serviceName,
+  profileTypeId,
+  id,
+}: Pick<FindingEntry, "serviceName" | "profileTypeId" | "id">): string {
+  return `${profileTypeId} ${serviceName.length} ${serviceName}${id}`;
+}
+
+function entryBytes({ serviceName, profileTypeId, id, json }: FindingEntry): number {
+  return ENTRY_BYTES + Buffer.byteLength(JSON.stringify(serviceName + profileTypeId + id + json));
+}
+
+/** Keeps the regressions, and then the entries about the newest profiles, as long as they fit. */
+function fitEntries(entries: readonly FindingEntry[]): FindingEntry[] {
+  let bytes = 0;
+  return entries
+    .toSorted((a, b) => Number(b.isRegression) - Number(a.isRegression) || b.endMs - a.endMs)
+    .filter((entry) => (bytes += entryBytes(entry)) <= MAX_BYTES);
+}
+
+export interface FindingsSweep {
+  readonly tenant: string;
+  readonly deletions: readonly DeletionInForce[];
+  /** Profiles from before this time have expired. */
+  readonly cutoffMs: number;
+  readonly nowMs: number;
+}
+
+/**
+ * Removes every version of a tenant's findings that has a deleted or expired entry. The other
+ * entries of the newest version are first saved as a new version.
+ *
+ * @throws {ObjectExistsError} if a frontend wrote a version at the same time. Sweep again later.
+ */
+export async function sweepFindings(
+  bucket: ObjectStore,
+  sweep: FindingsSweep,
+  signal: AbortSignal,
+): Promise<void> {
+  const { tenant, deletions, cutoffMs, nowMs } = sweep;
+  const listed = await Array.fromAsync(bucket.list(documentPrefix(tenant, "findings"), {}, signal));
+  const versions = listed.flatMap((entry) =>
+    entry.type === "object" ? (parseDocumentVersion(entry.key) ?? []) : [],
+  );
+  for (const version of versions) {
+    const key = documentKey(tenant, "findings", version);
+    const document = await readDocument(bucket, key, signal);
+    let entries =
+      document?.entries.filter((entry) => entry.startMs >= cutoffMs && !isTooOld(entry, nowMs)) ?? [];
+    for (const deletion of deletions) {
+      entries = entries.filter((entry) => !isDeletedBy(entry, deletion));
+      await nextRound();
+    }
+    if (entries.length > 0 && entries.length === document?.entries.length) continue;
+    if (entries.length > 0 && version === versions.at(-1)) {
+      const bytes = Buffer.from(JSON.stringify({ ...document, entries }));
+      await bucket.put(documentKey(tenant, "findings", version + 1), bytes, { ifNoneMatch: "*" }, signal);
+    }
+    await bucket.delete(key, signal);
+  }
+}
+
+const documentSchema = z.object({
+  tenantDeletedMs: z.number(),
+  writeId: z.string(),
+  entries: z.array(entrySchema),
+});
+
+/** Returns undefined if the object is missing or damaged. */
+async function readDocument(bucket: ObjectStore, key: string, signal: AbortSignal) {
+  try {
+    return documentSchema.safeParse(JSON.parse(Buffer.from(await bucket.get(key, signal)).toString())).data;
+  } catch (error) {
+    if (error instanceof ObjectNotFoundError || error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+function isTooOld({ isRegression, createdMs }: FindingEntry, nowMs: number): boolean {
+  return nowMs - createdMs > (isRegression ? MAX_REGRESSION_AGE_MS : MAX_CHECK_AGE_MS);
+}
+
+function isDeletedBy(entry: FindingEntry, deletion: DeletionInForce): boolean {
+  if (deletion.number <= entry.lastDeletion) return false;
+  // The profile type rules nothing out, because a deletion may use a type's former name.
+  const valuesOf = (name: string): string[] | undefined =>
+    name === "service_name" ? [entry.serviceName] : undefined;
+  return mayCover(deletion, { startMs: entry.startMs, endMs: entry.endMs, valuesOf });
+}

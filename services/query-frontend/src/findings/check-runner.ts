@@ -1,0 +1,162 @@
+import { createHash } from "node:crypto";
+import type { DueCheck } from "@hearth/analysis";
+import { CanceledError } from "@hearth/errors";
+import { OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+import type { FindingEntry, StoredFindings } from "@hearth/tenant-config/store";
+
+import { AnswerWarnings } from "../answer-warnings.ts";
+import type { QueryFrontendMetrics } from "../metrics.ts";
+import type { QueryFrontend } from "../query-frontend.ts";
+import { runCheck } from "./run-check.ts";
+
+/** Calls with the same scope can use each other's results. */
+export interface CheckScope {
+  readonly tenants: readonly string[];
+  /** The matchers that narrow down a service's series. */
+  readonly matchers: readonly string[];
+}
+
+export interface CheckContext extends CheckScope {
+  readonly prefixes: readonly string[];
+  /** The number of the last deletion from before the call read anything. */
+  readonly lastDeletion: number;
+}
+
+export interface CheckResult extends FindingEntry {
+  /** Whether the result is complete, and about the latest time that has been checked. */
+  readonly isStorable: boolean;
+  /** Set if some profiles could not be read. */
+  readonly warning: string | undefined;
+}
+
+export interface CheckRunnerDeps {
+  readonly store: Pick<StoredFindings, "read" | "update" | "withoutDeleted">;
+  readonly lastDeletion: (tenants: readonly string[], signal: AbortSignal) => Promise<number>;
+  readonly metrics: QueryFrontendMetrics;
+  readonly logger: Logger;
+}
+
+export const CHECKS_PER_TENANT = 3;
+const CHECKS_PER_PROCESS = 8;
+const MEMORY_BYTES = 16 * 2 ** 20;
+const SCOPE_BYTES = 2 * 2 ** 20;
+/** The memory that a result takes besides its ID and its JSON. */
+const RESULT_BYTES = 400;
+const FAILURE_BYTES = 2 ** 20;
+const RETRY_AFTER_MS = 10 * 60_000;
+
+/**
+ * Runs checks, and shares the equal ones between calls. A check goes on if its caller stops
+ * waiting. Recent results stay in memory, which is the only place for those of a narrow selector or
+ * of several tenants.
+ */
+export class CheckRunner implements AsyncDisposable {
+  readonly deps: CheckRunnerDeps;
+  readonly #results = new RecentMap<string, readonly CheckResult[]>(MEMORY_BYTES);
+  readonly #failuresMs = new RecentMap<string, number>(FAILURE_BYTES);
+  readonly #running = new Map<string, Promise<CheckResult>>();
+  readonly #slots = new OwnerSemaphore({ perOwner: CHECKS_PER_TENANT, total: CHECKS_PER_PROCESS });
+  readonly #stop = new AbortController();
+
+  constructor(deps: CheckRunnerDeps) {
+    this.deps = deps;
+  }
+
+  /** Returns the results in memory, without those that may stem from deleted profiles. */
+  recent(scope: CheckScope, signal: AbortSignal): Promise<readonly CheckResult[]> {
+    return this.deps.store.withoutDeleted(scope.tenants, this.#results.get(scopeKey(scope)) ?? [], signal);
+  }
+
+  /** Drops results from memory once the bucket has them. */
+  drop(scope: CheckScope, stored: readonly CheckResult[]): void {
+    const dropped = new Set(stored);
+    this.#remember(scope, (results) => results.filter((result) => !dropped.has(result)));
+  }
+
+  hasFailedRecently(frontend: QueryFrontend, scope: CheckScope, due: DueCheck): boolean {
+    const failedMs = this.#failuresMs.peek(topicKey(scope, due)) ?? -Infinity;
+    return frontend.clock.monotonicMs() - failedMs < RETRY_AFTER_MS;
+  }
+
+  run(frontend: QueryFrontend, context: CheckContext, due: DueCheck): Promise<CheckResult> {
+    const key = hashOf([context, due.serviceName, due.profileTypeId, due.check]);
+    const running =
+      this.#running.get(key) ??
+      this.#slots
+        .run(context.tenants.join("|"), () => this.#run(frontend, context, due), this.#stop.signal)
+        .finally(() => this.#running.delete(key));
+    // All callers may have stopped waiting before the check fails.
+    running.catch(() => undefined);
+    this.#running.set(key, running);
+    return running;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort(new CanceledError("the query frontend is stopping"));
+    await Promise.allSettled(this.#running.values());
+  }
+
+  async #run(frontend: QueryFrontend, context: CheckContext, due: DueCheck): Promise<CheckResult> {
+    const { clock } = frontend;
+    const { tenants, prefixes, lastDeletion } = context;
+    const call = { tenants, signal: this.#stop.signal, warnings: new AnswerWarnings() };
+    const { type } = due.check;
+    try {
+      const record = await runCheck(frontend, due, prefixes, call);
+      const warning = call.warnings.header;
+      const result = {
+        ...record,
+        id: due.isRetrospective ? `${record.id} until ${record.endMs}` : record.id,
+        lastDeletion,
+        createdMs: clock.nowMs(),
+        ownCode: ownCodeHash(prefixes),
+        isStorable: !due.isRetrospective && warning === undefined,
+        warning,
+      };
+      this.#remember(context, (results) => [result, ...results.filter((other) => !isSame(other, result))]);
+      this.deps.metrics.checks.inc({ type, result: "success" });
+      return result;
+    } catch (error) {
+      throwIfAborted(this.#stop.signal);
+      this.#failuresMs.set(topicKey(context, due), clock.monotonicMs(), 0);
+      this.deps.metrics.checks.inc({ type, result: "failure" });
+      this.deps.logger.warn("a check for regressions failed", {
+        tenant: tenants.join("|"),
+        service: due.serviceName,
+        error,
+      });
+      throw error;
+    }
+  }
+
+  #remember(scope: CheckScope, change: (results: readonly CheckResult[]) => readonly CheckResult[]): void {
+    const key = scopeKey(scope);
+    let bytes = 0;
+    const kept = change(this.#results.peek(key) ?? []).filter(
+      ({ id, json }) => (bytes += 2 * (id.length + json.length) + RESULT_BYTES) <= SCOPE_BYTES,
+    );
+    this.#results.set(key, kept, Math.min(bytes, SCOPE_BYTES));
+  }
+}
+
+/** Tells results apart that were computed with different settings for own code. */
+export function ownCodeHash(prefixes: readonly string[]): string {
+  return prefixes.length === 0 ? "" : hashOf(prefixes.toSorted());
+}
+
+function isSame(a: FindingEntry, b: FindingEntry): boolean {
+  return a.id === b.id && a.serviceName === b.serviceName && a.profileTypeId === b.profileTypeId;
+}
+
+function scopeKey({ tenants, matchers }: CheckScope): string {
+  return hashOf([tenants, matchers]);
+}
+
+function topicKey(scope: CheckScope, { serviceName, profileTypeId, check }: DueCheck): string {
+  return hashOf([scopeKey(scope), serviceName, profileTypeId, check.key, check.timeMs]);
+}
+
+function hashOf(value: unknown): string {
+  return createHash("sha256").update(JSON.stringify(value)).digest("base64url").slice(0, 22);
+}

@@ -1,0 +1,165 @@
+import type { DueCheck } from "@hearth/analysis";
+import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
+import { entryKey, type FindingEntry } from "@hearth/tenant-config/store";
+
+import { fetchOwnCodePrefixes } from "../analysis/own-code-prefixes.ts";
+import type { Review, ReviewTask } from "../merge/findings-task.ts";
+import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { type CheckContext, type CheckResult, CHECKS_PER_TENANT, ownCodeHash } from "./check-runner.ts";
+
+/** The result of one check can make another one due: a scan, then its step, then a recovery. */
+const MAX_ROUNDS = 6;
+
+export interface CheckBudget {
+  readonly timeMs: number;
+  /** Whether checks that have failed recently are tried again. */
+  readonly retriesFailed: boolean;
+}
+
+interface Opening {
+  readonly context: CheckContext;
+  /** Undefined unless the call is about whole services of one tenant, and the bucket was read. */
+  readonly stored: readonly FindingEntry[] | undefined;
+  readonly recent: readonly CheckResult[];
+}
+
+/** Holds the results that one call knows, and adds to them by running the checks that are due. */
+export class CheckSession {
+  completedCount = 0;
+  readonly #frontend: QueryFrontend;
+  readonly #call: QueryCall;
+  readonly #opening: Opening;
+  readonly #ownCode: string;
+  readonly #known = new Map<string, FindingEntry | CheckResult>();
+  readonly #tried = new Set<string>();
+
+  /**
+   * Loads the known results. If the bucket cannot be read, the call only gets a warning.
+   *
+   * @param matchers - the matchers that narrow down a service's series.
+   */
+  static async open(
+    frontend: QueryFrontend,
+    matchers: readonly string[],
+    call: QueryCall,
+  ): Promise<CheckSession> {
+    const { tenants, signal } = call;
+    const { checks } = frontend;
+    const unreadable = (error: unknown): undefined => {
+      throwIfAborted(signal);
+      checks.deps.logger.warn("cannot read the stored findings", { tenant: tenants[0], error });
+      call.warnings.add("the stored findings cannot be read from the bucket");
+    };
+    const isShared = tenants.length === 1 && matchers.length === 0;
+    const [lastDeletion, prefixes, recent, stored] = await Promise.all([
+      checks.deps.lastDeletion(tenants, signal),
+      fetchOwnCodePrefixes(frontend, call),
+      checks.recent({ tenants, matchers }, signal),
+      isShared ? checks.deps.store.read(tenants[0]!, signal).catch(unreadable) : undefined,
+    ]);
+    return new CheckSession(
+      frontend,
+      { context: { tenants, matchers, prefixes, lastDeletion }, stored, recent },
+      call,
+    );
+  }
+
+  private constructor(frontend: QueryFrontend, opening: Opening, call: QueryCall) {
+    this.#frontend = frontend;
+    this.#call = call;
+    this.#opening = opening;
+    this.#ownCode = ownCodeHash(opening.context.prefixes);
+    for (const entry of [...(opening.stored ?? []), ...opening.recent]) {
+      // A regression outlives a change of the setting, so that it can be checked again.
+      if (entry.ownCode !== this.#ownCode && !entry.isRegression) continue;
+      const key = entryKey(entry);
+      if (entry.createdMs >= (this.#known.get(key)?.createdMs ?? 0)) this.#known.set(key, entry);
+    }
+  }
+
+  get isStored(): boolean {
+    return this.#opening.stored !== undefined;
+  }
+
+  review(task: Omit<ReviewTask, "known">): Promise<Review> {
+    const { serviceName: only } = task.options;
+    const entries = [...this.#known.values()].filter(
+      ({ serviceName }) => only === "" || serviceName === only,
+    );
+    for (const entry of entries)
+      if ("warning" in entry && entry.warning) this.#call.warnings.add(entry.warning);
+    const known = entries.map(({ serviceName, profileTypeId, json }) => ({
+      serviceName,
+      profileTypeId,
+      json,
+    }));
+    return this.#frontend.merger.review({ ...task, known }, this.#call);
+  }
+
+  /** Runs the due checks and reviews again, until nothing more can run or the time is up. */
+  async complete(task: Omit<ReviewTask, "known">, first: Review, budget: CheckBudget): Promise<Review> {
+    using limit = deadline(budget.timeMs, this.#frontend.clock, this.#call.signal);
+    let review = first;
+    for (let round = 0; round < MAX_ROUNDS && !limit.signal.aborted; round++) {
+      const before = this.completedCount;
+      const queue = review.due.filter((due) => budget.retriesFailed || !this.hasFailed(due)).values();
+      await Promise.all(Array.from({ length: CHECKS_PER_TENANT }, () => this.#work(queue, limit.signal)));
+      throwIfAborted(this.#call.signal);
+      if (this.completedCount === before) break;
+      review = await this.review(task);
+    }
+    if (review.due.some((due) => this.hasFailed(due)))
+      this.#call.warnings.add(
+        "some checks for regressions failed, so findings may be missing; see the query frontend's log",
+      );
+    return review;
+  }
+
+  hasFailed(due: DueCheck): boolean {
+    return this.#frontend.checks.hasFailedRecently(this.#frontend, this.#opening.context, due);
+  }
+
+  /** Stores the new results, and replaces the regressions of the given services. */
+  async save(regressions: Review["regressions"] = []): Promise<void> {
+    const { context, stored } = this.#opening;
+    if (!stored) return;
+    const results = [...this.#known.values()]
+      .filter((entry) => "isStorable" in entry)
+      .filter(({ isStorable }) => isStorable);
+    const put: FindingEntry[] = results.map(({ isStorable: _, warning: __, ...entry }) => entry);
+    const remove: FindingEntry[] = [];
+    const byService = Map.groupBy(
+      stored.filter(({ isRegression }) => isRegression),
+      ({ serviceName }) => serviceName,
+    );
+    for (const { serviceName, profileTypeId, records } of regressions) {
+      const old = (byService.get(serviceName) ?? []).filter((entry) => entry.profileTypeId === profileTypeId);
+      remove.push(...old.filter(({ id }) => !records.some((record) => record.id === id)));
+      for (const record of records) {
+        const before = old.find(({ id }) => id === record.id);
+        if (before?.json === record.json) continue;
+        const createdMs = before?.createdMs ?? this.#frontend.clock.nowMs();
+        put.push({ ...record, lastDeletion: context.lastDeletion, createdMs, ownCode: this.#ownCode });
+      }
+    }
+    if (put.length + remove.length === 0) return;
+    const { checks } = this.#frontend;
+    await checks.deps.store.update(context.tenants[0]!, { put, remove }, this.#call.signal);
+    checks.drop(context, results);
+  }
+
+  /** Takes checks from a queue that several workers share. A failed check simply stays due. */
+  async #work(queue: Iterable<DueCheck>, signal: AbortSignal): Promise<void> {
+    for (const due of queue) {
+      if (signal.aborted) return;
+      const key = JSON.stringify([due.serviceName, due.profileTypeId, due.check]);
+      if (this.#tried.has(key)) continue;
+      this.#tried.add(key);
+      const running = this.#frontend.checks.run(this.#frontend, this.#opening.context, due);
+      const result = await untilAborted(running, signal).catch(() => undefined);
+      if (!result) continue;
+      this.#known.set(entryKey(result), result);
+      this.completedCount++;
+    }
+  }
+}

@@ -1,0 +1,111 @@
+import { type TimeGrid, VERSION_LABELS } from "@hearth/analysis/usage";
+import { formatProfileType, isClassicLabelName } from "@hearth/labels";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import type { ListChangesRequest } from "@hearth/proto/hearth/v1";
+
+import { halfOpenRange, type UsageQuery } from "../analysis/usage-query.ts";
+import type { ReviewTask } from "../merge/findings-task.ts";
+import type { MergeCall } from "../merge/merger.ts";
+import type { QueryFrontend } from "../query-frontend.ts";
+import {
+  labelMatchers,
+  type Matcher,
+  parseProfileType,
+  PROFILE_TYPE_LABEL,
+  SERVICE_NAME_LABEL,
+} from "../request/selectors.ts";
+
+export interface ChangesRequest extends Partial<Omit<ListChangesRequest, "$typeName" | "$unknown">> {
+  /** Without a profile type, the request covers the live heap as well as CPU time. */
+  readonly includesHeap?: boolean;
+}
+
+export interface ReviewPlan {
+  readonly query: UsageQuery;
+  readonly options: Omit<ReviewTask["options"], "scanIntervalMs">;
+}
+
+const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
+const ANY_CPU = "[^:]*:cpu:nanoseconds:.*";
+const ANY_HEAP = "[^:]*:inuse_space:bytes:.*";
+const MINUTE_MS = 60_000;
+const DEFAULT_PERIOD_MS = 180 * MINUTE_MS;
+const MAX_PERIOD_STEPS = 360;
+const STEP_MINUTES = [1, 2, 4, 10, 30];
+
+const OPERATORS: Readonly<Partial<Record<MatchType, string>>> = {
+  [MatchType.EQUAL]: "=",
+  [MatchType.NOT_EQUAL]: "!=",
+  [MatchType.REGEX]: "=~",
+  [MatchType.NOT_REGEX]: "!~",
+};
+
+/**
+ * Plans the query for the totals, which cover the requested period and the history before it. The
+ * query length limit applies to the period and to the history separately. For a short period, we
+ * fetch as much data as for the default period, so that zooming in does not alter the events.
+ */
+export function planReview(frontend: QueryFrontend, request: ChangesRequest, call: MergeCall): ReviewPlan {
+  const { maxQueryLengthMs, maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
+  const nowMs = Math.floor(frontend.clock.nowMs());
+  const chosenType = request.profileTypeId && formatProfileType(parseProfileType(request.profileTypeId));
+  const selected = labelMatchers([request.labelSelector || "{}"], "parsing label selector");
+  const types = chosenType
+    ? { type: MatchType.EQUAL, value: chosenType }
+    : { type: MatchType.REGEX, value: request.includesHeap ? `${ANY_CPU}|${ANY_HEAP}` : ANY_CPU };
+  const defaultPeriodMs = Math.min(DEFAULT_PERIOD_MS, maxQueryLengthMs || Infinity);
+  const end = request.end || BigInt(nowMs);
+  const period = halfOpenRange(
+    frontend,
+    { start: request.start || end - BigInt(defaultPeriodMs), end },
+    call,
+  );
+  const { grid, periodSteps } = planGrid(period ?? { startMs: nowMs, endMs: nowMs }, defaultPeriodMs);
+  const oldestMs = maxQueryLookbackMs > 0 ? nowMs - maxQueryLookbackMs : -Number.MAX_SAFE_INTEGER;
+  const { serviceName = "", includePoints = false, maxServices = 0 } = request;
+  return {
+    query: {
+      range: period && { ...period, startMs: Math.max(grid.startMs, oldestMs) },
+      matchers: [...selected, { name: PROFILE_TYPE_LABEL, ...types }],
+      grid,
+      groupBy: [SERVICE_NAME_LABEL, ...VERSION_LABELS, ...(chosenType ? [] : [PROFILE_TYPE_LABEL])],
+    },
+    options: {
+      periodSteps,
+      endMs: (period?.endMs ?? nowMs) + 1,
+      profileTypeId: chosenType || CPU,
+      matchers: selected.filter(narrowsService).map(formatMatcher).sort(),
+      serviceName,
+      includePoints,
+      maxServices,
+    },
+  };
+}
+
+function narrowsService({ name }: Matcher): boolean {
+  return name !== SERVICE_NAME_LABEL && name !== PROFILE_TYPE_LABEL;
+}
+
+function formatMatcher({ name = "", type = MatchType.EQUAL, value = "" }: Matcher): string {
+  return `${isClassicLabelName(name) ? name : JSON.stringify(name)}${OPERATORS[type]}${JSON.stringify(value)}`;
+}
+
+/**
+ * Chooses the time steps. They start at multiples of the step length, so that an event's reported
+ * values stay the same when the query is repeated later.
+ */
+function planGrid(
+  { startMs, endMs }: { startMs: number; endMs: number },
+  minPeriodMs: number,
+): { grid: TimeGrid; periodSteps: number } {
+  const lengthMs = endMs + 1 - startMs;
+  const minMinutes = lengthMs / MAX_PERIOD_STEPS / MINUTE_MS;
+  const stepMs =
+    MINUTE_MS * (STEP_MINUTES.find((minutes) => minutes >= minMinutes) ?? 60 * Math.ceil(minMinutes / 60));
+  const periodSteps = Math.ceil(lengthMs / stepMs);
+  const stepCount = 2 * Math.max(periodSteps, Math.ceil(minPeriodMs / stepMs));
+  return {
+    grid: { startMs: (Math.floor(endMs / stepMs) + 1 - stepCount) * stepMs, stepMs, stepCount },
+    periodSteps,
+  };
+}

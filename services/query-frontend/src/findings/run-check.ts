@@ -1,0 +1,43 @@
+import type { DueCheck, Side } from "@hearth/analysis";
+import { cellStepMs, ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { isGauge } from "@hearth/analysis/usage";
+
+import { fetchComparison } from "../analysis/comparison-query.ts";
+import { type CellSelection, fetchCells } from "../fetch/cells-query.ts";
+import type { EncodedRecord } from "../merge/findings-task.ts";
+import type { MergeCall } from "../merge/merger.ts";
+import type { QueryFrontend } from "../query-frontend.ts";
+import { profileSelection } from "../request/selectors.ts";
+
+const SCAN_STEP_MS = 5 * 60_000;
+
+/**
+ * Fetches the profiles of a check, and judges them in the analysis thread. A check reads a few
+ * hours of one service, so the limit on the length of queries does not apply.
+ */
+export async function runCheck(
+  frontend: QueryFrontend,
+  { serviceName, profileTypeId, check }: DueCheck,
+  prefixes: readonly string[],
+  call: MergeCall,
+): Promise<EncodedRecord> {
+  const { maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
+  const oldestMs = maxQueryLookbackMs > 0 ? frontend.clock.nowMs() - maxQueryLookbackMs : -Infinity;
+  const selectionOf = ({ labelSelector, start, end }: Side): CellSelection => ({
+    matchers: profileSelection(profileTypeId, labelSelector).matchers,
+    range: end > oldestMs ? { startMs: Math.max(start, oldestMs), endMs: end - 1 } : undefined,
+  });
+  const task = { serviceName, profileTypeId, prefixes };
+  if (check.type === "scan") {
+    const { side } = check;
+    const stepMs = isGauge(profileTypeId) ? cellStepMs(side.end - side.start, true) : SCAN_STEP_MS;
+    const layout = { optionalGroupBy: ENDPOINT_LABELS, bySlot: true, stepMs };
+    const cells = await fetchCells(frontend, selectionOf(side), layout, call);
+    return frontend.merger.check({ ...task, check, cells }, call);
+  }
+  const query = { profileTypeId, a: selectionOf(check.a), b: selectionOf(check.b) };
+  return frontend.merger.check(
+    { ...task, check, inputs: await fetchComparison(frontend, query, call) },
+    call,
+  );
+}

@@ -1,0 +1,76 @@
+import {
+  type CheckRecord,
+  compareProfiles,
+  NO_SAMPLES,
+  finishScan,
+  isGauge,
+  reportChanges,
+  type Subject,
+} from "@hearth/analysis";
+import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
+import type { ResponseLimit } from "@hearth/runtime";
+
+import { encodeResult } from "./analysis-answers.ts";
+import { decodeCells } from "./decode-cells.ts";
+import { decodeComparison } from "./decode-comparison.ts";
+import { decodeUsage } from "./decode-usage.ts";
+import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
+
+/** Limits the message to the main thread. No call has the time to run more checks than this. */
+const MAX_DUE_CHECKS = 1000;
+
+export function review({ usage, options, known, format }: ReviewTask, limit: ResponseLimit): Review {
+  const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
+  const recordsOf = ({ serviceName, profileTypeId }: Subject): CheckRecord[] =>
+    (byService.get(serviceName) ?? [])
+      .filter((entry) => entry.profileTypeId === profileTypeId)
+      .map(({ json }) => JSON.parse(json) as CheckRecord);
+  const { report, due, regressions } = reportChanges(
+    decodeUsage(usage).groups,
+    { ...options, grid: usage.grid },
+    recordsOf,
+  );
+  const changed = format
+    ? []
+    : regressions.filter((each) => each.records.length > 0 || byService.has(each.serviceName));
+  return {
+    answer: format ? encodeResult(ListChangesResponseSchema, report, format, limit) : new Uint8Array(),
+    due: due.slice(0, MAX_DUE_CHECKS),
+    dueCount: due.length,
+    serviceCount: new Set(regressions.map(({ serviceName }) => serviceName)).size,
+    regressions: changed.map(({ records, ...subject }) => ({
+      ...subject,
+      records: records.map((record) => encodeRecord(subject, record)),
+    })),
+  };
+}
+
+export function finishCheck(task: CheckTask): EncodedRecord {
+  const { profileTypeId, prefixes } = task;
+  if ("cells" in task) {
+    const options = { profileTypeId, prefixes, isGauge: isGauge(profileTypeId) };
+    return encodeRecord(task, finishScan(task.check, decodeCells(task.cells), options));
+  }
+  // This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers.
+  const options = {
+    profileTypeId,
+    prefixes,
+    version: task.check.release?.version,
+    omitGraph: true,
+    maxRows: 1,
+  };
+  const { finding = NO_SAMPLES } = compareProfiles(decodeComparison(task.inputs), options);
+  return encodeRecord(task, { ...task.check, finding });
+}
+
+function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckRecord): EncodedRecord {
+  const isRegression = record.type === "regression";
+  const id = `${isRegression ? "regression " : ""}${record.key} ${record.timeMs}`;
+  return { serviceName, profileTypeId, id, isRegression, ...extentOf(record), json: JSON.stringify(record) };
+}
+
+function extentOf(record: CheckRecord): { startMs: number; endMs: number } {
+  if (record.type === "scan") return { startMs: record.coveredFromMs, endMs: record.side.end };
+  const { a, b } = record.type === "regression" ? record.check : record;
+  return { startMs: a.start, endMs: b.end };
+}

@@ -1,0 +1,33 @@
+import type { ChangeOptions, DueCheck, PlannedComparison, Scan, Subject } from "@hearth/analysis";
+import type { Encoding } from "@hearth/runtime";
+import type { FindingEntry } from "@hearth/tenant-config/store";
+
+import type { ComparisonInputs, KnownRecord, UsageParts } from "./analysis-task.ts";
+import type { EncodedCells } from "./decode-cells.ts";
+
+/** The part of a stored entry that the analysis thread writes and reads. */
+export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "ownCode">;
+
+/** Plans the checks of all services, and reports on them as far as the results are known. */
+export interface ReviewTask {
+  readonly usage: UsageParts;
+  readonly options: Omit<ChangeOptions, "grid">;
+  readonly known: readonly KnownRecord[];
+  /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
+  readonly format: Encoding | undefined;
+}
+
+export interface Review {
+  readonly answer: Uint8Array<ArrayBuffer>;
+  /** The most urgent of the checks that are due, and the number of all of them. */
+  readonly due: readonly DueCheck[];
+  readonly dueCount: number;
+  readonly serviceCount: number;
+  readonly regressions: readonly (Subject & { readonly records: readonly EncodedRecord[] })[];
+}
+
+/** The profiles that a check has fetched. */
+export type CheckTask = Subject & { readonly prefixes: readonly string[] } & (
+    | { readonly check: PlannedComparison; readonly inputs: ComparisonInputs }
+    | { readonly check: Scan; readonly cells: EncodedCells }
+  );

@@ -1,0 +1,77 @@
+import { buildPprof } from "@hearth/testing";
+
+import type { Tenant } from "../deletion/deletion-client.ts";
+
+export const MINUTE_MS = 60_000;
+
+/** What one pod does in one minute. */
+export interface PodMinute {
+  readonly version?: string;
+  /** The milliseconds of CPU time, or the kilobytes of heap, of each `;`-separated stack. */
+  readonly costs: Readonly<Record<string, number>>;
+}
+
+export interface History {
+  readonly service: string;
+  /** The history's minutes are `[fromMinute, toMinute)`, counted from `startMs`. */
+  readonly startMs: number;
+  readonly fromMinute?: number;
+  readonly toMinute: number;
+  readonly podCount?: number;
+  readonly type?: keyof typeof TYPES;
+  readonly at: (minute: number, pod: number) => PodMinute;
+}
+
+const TYPES = {
+  cpu: { name: "process_cpu", sample: ["cpu", "nanoseconds"], period: ["cpu", "nanoseconds"], unit: 1e6 },
+  node: { name: "process_cpu", sample: ["cpu", "nanoseconds"], period: ["wall", "nanoseconds"], unit: 1e6 },
+  heap: { name: "memory", sample: ["inuse_space", "bytes"], period: ["space", "bytes"], unit: 1024 },
+} as const;
+
+export const USUAL = { parse: 3000, price: 1000, rank: 2000, render: 4000 };
+export const SLOW = { ...USUAL, price: 4000 };
+
+/** Pushes one profile per pod and minute. */
+export async function pushHistory(tenant: Tenant, history: History): Promise<void> {
+  const { service, startMs, fromMinute = 0, toMinute, podCount = 1, at } = history;
+  const { name, sample, period, unit } = TYPES[history.type ?? "cpu"];
+  const series = [];
+  for (let minute = fromMinute; minute < toMinute; minute++) {
+    for (let pod = 0; pod < podCount; pod++) {
+      const { version, costs } = at(minute, pod);
+      const profile = buildPprof({
+        sampleTypes: [sample],
+        periodType: period,
+        period: 1,
+        timeNanos: BigInt(startMs + minute * MINUTE_MS) * 1_000_000n,
+        samples: Object.entries(costs).map(([stack, cost]) => ({
+          stack: ["main", ...stack.split(";")]
+            .reverse()
+            .map((frame) => ({ name: `main.${frame}`, file: `/app/${frame}.go`, line: 7 })),
+          values: [Math.round(cost * unit)],
+        })),
+      });
+      const labels = {
+        __name__: name,
+        service_name: service,
+        pod: `pod-${pod}`,
+        ...(version && { version }),
+      };
+      series.push({
+        labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
+        samples: [{ rawProfile: Buffer.from(profile).toString("base64") }],
+      });
+    }
+  }
+  await tenant.call("push.v1.PusherService/Push", { series });
+}
+
+/** Pushes 40 minutes up to now, in the middle of which version 2 becomes 30% slower. */
+export function pushSlowRelease(tenant: Tenant, service: string): Promise<void> {
+  return pushHistory(tenant, {
+    service,
+    startMs: Date.now() - 41 * MINUTE_MS,
+    toMinute: 40,
+    at: (minute) => (minute < 20 ? { version: "1", costs: USUAL } : { version: "2", costs: SLOW }),
+  });
+}

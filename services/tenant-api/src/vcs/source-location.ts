@@ -82,8 +82,14 @@ function suffixesOf(path: string): string[] {
   return folders.map((_, start) => folders.slice(start).join("/"));
 }
 
-/** Derives paths from the class name, because Java profiles have at most a bare file name. */
+/**
+ * Derives paths from the class name, because Java profiles have at most a bare file name.
+ * `GetLineCosts` puts the folders of the package before that name, but not the source root.
+ */
 function javaPaths(path: string, functionName: string): string[] | undefined {
+  const [, folders, extension] = /^(.+\/)[^/]+\.(java|kt)$/.exec(path) ?? [];
+  if (folders !== undefined && functionName.replaceAll(".", "/").startsWith(folders))
+    return [`src/main/${extension === "kt" ? "kotlin" : "java"}/`, "src/", ""].map((root) => root + path);
   if (!/^(?:[^/]+\.java)?$/.test(path) || !functionName.includes(".")) return undefined;
   const [outerClass = ""] = functionName.slice(0, functionName.lastIndexOf(".")).split("$");
   return ["src/main/java/", "src/", ""].map((root) => `${root}${outerClass.replaceAll(".", "/")}.java`);

@@ -46,6 +46,10 @@ describe("the source code service", () => {
       { localPath: "", functionName: "com/acme/Cart$Item.add" },
       "acme/shop/v1/src/main/java/com/acme/Cart.java",
     ],
+    [
+      { localPath: "com/acme/Cart.java", functionName: "com/acme/Cart.add" },
+      "acme/shop/v1/src/main/java/com/acme/Cart.java",
+    ],
   ])("finds %j without signing in", async (request, path) => {
     const { client } = setUp({ [`${RAW}/${path}`]: () => new Response("code") });
     const headers = { cookie: "pyroscope_git_session=cHVibGlj" };

@@ -9,9 +9,11 @@ import { startRouter } from "./address/router.ts";
 import { App } from "./app/app.tsx";
 import { startTheme } from "./browser/theme.ts";
 import { acceptDroppedFiles } from "./file/open-file.ts";
+import { returnFromGitHub } from "./lines/github-return.ts";
 import { advanceNowBetweenViews } from "./time/use-time-range.ts";
 
 startTheme();
+returnFromGitHub();
 startRouter();
 advanceNowBetweenViews();
 acceptDroppedFiles();

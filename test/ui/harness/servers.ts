@@ -13,6 +13,7 @@ import { temporaryFolder } from "../../support/temporary-folder.ts";
 export const NOW_UNIX_MS = Date.parse("2026-03-10T19:00:00Z");
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
+const PRELOADS = ["shifted-clock.mjs", "fake-github.mjs"];
 
 export interface TestServer extends AsyncDisposable {
   readonly url: string;
@@ -35,7 +36,9 @@ export async function startServer(
     dir: folder.path,
     flags: [...BACKFILL_FLAGS, ...flags],
     env: {
-      NODE_OPTIONS: `--import=${pathToFileURL(join(import.meta.dirname, "shifted-clock.mjs")).href}`,
+      NODE_OPTIONS: PRELOADS.map(
+        (name) => `--import=${pathToFileURL(join(import.meta.dirname, name)).href}`,
+      ).join(" "),
       CLOCK_SHIFT_MS: String(clockUnixMs - Date.now()),
     },
   });

@@ -1,4 +1,4 @@
-export type View = "services" | "service" | "compare" | "file" | "status";
+export type View = "services" | "service" | "functions" | "compare" | "file" | "status";
 
 /** URL parameters to write. An empty or undefined value removes the parameter. */
 export type Params = Readonly<Record<string, string | number | undefined>>;
@@ -15,6 +15,7 @@ export interface Address {
 export const VIEW_PATHS: Readonly<Record<View, string>> = {
   services: "",
   service: "service",
+  functions: "functions",
   compare: "compare",
   file: "file",
   status: "status",

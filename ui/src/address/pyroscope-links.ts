@@ -1,4 +1,5 @@
 import { formatFilters, parseFilters } from "../selection/filters.ts";
+import { findId, SPAN_LABELS } from "../selection/sample-ids.ts";
 import { formatAddress, type Address } from "./address.ts";
 
 /** The paths of Pyroscope's own pages, which bookmarks and dashboards may still link to. */
@@ -12,7 +13,11 @@ export function translatePyroscopeLink(path: string, { get }: Address): string |
     const { service, type, filters } = splitQuery(get("query"));
     return service
       ? formatAddress("service", { service, type, q: filters, by: get("groupBy"), ...time })
-      : formatAddress("services", { type, ...time });
+      : formatAddress("services", {
+          type,
+          find: findId(parseFilters(filters).filters, SPAN_LABELS)?.value,
+          ...time,
+        });
   }
   const left = splitQuery(get("leftQuery", get("query")));
   return formatAddress("compare", {

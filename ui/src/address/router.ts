@@ -1,6 +1,7 @@
 import { Store, useStore } from "../browser/store.ts";
 import { formatAddress, parseAddress, viewAt, type Address, type Params, type View } from "./address.ts";
 import { translatePyroscopeLink } from "./pyroscope-links.ts";
+import { translateSpanLink } from "./span-links.ts";
 
 export interface NavigateOptions {
   /** Replaces the current history entry instead of adding one. Use it for typing and sorting. */
@@ -16,6 +17,8 @@ export function startRouter(): void {
   const path = relativePath(location);
   const translated = translatePyroscopeLink(path, parseAddress(path, location.search));
   if (translated) history.replaceState(null, "", translated);
+  const spanLink = translateSpanLink(parseAddress(relativePath(location), location.search));
+  if (spanLink) history.replaceState(null, "", spanLink);
   readLocation();
 }
 

@@ -2,7 +2,7 @@ import type { MessageShape } from "@bufbuild/protobuf";
 import type { ChangeReport, Comparison, LabelTotalsReport, ProfileAnalysis } from "@hearth/analysis";
 import type { AnalysisService } from "@hearth/proto/hearth/v1";
 
-import { createClient } from "./client.ts";
+import { createClient, type Client } from "./client.ts";
 import type { RequestJson } from "./json.ts";
 
 /**
@@ -22,4 +22,7 @@ type AnalysisClient = <Method extends keyof Responses>(
   signal?: AbortSignal,
 ) => Promise<Responses[Method]>;
 
-export const analysis = createClient("hearth.v1.AnalysisService") as unknown as AnalysisClient;
+/** The service's other methods are called like those of any service. */
+export const analysisService: Client<typeof AnalysisService> = createClient("hearth.v1.AnalysisService");
+
+export const analysis = analysisService as unknown as AnalysisClient;

@@ -4,6 +4,7 @@ import { linkTo, linkWith, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
 import { invalidateQueries } from "../api/use-query.ts";
+import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { toggleTheme, useTheme } from "../browser/theme.ts";
 import { Icon, IconButton } from "../controls/icon.tsx";
@@ -15,7 +16,7 @@ import { ShortcutHelp } from "./shortcut-help.tsx";
 import { TenantButton } from "./tenant.tsx";
 import { VIEWS } from "./views.ts";
 
-const TABS = ["services", "compare", "file", "status"] as const;
+const TABS = ["services", "functions", "compare", "file", "status"] as const;
 
 /** The parameters that give the two sides of a comparison their own times. */
 const SIDE_TIMES = ["afrom", "ato", "bfrom", "bto"];
@@ -26,6 +27,7 @@ export function Header(): VNode {
   const hasTime = VIEWS[view].usesTimeRange && hasProfiles;
   const sidesHaveTimes = view === "compare" && SIDE_TIMES.every((name) => get(name));
   const currentTab = view === "service" ? "services" : view;
+  const isPhone = useIsPhone();
   const compared = { service: get("service"), type: get("type") };
   return (
     <header class="top">
@@ -40,7 +42,7 @@ export function Header(): VNode {
             href={linkTo(tab, tab === "compare" ? compared : {})}
             aria-current={tab === currentTab ? "page" : undefined}
           >
-            {VIEWS[tab].title}
+            {tab === "file" && isPhone ? "File" : VIEWS[tab].title}
           </a>
         ))}
       </nav>

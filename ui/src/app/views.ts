@@ -14,6 +14,7 @@ export interface ViewDefinition {
 
 const ServiceView = onDemand(async () => (await import("../service/service-view.tsx")).ServiceView);
 const CompareView = onDemand(async () => (await import("../compare/compare-view.tsx")).CompareView);
+const FunctionsView = onDemand(async () => (await import("../functions/functions-view.tsx")).FunctionsView);
 const FileView = onDemand(async () => (await import("../file/file-view.tsx")).FileView);
 const ServerView = onDemand(async () => (await import("../server/server-view.tsx")).ServerView);
 
@@ -26,6 +27,7 @@ export function preloadCommonViews(): void {
 export const VIEWS: Readonly<Record<View, ViewDefinition>> = {
   services: { title: "Services", component: ServicesView, usesTimeRange: true, fillsWindow: false },
   service: { title: "Service", component: ServiceView, usesTimeRange: true, fillsWindow: true },
+  functions: { title: "Functions", component: FunctionsView, usesTimeRange: true, fillsWindow: false },
   compare: { title: "Compare", component: CompareView, usesTimeRange: true, fillsWindow: true },
   file: { title: "Open a file", component: FileView, usesTimeRange: false, fillsWindow: true },
   status: { title: "Server", component: ServerView, usesTimeRange: false, fillsWindow: false },

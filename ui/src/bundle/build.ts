@@ -24,6 +24,7 @@ const OTHER_ENTRY_POINTS = [
 const VIEW_MODULES: Readonly<Record<View, string | undefined>> = {
   services: undefined,
   service: "src/service/service-view.tsx",
+  functions: "src/functions/functions-view.tsx",
   compare: "src/compare/compare-view.tsx",
   file: "src/file/file-view.tsx",
   status: "src/server/server-view.tsx",

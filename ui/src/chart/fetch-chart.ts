@@ -1,6 +1,7 @@
 import { VERSION_LABELS, type TimeGrid } from "@hearth/analysis";
 
 import { querier } from "../api/client.ts";
+import { NO_VALUE } from "../format/names.ts";
 import { profileType } from "../format/profile-types.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";
 import { gridFor } from "./grid.ts";
@@ -19,9 +20,6 @@ import {
  * versions by their age, so for those we fetch many more series than the chart shows.
  */
 const MAX_CANDIDATES = 100;
-
-/** The name that is shown for profiles that lack a label. */
-export const NO_VALUE = "(not set)";
 
 export interface ChartRequest {
   readonly selection: Selection;

@@ -24,6 +24,10 @@ export interface ChartData {
   readonly series: readonly Series[];
   /** The level of all series together. For a gauge, this is the mean per instance. */
   readonly overall: readonly number[];
+  /** The level of all stacks, if the chart shows only some of them. */
+  readonly whole?: readonly number[];
+  /** If true, the series are stacked even for a gauge, because they are parts of each snapshot. */
+  readonly addsUp?: boolean;
 }
 
 export interface Layer extends Series {
@@ -98,7 +102,8 @@ function withOthers(
   return [...colored, { name: isGauge ? "Mean of the others" : "Others", color: OTHERS_COLOR, levels }];
 }
 
-function meanOf(levels: readonly number[]): number {
+/** Ignores the steps without profiles. */
+export function meanOf(levels: readonly number[]): number {
   const known = levels.filter(Number.isFinite);
   return known.reduce((sum, level) => sum + level, 0) / known.length;
 }

@@ -4,6 +4,7 @@ import { useRef } from "preact/hooks";
 import { useSize } from "../browser/layout.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { Tooltip } from "../controls/tooltip.tsx";
+import { formatShare } from "../format/numbers.ts";
 import type { ProfileType } from "../format/profile-types.ts";
 import { formatRange } from "../format/times.ts";
 import type { TimeRange } from "../time/time-range.ts";
@@ -32,8 +33,8 @@ export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartP
   const { grid } = chart;
   const ref = useRef<HTMLDivElement>(null);
   const { width } = useSize(ref);
-  const { cursor, handlers } = useBrush(grid, onSelect);
-  const layers = type.isGauge ? chart.series : stack(chart);
+  const { cursor, handlers } = useBrush(grid, window !== undefined, onSelect);
+  const layers = type.isGauge && !chart.addsUp ? chart.series : stack(chart);
   const max = maxOf(layers.flatMap(({ levels }) => levels));
   const top = max * 1.06 || 1;
   const ticks = (max > 0 ? valueTicks(top) : []).map((value) => ({
@@ -114,6 +115,7 @@ function StepValues({
   if (rows.length === 0) return <p>No profiles</p>;
   if (rows.length > 1)
     rows.push({ name: type.isGauge ? "Mean per instance" : "Total", color: "none", levels: chart.overall });
+  const whole = chart.whole?.[step];
   return (
     <div class="chart-values">
       {rows.map(({ name, color, levels }) => (
@@ -123,6 +125,11 @@ function StepValues({
           <b class="num">{type.formatLevel(levels[step] ?? NaN)}</b>
         </>
       ))}
+      {whole !== undefined && (
+        <p class="quiet">
+          {formatShare(chart.overall[step]! / whole)} of {type.formatLevel(whole)} in all stacks
+        </p>
+      )}
     </div>
   );
 }

@@ -31,9 +31,14 @@ const KEY_STEPS: Readonly<Record<string, number>> = {
 /**
  * Lets the user point at steps and select a window, with a pointer or the keyboard.
  *
- * @param onSelect - receives the window, or undefined after a plain click or Escape.
+ * @param hasWindow - if true, a plain click clears the window. Otherwise, it selects one step.
+ * @param onSelect - receives the window, or undefined if the user clears it.
  */
-export function useBrush(grid: TimeGrid, onSelect: (window: TimeRange | undefined) => void): Brush {
+export function useBrush(
+  grid: TimeGrid,
+  hasWindow: boolean,
+  onSelect: (window: TimeRange | undefined) => void,
+): Brush {
   const [cursor, setCursor] = useState<Cursor | undefined>(undefined);
   const lastStep = grid.stepCount - 1;
   const clamp = (step: number): number => Math.max(0, Math.min(lastStep, step));
@@ -74,7 +79,8 @@ export function useBrush(grid: TimeGrid, onSelect: (window: TimeRange | undefine
     onPointerMove: (event) => follow(event, false),
     onPointerUp() {
       if (cursor?.anchor === undefined) return;
-      finish(cursor.anchor === cursor.step ? undefined : rangeOfSteps(grid, cursor.anchor, cursor.step));
+      const clears = hasWindow && cursor.anchor === cursor.step;
+      finish(clears ? undefined : rangeOfSteps(grid, cursor.anchor, cursor.step));
     },
     onPointerLeave: clear,
     onBlur: clear,

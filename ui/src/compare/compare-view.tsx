@@ -13,6 +13,7 @@ import { TimePicker } from "../controls/time-picker.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { sortTypeIds, typeParam } from "../format/profile-types.ts";
 import { formatTime } from "../format/times.ts";
+import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
 import { hasFilter } from "../selection/filters.ts";
 import { selectorOf } from "../selection/selection.ts";
 import { useTypeFallback } from "../selection/use-type-fallback.ts";
@@ -78,6 +79,7 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
           <hr />
           <MenuItem onSelect={() => navigate(linkTo("compare"))}>Another service…</MenuItem>
         </MenuButton>
+        <StackFilterChips />
         <span class="grow hide-phone" />
         <CompareExport service={service} sides={sides} />
       </div>

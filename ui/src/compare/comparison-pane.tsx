@@ -12,6 +12,7 @@ import { formatRange, formatTime } from "../format/times.ts";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { GraphPane } from "../profile/graph-pane.tsx";
 import { comparisonSource } from "../profile/server-source.ts";
+import { RemoveStackFilters } from "../profile/stack-filter-controls.tsx";
 import { useAnalysis, useSearch, type Analysis } from "../profile/use-analysis.ts";
 import { formatFilters } from "../selection/filters.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
@@ -106,6 +107,12 @@ function EmptySide({ side: { key, name, filters, selection } }: { readonly side:
   const nowMs = useNow();
   const period = formatRange(selection, nowMs);
   const earliestMs = useEarliestMs();
+  if (selection.filter)
+    return (
+      <EmptyState title={`No stack in ${name} passes the filters`}>
+        <RemoveStackFilters />
+      </EmptyState>
+    );
   return (
     <EmptyState title={`${name} has no profiles`}>
       <p>

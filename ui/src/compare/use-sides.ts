@@ -4,6 +4,7 @@ import { useProfileStats } from "../api/profile-stats.ts";
 import { CPU_TYPE_ID } from "../format/profile-types.ts";
 import { parseFilters, type Filter } from "../selection/filters.ts";
 import { selectorOf, type Selection } from "../selection/selection.ts";
+import { stackFilterOf } from "../selection/stack-filters.ts";
 import { rangeProblem, resolveRange, type RangeText } from "../time/time-range.ts";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 
@@ -24,7 +25,8 @@ export interface Sides {
 }
 
 export function useSides(): Sides {
-  const { get } = useAddress();
+  const address = useAddress();
+  const { get } = address;
   const page = useRangeText();
   const nowMs = useNow();
   // Ignore the lookback limit, because the server trims a range that starts too far back.
@@ -41,6 +43,7 @@ export function useSides(): Sides {
         typeId: get("type", CPU_TYPE_ID),
         selector: selectorOf(get("service"), filters),
         ...resolveRange(rangeText, nowMs),
+        filter: stackFilterOf(address),
       },
       problem: error ? "The filters have a syntax error." : rangeProblem(rangeText, nowMs, limits)?.message,
     };

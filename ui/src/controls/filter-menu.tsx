@@ -5,6 +5,7 @@ import { querier } from "../api/client.ts";
 import { useQuery } from "../api/use-query.ts";
 import { compareNames } from "../format/names.ts";
 import { addFilter, formatFilters, isUserLabel, parseFilters } from "../selection/filters.ts";
+import { withPastedId } from "../selection/sample-ids.ts";
 import { selectorOf } from "../selection/selection.ts";
 import type { TimeRange } from "../time/time-range.ts";
 import { MenuItem, useCloseMenu } from "./menu.tsx";
@@ -133,7 +134,7 @@ function FilterField({ value, onChange }: Pick<FilterMenuProps, "value" | "onCha
     event.preventDefault();
     // Strip the braces from a selector that was pasted from Grafana. The opening brace becomes a
     // space, so that the position of a syntax error still matches the text in the field.
-    const text = draft.replace(/^\{(.*)\}$/u, " $1");
+    const text = withPastedId(draft).replace(/^\{(.*)\}$/u, " $1");
     const { filters, error } = parseFilters(text);
     setSubmitted(text);
     if (error) return ref.current?.setSelectionRange(error.index, draft.length);
@@ -156,6 +157,7 @@ function FilterField({ value, onChange }: Pick<FilterMenuProps, "value" | "onCha
         <kbd>Enter</kbd>
       </div>
       <FilterError text={submitted} />
+      <p class="quiet">You can also paste a span or trace ID.</p>
     </form>
   );
 }

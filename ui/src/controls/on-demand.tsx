@@ -3,6 +3,9 @@ import { useLayoutEffect } from "preact/hooks";
 
 import { Store, useStore } from "../browser/store.ts";
 
+const FAILURE_REASON =
+  "The server may have been upgraded since you opened the page, or it could not be reached.";
+
 export interface OnDemand<Props> {
   (props: Props): VNode;
   /** Starts loading the code before the component is shown. */
@@ -32,12 +35,19 @@ export function onDemand<Props extends object>(load: () => Promise<ComponentType
   return Object.assign(Component, { preload });
 }
 
+/** Gives the `import()` of code that is not a component an error message that says what to do. */
+export function orReload<Module>(loading: Promise<Module>): Promise<Module> {
+  return loading.catch((cause: unknown) => {
+    throw new Error(`${FAILURE_REASON} Reload the page.`, { cause });
+  });
+}
+
 /** Only a reload helps: browsers remember a failed import, and an upgrade renames the files. */
 function LoadFailure(): VNode {
   return (
     <div class="state" role="alert">
       <h2>This part of the page could not be loaded</h2>
-      <p>The server may have been upgraded since you opened the page, or it could not be reached.</p>
+      <p>{FAILURE_REASON}</p>
       <button class="button" onClick={() => location.reload()}>
         Reload the page
       </button>

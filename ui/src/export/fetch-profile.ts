@@ -42,12 +42,13 @@ export async function fetchProfile(selection: Selection, format: SelectionFormat
 
 /** Encodes a `SelectMergeProfileRequest`. Only a binary request gets a pprof file in response. */
 function encodeRequest(selection: Selection, format: SelectionFormat): Uint8Array<ArrayBuffer> {
-  const { profileTypeID, labelSelector, start, end } = selectionFields(selection);
+  const { profileTypeID, labelSelector, start, end, profileIdSelector = [] } = selectionFields(selection);
   const out = new WireWriter();
   out.bytes(1, new TextEncoder().encode(profileTypeID));
   out.bytes(2, new TextEncoder().encode(labelSelector));
   out.number(3, start);
   out.number(4, end);
+  for (const id of profileIdSelector) out.bytes(7, new TextEncoder().encode(id));
   if (format === "pgo") {
     const stackTraceSelector = out.begin(6);
     const goPgo = out.begin(2);

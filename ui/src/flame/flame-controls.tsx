@@ -1,4 +1,4 @@
-import type { VNode } from "preact";
+import type { ComponentType, VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { Menu, MenuItem } from "../controls/menu.tsx";
@@ -19,6 +19,8 @@ export interface FrameActions {
   readonly onFocus: (frame: number) => void;
   readonly onShowCallers: (name: string) => void;
   readonly onFind: (name: string) => void;
+  /** Adds items to the menu of a frame. */
+  readonly MoreItems?: ComponentType<{ readonly name: string }> | undefined;
 }
 
 interface FlameControlsProps extends FrameActions {
@@ -172,6 +174,7 @@ function FrameMenu(props: FlameControlsProps & { target: BarAtPoint; onClose: ()
         Copy name
       </MenuItem>
       <MenuItem onSelect={() => props.onFind(name)}>Find everywhere</MenuItem>
+      {props.MoreItems && <props.MoreItems name={name} />}
     </Menu>
   );
 }

@@ -1,3 +1,6 @@
+/** The name that is shown for profiles that lack a label. */
+export const NO_VALUE = "(not set)";
+
 /** The labels in which SDKs name themselves. Newer SDKs may set only the scope. */
 export const LANGUAGE_LABELS = ["pyroscope_spy", "otel.scope.name", "otel_scope_name"];
 

@@ -7,6 +7,7 @@ import { useMediaQuery } from "../browser/layout.ts";
 import { type Format, formatShare } from "../format/numbers.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
+import { FunctionMenuItems } from "./stack-filter-controls.tsx";
 import type { Analysis } from "./use-analysis.ts";
 import { VirtualList } from "./virtual-list.tsx";
 
@@ -53,7 +54,7 @@ export function FunctionList(props: FunctionListProps): VNode {
   );
 }
 
-function Calls({ listed, format }: FunctionListProps): VNode {
+function Calls({ analysis, listed, format }: FunctionListProps): VNode {
   const { calls, callCount, total } = listed;
   return (
     <VirtualList
@@ -61,7 +62,8 @@ function Calls({ listed, format }: FunctionListProps): VNode {
       omittedCount={callCount - calls.length}
       rowHeightPx={42}
       functionOf={(call) => call.callee || call.caller}
-      onSelect={(call) => showCallers(subjectOf(call))}
+      onSelect={(call) => selectFunction(subjectOf(call))}
+      menuOf={analysis.source.selection && ((call) => <FunctionMenuItems name={subjectOf(call)} />)}
     >
       {(call) => (
         <>
@@ -73,7 +75,12 @@ function Calls({ listed, format }: FunctionListProps): VNode {
   );
 }
 
-function Functions({ listed, format, sort }: FunctionListProps & { sort: "self" | "total" }): VNode {
+function Functions({
+  analysis,
+  listed,
+  format,
+  sort,
+}: FunctionListProps & { sort: "self" | "total" }): VNode {
   const { functions, functionCount, total } = listed;
   const rows = useMemo(() => functions.toSorted((a, b) => b[sort] - a[sort]), [functions, sort]);
   return (
@@ -82,7 +89,8 @@ function Functions({ listed, format, sort }: FunctionListProps & { sort: "self" 
       omittedCount={functionCount - rows.length}
       rowHeightPx={useMediaQuery("(pointer: coarse)") ? 36 : 24}
       functionOf={(row) => row.name}
-      onSelect={(row) => showCallers(row.name)}
+      onSelect={(row) => selectFunction(row.name)}
+      menuOf={analysis.source.selection && ((row) => <FunctionMenuItems name={row.name} />)}
     >
       {(row) => (
         <>
@@ -120,7 +128,7 @@ function Amount({
   );
 }
 
-/** Shows a function's callers and callees. If only the list is visible, also shows the graph. */
-function showCallers(fn: string): void {
-  setParams({ fn, focus: "", ...(currentAddress.value.get("panes") === "table" && { panes: "" }) });
+/** Shows a function's details in the current tab. If only the list is visible, also shows the graph. */
+function selectFunction(fn: string): void {
+  setParams({ fn, focus: "", line: "", ...(currentAddress.value.get("panes") === "table" && { panes: "" }) });
 }

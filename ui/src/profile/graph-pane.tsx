@@ -7,6 +7,7 @@ import { type Query, useQuery } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
+import { MenuButton } from "../controls/menu.tsx";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { FlameGraph } from "../flame/flame-graph.tsx";
@@ -21,9 +22,13 @@ import {
   truncatedWeight,
 } from "../flame/frame-tree.ts";
 import { type Format, formatChange, formatShare, plural } from "../format/numbers.ts";
+import { Lines } from "../lines/on-demand-lines.ts";
+import { ChoiceButtons } from "./choice-buttons.tsx";
 import { loadFocus } from "./load-focus.ts";
 import type { Graphs } from "./source.ts";
-import { type Analysis, useSearchText } from "./use-analysis.ts";
+import { FunctionMenuItems, StackFilterItems } from "./stack-filter-controls.tsx";
+import type { Analysis } from "./use-analysis.ts";
+import { useSearchText } from "./use-settled-search.ts";
 
 /**
  * The highest node limit. A click on an `other` bar normally zooms in to load the left-out frames.
@@ -41,7 +46,7 @@ export interface GraphPaneProps {
   readonly scale?: number;
 }
 
-/** Shows the flame graph, or the callers and callees of the function that the URL names. */
+/** Shows the flame graph, or the details of the function that the URL names. */
 export function GraphPane(props: GraphPaneProps): VNode {
   const { get } = useAddress();
   const functionName = get("fn");
@@ -55,11 +60,7 @@ export function GraphPane(props: GraphPaneProps): VNode {
   }, [functionName, get("focus")]);
   return (
     <div ref={ref} class="graph-pane fill" tabIndex={-1}>
-      {functionName ? (
-        <CallersAndCallees {...props} functionName={functionName} />
-      ) : (
-        <WholeGraph {...props} />
-      )}
+      {functionName ? <FunctionDetails {...props} functionName={functionName} /> : <WholeGraph {...props} />}
     </div>
   );
 }
@@ -83,7 +84,7 @@ function WholeGraph(props: GraphPaneProps): VNode {
       {id !== "" && (
         <div class="zoom-actions">
           <WholeGraphButton />
-          <button class="button" onClick={() => setParams({ fn: focusedName(id), focus: "" })}>
+          <button class="button" onClick={() => showCallers(focusedName(id))}>
             Callers and callees
           </button>
         </div>
@@ -101,32 +102,77 @@ function WholeGraphButton(): VNode {
   );
 }
 
-function CallersAndCallees({ functionName, ...props }: GraphPaneProps & { functionName: string }): VNode {
+type FunctionProps = GraphPaneProps & { readonly functionName: string };
+
+function FunctionDetails(props: FunctionProps): VNode {
+  const { functionName, analysis } = props;
+  const { selection } = analysis.source;
+  const { get } = useAddress();
+  const tab = selection && get("tab") === "lines" ? "lines" : "";
+  return (
+    <>
+      <div class="callers-head">
+        <WholeGraphButton />
+        <b class="cut grow" title={functionName}>
+          {parseFunctionName(functionName).short}
+        </b>
+        {selection && (
+          <div class="function-tools">
+            <div class="seg">
+              <ChoiceButtons
+                parameter="tab"
+                value={tab}
+                labels={{ "": "Callers and callees", lines: "Lines" }}
+              />
+            </div>
+            <MenuButton
+              label="Keep or drop the stacks with this function"
+              button={
+                <>
+                  Keep or drop
+                  <Icon name="chevron" />
+                </>
+              }
+            >
+              <StackFilterItems name={functionName} />
+            </MenuButton>
+          </div>
+        )}
+      </div>
+      {selection && tab === "lines" ? (
+        <Lines
+          selection={selection}
+          functionName={functionName}
+          line={Number(get("line"))}
+          version={get("version")}
+        />
+      ) : (
+        <CallersAndCallees {...props} />
+      )}
+    </>
+  );
+}
+
+function CallersAndCallees({ functionName, ...props }: FunctionProps): VNode {
   const { serial, source, maxNodes } = props.analysis;
   const query = useQuery(["callers", serial, functionName], async (signal) => {
     const result = await source.load({ functionName, maxNodes, omitGraph: true, maxRows: 1 }, signal);
     return { callers: functionTree(result.callers), callees: functionTree(result.callees) };
   });
   const shown = query.data?.callers;
-  const head = useRef<HTMLDivElement>(null);
+  const head = useRef<HTMLParagraphElement>(null);
   const isPhone = useIsPhone();
   useEffect(() => {
     // On a phone, the graph is below the list in which the user has just chosen the function. The
     // page is tall enough to scroll there only after the graph has been laid out.
-    if (isPhone && shown) head.current?.scrollIntoView();
+    if (isPhone && shown) head.current?.closest(".graph-pane")?.scrollIntoView();
   }, [shown]);
   const name = parseFunctionName(shown ? nameOf(shown, ROOT) : functionName).short;
   return (
     <>
-      <div ref={head} class="callers-head">
-        <WholeGraphButton />
-        <b class="cut" title={functionName}>
-          {name}
-        </b>
-        <span class="quiet">
-          {shown && `${summaryOf(shown, props)} · `}Callers are above the outlined row, callees below
-        </span>
-      </div>
+      <p ref={head} class="function-note quiet">
+        {shown && `${summaryOf(shown, props)} · `}Callers are above the outlined row, callees below
+      </p>
       <Pane class="fill" query={query}>
         {({ callers, callees }) =>
           callers && callees ? (
@@ -170,7 +216,8 @@ function LinkedGraph(
       whole={wholeOf(analysis)}
       onFocus={onFocus}
       onLoadMore={onLoadMore}
-      onShowCallers={(fn) => setParams({ fn, focus: "" })}
+      onShowCallers={showCallers}
+      MoreItems={analysis.source.selection && FunctionMenuItems}
       onFind={(find) => setParams({ find, focus: "", fn: "" })}
     />
   );
@@ -190,6 +237,10 @@ function wholeOf({ tree }: Analysis<Graphs>): number {
   return (tree.baseline ?? tree).total[ROOT]!;
 }
 
+function showCallers(fn: string): void {
+  setParams({ fn, focus: "", tab: "", line: "" });
+}
+
 function showWholeGraph(): void {
-  setParams({ focus: "", fn: "" });
+  setParams({ focus: "", fn: "", tab: "", line: "", version: "" });
 }

@@ -13,6 +13,7 @@ import { FunctionList } from "./function-list.tsx";
 import { GraphPane } from "./graph-pane.tsx";
 import { OwnerLegend } from "./owner-legend.tsx";
 import type { Source } from "./source.ts";
+import { RemoveStackFilters } from "./stack-filter-controls.tsx";
 import { type Analysis, useAnalysis, useSearch } from "./use-analysis.ts";
 import "./profile-panel.css";
 
@@ -30,12 +31,14 @@ export interface ProfilePanelProps {
    * scaled to make the root show this mean.
    */
   readonly gaugeTotal?: number | undefined;
+  /** The sum that `gaugeTotal` stands for, if a filter has removed a part of it from the profile. */
+  readonly unfilteredTotal?: number | undefined;
   /** Adds a "Labels" tab on phones. The view shows the labels while `panes` is `labels`. */
   readonly hasLabelsTab?: boolean;
 }
 
 /** Shows one profile as a flame graph and a function list, with a search and a legend. */
-export function ProfilePanel({ source, format, gaugeTotal, hasLabelsTab }: ProfilePanelProps): VNode {
+export function ProfilePanel({ source, hasLabelsTab, ...scaling }: ProfilePanelProps): VNode {
   const query = useAnalysis(source);
   const isPhone = useIsPhone();
   const tabs = { graph: "Flame graph", table: "Functions", ...(hasLabelsTab && { labels: "Labels" }) };
@@ -51,10 +54,15 @@ export function ProfilePanel({ source, format, gaugeTotal, hasLabelsTab }: Profi
       <Pane class="fill" query={query}>
         {(analysis) =>
           analysis.result.total > 0 ? (
-            <Profile analysis={analysis} format={format} gaugeTotal={gaugeTotal} panes={panes} />
+            <Profile analysis={analysis} {...scaling} panes={panes} />
           ) : (
             <EmptyState title="No samples">
-              <p>Nothing was measured in this selection. Try another profile type or time range.</p>
+              <p>
+                {source.selection?.filter
+                  ? "No stack passes the filters on functions."
+                  : "Nothing was measured in this selection. Try another profile type or time range."}
+              </p>
+              <RemoveStackFilters />
             </EmptyState>
           )
         }
@@ -63,17 +71,17 @@ export function ProfilePanel({ source, format, gaugeTotal, hasLabelsTab }: Profi
   );
 }
 
-interface ProfileProps extends Pick<ProfilePanelProps, "format" | "gaugeTotal"> {
+interface ProfileProps extends Pick<ProfilePanelProps, "format" | "gaugeTotal" | "unfilteredTotal"> {
   readonly analysis: Analysis<ProfileAnalysis>;
   readonly panes: string;
 }
 
-function Profile({ analysis, gaugeTotal, panes, format: formatValue }: ProfileProps): VNode {
+function Profile({ analysis, gaugeTotal, unfilteredTotal, panes, format: formatValue }: ProfileProps): VNode {
   const search = useSearch(analysis);
   const { total } = analysis.result;
   const format: Format = (value) =>
-    formatValue(gaugeTotal === undefined ? value : (value / total) * gaugeTotal);
-  const rootLabel = `All  ${format(total)}${gaugeTotal === undefined ? ", summed over all samples" : " per instance"}`;
+    formatValue(gaugeTotal === undefined ? value : (value / (unfilteredTotal ?? total)) * gaugeTotal);
+  const rootLabel = `${analysis.source.selection?.filter ? "Filtered" : "All"}  ${format(total)}${gaugeTotal === undefined ? ", summed over all samples" : " per instance"}`;
   return (
     <>
       <div class="tools">

@@ -1,17 +1,25 @@
 import type { Comparison } from "@hearth/analysis";
 
 import { analysis } from "../api/analysis.ts";
-import type { Selection } from "../selection/selection.ts";
+import { analysisFields, type Selection } from "../selection/selection.ts";
 import type { Source } from "./source.ts";
 
 export function serverSource(selection: Selection): Source {
-  const key = { profileTypeId: selection.typeId, ...fieldsOf(selection) };
-  return { key, load: (options, signal) => analysis("analyzeProfile", { ...key, options }, signal) };
+  const key = analysisFields(selection);
+  return {
+    key,
+    selection,
+    load: (options, signal) => analysis("analyzeProfile", { ...key, options }, signal),
+  };
 }
 
 export function comparisonSource(a: Selection, b: Selection): Source<Comparison> {
-  const key = { profileTypeId: a.typeId, a: fieldsOf(a), b: fieldsOf(b) };
-  return { key, load: (options, signal) => analysis("compareProfiles", { ...key, options }, signal) };
+  const key = { profileTypeId: a.typeId, a: fieldsOf(a), b: fieldsOf(b), filter: b.filter };
+  return {
+    key,
+    selection: b,
+    load: (options, signal) => analysis("compareProfiles", { ...key, options }, signal),
+  };
 }
 
 function fieldsOf({ selector, fromMs, toMs }: Selection): {

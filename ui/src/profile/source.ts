@@ -1,5 +1,7 @@
 import type { AnalysisOptions, ProfileAnalysis } from "@hearth/analysis";
 
+import type { Selection } from "../selection/selection.ts";
+
 export type Graphs = Pick<ProfileAnalysis, "graph" | "callers" | "callees">;
 
 export type SourceOptions = Omit<AnalysisOptions, "prefixes">;
@@ -8,5 +10,7 @@ export type SourceOptions = Omit<AnalysisOptions, "prefixes">;
 export interface Source<Result extends Graphs = ProfileAnalysis> {
   /** A JSON value that identifies the data. Results are cached under this key. */
   readonly key: unknown;
+  /** The stored profiles, or side B of them. A local file has none, and so no lines or filters. */
+  readonly selection?: Selection;
   readonly load: (options: SourceOptions, signal?: AbortSignal) => Promise<Result>;
 }

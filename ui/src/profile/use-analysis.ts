@@ -1,15 +1,11 @@
-import { useLayoutEffect, useState } from "preact/hooks";
-
 import { useAddress } from "../address/router.ts";
 import { type Query, useQuery } from "../api/use-query.ts";
-import { after } from "../browser/clock.ts";
 import { frameTree, type FrameTree } from "../flame/frame-tree.ts";
 import { warmUpFont } from "../flame/paint.ts";
 import type { Graphs, Source } from "./source.ts";
+import { useSettledSearch } from "./use-settled-search.ts";
 
 const DEFAULT_MAX_NODES = 8192;
-/** Each search makes the server merge all profiles again, so wait for a pause in typing. */
-const SEARCH_DELAY_MS = 150;
 
 /**
  * A result together with the inputs that produced it. The inputs are kept here because an old
@@ -42,20 +38,14 @@ export function useAnalysis<Result extends Graphs>(source: Source<Result>): Quer
   });
 }
 
-export function useSearchText(): string {
-  return useAddress().get("find").trim();
-}
-
 /**
  * Searches the whole profile, including frames beyond the node limit. The query's `data` is
  * undefined while the search text is empty.
  */
 export function useSearch<Result extends Graphs>({ serial, source }: Analysis<Result>): Query<Result> {
-  const typed = useSearchText();
-  const [search, setSearch] = useState(typed);
-  useLayoutEffect(() => (typed ? after(SEARCH_DELAY_MS, () => setSearch(typed)) : setSearch("")), [typed]);
+  const { search, isTyping } = useSettledSearch();
   const query = useQuery(search ? ["search", serial, search] : undefined, (signal) =>
     source.load({ search, omitGraph: true }, signal),
   );
-  return { ...query, isLoading: query.isLoading || typed !== search };
+  return { ...query, isLoading: query.isLoading || isTyping };
 }

@@ -4,10 +4,11 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { setParams } from "../address/router.ts";
 import { useSize } from "../browser/layout.ts";
 import { useStore } from "../browser/store.ts";
+import { Menu } from "../controls/menu.tsx";
 import { EmptyState } from "../controls/pane.tsx";
 import { pointedInGraph, pointedInList } from "../flame/pointed-function.ts";
 import { plural } from "../format/numbers.ts";
-import { useSearchText } from "./use-analysis.ts";
+import { useSearchText } from "./use-settled-search.ts";
 
 /** This many rows are rendered beyond each edge, so that arrow keys always find a next row. */
 const OVERSCAN = 6;
@@ -21,6 +22,8 @@ export interface VirtualListProps<Row> {
   /** Returns the function to highlight in the flame graph while the pointer is over the row. */
   readonly functionOf: (row: Row) => string;
   readonly onSelect: (row: Row) => void;
+  /** Returns the items of the row's context menu. */
+  readonly menuOf?: ((row: Row) => VNode) | undefined;
   readonly children: (row: Row) => VNode;
 }
 
@@ -30,6 +33,12 @@ export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
   const ref = useRef<HTMLDivElement>(null);
   const [topRow, setTopRow] = useState(0);
   const [focusedRow, setFocusedRow] = useState(0);
+  const [menu, setMenu] = useState<{ x: number; y: number; row: Row } | undefined>(undefined);
+  const openMenu = (event: MouseEvent, row: Row): void => {
+    if (!props.menuOf) return;
+    event.preventDefault();
+    setMenu({ x: event.clientX, y: event.clientY, row });
+  };
   const pointed = useStore(pointedInGraph);
   const start = Math.max(0, topRow - OVERSCAN);
   const end = Math.min(rows.length, topRow + Math.ceil(useSize(ref).height / rowHeightPx) + OVERSCAN);
@@ -55,6 +64,7 @@ export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
               style={{ height: `${rowHeightPx}px` }}
               tabIndex={start + i === tabStop ? 0 : -1}
               onFocus={() => setFocusedRow(start + i)}
+              onContextMenu={(event) => openMenu(event, row)}
               {...rowHandlers(functionOf(row), () => props.onSelect(row))}
             >
               {props.children(row)}
@@ -66,6 +76,11 @@ export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
         <p class="list-note">Search to see {plural(omittedCount, "smaller entry", "smaller entries")}.</p>
       )}
       {rows.length === 0 && <NoRows />}
+      {menu && (
+        <Menu anchor={menu} label="Function" onClose={() => setMenu(undefined)}>
+          {props.menuOf?.(menu.row)}
+        </Menu>
+      )}
     </div>
   );
 }

@@ -1,5 +1,7 @@
 import { profileType } from "../format/profile-types.ts";
 import { equals, formatFilters, type Filter } from "./filters.ts";
+import { filtersOf, findId, PROFILE_ID, withoutIds } from "./sample-ids.ts";
+import { describeStackFilter, type StackFilter } from "./stack-filters.ts";
 
 /** Identifies the profiles that a view shows. */
 export interface Selection {
@@ -8,6 +10,8 @@ export interface Selection {
   readonly selector: string;
   readonly fromMs: number;
   readonly toMs: number;
+  /** Only `AnalysisService` can apply this filter. */
+  readonly filter?: StackFilter | undefined;
 }
 
 export interface SelectionFields {
@@ -15,21 +19,39 @@ export interface SelectionFields {
   readonly labelSelector: string;
   readonly start: number;
   readonly end: number;
+  readonly profileIdSelector?: readonly string[];
+}
+
+export interface AnalysisFields extends Omit<SelectionFields, "profileTypeID" | "profileIdSelector"> {
+  readonly profileTypeId: string;
+  readonly filter: StackFilter | undefined;
 }
 
 export function selectorOf(service: string, filters: readonly Filter[] = []): string {
   return `{${formatFilters([equals("service_name", service), ...filters])}}`;
 }
 
-/** Converts a selection to the fields of a querier.v1 request, whose range includes both ends. */
-export function selectionFields({ typeId, selector, fromMs, toMs }: Selection): SelectionFields {
-  return { profileTypeID: typeId, labelSelector: selector, start: fromMs, end: toMs - 1 };
+/**
+ * Converts a selection to the fields of a querier.v1 request, whose range includes both ends. The
+ * request ignores the filters on functions, spans and traces.
+ */
+export function selectionFields(selection: Selection): SelectionFields {
+  const { typeId, selector, fromMs, toMs } = withoutIds(selection);
+  const profile = findId(filtersOf(selection), [PROFILE_ID]);
+  const ids = profile && { profileIdSelector: [profile.value] };
+  return { profileTypeID: typeId, labelSelector: selector, start: fromMs, end: toMs - 1, ...ids };
+}
+
+/** Converts a selection to the fields of a hearth.v1 request. */
+export function analysisFields({ typeId, selector, fromMs, toMs, filter }: Selection): AnalysisFields {
+  return { profileTypeId: typeId, labelSelector: selector, start: fromMs, end: toMs, filter };
 }
 
 /** Describes a selection in full, with times in UTC, for the caption of an exported image. */
-export function describeSelection({ typeId, selector, fromMs, toMs }: Selection): string {
+export function describeSelection({ typeId, selector, fromMs, toMs, filter }: Selection): string {
   const [from, to] = [fromMs, toMs].map((timeMs) =>
     new Date(timeMs).toISOString().slice(0, 16).replace("T", " "),
   );
-  return `${profileType(typeId).name} of ${selector}, ${from} to ${to} UTC`;
+  const stacks = filter ? `, ${describeStackFilter(filter)}` : "";
+  return `${profileType(typeId).name} of ${selector}${stacks}, ${from} to ${to} UTC`;
 }

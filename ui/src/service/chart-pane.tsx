@@ -1,21 +1,32 @@
+import { parseFunctionName } from "@hearth/analysis";
 import type { VNode } from "preact";
 
-import { linkTo, setParams, useAddress } from "../address/router.ts";
+import { currentAddress, linkTo, setParams, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { shortVersion } from "../changes/events.ts";
 import { TimeChart } from "../chart/time-chart.tsx";
 import { Icon } from "../controls/icon.tsx";
+import { MenuButton } from "../controls/menu.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { Pane } from "../controls/pane.tsx";
+import { formatShare } from "../format/numbers.ts";
 import { formatDuration, formatRange } from "../format/times.ts";
+import { FunctionLegend } from "../history/function-legend.tsx";
+import { meanWithin } from "../history/history.ts";
+import { formatFilters, parseFilters, removeFilter } from "../selection/filters.ts";
+import { filtersOf, findId, ID_LABELS, idNoun, PROFILE_ID } from "../selection/sample-ids.ts";
+import { stackFilterParams } from "../selection/stack-filters.ts";
 import { fixedRange, rangeProblem, type TimeRange } from "../time/time-range.ts";
 import { setTimeRange, useNow } from "../time/use-time-range.ts";
-import type { ServiceProps } from "./use-service.ts";
+import type { Service, ServiceProps } from "./use-service.ts";
 import { formatWindow } from "./window.ts";
+
+const ProfileList = onDemand(async () => (await import("../samples/profile-list.tsx")).ProfileList);
 
 export function ChartPane({ service }: ServiceProps): VNode {
   const { window, chart, changes } = service;
-  const totals = service.selectionTotals.data;
-  const nowMs = useNow();
+  const { get } = useAddress();
+  const showsTop = get("chart") === "functions";
   const markers = (changes.data?.releases ?? []).map(({ timeMs, version }) => ({
     timeMs,
     label: `${shortVersion(version)} arrives`,
@@ -23,19 +34,23 @@ export function ChartPane({ service }: ServiceProps): VNode {
   return (
     <section class="chart-pane" aria-label="Chart">
       <div class="chart-head">
-        {totals && (
-          <strong>{totals.usage ? totals.type.formatLevel(totals.usage.level) : "No profiles"}</strong>
-        )}
-        <span class="quiet">
-          {totals?.usage &&
-            (totals.type.isGauge ? "per instance, on average" : "for all instances, on average")}
-          {window && ` from ${formatRange(window, nowMs)}`}
-        </span>
+        <Headline service={service} />
         <div>
           {window ? (
-            <WindowActions window={window} />
+            <WindowActions service={service} window={window} />
           ) : (
-            <span class="quiet hide-phone">Drag across the chart to select a window</span>
+            <span class="quiet hide-medium">Click or drag to select a time</span>
+          )}
+          {!get("fn") && (
+            <button
+              class="button bare toggle"
+              aria-pressed={showsTop}
+              title="Split the chart by the functions that cost the most"
+              onClick={() => setParams({ chart: showsTop ? "" : "functions" })}
+            >
+              <Icon name="split" />
+              Top functions
+            </button>
           )}
         </div>
       </div>
@@ -44,18 +59,78 @@ export function ChartPane({ service }: ServiceProps): VNode {
           <TimeChart chart={data} type={data.type} markers={markers} window={window} onSelect={setWindow} />
         )}
       </Pane>
+      {chart.data?.addsUp && <FunctionLegend series={chart.data.series} />}
     </section>
   );
 }
 
-function WindowActions({ window }: { readonly window: TimeRange }): VNode {
-  const { get } = useAddress();
+function Headline({ service }: ServiceProps): VNode | null {
+  const { window } = service;
+  const nowMs = useNow();
+  const [amount, meaning] = headlineOf(service) ?? [];
+  if (!amount) return null;
+  return (
+    <>
+      <strong>{amount}</strong>
+      <span class="quiet">
+        {meaning}
+        {window && ` from ${formatRange(window, nowMs)}`}
+      </span>
+    </>
+  );
+}
+
+/** Returns the number above the chart, and the words that say what it is. */
+function headlineOf({
+  window,
+  chart: { data: chart },
+  selectionTotals,
+}: Service): [string, string] | undefined {
+  const totals = selectionTotals.data;
+  if (!totals) return undefined;
+  const { type, usage } = totals;
+  const id = findId(filtersOf(totals.selection), ID_LABELS);
+  if (!usage) return [id ? "No samples" : "No profiles", ""];
+  if (id) return [type.formatTotal(type.isGauge ? usage.level : usage.total), `in this ${idNoun(id)}`];
+  const scope = type.isGauge ? "per instance, on average" : "for all instances, on average";
+  if (!chart?.whole) return [type.formatLevel(usage.level), scope];
+  const level = meanWithin(chart.grid, chart.overall, window);
+  const share = formatShare(level / meanWithin(chart.grid, chart.whole, window));
+  const subject = chart.functionName
+    ? `${parseFunctionName(chart.functionName).short} and its calls`
+    : "the filtered stacks";
+  return [chart.type.formatLevel(level), `${type.isGauge ? "per instance " : ""}in ${subject} (${share})`];
+}
+
+function WindowActions({ service, window }: ServiceProps & { readonly window: TimeRange }): VNode {
+  const address = useAddress();
+  const { get } = address;
   const { fromMs, toMs } = window;
   const previous = { fromMs: 2 * fromMs - toMs, toMs: fromMs };
   const canCompare = !rangeProblem(fixedRange(previous), useNow(), useConfig());
-  const sides = { a: get("q"), b: get("q"), afrom: previous.fromMs, ato: fromMs, bfrom: fromMs, bto: toMs };
+  const q = formatFilters(service.filters.filter(({ name }) => !ID_LABELS.includes(name)));
+  const sides = {
+    ...stackFilterParams(address),
+    a: q,
+    b: q,
+    afrom: previous.fromMs,
+    ato: fromMs,
+    bfrom: fromMs,
+    bto: toMs,
+  };
   return (
     <>
+      <MenuButton
+        label="The profiles in this window"
+        button={
+          <>
+            Profiles
+            <Icon name="chevron" />
+          </>
+        }
+      >
+        <ProfileList selection={service.selection} />
+      </MenuButton>
       <button class="button" onClick={() => setTimeRange(fixedRange(window))}>
         Zoom in
       </button>
@@ -73,5 +148,11 @@ function WindowActions({ window }: { readonly window: TimeRange }): VNode {
 }
 
 function setWindow(window: TimeRange | undefined): void {
-  setParams({ window: formatWindow(window) });
+  // A single profile was picked from the old window, and may not be in the new one.
+  const { filters } = parseFilters(currentAddress.value.get("q"));
+  const profile = findId(filters, [PROFILE_ID]);
+  setParams({
+    window: formatWindow(window),
+    ...(profile && { q: formatFilters(removeFilter(filters, profile)) }),
+  });
 }

@@ -2,13 +2,13 @@ import type { LabelTotals, LabelValueTotal } from "@hearth/analysis";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { linkTo, navigate, setParams } from "../address/router.ts";
-import { NO_VALUE } from "../chart/fetch-chart.ts";
+import { currentAddress, linkTo, navigate, setParams } from "../address/router.ts";
 import { maxOf } from "../chart/paths.ts";
 import { pointedSeries } from "../chart/time-chart.tsx";
 import { OTHERS_COLOR } from "../chart/series.ts";
 import { Icon } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
+import { NO_VALUE } from "../format/names.ts";
 import { formatShare } from "../format/numbers.ts";
 import { typeParam } from "../format/profile-types.ts";
 import {
@@ -19,6 +19,7 @@ import {
   removeFilter,
   type Filter,
 } from "../selection/filters.ts";
+import { stackFilterParams } from "../selection/stack-filters.ts";
 import { fixedRange } from "../time/time-range.ts";
 import { groupLabels } from "./labels.ts";
 import type { Service, ServiceProps, Totals } from "./use-service.ts";
@@ -47,6 +48,11 @@ function Sections({ service, totals }: Omit<LabelProps, "label">): VNode {
       {varying.map((label) => (
         <LabelSection key={label.name} service={service} totals={totals} label={label} />
       ))}
+      {service.selection.filter && varying.length > 0 && (
+        <section>
+          <p class="label-note quiet">Labels count all stacks, regardless of the filters on functions.</p>
+        </section>
+      )}
       {totals.type.isGauge && varying.length > 0 && (
         <section>
           <p class="label-note quiet">Means per instance. Instances may differ in load.</p>
@@ -105,7 +111,7 @@ function LabelSection(props: LabelProps): VNode {
           aria-pressed={isSplit}
           aria-label={action}
           title={action}
-          onClick={() => setParams({ by: isSplit ? "none" : name })}
+          onClick={() => setParams({ by: isSplit ? "none" : name, chart: "" })}
         >
           <Icon name="split" />
           Split
@@ -180,6 +186,7 @@ function compareLink(
     type: typeParam(selection.typeId),
     a: formatFilters(addFilter(filters, sides.a)),
     b: formatFilters(addFilter(filters, sides.b)),
+    ...stackFilterParams(currentAddress.value),
     ...(window && fixedRange(window)),
   });
 }

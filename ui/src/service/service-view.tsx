@@ -11,7 +11,11 @@ import { ALL_ROWS, functionTable } from "../export/tables.ts";
 import { CPU_TYPE_ID, profileType, typeParam } from "../format/profile-types.ts";
 import { ProfilePanel } from "../profile/profile-panel.tsx";
 import { serverSource } from "../profile/server-source.ts";
+import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
+import { SpanSearch } from "../samples/on-demand-span-search.ts";
+import { findId, SPAN_LABELS } from "../selection/sample-ids.ts";
 import { describeSelection } from "../selection/selection.ts";
+import { stackFilterParams } from "../selection/stack-filters.ts";
 import { useTypeFallback } from "../selection/use-type-fallback.ts";
 import { ChangeNotice } from "./change-notice.tsx";
 import { ChartPane } from "./chart-pane.tsx";
@@ -38,7 +42,8 @@ export function ServiceView(): VNode {
 
 function ContextBar({ service }: ServiceProps): VNode {
   const { name, range, selection } = service;
-  const { get } = useAddress();
+  const address = useAddress();
+  const { get } = address;
   const totals = service.rangeTotals.data;
   // Events concern the whole service, so they say nothing about what to compare within a filter.
   const event = service.filters.length === 0 ? service.changes.data?.events?.[0] : undefined;
@@ -52,11 +57,20 @@ function ContextBar({ service }: ServiceProps): VNode {
         typeIds={totals?.typeIds ?? []}
         onChange={(id) => setParams({ type: typeParam(id), focus: "", fn: "" })}
       />
+      <StackFilterChips />
       <FilterChips value={get("q")} onChange={(q) => setParams({ q })} service={name} range={range} />
       <span class="grow hide-phone" />
       {service.chart.data && <MissingSymbols service={service} />}
       {totals && !service.chart.isLoading && <RejectedProfiles serviceName={name} />}
-      <a class="button" href={linkTo("compare", { service: name, type: get("type"), ...sides })}>
+      <a
+        class="button"
+        href={linkTo("compare", {
+          service: name,
+          type: get("type"),
+          ...sides,
+          ...stackFilterParams(address),
+        })}
+      >
         <Icon name="compare" />
         Compare
       </a>
@@ -78,12 +92,18 @@ function Content({ service }: ServiceProps): VNode {
   const panes = useAddress().get("panes");
   if (!service.hasValidFilters) return <InvalidFilters />;
   if (rangeTotals.error) return <ErrorState error={rangeTotals.error} onRetry={rangeTotals.retry} />;
+  const span = findId(service.filters, SPAN_LABELS);
+  // The span may be in another service, profile type or time.
+  if (span && selectionTotals.data && !selectionTotals.data.usage && !selectionTotals.isLoading)
+    return (
+      <div class="span-elsewhere fill">
+        <SpanSearch id={span} isElsewhere />
+      </div>
+    );
   if (rangeTotals.data && !rangeTotals.data.usage && !rangeTotals.isLoading)
     return <NoProfiles service={service} totals={rangeTotals.data} />;
   const type = profileType(selection.typeId);
-  const level = selectionTotals.data?.profileTypes.find(
-    ({ profileTypeId }) => profileTypeId === type.id,
-  )?.level;
+  const usage = selectionTotals.data?.profileTypes.find(({ profileTypeId }) => profileTypeId === type.id);
   return (
     <div class="service">
       <div class="fill">
@@ -92,7 +112,8 @@ function Content({ service }: ServiceProps): VNode {
         <ProfilePanel
           source={serverSource(selection)}
           format={type.formatTotal}
-          gaugeTotal={type.isGauge ? (level ?? NaN) : undefined}
+          gaugeTotal={type.isGauge ? (usage?.level ?? NaN) : undefined}
+          unfilteredTotal={selection.filter && usage?.total}
           hasLabelsTab
         />
       </div>

@@ -1,15 +1,25 @@
 import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
+import { useRef } from "preact/hooks";
 
 import { useAddress } from "../address/router.ts";
 import { analysis } from "../api/analysis.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
-import type { ChartData } from "../chart/series.ts";
 import { languageOf } from "../format/names.ts";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "../format/profile-types.ts";
+import { fetchNarrowedChart, fetchTopChart, type SplitChart } from "../history/fetch-history.ts";
 import { parseFilters, type Filter } from "../selection/filters.ts";
+import {
+  filtersOf,
+  findId,
+  ID_LABELS,
+  PROFILE_ID,
+  SPAN_LABELS,
+  withoutIds,
+} from "../selection/sample-ids.ts";
 import { selectorOf, type Selection } from "../selection/selection.ts";
+import { stackFilterOf } from "../selection/stack-filters.ts";
 import type { TimeRange } from "../time/time-range.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { splitLabel } from "./labels.ts";
@@ -28,9 +38,10 @@ export interface Totals extends LabelTotalsReport {
   readonly usage: ProfileTypeUsage | undefined;
 }
 
-export interface ServiceChart extends ChartData {
+export interface ServiceChart extends SplitChart {
   readonly type: ProfileType;
-  readonly splitBy: string;
+  /** The function that the chart follows, if any. */
+  readonly functionName?: string;
 }
 
 /** The state of the Service view, and the data that its upper half shows. */
@@ -42,7 +53,9 @@ export interface Service {
   readonly window: TimeRange | undefined;
   /** The profiles in the window, or in the whole range if there is no window. */
   readonly selection: Selection;
+  /** Label totals ignore the filters on functions. */
   readonly selectionTotals: Query<Totals>;
+  /** These also ignore the window, and the filters on a span, trace or profile. */
   readonly rangeTotals: Query<Totals>;
   readonly chart: Query<ServiceChart>;
   readonly changes: Query<Changes>;
@@ -53,25 +66,29 @@ export interface ServiceProps {
 }
 
 export function useService(): Service {
-  const { get } = useAddress();
+  const address = useAddress();
+  const { get } = address;
   const name = get("service");
   const range = useTimeRange();
   const window = parseWindow(get("window"), range);
   const { filters, error } = parseFilters(get("q"));
   const whole = { typeId: get("type", CPU_TYPE_ID), selector: selectorOf(name, filters), ...range };
-  const selection = { ...whole, ...window };
-  const rangeTotals = useTotals(whole);
-  const windowTotals = useTotals(window && selection);
+  const filter = stackFilterOf(address);
+  const isPart = window !== undefined || findId(filters, ID_LABELS) !== undefined;
+  const rangeTotals = useTotals(withoutIds(whole));
+  const partTotals = useTotals(isPart ? { ...whole, ...window } : undefined);
+  // The chart keeps showing the surroundings of a window or a single profile.
+  const charted = withoutIds({ ...whole, filter }, [PROFILE_ID]);
   return {
     name,
     filters,
     hasValidFilters: !error,
     range,
     window,
-    selection,
-    selectionTotals: window ? { ...windowTotals, data: windowTotals.data ?? rangeTotals.data } : rangeTotals,
+    selection: { ...whole, ...window, filter },
+    selectionTotals: isPart ? { ...partTotals, data: partTotals.data ?? rangeTotals.data } : rangeTotals,
     rangeTotals,
-    chart: useChart(rangeTotals, get("by")),
+    chart: useHistory(useChart(rangeTotals, get("by")), charted),
     changes: useChanges(name, whole.typeId, range),
   };
 }
@@ -111,4 +128,31 @@ function useChart({ data: totals, isLoading }: Query<Totals>, by: string): Query
     };
   });
   return { ...query, isLoading: isLoading || query.isLoading };
+}
+
+/** Replaces the chart of all stacks if the URL selects some of them, or asks for top functions. */
+function useHistory(base: Query<ServiceChart>, selection: Selection): Query<ServiceChart> {
+  const { get } = useAddress();
+  const functionName = get("fn");
+  const showsTop = !functionName && get("chart") === "functions";
+  const isWanted = showsTop || functionName || selection.filter || findId(filtersOf(selection), SPAN_LABELS);
+  const whole = base.isLoading ? undefined : base.data;
+  const query = useQuery(
+    isWanted && whole ? ["history", selection, functionName, showsTop, whole.grid, whole.splitBy] : undefined,
+    async (signal): Promise<ServiceChart> => ({
+      ...(await (showsTop
+        ? fetchTopChart(whole!, selection, signal)
+        : fetchNarrowedChart(whole!, { selection, functionName }, signal))),
+      type: whole!.type,
+      functionName,
+    }),
+  );
+  // Keep the last chart on screen until the next one has loaded.
+  const shown = useRef(base.data);
+  if (!isWanted || base.error) {
+    shown.current = base.data;
+    return base;
+  }
+  shown.current = query.data ?? shown.current;
+  return { ...query, data: shown.current, isLoading: base.isLoading || query.isLoading };
 }

@@ -15,6 +15,8 @@ import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
 import { serviceTable } from "../export/tables.ts";
 import { typeParam } from "../format/profile-types.ts";
 import { formatDuration } from "../format/times.ts";
+import { SpanSearch } from "../samples/on-demand-span-search.ts";
+import { parseSpanId } from "../selection/sample-ids.ts";
 import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
 import { fetchOverview, type LoadedOverview } from "./fetch-overview.ts";
 import { matchesSearch, sortRows } from "./overview.ts";
@@ -64,6 +66,7 @@ function Services({ overview }: { readonly overview: LoadedOverview }): VNode {
   const others = overview.others.filter((service) => matchesSearch(service, search));
   const matches = [...rows, ...others];
   const best = matches.find(({ serviceName }) => serviceName === search) ?? matches[0];
+  const span = best ? undefined : parseSpanId(search);
   const isActive = overview.rows.some(({ level }) => level > 0);
   return (
     <>
@@ -72,7 +75,7 @@ function Services({ overview }: { readonly overview: LoadedOverview }): VNode {
           <h1>{isActive ? summarizeLevel(overview, type) : "Services"}</h1>
           {isActive && <p>{summarizeChange(overview, type, formatDuration(range.toMs - range.fromMs))}</p>}
         </div>
-        <SearchField label="Filter services" onEnter={() => best && navigate(serviceLink(best))} />
+        <SearchField label="Service, span or trace ID" onEnter={() => best && navigate(serviceLink(best))} />
         <TypePicker
           value={type.id}
           typeIds={overview.typeIds}
@@ -82,9 +85,10 @@ function Services({ overview }: { readonly overview: LoadedOverview }): VNode {
           <SelectionExports name="all-services" selection={{ typeId: type.id, selector: "{}", ...range }} />
         </ExportMenu>
       </div>
-      {isActive && <ShareBar overview={overview} search={search} />}
+      {isActive && !span && <ShareBar overview={overview} search={search} />}
       {rows.length > 0 && <ServiceTable overview={{ ...overview, rows }} />}
-      {!best && (
+      {span && <SpanSearch id={span} />}
+      {!best && !span && (
         <EmptyState title={search ? `No service matches “${search}”` : "No profiles in this time range"}>
           <p>
             Is a service missing?{" "}

@@ -1,0 +1,86 @@
+import { parseFunctionName, type Owner } from "@hearth/analysis";
+import type { ServiceAmount } from "@hearth/proto/hearth/v1";
+import type { VNode } from "preact";
+
+import { linkTo } from "../address/router.ts";
+import type { Json } from "../api/json.ts";
+import { OwnerSwatch } from "../flame/owner-swatch.tsx";
+import { formatShare } from "../format/numbers.ts";
+import { typeParam, type ProfileType } from "../format/profile-types.ts";
+import { amountFormat, formatMoney } from "./amounts.ts";
+import type { Ranking } from "./combine-rankings.ts";
+
+const MAX_SERVICES = 3;
+
+export interface TopFunctions extends Ranking {
+  readonly type: ProfileType;
+}
+
+export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
+  const { functions = [], totalAmount = 0, unit = "", currency = "", type } = top;
+  const format = amountFormat(unit, type);
+  const hasCosts = top.totalMonthlyCost !== undefined;
+  const largest = functions[0]?.amount ?? 0;
+  return (
+    <table class="plain top-functions">
+      <thead>
+        <tr>
+          <th>Function</th>
+          <th class="num column-amount">{type.name}</th>
+          <th class="num hide-phone">Share</th>
+          {hasCosts && <th class="num column-cost">Per month</th>}
+          <th class="column-services hide-phone">Services</th>
+        </tr>
+      </thead>
+      <tbody>
+        {functions.map(
+          ({ name = "", owner, amount = 0, monthlyCost = 0, services = [], serviceCount = 0 }) => {
+            const parsed = parseFunctionName(name);
+            const moreCount = serviceCount - Math.min(services.length, MAX_SERVICES);
+            return (
+              <tr key={name}>
+                <td>
+                  <a class="cut" title={name} href={linkToFunction(name, services[0])}>
+                    <OwnerSwatch owner={owner as Owner} packageName={parsed.package} />
+                    <b>{parsed.short}</b>{" "}
+                    <span class="quiet hide-phone">{parsed.file || parsed.package}</span>
+                    <small class="quiet cut only-phone">
+                      {services[0]?.serviceName}
+                      {serviceCount > 1 && ` and ${serviceCount - 1} more`}
+                    </small>
+                  </a>
+                </td>
+                <td class="num">
+                  <span class="amount" style={{ backgroundSize: `${(100 * amount) / largest}%` }}>
+                    {format(amount)}
+                  </span>
+                </td>
+                <td class="num hide-phone">{formatShare(amount / totalAmount)}</td>
+                {hasCosts && <td class="num">{formatMoney(monthlyCost, currency)}</td>}
+                <td class="column-services hide-phone">
+                  {services.slice(0, MAX_SERVICES).map((service, index) => (
+                    <>
+                      {index > 0 && ", "}
+                      <a
+                        class="link"
+                        title={format(service.amount ?? 0)}
+                        href={linkToFunction(name, service)}
+                      >
+                        {service.serviceName}
+                      </a>
+                    </>
+                  ))}
+                  {moreCount > 0 && <span class="quiet"> and {moreCount} more</span>}
+                </td>
+              </tr>
+            );
+          },
+        )}
+      </tbody>
+    </table>
+  );
+}
+
+function linkToFunction(fn: string, { serviceName, profileTypeId = "" }: Json<ServiceAmount> = {}): string {
+  return linkTo("service", { service: serviceName, type: typeParam(profileTypeId), fn });
+}

@@ -1,0 +1,137 @@
+import type { VNode } from "preact";
+
+import { setParams, useAddress } from "../address/router.ts";
+import { analysisService } from "../api/analysis.ts";
+import { fetchLabelSets } from "../api/label-sets.ts";
+import { useQuery } from "../api/use-query.ts";
+import { EmptyState, Pane } from "../controls/pane.tsx";
+import { RangeSuggestions } from "../controls/range-suggestions.tsx";
+import { SearchField } from "../controls/search-field.tsx";
+import { TypePicker } from "../controls/type-picker.tsx";
+import {
+  CPU_TYPE_ID,
+  isEquivalentType,
+  profileType,
+  sortTypeIds,
+  typeNoun,
+  typeParam,
+} from "../format/profile-types.ts";
+import { ChoiceButtons } from "../profile/choice-buttons.tsx";
+import { useSettledSearch } from "../profile/use-settled-search.ts";
+import { useTimeRange } from "../time/use-time-range.ts";
+import { amountFormat, formatMoney } from "./amounts.ts";
+import { combineRankings } from "./combine-rankings.ts";
+import { FunctionTable, type TopFunctions } from "./function-table.tsx";
+import "./functions.css";
+
+const MEASURES = { own: "Your code", self: "Self", total: "Total" };
+const EXPLANATIONS = {
+  own: "Each function includes the libraries that it calls, but not your other functions.",
+  self: "Each function counts alone, without the functions that it calls.",
+  total: "Each function includes everything that it calls, so the rows overlap.",
+};
+
+const PRICE_FLAGS: Readonly<Record<string, string>> = {
+  cores: "-query-frontend.price-per-core-hour",
+  bytes: "-query-frontend.price-per-gb-hour",
+};
+
+interface Loaded extends TopFunctions {
+  readonly search: string;
+  readonly measure: string;
+}
+
+/** Ranks the functions of all services together. */
+export function FunctionsView(): VNode {
+  const { get } = useAddress();
+  const range = useTimeRange();
+  const list = get("list");
+  const measure = list === "self" || list === "total" ? list : "own";
+  const { search, isTyping } = useSettledSearch();
+  const typeId = get("type", CPU_TYPE_ID);
+  const types = useQuery(["all types", range], async (signal) => {
+    const sets = await fetchLabelSets(["service_name", "__profile_type__"], range, signal);
+    return sets.flatMap((set) => set["__profile_type__"] ?? []);
+  });
+  const ids = [...new Set([typeId, CPU_TYPE_ID, ...sortTypeIds(types.data ?? [])])];
+  // Without a type, the server itself combines all types of CPU time.
+  const isCpu = isEquivalentType(typeId, CPU_TYPE_ID);
+  const wantedIds = isCpu ? [""] : ids.filter((id) => isEquivalentType(id, typeId));
+  const request = { start: range.fromMs, end: range.toMs, measure, search };
+  const isReady = isCpu || types.data !== undefined || !types.isLoading;
+  const query = useQuery(isReady ? ["top functions", request, wantedIds] : undefined, async (signal) => {
+    const rankings = wantedIds.map((profileTypeId) =>
+      analysisService("listTopFunctions", { ...request, profileTypeId }, signal),
+    );
+    return { ...combineRankings(await Promise.all(rankings)), type: profileType(typeId), search, measure };
+  });
+  return (
+    <div class="page">
+      <div class="page-head services-head">
+        <div>
+          <h1>{query.data?.totalAmount ? headlineOf(query.data) : "Functions"}</h1>
+          <p>{EXPLANATIONS[measure]}</p>
+        </div>
+        <SearchField label="Find a function" />
+        <div class="seg" role="group" aria-label="What a function includes">
+          <ChoiceButtons parameter="list" value={measure} labels={MEASURES} />
+        </div>
+        <TypePicker
+          value={typeId}
+          typeIds={ids.filter((id) => ids.find((other) => isEquivalentType(id, other)) === id)}
+          onChange={(id) => setParams({ type: typeParam(id) })}
+        />
+      </div>
+      <Pane class="fill" query={{ ...query, isLoading: query.isLoading || isTyping || !isReady }}>
+        {(top) => <Functions top={top} />}
+      </Pane>
+    </div>
+  );
+}
+
+function Functions({ top }: { readonly top: Loaded }): VNode {
+  const { functions: all = [], functionCount = 0, unit = "", search, measure } = top;
+  // Stacks without own code are ranked too. They are shown only if there is nothing else.
+  const own = all.filter(({ owner }) => owner === "own");
+  const functions = measure === "own" && own.length > 0 ? own : all;
+  const priceFlag = top.totalMonthlyCost === undefined && PRICE_FLAGS[unit];
+  if (functions.length === 0)
+    return top.totalAmount && search ? (
+      <EmptyState title={`No function in this list matches “${search}”`}>
+        {measure === "own" && <p>Libraries and the runtime are listed under Self and Total.</p>}
+      </EmptyState>
+    ) : (
+      <EmptyState title="No profiles of this type in this time range">
+        <RangeSuggestions />
+      </EmptyState>
+    );
+  return (
+    <>
+      {priceFlag && (
+        <p class="price-hint quiet">
+          To see what each function costs per month, set <code>{priceFlag}</code> on the server.
+        </p>
+      )}
+      <FunctionTable top={{ ...top, functions }} />
+      <p class="services-note">
+        {functionCount > all.length && "Search to see smaller functions. "}
+        {functions.length < all.length &&
+          "What runs outside your code, such as garbage collection, is listed under Self and Total. "}
+        Amounts are means over the whole time range, summed over all instances.
+      </p>
+    </>
+  );
+}
+
+function headlineOf({
+  totalAmount = 0,
+  totalMonthlyCost,
+  currency = "",
+  unit = "",
+  type,
+}: TopFunctions): string {
+  const amount = amountFormat(unit, type)(totalAmount);
+  const cost =
+    totalMonthlyCost === undefined ? "" : `, or ${formatMoney(totalMonthlyCost, currency)} a month`;
+  return `All services: ${amount}${unit === "cores" ? "" : ` of ${typeNoun(type)}`} on average${cost}`;
+}

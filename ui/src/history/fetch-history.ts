@@ -1,0 +1,83 @@
+import { analysisService } from "../api/analysis.ts";
+import { spreadSparse, type ChartData, type Series } from "../chart/series.ts";
+import { NO_VALUE } from "../format/names.ts";
+import { profileType } from "../format/profile-types.ts";
+import { equals, formatFilters } from "../selection/filters.ts";
+import { filtersOf } from "../selection/sample-ids.ts";
+import { analysisFields, type Selection } from "../selection/selection.ts";
+import { levelsOn, topSeries, type History } from "./history.ts";
+
+/** Each series of a split chart costs a request, so a chart with more is not split. */
+const MAX_SPLIT_SERIES = 6;
+
+/** Stands in when only totals are needed. Without a name, the server would also rank functions. */
+const ANY_NAME = "main";
+
+export interface SplitChart extends ChartData {
+  readonly splitBy: string;
+}
+
+/**
+ * Narrows a chart of all stacks to those that pass the selection's filters and contain a function.
+ * The series keep their names and colors.
+ *
+ * @param functionName - empty if only the filters narrow the chart.
+ */
+export async function fetchNarrowedChart(
+  whole: SplitChart,
+  { selection, functionName }: { readonly selection: Selection; readonly functionName: string },
+  signal: AbortSignal,
+): Promise<SplitChart> {
+  const { grid } = whole;
+  const type = profileType(selection.typeId);
+  const fetchLevels = async (selector: string): Promise<number[]> => {
+    const history = await fetchHistory(whole, { ...selection, selector }, [functionName || ANY_NAME], signal);
+    const points = functionName ? history.functions?.[0]?.points : history.totalPoints;
+    return spreadSparse(levelsOn(grid, history, points), type.isGauge);
+  };
+  const fetchPart = async (part: Series): Promise<Series> => {
+    const filter = equals(whole.splitBy, part.name === NO_VALUE ? "" : part.name);
+    return { ...part, levels: await fetchLevels(`{${formatFilters([...filtersOf(selection), filter])}}`) };
+  };
+  const splitBy = whole.series.length <= MAX_SPLIT_SERIES ? whole.splitBy : "";
+  const [overall, parts] = await Promise.all([
+    fetchLevels(selection.selector),
+    Promise.all(splitBy ? whole.series.map(fetchPart) : []),
+  ]);
+  const series = splitBy ? parts : [{ name: type.name, color: "var(--series-0)", levels: overall }];
+  return { grid, series, overall, splitBy, whole: whole.overall };
+}
+
+/** Splits a chart by the functions that cost the most. */
+export async function fetchTopChart(
+  whole: ChartData,
+  selection: Selection,
+  signal: AbortSignal,
+): Promise<SplitChart> {
+  const { grid } = whole;
+  const spread = (levels: readonly number[]): number[] =>
+    spreadSparse(levels, profileType(selection.typeId).isGauge);
+  const history = await fetchHistory(whole, selection, [], signal);
+  return {
+    grid,
+    series: topSeries(grid, history).map((each) => ({ ...each, levels: spread(each.levels) })),
+    overall: spread(levelsOn(grid, history, history.totalPoints)),
+    splitBy: "",
+    addsUp: true,
+    ...(selection.filter && { whole: whole.overall }),
+  };
+}
+
+function fetchHistory(
+  { grid: { startMs, stepMs, stepCount } }: ChartData,
+  selection: Selection,
+  functionNames: readonly string[],
+  signal: AbortSignal,
+): Promise<History> {
+  const times = { start: startMs, end: startMs + stepCount * stepMs, stepMs };
+  return analysisService(
+    "getFunctionHistory",
+    { ...analysisFields(selection), ...times, functionNames },
+    signal,
+  );
+}

@@ -1,0 +1,144 @@
+import { parseFunctionName } from "@hearth/analysis";
+import type { VersionLines } from "@hearth/proto/hearth/v1";
+import type { VNode } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+
+import { linkWith } from "../address/router.ts";
+import type { Json } from "../api/json.ts";
+import { useQuery } from "../api/use-query.ts";
+import { useIsPhone } from "../browser/layout.ts";
+import { maxOf } from "../chart/paths.ts";
+import { formatShare, plural, type Format } from "../format/numbers.ts";
+import { fetchSource } from "./fetch-source.ts";
+import { hasOnlyFirstLine, listRows, type FileLines, type LineCost } from "./listing.ts";
+import { SourceProblem } from "./source-problem.tsx";
+
+const MAX_CALLEES = 4;
+
+export interface FileListingProps extends FileLines {
+  readonly functionName: string;
+  readonly version: Json<VersionLines>;
+  /** Formats a sum of samples. Undefined for a gauge, whose sums mean nothing by themselves. */
+  readonly format: Format | undefined;
+  readonly wantsSource: boolean;
+  /** The first listing scrolls to its marked line, or else to its most costly one. */
+  readonly isFirst: boolean;
+  readonly markedLine: number | undefined;
+}
+
+/** Lists the costly lines of one file. The table stays while the source loads, and if it fails. */
+export function FileListing(props: FileListingProps): VNode {
+  const { file, costs, functionName, version, format, markedLine } = props;
+  const { repository, gitRef, rootPath, profileTotal = 0 } = version;
+  const wantsSource = props.wantsSource && repository && costs.some(({ line }) => line);
+  const source = useQuery(
+    wantsSource ? ["source", repository, gitRef, rootPath, file, functionName] : undefined,
+    (signal) => fetchSource(version, { file, functionName }, signal),
+  );
+  const rows = listRows(costs, source.data?.text, hasOnlyFirstLine(functionName));
+  const largest = maxOf(costs.map(({ total = 0 }) => total));
+  const name = file.replace(/^.*[/\\]/u, "");
+  const marked = markedLine ? costs.find(({ line }) => line === markedLine) : undefined;
+  const target = marked ?? costs.find(({ total }) => total === largest);
+  const targetRow = useRef<HTMLTableRowElement>(null);
+  const isPhone = useIsPhone();
+  useEffect(() => {
+    // On a phone, the whole page scrolls, and the lines start below the fold.
+    if (props.isFirst) targetRow.current?.scrollIntoView({ block: isPhone ? "center" : "nearest" });
+  }, [source.data, markedLine]);
+  const amount = (value = 0, className = "num"): VNode => (
+    <td class={className}>
+      {value > 0 && (
+        <span
+          class="amount"
+          title={format?.(value)}
+          style={{ backgroundSize: `${(100 * value) / largest}%` }}
+        >
+          {formatShare(value / profileTotal)}
+        </span>
+      )}
+    </td>
+  );
+  return (
+    <div aria-busy={source.isLoading}>
+      <table class={source.data ? "listing has-source" : "listing"}>
+        <thead>
+          <tr>
+            <th class="num" title="The line and the functions that it calls">
+              Total
+            </th>
+            <th class="num hide-phone" title="The line alone">
+              Self
+            </th>
+            <th>Line</th>
+            <th>
+              {source.data ? (
+                <a
+                  class="link"
+                  href={`${source.data.url}${target?.line ? `#L${target.line}` : ""}`}
+                  target="_blank"
+                  rel="noreferrer"
+                >
+                  {file || "The file"} on GitHub
+                </a>
+              ) : (
+                file || "Calls"
+              )}
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ line, cost, text, followsGap }) => (
+            <tr
+              key={line}
+              ref={cost && cost === target ? targetRow : null}
+              class={followsGap ? "follows-gap" : undefined}
+              aria-current={cost && cost === marked ? "location" : undefined}
+            >
+              {amount(cost?.total)}
+              {amount(cost?.self, "num hide-phone")}
+              <th scope="row" class="mono">
+                {line === 0 ? "unknown" : source.data || !name ? line : `${name}:${line}`}
+              </th>
+              <td>
+                {text !== undefined && <code>{text}</code>}
+                {cost && <Callees cost={cost} whole={profileTotal} />}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {source.error && <SourceProblem error={source.error} onRetry={source.retry} />}
+      {source.data && !gitRef && (
+        <p class="lines-note">
+          This is the default branch, so the lines may have moved. Set <code>service_git_ref</code> to the
+          commit that runs.
+        </p>
+      )}
+    </div>
+  );
+}
+
+function Callees({
+  cost: { callees = [] },
+  whole,
+}: {
+  readonly cost: LineCost;
+  readonly whole: number;
+}): VNode | null {
+  if (callees.length === 0) return null;
+  return (
+    <ul class="line-callees">
+      {callees.slice(0, MAX_CALLEES).map(({ name = "", total = 0 }) => (
+        <li key={name}>
+          calls{" "}
+          <a class="link" title={name} href={linkWith({ fn: name, line: "" })}>
+            {parseFunctionName(name).short}
+          </a>{" "}
+          {callees.length > 1 && formatShare(total / whole)}
+        </li>
+      ))}
+      {callees.length > MAX_CALLEES && <li>and {plural(callees.length - MAX_CALLEES, "smaller call")}</li>}
+    </ul>
+  );
+}

@@ -1,0 +1,32 @@
+/**
+ * Signing in leaves the page for GitHub, which sends the user back to the start page with a code.
+ * The tab's session storage carries the state across that trip. This module is in the main script,
+ * so it holds only what must happen before the router starts.
+ */
+export const TRIP_KEY = "hearth.github-trip";
+
+export interface Trip {
+  /** A random value that GitHub must repeat, so that nobody else can plant a code in this tab. */
+  readonly state: string;
+  readonly returnUrl: string;
+}
+
+let code: string | undefined;
+
+/** Returns the code from GitHub, but only once, because it cannot be used again. */
+export function takeAuthorizationCode(): string | undefined {
+  const taken = code;
+  code = undefined;
+  return taken;
+}
+
+/** If GitHub has just sent the user back, keeps the code and restores the URL that they left. */
+export function returnFromGitHub(): void {
+  const params = new URLSearchParams(location.search);
+  if (!params.has("state")) return;
+  const trip = JSON.parse(sessionStorage.getItem(TRIP_KEY) ?? "null") as Trip | null;
+  if (trip?.state !== params.get("state")) return;
+  sessionStorage.removeItem(TRIP_KEY);
+  code = params.get("code") ?? undefined;
+  history.replaceState(null, "", trip.returnUrl);
+}

@@ -1,0 +1,160 @@
+import type { VersionLines } from "@hearth/proto/hearth/v1";
+import type { VNode } from "preact";
+
+import { setParams } from "../address/router.ts";
+import { analysisService } from "../api/analysis.ts";
+import type { Json } from "../api/json.ts";
+import { useQuery } from "../api/use-query.ts";
+import { shortVersion } from "../changes/events.ts";
+import { Icon } from "../controls/icon.tsx";
+import { MenuButton, MenuItem } from "../controls/menu.tsx";
+import { EmptyState, Pane } from "../controls/pane.tsx";
+import { NO_VALUE } from "../format/names.ts";
+import { formatShare } from "../format/numbers.ts";
+import { profileType, typeNoun } from "../format/profile-types.ts";
+import { analysisFields, type Selection } from "../selection/selection.ts";
+import { FileListing } from "./file-listing.tsx";
+import { groupByFile, hasOnlyFirstLine } from "./listing.ts";
+import "./lines.css";
+
+/** More versions than this are offered in a menu. */
+const MAX_VERSION_BUTTONS = 3;
+/** A name such as `init` can be in hundreds of files, and each one costs a request to GitHub. */
+const MAX_FILES_WITH_SOURCE = 3;
+
+type Version = Json<VersionLines>;
+
+export interface LinesProps {
+  readonly selection: Selection;
+  readonly functionName: string;
+  /** The line to highlight. */
+  readonly line?: number | undefined;
+  /** The version to show. The default is the newest one that has the function. */
+  readonly version?: string | undefined;
+}
+
+/** Shows what each line of a function costs, beside the source if a repository is known. */
+export function Lines({ selection, functionName, line, version }: LinesProps): VNode {
+  const request = { ...analysisFields(selection), functionName };
+  const query = useQuery(["line costs", request], async (signal) => {
+    const { versions = [], versionCount = 0 } = await analysisService("getLineCosts", request, signal);
+    return { versions, versionCount, functionName, type: profileType(selection.typeId) };
+  });
+  return (
+    <Pane class="lines fill" query={query}>
+      {({ versions, versionCount, functionName: name, type }) => {
+        const wanted = versions.find((each) => (each.version || NO_VALUE) === version);
+        const shown = wanted ?? versions[0];
+        if (!shown) return <EmptyState title="This function has no samples here" />;
+        const files = groupByFile(shown.lines ?? []);
+        return (
+          <>
+            <div class="lines-head">
+              {versions.length > 1 && <VersionPicker versions={versions} shown={shown} />}
+              <p class="quiet">
+                {versions.length === 1 && `${shareOf(shown)} in this function. `}
+                Percentages are shares of all {typeNoun(type)}
+                {shown.version && ` in ${shortVersion(shown.version)}`}
+                {selection.filter && " that passes the filters"}.
+              </p>
+            </div>
+            <div class="lines-body" tabIndex={0} role="region" aria-label="Lines">
+              {files.map((file, index) => (
+                <FileListing
+                  key={JSON.stringify([name, shown.version, file.file])}
+                  {...file}
+                  functionName={name}
+                  version={shown}
+                  format={type.isGauge ? undefined : type.formatTotal}
+                  wantsSource={index < MAX_FILES_WITH_SOURCE}
+                  isFirst={index === 0}
+                  markedLine={wanted || !version ? line : undefined}
+                />
+              ))}
+              <Notes functionName={name} version={shown} />
+              {versionCount > versions.length && (
+                <p class="lines-note">To see older versions, choose an earlier time range.</p>
+              )}
+            </div>
+          </>
+        );
+      }}
+    </Pane>
+  );
+}
+
+function VersionPicker({
+  versions,
+  shown,
+}: {
+  readonly versions: readonly Version[];
+  readonly shown: Version;
+}): VNode {
+  const nameOf = ({ version }: Version): string => (version ? shortVersion(version) : "No version");
+  // A line number means something only within its version.
+  const choose = ({ version }: Version): void =>
+    setParams({ version: version || NO_VALUE, line: "" }, { replace: true });
+  if (versions.length > MAX_VERSION_BUTTONS)
+    return (
+      <MenuButton
+        label="Version"
+        button={
+          <>
+            <span class="cut">{nameOf(shown)}</span> · {shareOf(shown)}
+            <Icon name="chevron" />
+          </>
+        }
+      >
+        {versions.map((each) => (
+          <MenuItem
+            key={each.version}
+            isCurrent={each === shown}
+            hint={shareOf(each)}
+            onSelect={() => choose(each)}
+          >
+            {nameOf(each)}
+          </MenuItem>
+        ))}
+      </MenuButton>
+    );
+  return (
+    <div class="seg" role="group" aria-label="Version">
+      {versions.toReversed().map((each) => (
+        <button key={each.version} aria-pressed={each === shown} onClick={() => choose(each)}>
+          <span class="cut">{nameOf(each)}</span> <small>· {shareOf(each)}</small>
+        </button>
+      ))}
+    </div>
+  );
+}
+
+function Notes({
+  functionName,
+  version,
+}: {
+  readonly functionName: string;
+  readonly version: Version;
+}): VNode {
+  const hasLines = version.lines?.some(({ line }) => line);
+  return (
+    <>
+      {!hasLines && <p class="lines-note">These profiles have no line numbers for this function.</p>}
+      {hasLines && hasOnlyFirstLine(functionName) && (
+        <p class="lines-note">
+          By default, Node.js reports only the line on which a function starts, so that line has the cost of
+          the whole function. Its calls show where the cost goes.
+        </p>
+      )}
+      {hasLines && !version.repository && (
+        <p class="lines-note">
+          To see the source here, add the labels <code>service_repository</code> (a GitHub URL) and{" "}
+          <code>service_git_ref</code> (the commit) in your SDK.
+        </p>
+      )}
+    </>
+  );
+}
+
+function shareOf({ functionTotal = 0, profileTotal = 0 }: Version): string {
+  return formatShare(functionTotal / profileTotal);
+}

@@ -1,0 +1,3 @@
+import { onDemand } from "../controls/on-demand.tsx";
+
+export const Lines = onDemand(async () => (await import("./lines.tsx")).Lines);

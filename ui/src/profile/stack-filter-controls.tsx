@@ -1,0 +1,76 @@
+import { parseFunctionName } from "@hearth/analysis";
+import type { VNode } from "preact";
+
+import { currentAddress, setParams, useAddress } from "../address/router.ts";
+import { IconButton } from "../controls/icon.tsx";
+import { MenuItem } from "../controls/menu.tsx";
+import {
+  filteredFunctions,
+  setStackFilter,
+  STACK_FILTER_KINDS,
+  stackFilterOf,
+} from "../selection/stack-filters.ts";
+
+/** The items that the menus of frames and rows offer for a function in stored profiles. */
+export function FunctionMenuItems({ name }: { readonly name: string }): VNode {
+  const showsGraph = currentAddress.value.get("panes") === "table" && { panes: "" };
+  return (
+    <>
+      <MenuItem onSelect={() => setParams({ fn: name, tab: "lines", focus: "", line: "", ...showsGraph })}>
+        Lines
+      </MenuItem>
+      <hr />
+      <StackFilterItems name={name} />
+    </>
+  );
+}
+
+export function StackFilterItems({ name }: { readonly name: string }): VNode {
+  const address = useAddress();
+  const keep = (): void => setParams({ ...setStackFilter(address, name, "with"), focus: "", fn: "" });
+  const drop = (): void => setParams({ ...setStackFilter(address, name, "without"), focus: "", fn: "" });
+  return (
+    <>
+      <MenuItem onSelect={keep}>Keep only stacks with this function</MenuItem>
+      <MenuItem onSelect={drop}>Drop stacks with this function</MenuItem>
+    </>
+  );
+}
+
+/** Shows the stack filters in the URL as removable chips. */
+export function StackFilterChips(): VNode[] {
+  const address = useAddress();
+  const remove = (name: string): void => {
+    // The keyboard focus would otherwise be lost together with the chip.
+    document.querySelector("main")?.focus({ preventScroll: true });
+    setParams(setStackFilter(address, name, undefined));
+  };
+  return STACK_FILTER_KINDS.flatMap((kind) =>
+    filteredFunctions(address, kind).map((name) => {
+      const { short } = parseFunctionName(name);
+      return (
+        <span key={`${kind} ${name}`} class="chip">
+          <span class="cut" title={`Only stacks ${kind} ${name}`}>
+            stacks {kind} <b>{short}</b>
+          </span>
+          <IconButton
+            class=""
+            icon="close"
+            label={`Remove the filter on ${short}`}
+            onClick={() => remove(name)}
+          />
+        </span>
+      );
+    }),
+  );
+}
+
+/** Offers a way out of an empty result, if there are stack filters. */
+export function RemoveStackFilters(): VNode | null {
+  if (!stackFilterOf(useAddress())) return null;
+  return (
+    <button class="button" onClick={() => setParams({ with: "", without: "" })}>
+      Show all stacks
+    </button>
+  );
+}

@@ -9,7 +9,7 @@ import { largest, mean, median, sum } from "../statistics.ts";
 import { type Attribution, RUNTIME } from "./attribution.ts";
 import { mapSides, rowsOf, type SideRows, type Sides, totalOf } from "./cell-table.ts";
 import type { FindingCause } from "./finding.ts";
-import { sumInclusive } from "./inclusive-columns.ts";
+import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import { locateChange } from "./locate-change.ts";
 
 /** A leak grows by at least this fraction of the old median heap. */
@@ -39,7 +39,7 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
   if (!(oldHeap > 0)) return undefined;
   // Callees count, because inlining moves a leak from one function to another as it runs.
   const { totalByName } = sumFunctions(index, selfByFunctionNode(functions, self.b));
-  const names = [...totalByName.keys()].filter((name) => totalByName[name]! >= (MIN_GROWTH / 8) * oldHeap);
+  const names = chooseColumns(totalByName, (MIN_GROWTH / 8) * oldHeap);
   const columns = mapSides(rows, (side) => sumInclusive(attribution, side, names));
   const leaks = names.flatMap((name, i) => {
     const growths = mapSides(rows, (side, key) => growthsOf(side, columns[key][i]!, oldHeap));

@@ -4,7 +4,7 @@ import { selfByFunctionNode } from "../names/identify-functions.ts";
 import { sum } from "../statistics.ts";
 import { RUNTIME } from "./attribution.ts";
 import { type Column, mapSides, NO_COLUMN, type Sides, subtractColumn, sumColumns } from "./cell-table.ts";
-import { sumInclusive } from "./inclusive-columns.ts";
+import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import type { Measurement } from "./measure.ts";
 import { NOISE_FLOOR, testShare } from "./share-test.ts";
 import { MIN_TESTED_SHARE } from "./unit-table.ts";
@@ -72,10 +72,11 @@ export function rowChangesOf(measurement: Measurement, isGauge: boolean): RowCha
     changed: mapSides(sums.changed, (side) => side[list][row]!),
     runtime: mapSides(sums.runtime, (side) => side[list][row]!),
   });
-  const largeRows = (list: "totalByName" | "byPair"): number[] =>
-    [...sums.all.a[list].keys()].filter((row) =>
-      [sums.all.a, sums.all.b].some((side) => side[list][row]! >= MIN_TESTED_SHARE * side.total),
-    );
+  const largeRows = (list: "totalByName" | "byPair"): number[] => {
+    const { a, b } = sums.all;
+    const shares = a[list].map((value, row) => Math.max(value / a.total, b[list][row]! / b.total));
+    return chooseColumns(shares, MIN_TESTED_SHARE);
+  };
   const isUnchanged = unchangedNodes(measurement);
   const functionColumns = inclusiveColumns(measurement, largeRows("totalByName"), isUnchanged);
   const pairColumns = callPairColumns(measurement, largeRows("byPair"), isUnchanged);

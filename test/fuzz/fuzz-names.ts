@@ -1,6 +1,6 @@
 /** Feeds crafted function and file names to the code that takes them apart. */
 import { create } from "@bufbuild/protobuf";
-import { parseFunctionName } from "@hearth/analysis";
+import { functionIdentity, parseFunctionName, sourceFileOf } from "@hearth/analysis";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
@@ -14,7 +14,9 @@ import { candidateLocations } from "../../services/tenant-api/src/vcs/source-loc
 const TOKENS = [
   ...String.raw`a A 1 _ - / . : :: ! ( ) < > [ ] { } * & $ $$ @ | " \ \" ; = ~ % -> [...] 0x 0x1f .so .so.1 .go .js
     .py .java :12 |lm: |ns: |ct: |fn: JS: node: <frozen <internal: <locals> operator /v2 .func1 _[j] _[k]
-    node_modules/ /pkg/mod/ @v1 /go1.2 /src/ $$Lambda libzstd-jni- github.com/ é 😀`.split(/\s+/u),
+    node_modules/ /pkg/mod/ @v1 /go1.2 /src/ $$Lambda lambda$ $1 block <> b__1 {closure} releases/ gems/ 1.2 libzstd-jni- github.com/ é 😀`.split(
+    /\s+/u,
+  ),
   ..." , |, - , as , const,\n,\r,\0,\uD800,(anonymous namespace)::".split(","),
 ];
 const LENGTHS = [30, 590, 1000, 20_000];
@@ -29,6 +31,11 @@ const PARSERS: Record<string, (name: string, file: string) => string | undefined
   parseFunctionName(name, file) {
     const parsed = parseFunctionName(name, file);
     return grown([parsed.package, parsed.file, parsed.short, ...parsed.forms], name.length + file.length);
+  },
+  functionIdentity(name, file) {
+    const identity = functionIdentity(name, file);
+    if (functionIdentity(identity, file) !== identity) return "the identity has another identity";
+    return grown([identity, sourceFileOf(name, file)], name.length + file.length);
   },
   findOwners(name, file) {
     const tree = {

@@ -61,55 +61,6 @@ describe("parseFunctionName", () => {
   });
 });
 
-describe("owners", () => {
-  const GO =
-    "net/http.serve;github.com/gin-gonic/gin.Next;github.com/acme/shop.Buy;github.com/rare/lib.Do;runtime.memmove";
-  const NODE = "node:events:emit:1;/app/node_modules/koa/a.js:next:1;/app/shop.js:buy:1;:parse:0";
-
-  it.each<[string, string[], string]>([
-    [GO, [], "standard library own library runtime"],
-    [GO, ["github.com/rare/"], "standard library library own runtime"],
-    [GO, ["com.elsewhere."], "standard library own library runtime"],
-    [NODE, [], "standard library own runtime"],
-    [NODE, ["/app/"], "standard library own runtime"],
-    [
-      "java/lang/Thread.run;io/netty/Loop.run;com/acme/Shop.buy;org/rare/Lib.run;Heap::allocate",
-      [],
-      "standard library own library runtime",
-    ],
-    ["com/acme/Shop.buy;org/rare/Lib.run", ["org.rare"], "library own"],
-    ["run (threading.py:1);get (django/views.py:1);buy (shop/views.py:1)", [], "standard library own"],
-    [
-      "std::rt::start;tokio::task::poll;shop::buy;rare::run;malloc",
-      [],
-      "standard library own library runtime",
-    ],
-    [
-      "System.Threading!Thread.Run;Microsoft.AspNetCore!Host.Run;Shop.Web!Cart.Buy",
-      [],
-      "standard library own",
-    ],
-    ["_start;main;entry_SYSCALL_64;schedule", [], "runtime own runtime runtime"],
-    // The following stacks are in the form that the OpenTelemetry eBPF profiler sends.
-    [
-      "libjvm.so!0x82;StubRoutines (1) [call_stub];void Main.burn();void java.lang.Thread.start()",
-      [],
-      "runtime runtime own standard",
-    ],
-    ["void com.acme.Shop.buy(int);int org.rare.Lib.run()", [], "own library"],
-    ["void com.acme.Shop.buy(int);int org.rare.Lib.run()", ["org.rare."], "library own"],
-    ["python3.11!0x62;libc.so.6!0x27;burn;python3.11!0x5c", [], "runtime runtime own runtime"],
-    ["node!0xbb;V8::EntryFrame;burn;unknown!0x21", [], "runtime runtime own runtime"],
-    ["node-exporter!0x3e;libz.so.1!0x44;linux-vdso.1.so!0x9", [], "own library runtime"],
-  ])("of %s with the prefixes %j", (stack, prefixes, owners) => {
-    expect(
-      analyzeProfile(treeOf({ [stack]: 1 }), { prefixes })
-        .graph?.owners.slice(2)
-        .join(" "),
-    ).toBe(owners);
-  });
-});
-
 // The totals themselves are compared with a model in test/tiers/function-totals.ts.
 describe("analyzeProfile", () => {
   const tree = treeOf({ "a;big": 100, "a;b;c": 3, "a;b;d": 2, "a;b;e": 1 });

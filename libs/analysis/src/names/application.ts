@@ -50,7 +50,10 @@ interface Organization {
   callbackValue: number;
   /** The value of the stacks by what the organization's deepest frame calls. */
   readonly callees: Map<number, number>;
-  /** The value of the stacks by the function of another organization that called this one. */
+  /**
+   * The value of the stacks by the place from which another organization called this one: a
+   * function, whose calls by reflection count as a place of their own.
+   */
   readonly callers: Map<number, number>;
   /** The state of the walk: the callee through which the current stack last left, if it did. */
   exit: number;
@@ -86,10 +89,11 @@ export function findApplication(
 }
 
 function scoreOf({ name, value, popularValue, callbackValue, callees }: Organization): number {
-  // Go's `main` is own code anyway. It competes so that its libraries don't win by default.
-  let entropy = name === "main." ? 0 : MIN_ENTROPY;
+  // Go's `main` is own code anyway. It competes only so that a minor library can't win by default.
+  const isMain = name === "main.";
+  let entropy = isMain ? 0 : MIN_ENTROPY;
   for (const part of callees.values()) if (part > 0) entropy -= (part / value) * Math.log2(part / value);
-  return (value + callbackValue) * entropy * (popularValue > value / 2 ? POPULAR_FACTOR : 1);
+  return (value + callbackValue) * entropy * (isMain || popularValue > value / 2 ? POPULAR_FACTOR : 1);
 }
 
 /** How the current stack has passed control on since its last frame of an organization. */
@@ -150,7 +154,7 @@ function measure(
       if (members[current]!.isPopular) organization.popularValue += total;
     } else add(organization.callees, organization.exit, -total);
     if (organizationOf[caller] === organization) return;
-    add(organization.callers, caller, total);
+    add(organization.callers, caller + (passed[above] === REFLECTED ? names.length + 1 : 0), total);
     const factor = passed[above] === REFLECTED ? REFLECTION_FACTOR : isLambda[current] ? LAMBDA_FACTOR : 1;
     if (factor === 1 || caller === NONE || organization.isCalledBack) return;
     organization.callbackValue += (factor - 1) * total;

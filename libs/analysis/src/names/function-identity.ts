@@ -33,7 +33,7 @@ const JVM_RULES: readonly Rule[] = [
   // Lambdas of Java, Kotlin and Scala, then anonymous classes, then functions of Clojure.
   [/(\.(?:lambda|\$anonfun)\$[^.]*?)(?:\$\d+|\$[\da-f]{7,8}(?=\$))+(?:\$adapted)?$/u, "$1"],
   [/(?:\$lambda[$-]\d+)+$/u, "$$lambda"],
-  [/\$\d+(?=[$.])/gu, "$$_"],
+  [/\$\d+(?=[$.A-Z])/gu, "$$_"],
   [/(\$[\w-]+?)__\d+(?=[$.])/gu, "$1"],
 ];
 
@@ -103,7 +103,9 @@ export function isNamedClosure(name: string): boolean {
 function simplify(stored: string, file: string): string {
   const name = withoutLongParts(stored);
   if (!isMatchable(name) || !isMatchable(file)) return name;
-  const script = splitScriptFrame(name, file);
+  // An identity is recognized by its file even if that is too odd to be found in a name.
+  const hasFile = file !== "" && name.includes(":") && name.startsWith(`${stablePath(file)}:`);
+  const script = splitScriptFrame(name, hasFile ? "" : file);
   if (script) return `${stablePath(script.file)}:${applied(SCRIPT_RULES, script.name)}`;
   if (name.startsWith("|lm:")) return withoutTags(name);
   const method = javaMethodOf(name.replace(/_\[[ji01]\]$/u, ""));

@@ -108,7 +108,7 @@ function goOwner(path: string, file: string): Owner | undefined {
 
 function scriptOwner(path: string): Owner {
   if (path === "") return "runtime";
-  if (installedPackageOf(path) !== undefined) return "library";
+  if (installedPackageOf(path) !== undefined || path.startsWith("wasm:")) return "library";
   if (/^node:|^<|^internal\/.*\.js$|^lib\/(?:python3|ruby)\//u.test(path)) return "standard";
   // Package managers generate launchers such as `/opt/venv/bin/gunicorn`. The production bundles of
   // React are often reported without their folder.

@@ -139,10 +139,13 @@ function describe(tree: WeightedCallTree, totals: Float64Array, prefixes: readon
   const names = tree.names.map((text, i) => parseFunctionName(used[i] === 1 ? text : "", fileOf(i)));
   const isManaged = names.some((name) => !isNative(name) && revealsLanguage(name));
   const isJava = names.some(({ syntax }) => syntax === "java");
+  const isGo = names.some((name) => name.package === "runtime" || name.package === "main");
   const inKernel = kernelFunctions(tree);
   const goPackages = goPackageOwners(names, fileOf);
   const ownerOf = (name: FunctionName, i: number): Owner | undefined => {
     if (tree.names[i]!.endsWith("_[k]")) return "runtime";
+    // The JVM's profiler puts the binary before a native function: `vdso.clock_gettime`.
+    if (isJava && !revealsLanguage(name) && !isGo) return "runtime";
     const known =
       (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOwner(name, fileOf(i));
     if (known !== undefined || !isNative(name)) return known;

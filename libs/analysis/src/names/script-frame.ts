@@ -5,7 +5,7 @@ export interface ScriptFrame {
 }
 
 const EXTENSION = String.raw`\.(?:[cm]?[jt]sx?|pyx?|e?rb|rake|php|phtml|html|jinja2?|j2|vue|svelte)`;
-const FILE = String.raw`(?<file>node:[\w/.-]+|<(?:frozen |internal:)[^>]*>|[^\s(]\S*?${EXTENSION})`;
+const FILE = String.raw`(?<file>(?:node|wasm):[\w/.-]+|<(?:frozen |internal:)[^>]*>|[^\s(]\S*?${EXTENSION})`;
 const LINE = String.raw`(?::\d+){0,2}`;
 
 /** Profilers put the file before or after the function. */

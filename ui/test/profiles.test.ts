@@ -17,7 +17,8 @@ import { profilecliCommand } from "../src/export/commands.ts";
 import { toCsv } from "../src/export/csv.ts";
 import { findFocus, focusId } from "../src/flame/focus-id.ts";
 import { frameTree, pathOf, ROOT, truncatedWeight, type FrameTree } from "../src/flame/frame-tree.ts";
-import { barAt, layOut } from "../src/flame/layout.ts";
+import { withFrameworkPaths } from "../src/flame/framework-frames.ts";
+import { barAt, barOf, layOut } from "../src/flame/layout.ts";
 import { readFile } from "../src/local-profile/read-file.ts";
 import { loadFocus } from "../src/profile/load-focus.ts";
 
@@ -38,9 +39,18 @@ describe("the flame graph", () => {
   it("gives each bar its share of the focus, and finds the bar under the pointer", () => {
     fc.assert(
       fc.property(anyTree, fc.nat(), fc.boolean(), (calls, pick, folds) => {
-        const tree = framesOf(calls);
+        const plain = framesOf(calls);
+        const owners = plain.names.map((name) => (name === "b" ? "own" : "library"));
+        const tree = folds ? withFrameworkPaths({ ...plain, owners }) : plain;
+        const stacksOf = (frames: FrameTree): string[] =>
+          Array.from(frames.self, (self, frame) => `${pathOf(frames, frame).join(";")} ${self}`).sort();
+        expect(stacksOf(tree)).toEqual(stacksOf(plain));
         const focus = pick % tree.end.length;
         const layout = layOut(tree, { widthPx: 1000, focus, canFold: () => folds });
+        expect([layout.first[layout.focusBar], layout.row[layout.focusBar]]).toEqual([
+          focus,
+          layout.focusBar,
+        ]);
         let frameCount = 0;
         for (let bar = layout.focusBar; bar < layout.barCount; bar++) {
           frameCount += layout.last[bar]! - layout.first[bar]! + 1;
@@ -54,6 +64,26 @@ describe("the flame graph", () => {
         expect(frameCount).toBe(tree.end[focus]! - focus);
       }),
     );
+  });
+
+  it("folds a framework with branches into one row, and keeps the branches below it", () => {
+    const builder = new CallTreeBuilder();
+    const framework = Array.from({ length: 25 }, (_, i) => `node_modules/web/a.js:step${i}`);
+    for (let depth = 1; depth <= 25; depth++) builder.addStack([...framework.slice(0, depth), ":log"], 1);
+    builder.addStack([...framework, "shop.js:buy"], 5);
+    const tree = withFrameworkPaths(framesOf(builder.build()));
+    const rowsOf = (canFold: boolean): number[] => {
+      const layout = layOut(tree, {
+        widthPx: 1000,
+        focus: ROOT,
+        canFold: (frame) => canFold && tree.owners[tree.name[frame]!] !== "own",
+      });
+      return [layout.row[barOf(layout, findFocus(tree, "~shop.js:buy")!)!]!, layout.rowCount];
+    };
+    expect([rowsOf(true), rowsOf(false)]).toEqual([
+      [2, 3],
+      [26, 27],
+    ]);
   });
 
   it("loads any outermost call into a truncated graph without changing the totals", async () => {

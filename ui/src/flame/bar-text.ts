@@ -26,7 +26,9 @@ export function chainForms(
   length: number,
 ): string[] {
   const [first, last] = [ends.first, ends.last].map((forms) => forms.at(forms.length > 2 ? 2 : -1));
+  const [longFirst, longLast] = [ends.first, ends.last].map((forms) => forms[1] ?? forms[0]);
   return [
+    `${longFirst}  ··· ${length - 2} more ···  ${longLast}`,
     `${first}  ··· ${length - 2} more ···  ${last}`,
     `${first} ··· ${last}`,
     `${first} ··· ${length - 1} more`,

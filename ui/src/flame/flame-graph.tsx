@@ -28,12 +28,15 @@ export function FlameGraph(props: FlameGraphProps): VNode {
   const [scrollTopPx, setScrollTopPx] = useState(0);
   const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
   const scene = useScene(props, size.width, unfolded);
+  useLayoutEffect(() => {
+    if (!props.isFolded && unfolded.size > 0) setUnfolded(new Set());
+  }, [props.isFolded]);
 
   useLayoutEffect(() => {
     // The focused bar is placed so that most of the pane shows its descendants.
     const top = barTopPx(scene, scene.layout.focusBar) - size.height * (scene.growsUp ? 0.6 : 0.4);
     scroller.current?.scrollTo({ top });
-  }, [tree.names, focus, size.width > 0]);
+  }, [tree.names, props.isFolded, focus, size.width > 0]);
 
   const activate = (bar: number): void => {
     const frame = scene.layout.first[bar]!;

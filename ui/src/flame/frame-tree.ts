@@ -17,6 +17,8 @@ export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
   readonly end: Uint32Array;
   /** Side A of a comparison. The tree's own values are then side B. */
   readonly baseline: Values | undefined;
+  /** Flags the frames that continue their parent's path through a framework, toward own code. */
+  readonly leadsOn?: Uint8Array;
 }
 
 /** @param top - the node that becomes the root. All later nodes must be its descendants. */

@@ -26,7 +26,8 @@ export interface Layout {
   readonly focusBar: number;
   /**
    * A bar shows the frames from `first` to `last`. Usually these are the same frame. They differ
-   * for a folded chain: a run of nested calls without branches that is drawn as a single bar.
+   * for a folded chain: a run of nested calls that is drawn as a single bar. The calls that branch
+   * off a chain are drawn directly below it, after the callees of its last frame.
    */
   readonly first: Uint32Array;
   readonly last: Uint32Array;
@@ -62,12 +63,13 @@ export function layOut(tree: FrameTree, options: LayoutOptions): Layout {
     }
     if (frame === focus) focusBar = barCount;
     first[barCount] = frame;
+    subtreeEnd[depth] = tree.end[frame]!;
     last[barCount] = frame = chainEnd(tree, frame, options);
     row[barCount] = depth;
     x[barCount] = barX;
     width[barCount++] = barWidth;
     freeX[depth] = barX + (barWidth < MIN_BAR_PX ? 1 : barWidth);
-    subtreeEnd[depth] = tree.end[frame++]!;
+    frame++;
     nextX[++depth] = barX;
   }
   return { tree, widthPx, barCount, rowCount: subtreeEnd.length, focusBar, first, last, row, x, width };
@@ -125,8 +127,12 @@ function chainEnd(tree: FrameTree, start: number, { focus, canFold }: LayoutOpti
   const minWeight = weightOf(tree, start) * MIN_CHAIN_SHARE;
   let next = start;
   // Extend the chain while the next frame's subtree ends where the first frame's does. Such a frame
-  // is the only child of the frame before it, so folding hides no branch.
-  while (next < end && tree.end[next] === end && weightOf(tree, next) >= minWeight) {
+  // is the only child of the frame before it. A path through a framework may have branches, but a
+  // chain above the focus must lead to the focus.
+  const continues = (frame: number): boolean =>
+    (tree.end[frame] === end && tree.parent[frame] === frame - 1 && weightOf(tree, frame) >= minWeight) ||
+    (tree.leadsOn?.[frame] === 1 && (start >= focus || tree.end[frame]! > focus));
+  while (next < end && (next === start || continues(next))) {
     if (next === ROOT || next === focus || isOther(tree, next) || !canFold(next)) break;
     next++;
   }

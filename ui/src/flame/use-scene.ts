@@ -19,20 +19,22 @@ export interface SceneInputs extends Pick<Scene, "rootLabel" | "whole"> {
   readonly kind: "profile" | "callers" | "callees";
   readonly focus: number;
   readonly search: string;
+  /** Whether runs of frames that are not own code are drawn as one bar. */
+  readonly isFolded: boolean;
 }
 
 /** @param unfolded - the functions whose chains the user has unfolded. */
 export function useScene(inputs: SceneInputs, widthPx: number, unfolded: ReadonlySet<string>): Scene {
-  const { tree, kind, focus, search, rootLabel, whole } = inputs;
+  const { tree, kind, focus, search, isFolded, rootLabel, whole } = inputs;
   const palette = usePalette();
   const rowHeightPx = useMediaQuery("(pointer: coarse)") ? 26 : 20;
   const marked = useStore(pointedInList);
   const styles = useMemo(() => new FunctionStyles(tree, palette), [tree.names, palette]);
   const layout = useMemo(() => {
     const canFold = (frame: number): boolean =>
-      kind === "profile" && tree.owners[tree.name[frame]!] !== "own" && !unfolded.has(nameOf(tree, frame));
+      isFolded && tree.owners[tree.name[frame]!] !== "own" && !unfolded.has(nameOf(tree, frame));
     return layOut(tree, { widthPx: widthPx || HIDDEN_WIDTH_PX, focus, canFold });
-  }, [tree, kind, focus, widthPx, unfolded]);
+  }, [tree, isFolded, focus, widthPx, unfolded]);
   const isMatch = useMemo(() => searchTest(tree.names, search.toLowerCase()), [tree.names, search]);
   const scene = useMemo((): Scene => {
     const isMarked = marked === undefined ? undefined : (name: number) => tree.names[name] === marked;

@@ -1,19 +1,28 @@
 // Holds one file in a Web Worker, so that parsing and analyzing it never freezes the page.
-import { analyzeProfile, type AnalysisOptions } from "@hearth/analysis";
+import {
+  analyzeProfile,
+  identifyWeightedTree,
+  type AnalysisOptions,
+  type WeightedCallTree,
+} from "@hearth/analysis";
 import type { TypedCallTree } from "@hearth/formats";
 import { writeStacks, type StackFormat } from "@hearth/render/stacks";
 
 import { readFile, type FileOptions } from "./read-file.ts";
 
 let opened: readonly TypedCallTree[] = [];
+/** The trees that have been analyzed. Exports use `opened`, which has the names as stored. */
+let identified: WeightedCallTree[] = [];
 
 const TASKS = {
   async open(file: Blob, options?: FileOptions) {
     const { profiles, ...rest } = await readFile(file, options);
     opened = profiles;
+    identified = [];
     return { ...rest, sampleTypes: profiles.map(({ kind, type, unit }) => ({ kind, type, unit })) };
   },
-  analyze: (index: number, options: AnalysisOptions) => analyzeProfile(opened[index]!.tree, options),
+  analyze: (index: number, options: AnalysisOptions) =>
+    analyzeProfile((identified[index] ??= identifyWeightedTree(opened[index]!.tree)), options),
   write: (index: number, format: StackFormat) => writeStacks(opened[index]!, format),
 };
 

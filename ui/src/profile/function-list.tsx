@@ -1,12 +1,15 @@
-import type { ProfileAnalysis } from "@hearth/analysis";
+import type { Owner, ProfileAnalysis } from "@hearth/analysis";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
 import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { useMediaQuery } from "../browser/layout.ts";
+import { MenuItem } from "../controls/menu.tsx";
+import { copyText } from "../controls/toast.tsx";
 import { type Format, formatShare } from "../format/numbers.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
+import { OwnCodeItems } from "./own-code-items.tsx";
 import { FunctionMenuItems } from "./stack-filter-controls.tsx";
 import type { Analysis } from "./use-analysis.ts";
 import { VirtualList } from "./virtual-list.tsx";
@@ -25,7 +28,7 @@ export function FunctionList(props: FunctionListProps): VNode {
   const { get } = useAddress();
   const { calls, total } = props.analysis.result;
   const ownTotal = calls.reduce((sum, call) => sum + (call.caller ? call.value : 0), 0);
-  const opensOnCalls = ownTotal >= MIN_OWN_SHARE * total && props.listed.calls.length > 0;
+  const opensOnCalls = ownTotal >= MIN_OWN_SHARE * total && props.listed.calls.some((call) => call.caller);
   const list = get("list", opensOnCalls ? "calls" : "all");
   const sort = get("sort") === "total" ? "total" : "self";
   return (
@@ -46,7 +49,7 @@ export function FunctionList(props: FunctionListProps): VNode {
       </div>
       <p class="list-caption quiet">
         {list === "calls"
-          ? "Total includes the call that is named under the function."
+          ? `Total includes the call under the name.${ownTotal < total * 0.999 ? ` ${formatShare(1 - ownTotal / total)} runs outside your code.` : ""}`
           : "Self is the function alone. Total includes its calls."}
       </p>
       {list === "calls" ? <Calls {...props} /> : <Functions {...props} sort={sort} />}
@@ -55,15 +58,16 @@ export function FunctionList(props: FunctionListProps): VNode {
 }
 
 function Calls({ analysis, listed, format }: FunctionListProps): VNode {
-  const { calls, callCount, total } = listed;
+  const { callCount, total } = listed;
+  const calls = useMemo(() => listed.calls.filter((call) => call.caller), [listed]);
   return (
     <VirtualList
       rows={calls}
-      omittedCount={callCount - calls.length}
+      omittedCount={callCount - listed.calls.length}
       rowHeightPx={42}
       functionOf={(call) => call.callee || call.caller}
       onSelect={(call) => selectFunction(subjectOf(call))}
-      menuOf={analysis.source.selection && ((call) => <FunctionMenuItems name={subjectOf(call)} />)}
+      menuOf={(call) => <RowItems analysis={analysis} name={call.caller} owner={call.owner} />}
     >
       {(call) => (
         <>
@@ -90,7 +94,7 @@ function Functions({
       rowHeightPx={useMediaQuery("(pointer: coarse)") ? 36 : 24}
       functionOf={(row) => row.name}
       onSelect={(row) => selectFunction(row.name)}
-      menuOf={analysis.source.selection && ((row) => <FunctionMenuItems name={row.name} />)}
+      menuOf={(row) => <RowItems analysis={analysis} {...row} />}
     >
       {(row) => (
         <>
@@ -100,6 +104,16 @@ function Functions({
         </>
       )}
     </VirtualList>
+  );
+}
+
+function RowItems({ analysis, name, owner }: Pick<FunctionListProps, "analysis"> & { name: string; owner: Owner }): VNode {
+  return (
+    <>
+      <MenuItem onSelect={() => copyText(name, "Copied the function name")}>Copy name</MenuItem>
+      {analysis.source.selection && <FunctionMenuItems name={name} />}
+      <OwnCodeItems name={name} owner={owner} />
+    </>
   );
 }
 

@@ -21,9 +21,11 @@ import {
   scaleTree,
   truncatedWeight,
 } from "../flame/frame-tree.ts";
+import { withFrameworkPaths } from "../flame/framework-frames.ts";
 import { type Format, formatChange, formatShare, plural } from "../format/numbers.ts";
 import { Lines } from "../lines/on-demand-lines.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
+import { FoldToggle, useIsFolded } from "./fold-toggle.tsx";
 import { loadFocus } from "./load-focus.ts";
 import type { Graphs } from "./source.ts";
 import { FunctionMenuItems, StackFilterItems } from "./stack-filter-controls.tsx";
@@ -81,14 +83,17 @@ function WholeGraph(props: GraphPaneProps): VNode {
     <div class="fill" aria-busy={detail.isLoading}>
       {detail.error && <ErrorState error={detail.error} onRetry={detail.retry} />}
       <LinkedGraph {...props} tree={tree} kind="profile" />
-      {id !== "" && (
-        <div class="zoom-actions">
-          <WholeGraphButton />
-          <button class="button" onClick={() => showCallers(focusedName(id))}>
-            Callers and callees
-          </button>
-        </div>
-      )}
+      <div class="zoom-actions">
+        <FoldToggle />
+        {id !== "" && (
+          <>
+            <WholeGraphButton />
+            <button class="button" onClick={() => showCallers(focusedName(id))}>
+              Callers and callees
+            </button>
+          </>
+        )}
+      </div>
     </div>
   );
 }
@@ -194,7 +199,11 @@ function LinkedGraph(
   props: GraphPaneProps & { tree: FrameTree; kind: "profile" | "callers" | "callees" },
 ): VNode {
   const { analysis, kind, scale = 1 } = props;
-  const tree = useMemo(() => scaleTree(props.tree, scale), [props.tree, scale]);
+  const isFolded = useIsFolded() && kind === "profile";
+  const tree = useMemo(() => {
+    const scaled = scaleTree(props.tree, scale);
+    return isFolded ? withFrameworkPaths(scaled) : scaled;
+  }, [props.tree, scale, isFolded]);
   const parameter = useAddress().get("focus");
   const prefix = kind === "callers" ? CALLERS_PREFIX : "";
   const id =
@@ -212,6 +221,7 @@ function LinkedGraph(
       {...props}
       tree={tree}
       focus={focus}
+      isFolded={isFolded}
       search={useSearchText()}
       whole={wholeOf(analysis)}
       onFocus={onFocus}

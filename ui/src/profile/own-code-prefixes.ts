@@ -13,14 +13,25 @@ const settings = createClient<typeof SettingsService>("settings.v1.SettingsServi
  * because no tenant is chosen. Local files can be analyzed without prefixes.
  */
 export function useOwnCodePrefixes(): readonly string[] | undefined {
-  return useQuery(useConfig().tenant ? ["own-code prefixes"] : undefined, async (signal) => {
-    const stored = (await settings("get", {}, signal)).settings?.find(({ name }) => name === SETTING_NAME);
-    return (JSON.parse(stored?.value ?? "[]") as unknown[]).filter((prefix) => typeof prefix === "string");
-  }).data;
+  return useQuery(useConfig().tenant ? ["own-code prefixes"] : undefined, fetchPrefixes).data;
+}
+
+/** Adds a prefix to the tenant's own code, or takes it out, and leaves all other code as it is. */
+export async function markCode(prefix: string, isOwn: boolean): Promise<void> {
+  // The longest prefix wins, so earlier corrections of a part of this code have to go.
+  const kept = (await fetchPrefixes()).filter(
+    (entry) => entry.startsWith("-") !== isOwn || !entry.replace(/^[+-]/u, "").startsWith(prefix),
+  );
+  await saveOwnCodePrefixes([...new Set([...kept, (isOwn ? "+" : "-") + prefix])]);
 }
 
 /** Stores the prefixes for the whole tenant, and reloads the data on the screen. */
 export async function saveOwnCodePrefixes(prefixes: readonly string[]): Promise<void> {
   await settings("set", { setting: { name: SETTING_NAME, value: JSON.stringify(prefixes) } });
   invalidateQueries();
+}
+
+async function fetchPrefixes(signal?: AbortSignal): Promise<string[]> {
+  const stored = (await settings("get", {}, signal)).settings?.find(({ name }) => name === SETTING_NAME);
+  return (JSON.parse(stored?.value || "[]") as unknown[]).filter((prefix) => typeof prefix === "string");
 }

@@ -14,6 +14,7 @@ export interface TypedCallTree {
   readonly kind: string;
   readonly type: string;
   readonly unit: string;
+  /** Names are as stored, so one may occur with several files. */
   readonly tree: WeightedCallTree;
 }
 
@@ -25,7 +26,7 @@ export interface CallTrees {
 }
 
 /**
- * Sums a file's samples into the trees that `@hearth/analysis` takes.
+ * Sums a file's samples into trees, which `identifyWeightedTree` prepares for an analysis.
  *
  * @throws {InvalidArgumentError} if the file is unreadable or invalid.
  */
@@ -52,7 +53,9 @@ export function callTreesOf({ format, parts }: ProfileFile, options?: Measuremen
 
 class CallTreeSink implements TreeSink {
   readonly #nodes = new PrefixTree();
-  readonly #names = new Map([["", 0]]);
+  /** The index of each function, by file and then by name. */
+  readonly #indexes = new Map([["", new Map([["", 0]])]]);
+  readonly #names = [""];
   readonly #files = [""];
   #self = new Float64Array(1);
 
@@ -61,8 +64,13 @@ class CallTreeSink implements TreeSink {
   }
 
   name(text: string, file: string): number {
-    if (!this.#names.has(text)) this.#names.set(text, this.#files.push(file) - 1);
-    return this.#names.get(text)!;
+    if (!this.#indexes.has(file)) this.#indexes.set(file, new Map());
+    const indexes = this.#indexes.get(file)!;
+    if (!indexes.has(text)) {
+      indexes.set(text, this.#names.push(text) - 1);
+      this.#files.push(file);
+    }
+    return indexes.get(text)!;
   }
 
   child(parent: number, name: number): number {
@@ -78,9 +86,8 @@ class CallTreeSink implements TreeSink {
     const { count, parent, frame } = this.#nodes;
     const self = new Float64Array(count);
     self.set(this.#self.subarray(1, count), 1);
-    const names = [...this.#names.keys()];
     return {
-      names,
+      names: this.#names,
       files: this.#files,
       parent: parent.subarray(0, count),
       name: frame.subarray(0, count),

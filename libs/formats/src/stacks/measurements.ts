@@ -79,12 +79,11 @@ function locationNames(profile: WorkingProfile, tree: TreeSink): (location: numb
   const { locations, lines, functions, mappings } = profile.pprof;
   // Many functions may share one long string, which must not be decoded for each of them.
   const texts: string[] = [];
-  const byString: number[] = [];
+  const byFunction: number[] = [];
   const byLocation: Uint32Array[] = [];
-  const nameOf = (index: number): number => {
-    const [name, file] = [functions.name[index]!, functions.filename[index]!];
-    return (byString[name] ??= tree.name(profile.text(name), (texts[file] ??= profile.text(file))));
-  };
+  const textOf = (index: number): string => (texts[index] ??= profile.text(index));
+  const nameOf = (index: number): number =>
+    (byFunction[index] ??= tree.name(textOf(functions.name[index]!), textOf(functions.filename[index]!)));
   const resolve = (location: number): Uint32Array => {
     const called = lines.functionIndex.subarray(
       locations.firstLine[location],

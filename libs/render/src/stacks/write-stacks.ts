@@ -25,7 +25,13 @@ export function writeStacks(profile: StackProfile, format: StackFormat): Blob {
 function writeCollapsed({ tree }: StackProfile): FilePart[] {
   // The format has no escaping, so replace its separators (semicolons and line breaks) in names.
   const names = tree.names.map((name) => name.replaceAll(";", ":").replaceAll(/[\r\n]/gu, " "));
-  return stacksOf(tree).map(({ stack, value }) => `${stack.map((name) => names[name]).join(";")} ${value}\n`);
+  // It has no files either, so functions that differ only in their file share a line.
+  const lines = new Map<string, number>();
+  for (const { stack, value } of stacksOf(tree)) {
+    const text = stack.map((name) => names[name]).join(";");
+    lines.set(text, (lines.get(text) ?? 0) + value);
+  }
+  return Array.from(lines, ([text, value]) => `${text} ${value}\n`);
 }
 
 function writeSpeedscope({ tree, type, unit }: StackProfile): FilePart[] {

@@ -105,10 +105,12 @@ function* withinLimit(parts: Iterable<ProfilePart>): Generator<ProfilePart> {
 export function treeOf({ parts, tree: complete }: FileProfile, maxNodes: number): Tree {
   if (complete) return complete;
   const tree = new TreeBuilder();
+  // Many functions may share one long name, which must not be encoded for each of them.
+  const names = new Map<string, number>();
   for (const part of parts) {
     part.addTo({
       keepsZeros: true,
-      name: (text) => tree.name(text),
+      name: (text) => names.get(text) ?? names.set(text, tree.name(text)).get(text)!,
       child(parent, name) {
         if (tree.nodeCount > MAX_NODES) throw tooLarge(`${MAX_NODES} call paths`);
         return tree.child(parent, name);

@@ -1,0 +1,23 @@
+import { codePrefixesOf, type Owner, parseFunctionName } from "@hearth/analysis";
+import type { VNode } from "preact";
+
+import { MenuItem } from "../controls/menu.tsx";
+import { showToast } from "../controls/toast.tsx";
+import { markCode } from "./own-code-prefixes.ts";
+
+/** Menu items that correct the owner of a function's package or file, or of all code around it. */
+export function OwnCodeItems({ name, owner }: { readonly name: string; readonly owner: Owner }): VNode[] {
+  if (owner === "standard" || owner === "runtime") return [];
+  const isOwn = owner === "library";
+  const mark = (prefix: string): void =>
+    void markCode(prefix, isOwn).then(
+      () => showToast(`${prefix} is ${isOwn ? "now" : "no longer"} your code, for everyone in this tenant`),
+      (error: Error) => showToast(`The correction was not saved: ${error.message}`),
+    );
+  const items = codePrefixesOf(parseFunctionName(name)).map((prefix) => (
+    <MenuItem key={prefix} hint={prefix} onSelect={() => mark(prefix)}>
+      {isOwn ? "This is my code" : "This is not my code"}
+    </MenuItem>
+  ));
+  return items.length > 0 ? [<hr key="" />, ...items] : [];
+}

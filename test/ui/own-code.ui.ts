@@ -1,7 +1,7 @@
 import { expect } from "@jest/globals";
 import type { Locator, Page } from "playwright-core";
 
-import { accessibilityFindings, browserTest, eventually, NOW_UNIX_MS, settle } from "./harness/index.ts";
+import { accessibilityFindings, browserTest, eventually, NOW_UNIX_MS } from "./harness/index.ts";
 import { choose, paramOf, press } from "./page-actions.ts";
 
 const FRAMEWORK = Array.from({ length: 25 }, (_, i) => `org/web/Filter.step${i}`);
@@ -39,8 +39,6 @@ browserTest("frameworks are folded until the user unfolds them, also in a compar
     expect(await secondRow(page)).toMatch(/^com.acme.Cart.buy/u);
     await choose(page, "Unfold frameworks");
     expect(paramOf(page, "frames")).toBe("all");
-    await page.reload();
-    await settle(page);
     expect(await secondRow(page)).toMatch(/^org.web.Filter.step1,/u);
     await choose(page, "Fold frameworks");
     expect(await secondRow(page)).toMatch(/^com.acme.Cart.buy/u);

@@ -5,6 +5,8 @@ import { describe, expect, it } from "@jest/globals";
 
 import {
   analyzeProfile,
+  compareProfiles,
+  type Comparison,
   functionIdentity,
   identifyWeightedTree,
   type ProfileAnalysis,
@@ -27,13 +29,27 @@ function analyze(tree: StoredTree): ProfileAnalysis {
   return analyzeProfile(identifyWeightedTree(tree), { omitGraph: true });
 }
 
+/** The nodes of `a` must be the first nodes of `b`. */
+function compare(a: StoredTree, b: StoredTree): Comparison {
+  const sideOf = ({ self }: StoredTree) => ({
+    profileCount: 1,
+    coveredMs: 60_000,
+    cells: [{ labels: {}, slot: 0, startMs: 0, profileCount: 1, nodes: [...self.keys()], values: self }],
+  });
+  const tree = { ...b, files: b.names.map(() => ""), line: b.parent.map(() => 0) };
+  return compareProfiles(
+    { tree, a: sideOf(a), b: sideOf(b), isGauge: false },
+    { profileTypeId: "process_cpu:cpu:nanoseconds:cpu:nanoseconds", omitGraph: true },
+  );
+}
+
 /** Removes the files, and gives every organization a name that no list contains. */
 function disguised(tree: StoredTree): StoredTree {
   const names = tree.names.map((name) => name.replace(/^(?:org|io|com|dev|ch|github\.com)\//u, "$&x"));
   return { ...tree, names, files: [] };
 }
 
-/** Makes the hottest own function call a new library, which doubles the total. */
+/** Makes the hottest own function call a new library, which takes nine tenths of the new total. */
 function withNewLibrary(tree: StoredTree, library: string, callees: readonly string[]): StoredTree {
   const { total, calls } = analyze(tree);
   const hottest = calls.find(({ caller }) => caller !== "")!.caller;
@@ -43,7 +59,7 @@ function withNewLibrary(tree: StoredTree, library: string, callees: readonly str
     files: [],
     parent: [...tree.parent, caller, ...callees.map(() => tree.parent.length)],
     name: [...tree.name, ...[library, ...callees].map((_, i) => tree.names.length + i)],
-    self: [...tree.self, 0, ...callees.map(() => total / callees.length)],
+    self: [...tree.self, 0, ...callees.map(() => (9 * total) / callees.length)],
   };
 }
 
@@ -79,7 +95,7 @@ describe("real services", () => {
     (service, guess, library, callees) => {
       const tree = disguised(SERVICES[service]!);
       expect(analyze(tree).ownCode).toMatchObject({ rule: "position", inferredPrefixes: guess });
-      expect(analyze(withNewLibrary(tree, library, callees)).ownCode.inferredPrefixes).toEqual(guess);
+      expect(compare(tree, withNewLibrary(tree, library, callees)).ownCode.inferredPrefixes).toEqual(guess);
     },
   );
 

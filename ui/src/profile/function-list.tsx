@@ -107,7 +107,11 @@ function Functions({
   );
 }
 
-function RowItems({ analysis, name, owner }: Pick<FunctionListProps, "analysis"> & { name: string; owner: Owner }): VNode {
+function RowItems({
+  analysis,
+  name,
+  owner,
+}: Pick<FunctionListProps, "analysis"> & { name: string; owner: Owner }): VNode {
   return (
     <>
       <MenuItem onSelect={() => copyText(name, "Copied the function name")}>Copy name</MenuItem>

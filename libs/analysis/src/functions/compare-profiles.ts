@@ -83,7 +83,7 @@ export function compareProfiles(
 ): Comparison {
   const { tree, isGauge } = sides;
   const cells = mapSides(sides, (side) => side.cells);
-  const attribution = attribute(tree, [...cells.a, ...cells.b], options);
+  const attribution = attribute(tree, [...cells.a, ...cells.b], options, cells.a);
   const { functions, index } = attribution;
   const sums = mapSides(cells, (side) =>
     sumFunctions(index, selfByFunctionNode(functions, sumCells(tree, side))),

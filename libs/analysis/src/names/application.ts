@@ -10,7 +10,7 @@
  * called back: frameworks reach the application through reflection or a lambda, whereas the
  * application calls its libraries by name.
  */
-import { childLinks, type WeightedCallTree } from "../weighted-call-tree.ts";
+import { childLinks, nodeTotals, type WeightedCallTree } from "../weighted-call-tree.ts";
 
 /** What the score needs to know about a function. */
 export interface Member {
@@ -67,10 +67,14 @@ export function findApplication(
   members: readonly Member[],
 ): Application {
   const { organizations, organizationOf } = measure(tree, totals, members);
-  const ranked = organizations.filter(({ value }) => value > 0).map((it) => ({ ...it, score: scoreOf(it) }));
-  // The sort is stable, so the organization that was named first wins a tie.
-  const [best, ...others] = ranked.sort((a, b) => b.score - a.score);
+  const ranked = rank(organizations);
+  // In a comparison, the older side picks the winner, since a regression often brings in a library.
+  const { parent, baseline } = tree;
+  const older = baseline && measure({ ...tree, self: baseline }, nodeTotals(parent, baseline), members);
+  const winner = older && rank(older.organizations)[0]?.name;
+  const best = ranked.find(({ name }) => name === winner) ?? ranked[0];
   if (!best) return { own: new Set(), frameworks: new Set() };
+  const others = ranked.filter((other) => other !== best);
   const above = valuesAbove(tree, totals, organizationOf, best.name);
   const entry = [...best.callers].reduce((a, b) => (b[1] > a[1] ? b : a))[0];
   // An application may span organizations. The framework then calls all of them from one place.
@@ -86,6 +90,14 @@ export function findApplication(
     own: new Set([best, ...peers].map(({ name }) => name)),
     frameworks: new Set(frameworks.map(({ name }) => name)),
   };
+}
+
+/** The sort is stable, so the organization that was named first wins a tie. */
+function rank(organizations: readonly Organization[]): (Organization & { score: number })[] {
+  return organizations
+    .filter(({ value }) => value > 0)
+    .map((organization) => ({ ...organization, score: scoreOf(organization) }))
+    .sort((a, b) => b.score - a.score);
 }
 
 function scoreOf({ name, value, popularValue, callbackValue, callees }: Organization): number {

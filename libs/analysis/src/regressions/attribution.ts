@@ -37,11 +37,21 @@ export const RUNTIME = 0;
  */
 const MIN_ATTRIBUTED_SHARE = 0.05;
 
-/** Decides once, for all cells, what the own code is and what each stack counts toward. */
-export function attribute(lines: LineTree, cells: readonly Cell[], options: AnalysisOptions): Attribution {
+/**
+ * Decides once, for all cells, what the own code is and what each stack counts toward.
+ *
+ * @param olderCells - those of the cells that form side A, if there are two sides.
+ */
+export function attribute(
+  lines: LineTree,
+  cells: readonly Cell[],
+  options: AnalysisOptions,
+  olderCells?: readonly Cell[],
+): Attribution {
   const functions = identifyFunctions(lines);
   const self = selfByFunctionNode(functions, sumCells(lines, cells));
-  const index = indexFunctions({ ...functions, self }, options);
+  const baseline = olderCells && selfByFunctionNode(functions, sumCells(lines, olderCells));
+  const index = indexFunctions({ ...functions, self, baseline }, options);
   const nameIndexes = new Map(functions.names.map((name, i) => [name, i]));
   const libraries = deepestLibraries(index);
   const isAttributed = (node: number): boolean =>

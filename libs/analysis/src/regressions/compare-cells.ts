@@ -52,7 +52,7 @@ export const NO_SAMPLES: Finding = {
  */
 export function compareCells(sides: ComparedCells, options: FindingOptions): Finding {
   if (totalOf(sides.a) === 0 || totalOf(sides.b) === 0) return NO_SAMPLES;
-  const attribution = attribute(sides.tree, [...sides.a, ...sides.b], options);
+  const attribution = attribute(sides.tree, [...sides.a, ...sides.b], options, sides.a);
   return findingOf(measure(attribution, sides, options.totalChange), sides, options);
 }
 

@@ -1,5 +1,5 @@
-// Runs the real query frontend and backend over real blocks, and compares filtered answers, function
-// histories and lists of profiles with a slow model.
+// Runs the real query frontend and backend over real blocks, and compares filtered answers,
+// function histories and lists of profiles with a slow model.
 import { create } from "@bufbuild/protobuf";
 import { functionIdentity } from "@hearth/analysis";
 import { blockMetaToWire } from "@hearth/block";
@@ -11,7 +11,12 @@ import { expect, it, jest } from "@jest/globals";
 import fc from "fast-check";
 
 import { leafRequestFromWire, leafResponseToWire } from "../services/query-backend/src/rpc/leaf-codec.ts";
-import { mergedTo, runQueries, segment } from "../services/query-backend/test/support/query-blocks.ts";
+import {
+  mergedOnce,
+  mergedTo,
+  runQueries,
+  segment,
+} from "../services/query-backend/test/support/query-blocks.ts";
 import { encodeAnalysis } from "../services/query-frontend/src/merge/analysis-answers.ts";
 import { clientOf, START_MS, testFrontend } from "../services/query-frontend/test/fakes.ts";
 
@@ -20,6 +25,7 @@ const HEAP = "memory:inuse_space:bytes:space:bytes";
 const LENGTH_MS = 60_000;
 /** The duration of every sketched profile. */
 const INTERVAL_MS = 15_000;
+const FIVE_MINUTE_LEVEL = 5;
 const FILE = "/srv/main.go";
 
 /** `a+b` is an inlined call, `main.b.func1` has the identity `main.b`, and `0x1f` has no symbol. */
@@ -139,6 +145,28 @@ it("the largest profiles are listed, and each ID opens exactly its profile", asy
   await fc.assert(property, { numRuns: 40 });
 }, 120_000);
 
+it("downsampling keeps the totals of functions, and each sum can still be opened", async () => {
+  const property = fc.asyncProperty(scenarios, async (drawn) => {
+    // A sum has no spans, and it takes the time of its last profile, which must be in the range.
+    const profiles = drawn.profiles.map((one) => ({ ...one, tick: Math.min(one.tick, 3) }));
+    const scenario = { ...drawn, profiles, level: 1, spans: [], ids: [] };
+    const { client, request } = await stored(scenario, FIVE_MINUTE_LEVEL);
+    const { kept } = model(scenario);
+
+    const { functions } = await client.getFunctionHistory({ ...request, functionNames: NAMES });
+    expect(functions.map(({ total }) => total)).toEqual(
+      NAMES.map((name) => sum(kept.filter(({ names }) => names.has(name)))),
+    );
+    const listed = (await client.listProfiles(request)).profiles;
+    expect(listed.reduce((total, { value }) => total + value, 0)).toBe(sum(kept));
+    for (const { profileId: id, value } of listed) {
+      const filter = { ...request.filter, profileIds: [id] };
+      expect((await client.analyzeProfile({ ...request, filter })).total).toBe(value);
+    }
+  });
+  await fc.assert(property, { numRuns: 25 });
+}, 120_000);
+
 function rowsOf({ profiles, type }: Scenario): RowSketch[][] {
   return profiles.map(({ tick, pod, threads }, i) =>
     threads.map((samples, thread) => ({
@@ -151,10 +179,11 @@ function rowsOf({ profiles, type }: Scenario): RowSketch[][] {
 }
 
 /** Stores each profile in a segment, and the first profile twice. */
-async function stored(scenario: Scenario) {
+async function stored(scenario: Scenario, tierLevel = 0) {
   const { type, level, leafBytes, withFunctions, withoutFunctions, spans, ids } = scenario;
   const profiles = rowsOf(scenario);
-  const blocks = await mergedTo(level, [...profiles, profiles[0]!].map(segment));
+  const merged = await mergedTo(level, [...profiles, profiles[0]!].map(segment));
+  const blocks = tierLevel > 0 ? await mergedOnce(merged, tierLevel) : merged;
   const test = testFrontend({}, { leafBytes });
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (wire) => {

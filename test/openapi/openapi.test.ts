@@ -171,6 +171,8 @@ describe("a server", () => {
     ["querier.v1.QuerierService/SelectMergeProfile", { ...selection, profileTypeID: profileType }],
     ["querier.v1.QuerierService/SelectSeries", { ...selection, profileTypeID: profileType, step: 10 }],
     ["hearth.v1.AnalysisService/AnalyzeProfile", { ...selection, profileTypeId: profileType }],
+    ["hearth.v1.AnalysisService/GetFunctionHistory", { ...selection, profileTypeId: profileType }],
+    ["hearth.v1.AnalysisService/ListProfiles", { ...selection, profileTypeId: profileType }],
     ["hearth.v1.AnalysisService/GetLabelTotals", { ...selection, profileTypeId: profileType }],
     ["hearth.v1.AnalysisService/CompareProfiles", { profileTypeId: profileType, a: selection, b: selection }],
     ["hearth.v1.ArrivalsService/ListArrivals", {}],

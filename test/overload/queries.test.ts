@@ -154,6 +154,11 @@ describe("while one client sends expensive queries, others are still served", ()
       want: { status: 200, text: '"value-15999"' },
     },
     {
+      name: "the history of all time",
+      attack: () => analysis("GetFunctionHistory", { start: "1", end: String(2n ** 63n - 1n) }),
+      want: { status: 200, text: '"totalPoints"' },
+    },
+    {
       name: "the changes of all time",
       attack: () => analysis("ListChanges", { start: "1", end: String(2n ** 63n - 1n), includePoints: true }),
       want: { status: 200, text: '"stepMs"' },

@@ -58,7 +58,8 @@ export class FunctionMarks {
     const end = locations.firstLine[location + 1]!;
     if (first === end) return location === 0 ? 0 : this.#ofNames(unsymbolizedNames(symbols, location));
     let marks = 0;
-    for (let line = first; line < end; line++) marks |= this.#ofNames(this.#table.namesOf(lines.functionIndex[line]!));
+    for (let line = first; line < end; line++)
+      marks |= this.#ofNames(this.#table.namesOf(lines.functionIndex[line]!));
     return marks;
   }
 

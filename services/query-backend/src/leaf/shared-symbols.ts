@@ -36,7 +36,9 @@ export class SharedSymbols {
 
   /** The estimated memory usage of the table. */
   get sizeBytes(): number {
-    return this.#builder.strings.sizeBytes + this.#builder.locationCount * 64 + this.count * 16 + this.#namesBytes;
+    return (
+      this.#builder.strings.sizeBytes + this.#builder.locationCount * 64 + this.count * 16 + this.#namesBytes
+    );
   }
 
   /**

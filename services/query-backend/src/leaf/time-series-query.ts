@@ -123,8 +123,9 @@ function addFunctions(sums: Float64Array, dataset: ObservedDataset, row: number,
   for (let sample = rows.firstSample[row]!; sample < rows.firstSample[row + 1]!; sample++) {
     let bits = marks[stacktrace[sample]!]!;
     if (bits === 0 || includes?.(sample) === false) continue;
+    const amount = valueAt(value, sample);
     // Each round takes the lowest bit that is set.
-    for (; bits !== 0; bits &= bits - 1) sums[31 - Math.clz32(bits & -bits)]! += valueAt(value, sample);
+    for (; bits !== 0; bits &= bits - 1) sums[31 - Math.clz32(bits & -bits)]! += amount;
   }
 }
 

@@ -4,7 +4,7 @@ import { create } from "@bufbuild/protobuf";
 import { functionIdentity } from "@hearth/analysis";
 import { blockMetaToWire } from "@hearth/block";
 import { InvokeRequestSchema } from "@hearth/proto/hearth/query/v1";
-import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { AnalysisService, ListedProfileSchema } from "@hearth/proto/hearth/v1";
 import { ResponseLimit } from "@hearth/runtime";
 import type { RowSketch } from "@hearth/testing";
 import { expect, it, jest } from "@jest/globals";
@@ -122,20 +122,20 @@ it("the largest profiles are listed, and each ID opens exactly its profile", asy
       ([id, samples]) => {
         const { timeMs, labels } = samples[0]!;
         const isOneThread = samples.every((other) => other.labels["thread"] === labels["thread"]);
-        const { service_name, pod, thread } = labels;
+        const { pod = "", thread = "" } = labels;
         return {
           profileId: profileId(id),
           profileTypeId: scenario.type,
           timeMs,
           value: sum(samples),
-          labels: { service_name, pod, ...(isOneThread && { thread }) },
+          labels: { service_name: "shop", pod, ...(isOneThread && { thread }) },
           summedCount: 1,
         };
       },
     ).sort((a, b) => b.value - a.value || a.timeMs - b.timeMs || a.profileId.localeCompare(b.profileId));
 
     const { profiles, profileCount } = await client.listProfiles({ ...request, maxProfiles: 3 });
-    expect(profiles.map(({ $typeName: _, ...fields }) => fields)).toEqual(expected.slice(0, 3));
+    expect(profiles).toEqual(expected.slice(0, 3).map((fields) => create(ListedProfileSchema, fields)));
     expect(profileCount).toBe(expected.length);
     for (const { profileId: id, value } of profiles) {
       const filter = { ...request.filter, profileIds: [id] };

@@ -43,7 +43,7 @@ export class FunctionMarks {
     for (let i = 0; i < marks.length; i++) {
       const shared = stacktraces[i]!;
       known[shared] ||= known[parent[shared]!]! | this.#ofLocation(symbols, location[shared]!);
-      marks[i] = known[shared]! & ~IS_KNOWN;
+      marks[i] = known[shared] & ~IS_KNOWN;
     }
     return marks;
   }

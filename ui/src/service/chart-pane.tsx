@@ -1,5 +1,5 @@
 import { parseFunctionName } from "@hearth/analysis";
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 
 import { currentAddress, linkTo, setParams, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
@@ -45,11 +45,12 @@ export function ChartPane({ service }: ServiceProps): VNode {
             <button
               class="button bare toggle"
               aria-pressed={showsTop}
+              aria-label="Top functions"
               title="Split the chart by the functions that cost the most"
               onClick={() => setParams({ chart: showsTop ? "" : "functions" })}
             >
               <Icon name="split" />
-              Top functions
+              <span class={window && "hide-phone"}>Top functions</span>
             </button>
           )}
         </div>
@@ -85,7 +86,7 @@ function headlineOf({
   window,
   chart: { data: chart },
   selectionTotals,
-}: Service): [string, string] | undefined {
+}: Service): [string, ComponentChildren] | undefined {
   const totals = selectionTotals.data;
   if (!totals) return undefined;
   const { type, usage } = totals;
@@ -96,10 +97,21 @@ function headlineOf({
   if (!chart?.whole) return [type.formatLevel(usage.level), scope];
   const level = meanWithin(chart.grid, chart.overall, window);
   const share = formatShare(level / meanWithin(chart.grid, chart.whole, window));
-  const subject = chart.functionName
-    ? `${parseFunctionName(chart.functionName).short} and its calls`
-    : "the filtered stacks";
-  return [chart.type.formatLevel(level), `${type.isGauge ? "per instance " : ""}in ${subject} (${share})`];
+  const { functionName } = chart;
+  return [
+    chart.type.formatLevel(level),
+    <>
+      {type.isGauge && "per instance "}in{" "}
+      {functionName ? (
+        <>
+          <b title={functionName}>{parseFunctionName(functionName).short}</b> and its calls
+        </>
+      ) : (
+        "the filtered stacks"
+      )}{" "}
+      ({share})
+    </>,
+  ];
 }
 
 function WindowActions({ service, window }: ServiceProps & { readonly window: TimeRange }): VNode {

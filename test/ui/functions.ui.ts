@@ -97,11 +97,9 @@ browserTest("a filter from a frame's menu also applies to lines and to Compare",
   const sentCount = requestsOf(page).length;
   await page.locator("button.function-row").first().click();
   await choose(page, "Lines");
-  await choose(page, /^Compare$/u);
-  await page.locator(".sides").waitFor();
-  await page.locator(".chip", { hasText: "stacks with" }).waitFor();
-  await page.goto(page.url());
-  await settle(page);
+  await page.locator(".context").getByRole("link", { name: "Compare" }).click();
+  await page.locator(".comparison").waitFor();
+  expect(await page.innerText(".context .chip")).toContain("stacks with");
   const filtered = requestsOf(page)
     .slice(sentCount)
     .filter((request) => /GetLineCosts|CompareProfiles|AnalyzeProfile/u.test(request.url()));
@@ -158,14 +156,14 @@ browserTest("a click on the chart leads to the single profiles behind that point
   const page = await ui.open(CHECKOUT);
   await page.getByRole("slider").click();
   await choose(page, "Profiles");
-  const items = page.getByRole("menuitem");
+  const items = page.locator(".menu-item");
   const [first, count] = [await items.first().innerText(), await items.count()];
   expect(count).toBeGreaterThan(1);
   expect(await accessibilityFindings(page)).toEqual([]);
   await saveScreenshot(page, "profile-list");
   await items.first().click();
   await settle(page);
-  const [, pod, value] = /^\S+ (\S+)\n(.+)$/u.exec(first)!;
+  const [, pod, value] = /^\S+ · (\S+)\n(.+)$/u.exec(first)!;
   expect(await page.innerText(".chart-head")).toContain(`${value}\nin this profile`);
   expect(await page.innerText(".labels")).toContain(`pod ${pod}`);
   await saveScreenshot(page, "single-profile");

@@ -7,7 +7,7 @@ export interface MenuProps {
   /** The button that opened the menu, or the pointer's position for a context menu. */
   readonly anchor: HTMLElement | Point;
   readonly label: string;
-  /** Must be set if the menu contains text fields, which ARIA allows only in dialogs. */
+  /** Must be set if the menu has text fields or a `Pane`, which ARIA allows only in dialogs. */
   readonly hasFields?: boolean;
   readonly onClose: () => void;
   readonly children: ComponentChildren;

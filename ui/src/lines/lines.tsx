@@ -54,7 +54,7 @@ export function Lines({ selection, functionName, line, version }: LinesProps): V
               <p class="quiet">
                 {versions.length === 1 && `${shareOf(shown)} in this function. `}
                 Percentages are shares of all {typeNoun(type)}
-                {shown.version && ` in ${shortVersion(shown.version)}`}
+                {shown.version && ` in version ${shortVersion(shown.version)}`}
                 {selection.filter && " that passes the filters"}.
               </p>
             </div>

@@ -41,7 +41,8 @@ export function ProfileList({ selection }: { readonly selection: Selection }): V
                 hint={profileType(selection.typeId).formatTotal(value)}
                 onSelect={() => open(profileId)}
               >
-                {formatTime(timeMs, nowMs, true)} <span title={label}>{labels?.[label]}</span>
+                {formatTime(timeMs, nowMs, true)}
+                {labels?.[label] && ` · ${labels[label]}`}
                 {summedCount > 1 && ` (sum of ${summedCount})`}
               </MenuItem>
             ))}

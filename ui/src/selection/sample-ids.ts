@@ -46,6 +46,11 @@ export function filtersOf({ selector }: Selected): readonly Filter[] {
   return parseFilters(selector.slice(1, -1)).filters;
 }
 
+/** Leaves out the filters on IDs, which would match nothing at another time or in another pod. */
+export function labelFilters(filters: readonly Filter[]): Filter[] {
+  return filters.filter(({ name }) => !ID_LABELS.includes(name));
+}
+
 /** Widens a selection by removing its filters on the given IDs. */
 export function withoutIds<T extends Selected>(selection: T, names = ID_LABELS): T {
   const filters = filtersOf(selection).filter(({ name }) => !names.includes(name));

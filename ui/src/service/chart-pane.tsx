@@ -14,7 +14,7 @@ import { formatDuration, formatRange } from "../format/times.ts";
 import { FunctionLegend } from "../history/function-legend.tsx";
 import { meanWithin } from "../history/history.ts";
 import { formatFilters, parseFilters, removeFilter } from "../selection/filters.ts";
-import { filtersOf, findId, ID_LABELS, idNoun, PROFILE_ID } from "../selection/sample-ids.ts";
+import { filtersOf, findId, ID_LABELS, idNoun, labelFilters, PROFILE_ID } from "../selection/sample-ids.ts";
 import { stackFilterParams } from "../selection/stack-filters.ts";
 import { fixedRange, rangeProblem, type TimeRange } from "../time/time-range.ts";
 import { setTimeRange, useNow } from "../time/use-time-range.ts";
@@ -120,7 +120,7 @@ function WindowActions({ service, window }: ServiceProps & { readonly window: Ti
   const { fromMs, toMs } = window;
   const previous = { fromMs: 2 * fromMs - toMs, toMs: fromMs };
   const canCompare = !rangeProblem(fixedRange(previous), useNow(), useConfig());
-  const q = formatFilters(service.filters.filter(({ name }) => !ID_LABELS.includes(name)));
+  const q = formatFilters(labelFilters(service.filters));
   const sides = {
     ...stackFilterParams(address),
     a: q,
@@ -134,6 +134,7 @@ function WindowActions({ service, window }: ServiceProps & { readonly window: Ti
     <>
       <MenuButton
         label="The profiles in this window"
+        hasFields
         button={
           <>
             Profiles

@@ -166,7 +166,8 @@ interface PickProps {
 function PickButton({ name, value, sideA, onPick }: PickProps): VNode {
   const label = `Compare ${name} ${value || NO_VALUE} with ${sideA === undefined || sideA === value ? "another one" : sideA || NO_VALUE}`;
   return (
-    <button aria-label={label} title={label} aria-pressed={sideA === value} onClick={() => onPick(value)}>
+    <button title={label} aria-pressed={sideA === value} onClick={() => onPick(value)}>
+      <span class="sr">{label} </span>
       {sideA === undefined ? (
         "vs."
       ) : (

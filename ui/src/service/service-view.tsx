@@ -13,7 +13,8 @@ import { ProfilePanel } from "../profile/profile-panel.tsx";
 import { serverSource } from "../profile/server-source.ts";
 import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
 import { SpanSearch } from "../samples/on-demand-span-search.ts";
-import { findId, SPAN_LABELS } from "../selection/sample-ids.ts";
+import { formatFilters } from "../selection/filters.ts";
+import { findId, labelFilters, SPAN_LABELS } from "../selection/sample-ids.ts";
 import { describeSelection } from "../selection/selection.ts";
 import { stackFilterParams } from "../selection/stack-filters.ts";
 import { useTypeFallback } from "../selection/use-type-fallback.ts";
@@ -47,7 +48,8 @@ function ContextBar({ service }: ServiceProps): VNode {
   const totals = service.rangeTotals.data;
   // Events concern the whole service, so they say nothing about what to compare within a filter.
   const event = service.filters.length === 0 ? service.changes.data?.events?.[0] : undefined;
-  const sides = event ? sidesOfEvent(event, range) : { a: get("q"), b: get("q") };
+  const q = service.hasValidFilters ? formatFilters(labelFilters(service.filters)) : get("q");
+  const sides = event ? sidesOfEvent(event, range) : { a: q, b: q };
   return (
     <div class="context">
       <h1 class="cut">{name}</h1>

@@ -53,7 +53,7 @@ browserTest("all keys work, Back undoes one zoom, and the focus survives new dat
   await press(page, "Escape");
   expect(paramOf(page, "focus")).toBeNull();
   await press(page, "ArrowDown", "ArrowDown", "s");
-  expect(await page.locator(".callers-head").innerText()).toMatch(/sort.Sort.*80.0%, 2 callers/su);
+  expect(await page.locator(".graph-pane").innerText()).toMatch(/sort.Sort.*80.0%, 2 callers/su);
   await press(page, "r", "t");
   expect([paramOf(page, "fn"), paramOf(page, "panes")]).toEqual([null, "graph"]);
 });

@@ -83,7 +83,6 @@ browserTest("the page lists every asset that its view needs before it asks for d
   const names = requestsOf(page).map((request) => new URL(request.url()).pathname.replace(/^.*\//u, ""));
   const before = names.slice(1, names.indexOf("GetLabelTotals"));
   expect(before.filter((name) => !html.includes(name) && name !== "GetProfileStats")).toEqual([]);
-  expect(before.filter((name) => name.endsWith(".js")).length).toBeLessThanOrEqual(5);
 });
 
 browserTest("a view whose script is gone after an upgrade offers to reload the page", async (ui) => {

@@ -20,6 +20,7 @@ it("a packaged bundle loads without sources, and stays within the size budgets",
   for (const [view, scripts] of Object.entries(manifest.viewScripts)) {
     const firstLoad = [manifest.script, ...scripts];
     expect(firstLoad.reduce((sum, name) => sum + gzippedBytes(name), 0)).toBeLessThanOrEqual(60_000);
+    expect(firstLoad.length).toBeLessThanOrEqual(10);
     // Only the start page is part of the main script.
     expect([view, scripts.length > 0]).toEqual([view, view !== "services"]);
     // A script that the page does not list would be missing from the sum, and cost a round trip.

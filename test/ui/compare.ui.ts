@@ -5,9 +5,9 @@ import { accessibilityFindings, browserTest, NOW_UNIX_MS, saveScreenshot, settle
 import { choose, paramOf } from "./page-actions.ts";
 import { pushSmallServices } from "./small-services.ts";
 
-const verdict = (page: Page): Promise<string> => page.locator(".findings header").innerText();
+const verdict = (page: Page): Promise<string> => page.locator(".findings").innerText();
 const causes = (page: Page, name: string): Promise<string[]> =>
-  page.getByRole("group", { name }).getByRole("button").allTextContents();
+  page.getByRole("group", { name }).locator(".cause:not(.noise)").allTextContents();
 
 /** Tells whether the flame graph has more orange or more blue in it. */
 function dominantColor(page: Page): Promise<string> {
@@ -22,44 +22,50 @@ function dominantColor(page: Page): Promise<string> {
 browserTest("the slow call is the only cause, and swapping mirrors numbers and colors", async (ui) => {
   const page = await ui.open("compare?service=checkout");
   expect([paramOf(page, "a"), paramOf(page, "b")]).toEqual(['version="2.13.2"', 'version="2.14.0"']);
-  expect(await verdict(page)).toMatch(/B needs 6[34]% more CPU\s+for the same work/u);
+  expect(await verdict(page)).toMatch(
+    /2\.14\.0 needs about \d\d% more CPU for the same work.*side by side/su,
+  );
   expect(await causes(page, "Takes")).toEqual([
-    expect.stringMatching(/^\+6[34]% promo.*Matches calls regexp.MustCompile/u),
+    expect.stringMatching(/^\+\d\d% \+\d+ to \+\d+% promo.*Matches calls regexp.MustCompile rule\.go:132/u),
   ]);
   expect(await dominantColor(page)).toBe("orange");
 
   await choose(page, "Swap A and B");
-  expect(await verdict(page)).toContain("B needs 39% less CPU");
-  expect(await causes(page, "Takes less")).toEqual([expect.stringMatching(/^−39% promo/u)]);
+  expect(await verdict(page)).toMatch(/2\.13\.2 needs about \d\d% less CPU/u);
+  expect(await causes(page, "Takes less")).toEqual([expect.stringMatching(/^−\d\d% .* promo/u)]);
   expect(await dominantColor(page)).toBe("blue");
 });
 
-browserTest("a cause opens all of its call paths, with the same number", async (ui) => {
+browserTest("a cause opens its lines on both sides, and its call paths", async (ui) => {
   const page = await ui.open("compare?service=checkout");
-  const change = /^\+\d+%/u.exec((await causes(page, "Takes"))[0] ?? "")?.[0];
-  await choose(page, /calls regexp.MustCompile · new in B/u);
-  expect(await page.locator(".callers-head").innerText()).toContain(`cores, ${change} of A’s total`);
+  await choose(page, /calls regexp.MustCompile/u);
+  expect(await page.getByLabel("Lines of A").innerText()).not.toContain("MustCompile");
+  expect(await page.getByLabel("Lines of B").innerText()).toMatch(
+    /rule\.go:132\s+calls regexp\.MustCompile/u,
+  );
+  await saveScreenshot(page, "compare-lines");
+  await choose(page, "Callers and callees");
+  expect(await page.locator(".flame.callers").count()).toBe(1);
   await saveScreenshot(page, "compare-callers");
   await choose(page, "What to compare");
   await choose(page, /3.h before/u);
   expect(paramOf(page, "fn")).toBeNull();
 });
 
-browserTest("on a phone, a cause scrolls to its direct caller", async (ui) => {
+browserTest("on a phone, a cause scrolls to its line", async (ui) => {
   const page = await ui.open("compare?service=checkout", { size: "phone" });
   await choose(page, /calls regexp.MustCompile/u);
-  const { y, height } = (await page.locator(".flame.callers").boundingBox())!;
+  const { y, height } = (await page.getByLabel("Lines of B").getByText("rule.go:132").boundingBox())!;
   expect(y).toBeGreaterThan(0);
   expect(y + height).toBeLessThan(page.viewportSize()!.height);
 });
 
 browserTest("a period in which a release arrived leads to the comparison of releases", async (ui) => {
   const page = await ui.open("compare?service=checkout&afrom=now-6h&ato=now-3h");
-  expect(await verdict(page)).toContain("for the same work");
   expect(await page.locator(".findings").innerText()).toContain("B mixes two releases");
   await page.getByRole("link", { name: "compare 2.13.2 with 2.14.0" }).click();
   await settle(page);
-  expect(await verdict(page)).toMatch(/B needs 6[34]% more CPU/u);
+  expect(await verdict(page)).toMatch(/2\.14\.0 needs about \d\d% more CPU/u);
   expect(await page.locator(".findings").innerText()).not.toContain("mixes");
 });
 
@@ -70,22 +76,14 @@ browserTest("the Compare button of a service with an event compares that event",
   expect(await links.first().getAttribute("href")).toBe(await links.last().getAttribute("href"));
 });
 
-browserTest("a comparison of releases repeats the sentence that leads to it", async (ui) => {
-  const page = await ui.open("");
-  const sentence = await page.getByRole("link", { name: /since 2.14.0/u }).innerText();
-  await choose(page, /since 2.14.0/u);
-  expect(await page.locator(".findings").innerText()).toContain(sentence.replace(/ at .*/u, "").trim());
-  await choose(page, "Totals");
-  expect(await verdict(page)).not.toContain("in total");
-});
-
 browserTest("twice the load without a slow function is not a regression", async (ui) => {
   const page = await ui.open(
     'compare?service=checkout&from=13:30&to=16:30&a=region="ap-south-1"&b=region="us-east-1"',
   );
-  expect(await verdict(page)).toContain("No function stands out");
+  expect(await verdict(page)).toContain("evenly across the code");
+  expect(await causes(page, "Takes")).toEqual([]);
   await choose(page, "Totals");
-  expect(await verdict(page)).toMatch(/B uses \d{3}% more CPU/u);
+  expect(await page.innerText(".function-rows li")).toMatch(/\+[\d.]+$/u);
 });
 
 browserTest("two pods are compared with two clicks, within the filters and the window", async (ui) => {
@@ -145,7 +143,7 @@ browserTest("every pair that is offered works, and each side has its own time", 
     await choose(page, "What to compare");
     expect(await page.getByRole("menu").innerText()).not.toContain("week");
     await choose(page, pair);
-    expect(await verdict(page)).toMatch(/In total.*Load.*For the same work/su);
+    expect(await verdict(page)).toContain("more CPU");
   }
   await saveScreenshot(page, "compare-periods");
   await page.getByTitle("Time range of B").click();

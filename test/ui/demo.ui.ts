@@ -24,7 +24,7 @@ browserTest("the demo shows the slow release once it is ready, and cleans up aft
   expect(existsSync(dir)).toBe(true);
 
   const page = await ui.open("", { server: { url }, nowUnixMs: Date.now() });
-  expect(await page.locator("tbody tr").first().innerText()).toMatch(/checkout.*since 2\.14\.0/su);
+  expect(await page.locator("tbody").innerText()).toMatch(/checkout.*2\.14\.0 needs/su);
   await page.close();
 
   demo.kill("SIGINT");

@@ -49,7 +49,7 @@ browserTest("the other views export their tables and profiles", async (ui) => {
   const page = await ui.open("");
   expect(String(await exported(page, "CSV"))).toMatch(/^service,level.*\r\ncheckout,\d/u);
 
-  await choose(page, /since 2.14.0/u);
+  await choose(page, /2.14.0 needs/u);
   expect(String(await exported(page, "CSV"))).toMatch(
     /\nregexp.MustCompile,\w+,0,\d+,0,\d+,nanoseconds,0.6/u,
   );

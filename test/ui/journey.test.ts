@@ -17,10 +17,10 @@ const MAX_TAB_STOPS = 60;
 
 browserTest("a keyboard user gets from the start page to the slow function", async (ui) => {
   const page = await ui.open("", { server: await shopServer(ui) });
-  await activate(page, /since 2\.14\.0/u);
-  await expectText(page, /6\d% more CPU.*for the same work/su);
+  await activate(page, /2\.14\.0 needs/u);
+  await expectText(page, /\d\d% more CPU.*for the same work/su);
   await activate(page, /promo\.\(\*Rule\)\.Matches.*regexp\.MustCompile/su);
-  expect(new URL(page.url()).searchParams.get("fn")).toMatch(/Matches$/u);
+  expect(await page.getByLabel("Lines of B").innerText()).toContain("rule.go:132");
   expect(await accessibilityFindings(page)).toEqual([]);
 
   await activate(page, /^Services$/u, "Shift+Tab");

@@ -6,7 +6,7 @@ import { pushProfiles } from "../../demo/push.ts";
 import { MINUTE_MS, type ScheduledProfile } from "../../demo/shop/shop.ts";
 import { NOW_UNIX_MS } from "./harness/index.ts";
 
-/** The cost of each function in one profile. */
+/** The cost of each stack in one profile. Semicolons separate callers from callees. */
 export type Costs = Readonly<Record<string, number>>;
 
 export interface SmallService {
@@ -19,6 +19,32 @@ export interface SmallService {
 }
 
 export const STEADY: Costs = { parse: 20, price: 20, rank: 20, render: 20, validate: 10, log: 10 };
+
+/** One service for each verdict, named after it. */
+export const VERDICT_SERVICES: readonly SmallService[] = [
+  { name: "slower", costsAt: changeTo({ ...STEADY, validate: 40 }) },
+  { name: "leak", isHeap: true, costsAt: (minute) => ({ ...STEADY, remember: 1 + 4 * Math.max(0, minute) }) },
+  { name: "faster", costsAt: changeTo({ ...STEADY, price: 2 }) },
+  { name: "unchanged" },
+  {
+    name: "uniform",
+    costsAt: changeTo({ parse: 30, price: 30, rank: 30, render: 30, validate: 15, log: 15 }),
+  },
+  {
+    name: "mix",
+    costsAt: changeTo(
+      { ...STEADY, "pay;sign": 32, "pay;book": 32 },
+      { ...STEADY, "pay;sign": 8, "pay;book": 8 },
+    ),
+  },
+  { name: "moved", costsAt: changeTo({ ...STEADY, price: 0, quote: 20 }) },
+  { name: "unclear", costsAt: changeTo({ parse: 20, a: 30, b: 30, c: 20 }) },
+  { name: "too_early", versionAt: (minute) => (minute < 26 ? "1" : "2") },
+];
+
+export function changeTo(after: Costs, before = STEADY): (minute: number) => Costs {
+  return (minute) => (minute < 0 ? before : after);
+}
 
 /** Pushes profiles with the types and labels of the Node.js SDK. */
 export async function pushSmallServices(url: string, services: readonly SmallService[]): Promise<void> {
@@ -45,9 +71,12 @@ function profileOf(service: SmallService, minute: number): ScheduledProfile {
     sampleTypes: [isHeap ? ["inuse_space", "bytes"] : ["cpu", "nanoseconds"]],
     periodType: isHeap ? ["inuse_space", "bytes"] : ["wall", "nanoseconds"],
     durationNanos: isHeap ? 0 : MINUTE_MS * 1e6,
-    samples: Object.entries(costsAt(minute)).map(([fn, cost]) => ({
+    samples: Object.entries(costsAt(minute)).map(([stack, cost]) => ({
       stack: [
-        { name: fn, file: `/app/${fn}.js`, line: 42 },
+        ...stack
+          .split(";")
+          .toReversed()
+          .map((fn) => ({ name: fn, file: `/app/${fn}.js`, line: 42 })),
         { name: "handle", file: "/app/server.js", line: 7 },
       ],
       values: [Math.round(cost * (isHeap ? 1e6 : 6e8))],

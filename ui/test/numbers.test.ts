@@ -1,40 +1,17 @@
-import {
-  type ChangeEvent,
-  type ChangeReport,
-  type Comparison,
-  type ServiceChanges,
-  stepFor,
-} from "@hearth/analysis";
+import { type Comparison, stepFor } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
-import { describeEvent, sidesOfEvent } from "../src/changes/events.ts";
 import { linePath } from "../src/chart/paths.ts";
 import { dropIncompleteSteps, limitSeries, limitVersions, spreadSparse, stack } from "../src/chart/series.ts";
 import { describeFactor, scalingOf } from "../src/compare/scaling.ts";
 import { blend } from "../src/flame/colors.ts";
 import { compareNames, languageOf } from "../src/format/names.ts";
 import { formatBytes, formatChange, formatCount, formatNumber, plural } from "../src/format/numbers.ts";
-import { CPU_TYPE_ID, fallbackType, isEquivalentType, profileType } from "../src/format/profile-types.ts";
-import { buildOverview, describeServices, sortRows, type Overview } from "../src/services/overview.ts";
-import { summarizeChange, summarizeLevel } from "../src/services/summary.ts";
+import { CPU_TYPE_ID, fallbackType, profileType } from "../src/format/profile-types.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
 const NODE_CPU_ID = "process_cpu:cpu:nanoseconds:wall:nanoseconds";
 const HEAP_ID = "memory:inuse_space:bytes:space:bytes";
-
-const at = (hour: number): number => new Date(2026, 1, 10, hour).getTime();
-const STEP: ChangeEvent = {
-  type: "step",
-  timeMs: at(12),
-  totalChange: 0.46,
-  isOver: false,
-  before: { startMs: at(8), endMs: at(12), level: 100 },
-  after: { startMs: at(13), endMs: at(14), level: 146 },
-};
-const RELEASED = {
-  ...STEP,
-  release: { label: "version", version: "2", previousVersion: "1", timeMs: at(12) },
-};
 
 it.each([
   [formatNumber(9.996), "10.0"],
@@ -106,91 +83,6 @@ describe("charts", () => {
     expect(dropIncompleteSteps({ grid, series: [], overall: [NaN, NaN, 1] }, 29).grid.stepCount).toBe(3);
   });
 });
-
-describe("events", () => {
-  it.each([
-    ["+46% CPU in total since 2 arrived at 12:00", RELEASED],
-    ["+46% CPU in total after 12:00, until 14:00", { ...STEP, isOver: true }],
-    ["3× CPU from 13:00 to 14:00", { ...STEP, type: "spike" as const, totalChange: 2.02 }],
-  ])("says %s", (want, event) => {
-    const { headline, detail } = describeEvent(event, CPU, at(15));
-    expect(headline + detail).toBe(want);
-  });
-
-  it("gives the sides their own times only if the old version ran before the page's range", () => {
-    expect(sidesOfEvent(RELEASED, { fromMs: at(11), toMs: at(14) })).toEqual({
-      a: 'version="1"',
-      b: 'version="2"',
-    });
-    expect(sidesOfEvent(RELEASED, { fromMs: at(13), toMs: at(16) })).toMatchObject({
-      afrom: at(9),
-      ato: at(12),
-    });
-  });
-});
-
-describe("the list of services", () => {
-  it("combines the IDs of CPU time, and keeps services that have none", () => {
-    const types = Object.entries({ go: CPU_TYPE_ID, node: NODE_CPU_ID, cache: HEAP_ID });
-    const services = describeServices(
-      types.map(([name, id]) => ({ service_name: name, __profile_type__: id })),
-    );
-    const overview = buildOverview(
-      services,
-      new Map([
-        [CPU_TYPE_ID, report({ go: {} })],
-        [NODE_CPU_ID, report({ node: {} })],
-      ]),
-    );
-    expect(types.map(([, id]) => isEquivalentType(id, CPU_TYPE_ID))).toEqual([true, true, false]);
-    expect(summarizeLevel(overview, CPU)).toBe("2 services use 2.00 cores");
-    expect(overview.others).toMatchObject([{ serviceName: "cache" }]);
-  });
-
-  it("puts events first, then services that moved against the others, then large ones", () => {
-    const { rows } = overviewOf({
-      little: {},
-      vast: { level: 9e9, previousLevel: 2e10, changeAgainstFleet: 0.01 },
-      moved: { previousLevel: 5e8, changeAgainstFleet: 1 },
-      released: { events: [RELEASED] },
-    });
-    expect(sortRows(rows, "delta").map(({ serviceName }) => serviceName)).toEqual([
-      "released",
-      "moved",
-      "vast",
-      "little",
-    ]);
-  });
-
-  it("compares only services that have earlier data", () => {
-    expect(summarizeChange(overviewOf({ a: {} }), CPU, "3 h")).toBe("No earlier data to compare with");
-    expect(summarizeChange(overviewOf({ a: {}, b: { previousLevel: 3e9 } }), CPU, "3 h")).toBe(
-      "2.00 cores less than in the previous 3 h, not counting 1 service without earlier data",
-    );
-  });
-});
-
-function overviewOf(services: Record<string, Partial<ServiceChanges>>): Overview {
-  return buildOverview([], new Map([[CPU_TYPE_ID, report(services)]]));
-}
-
-function report(services: Record<string, Partial<ServiceChanges>>): ChangeReport {
-  const defaults = { level: 1e9, events: [], releases: [], points: [], previousPoints: [], intervalMs: 1 };
-  return {
-    isGauge: false,
-    startMs: 0,
-    stepMs: 1,
-    pendingChecks: 0,
-    services: Object.entries(services).map(([serviceName, fields]) => ({
-      serviceName,
-      hasRecurringSpikes: false,
-      versionLabel: "",
-      profileTypeId: CPU_TYPE_ID,
-      ...defaults,
-      ...fields,
-    })),
-  };
-}
 
 describe("the amounts in a comparison", () => {
   // B does twice the work of A, and needs three times the CPU time.

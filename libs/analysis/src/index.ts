@@ -48,7 +48,6 @@ export {
   type TopFunctionsOptions,
 } from "./functions/top-functions.ts";
 export type { AnalysisOptions } from "./functions/options.ts";
-export { MIN_CAUSE_CHANGE, rankCauses, type Cause, type Causes } from "./functions/rank-causes.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
 export type { Owner } from "./names/known-code.ts";
 export type { OwnCode } from "./names/own-code.ts";

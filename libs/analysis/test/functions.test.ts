@@ -6,7 +6,6 @@ import {
   CallTreeBuilder,
   compareProfiles,
   parseFunctionName,
-  rankCauses,
 } from "../src/index.ts";
 
 function treeOf(stacks: Readonly<Record<string, number>>): WeightedCallTree {
@@ -125,7 +124,7 @@ describe("compareProfiles", () => {
   ])("recognizes $name", ({ b, ms, load, work, more }) => {
     const result = compare([40, 30, 30], b, ms);
     expect([result.loadChange, result.sameWorkChange]).toEqual([expect.closeTo(load), expect.closeTo(work)]);
-    expect(rankCauses(result, "work")).toMatchObject({ more: more.map((caller) => ({ caller })), less: [] });
+    expect(result.calls.filter((call) => call.isSignificant).map(({ caller }) => caller)).toEqual(more);
     expect(compare(b, [40, 30, 30]).scales.work).toBeCloseTo(1 / result.scales.work);
   });
 

@@ -8,7 +8,7 @@ import type { OpenOptions, UiDriver } from "./ui-driver.ts";
 /** A typical state of each view, with a text that appears once the view shows its data. */
 const SCREENS = {
   services: { path: "", text: /11 services/u },
-  service: { path: "service?service=checkout", text: /since 2\.14\.0/u },
+  service: { path: "service?service=checkout", text: /2\.14\.0 needs/u },
   compare: {
     path: 'compare?service=checkout&a=version="2.13.2"&b=version="2.14.0"',
     text: /regexp\.MustCompile/u,

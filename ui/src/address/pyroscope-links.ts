@@ -1,5 +1,6 @@
-import { formatFilters, parseFilters } from "../selection/filters.ts";
+import { parseFilters } from "../selection/filters.ts";
 import { findId, SPAN_LABELS } from "../selection/sample-ids.ts";
+import { splitSelector } from "../selection/selection.ts";
 import { formatAddress, type Address } from "./address.ts";
 
 /** The paths of Pyroscope's own pages, which bookmarks and dashboards may still link to. */
@@ -35,10 +36,6 @@ export function translatePyroscopeLink(path: string, { get }: Address): string |
 
 /** Splits a query of the form `type{service_name="checkout",region="eu"}`. */
 function splitQuery(query: string): { service: string; type: string; filters: string } {
-  const [, type = "", matchers = ""] = /^([^{]*)(?:\{(.*)\})?$/su.exec(query.trim()) ?? [];
-  const { filters, error } = parseFilters(matchers);
-  const service = filters.find(({ name, operator }) => name === "service_name" && operator === "=");
-  // Text that we cannot parse is passed on, so that the view reports the error.
-  const rest = error ? matchers : formatFilters(filters.filter((filter) => filter !== service));
-  return { service: service?.value ?? "", type, filters: rest };
+  const [, type = "", selector = ""] = /^([^{]*)(\{.*\})?$/su.exec(query.trim()) ?? [];
+  return { type, ...splitSelector(selector) };
 }

@@ -1,58 +1,84 @@
-import type { ChangeEvent } from "@hearth/analysis";
+import type { ChangeEvent, Release } from "@hearth/analysis";
 
 import type { Params } from "../address/address.ts";
 import { formatChange } from "../format/numbers.ts";
 import { typeNoun, type ProfileType } from "../format/profile-types.ts";
 import { formatRange, formatTime } from "../format/times.ts";
 import { equals, formatFilters } from "../selection/filters.ts";
+import { splitSelector } from "../selection/selection.ts";
 import type { TimeRange } from "../time/time-range.ts";
+import { statementOf, toneOf, type Statement } from "./verdicts.ts";
 
-/** A sentence about an event, in two parts so that the first can be emphasized. */
-export interface EventText {
-  readonly headline: string;
-  readonly detail: string;
+export interface EventText extends Statement {
+  /** For example "Since 14:30". */
+  readonly time: string;
 }
 
-/** Describes an event with the same words and numbers on every screen. */
+/**
+ * Describes an event with the same words and numbers on every screen. If the finding says how much
+ * changed, the change in total is left out, so that one event has one number.
+ */
 export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: number): EventText {
-  const { totalChange, release, after } = event;
-  const subject = typeNoun(type);
-  const scope = type.isGauge ? "per instance" : "in total";
+  const { totalChange, finding, after, timeMs } = event;
   if (event.type === "spike") {
     const period = formatRange({ fromMs: after.startMs, toMs: after.endMs }, nowMs);
-    return { headline: `${Number((1 + totalChange).toFixed(1))}× ${subject} from ${period}`, detail: "" };
+    return {
+      headline: `${Number((1 + totalChange).toFixed(1))}× ${typeNoun(type)}`,
+      detail: "",
+      time: `From ${period}`,
+    };
   }
-  const change = `${formatChange(totalChange)} ${subject} ${scope} ${event.isOver ? "after" : "since"}`;
-  const end = event.isOver ? `, until ${formatTime(after.endMs, nowMs)}` : "";
-  return release
-    ? {
-        headline: `${change} ${shortVersion(release.version)} arrived`,
-        detail: ` at ${formatTime(release.timeMs, nowMs)}${end}`,
-      }
-    : { headline: `${change} ${formatTime(event.timeMs, nowMs)}`, detail: end };
-}
-
-/** Abbreviates a Git commit hash, and leaves other versions unchanged. */
-export function shortVersion(version: string): string {
-  return /^[\da-f]{40}$/u.test(version) ? version.slice(0, 7) : version;
+  const time = event.isOver
+    ? `From ${formatRange({ fromMs: timeMs, toMs: after.endMs }, nowMs)}, now over`
+    : `Since ${formatTime(timeMs, nowMs)}`;
+  if (finding && (toneOf(finding) !== "quiet" || finding.verdict === "uniform"))
+    return { ...statementOf(finding), time };
+  const headline = `${formatChange(totalChange)} ${typeNoun(type)} ${type.isGauge ? "per instance" : "in total"}`;
+  return { headline, detail: finding?.summary ?? "", time };
 }
 
 /** Returns the Compare view's parameters for the two sides of an event. */
-export function sidesOfEvent({ release, before, after }: ChangeEvent, range: TimeRange): Params {
+export function sidesOfEvent({ finding, before, after }: ChangeEvent, range: TimeRange): Params {
   // Limit each side to the length of the page's time range. That length has already been checked
   // against the tenant's maximum query length.
   const lengthMs = range.toMs - range.fromMs;
-  const times = {
-    afrom: Math.max(before.startMs, before.endMs - lengthMs),
-    ato: before.endMs,
-    bfrom: after.startMs,
-    bto: Math.min(after.endMs, after.startMs + lengthMs),
-  };
-  if (!release) return times;
-  const rangeShowsOldVersion = release.timeMs > range.fromMs + lengthMs / 10;
+  return (
+    sidesOfFinding(finding) ?? {
+      afrom: Math.max(before.startMs, before.endMs - lengthMs),
+      ato: before.endMs,
+      bfrom: after.startMs,
+      bto: Math.min(after.endMs, after.startMs + lengthMs),
+    }
+  );
+}
+
+/** Returns the Compare view's parameters for a release and its predecessor. */
+export function sidesOfRelease(release: Release, range: TimeRange): Params {
+  const { label, previousVersion, version, timeMs, finding } = release;
+  const lengthMs = range.toMs - range.fromMs;
+  const rangeShowsOldVersion = timeMs > range.fromMs + lengthMs / 10;
+  return (
+    sidesOfFinding(finding) ?? {
+      a: formatFilters([equals(label, previousVersion)]),
+      b: formatFilters([equals(label, version)]),
+      afrom: rangeShowsOldVersion ? "" : timeMs - lengthMs,
+      ato: rangeShowsOldVersion ? "" : timeMs,
+      bfrom: rangeShowsOldVersion ? "" : timeMs,
+      bto: rangeShowsOldVersion ? "" : Math.min(range.toMs, timeMs + lengthMs),
+    }
+  );
+}
+
+/** Selects exactly what the server compared, because only then are the numbers the same. */
+function sidesOfFinding(finding: Release["finding"]): Params | undefined {
+  if (!finding?.a || !finding.b) return undefined;
+  const { a, b } = finding;
   return {
-    a: formatFilters([equals(release.label, release.previousVersion)]),
-    b: formatFilters([equals(release.label, release.version)]),
-    ...(!rangeShowsOldVersion && times),
+    a: splitSelector(a.labelSelector).filters,
+    b: splitSelector(b.labelSelector).filters,
+    afrom: a.start,
+    ato: a.end,
+    bfrom: b.start,
+    bto: b.end,
   };
 }

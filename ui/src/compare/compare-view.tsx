@@ -5,6 +5,7 @@ import { linkTo, linkWith, navigate, setParams, useAddress } from "../address/ro
 import { analysis } from "../api/analysis.ts";
 import { fetchLabelSets } from "../api/label-sets.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
+import { useChanges, type Changes } from "../changes/use-changes.ts";
 import { FilterChips } from "../controls/filter-chips.tsx";
 import { Icon, IconButton } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
@@ -21,12 +22,13 @@ import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { CompareExport } from "./compare-export.tsx";
 import { ComparisonPane } from "./comparison-pane.tsx";
 import { PairList } from "./pair-list.tsx";
-import { releasePair, timePairs, type Pair } from "./pairs.ts";
+import { checkedPair, releasePair, timePairs, type Pair } from "./pairs.ts";
 import { useEarliestMs, useSides, type Side, type Sides } from "./use-sides.ts";
 import "./compare.css";
 
 interface Choices {
   readonly pairs: readonly Pair[];
+  readonly changes: Changes | undefined;
   readonly isLoading: boolean;
 }
 
@@ -121,7 +123,7 @@ function SideControls({ service, side }: { readonly service: string; readonly si
 
 function Content({
   sides,
-  choices: { pairs, isLoading },
+  choices: { pairs, changes, isLoading },
 }: {
   readonly sides: Sides;
   readonly choices: Choices;
@@ -143,7 +145,7 @@ function Content({
         <p>{invalid.problem}</p>
       </EmptyState>
     );
-  if (!areSame) return <ComparisonPane sides={sides} />;
+  if (!areSame) return <ComparisonPane sides={sides} changes={changes} />;
   return (
     <EmptyState title="A and B are the same">
       <p>Change the filters or the time of one side, or choose a pair:</p>
@@ -180,10 +182,15 @@ function useChoices(service: string, { a, b }: Sides): Choices {
   const { data, isLoading } = useQuery(["choices", request], (signal) =>
     analysis("getLabelTotals", request, signal),
   );
-  const releases = releasePair(data?.labels ?? [], filters);
+  const changes = useChanges(service, a.selection.typeId, page);
+  // The server's own sides give the number that the other views show, but they have no filters.
+  const newest = changes.data?.releases?.findLast(({ timeMs }) => timeMs >= page.fromMs);
+  const releases =
+    newest && filters.length === 0 ? checkedPair(newest, page) : releasePair(data?.labels ?? [], filters);
   const periods = timePairs({ filters, range: b.problem ? page : b.selection }, useEarliestMs());
   return {
     pairs: releases ? [releases, ...periods] : periods,
-    isLoading,
+    changes: changes.data,
+    isLoading: isLoading || changes.isLoading || changes.isChecking,
   };
 }

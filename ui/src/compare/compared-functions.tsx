@@ -7,56 +7,64 @@ import { formatSigned } from "../format/numbers.ts";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { FunctionName } from "../profile/function-names.tsx";
 import { VirtualList } from "../profile/virtual-list.tsx";
-import { changeClass } from "./findings.tsx";
 import type { Scaling } from "./scaling.ts";
 
-/** Lists each function's total on both sides. */
-export function ComparedFunctions({
-  listed,
-  scaling: { scale, format, caption },
-}: {
+interface ComparedFunctionsProps {
   readonly listed: Comparison;
   readonly scaling: Scaling;
-}): VNode {
-  const { get } = useAddress();
-  const [list, sort] = [get("list", "all"), get("sort", "delta")];
+  readonly isOwnOnly: boolean;
+}
+
+/** Lists each function's total on both sides. Only changes for the same work have an interval. */
+export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFunctionsProps): VNode {
+  const { scale, format, caption, isSameWork } = scaling;
+  const sort = useAddress().get("sort", "delta");
   const rows = useMemo(() => {
     const totals = listed.functions
-      .filter(({ owner }) => list !== "own" || owner === "own")
-      .map(({ name, owner, totalA, totalB }) => ({
-        name,
-        owner,
-        a: totalA,
-        b: totalB * scale,
-      }));
+      .filter(({ owner }) => !isOwnOnly || owner === "own")
+      .map((row) => {
+        const [a, b] = [row.totalA, row.totalB * scale];
+        return { ...row, a, b, delta: isSameWork ? row.sameWorkChange * listed.a.total : b - a };
+      });
     return totals.toSorted((x, y) =>
-      sort === "a" || sort === "b" ? y[sort] - x[sort] : Math.abs(y.b - y.a) - Math.abs(x.b - x.a),
+      sort === "a" || sort === "b" ? y[sort] - x[sort] : Math.abs(y.delta) - Math.abs(x.delta),
     );
-  }, [listed, scale, list, sort]);
+  }, [listed, scale, isSameWork, isOwnOnly, sort]);
+  const formatBound = (change: number): string => formatSigned(change * listed.a.total, format);
   return (
     <section class="functions fill" aria-label="Functions">
-      <p class="list-caption quiet">{caption}</p>
       <div class="function-row list-head">
-        <span class="list-tabs">
-          <ChoiceButtons parameter="list" value={list} labels={{ all: "All code", own: "Your code" }} />
-        </span>
+        <span>Total, including calls</span>
         <ChoiceButtons parameter="sort" value={sort} labels={{ a: "A", b: "B", delta: "Change" }} />
       </div>
+      <p class="list-caption quiet">{caption}</p>
       <VirtualList
         rows={rows}
         omittedCount={listed.functionCount - listed.functions.length}
-        rowHeightPx={24}
+        rowHeightPx={isSameWork ? 40 : 24}
         functionOf={(row) => row.name}
-        onSelect={(row) => setParams({ fn: row.name, focus: "" })}
+        onSelect={(row) => setParams({ fn: row.name, focus: "", line: "" })}
       >
-        {({ a, b, ...row }) => (
-          <>
-            <FunctionName {...row} />
-            <span>{format(a)} </span>
-            <span>{format(b)} </span>
-            <span class={changeClass((b - a) / listed.a.total)}>{formatSigned(b - a, format)}</span>
-          </>
-        )}
+        {(row) => {
+          const isNoise = isSameWork && !row.isSignificant;
+          return (
+            <>
+              <span class={isNoise ? "call-name noise" : "call-name"}>
+                <FunctionName {...row} />
+                {isSameWork && (
+                  <small class="quiet cut">
+                    likely {formatBound(row.sameWorkChangeLow)} to {formatBound(row.sameWorkChangeHigh)}{" "}
+                  </small>
+                )}
+              </span>
+              <span class={isNoise ? "quiet" : undefined}>{format(row.a)} </span>
+              <span class={isNoise ? "quiet" : undefined}>{format(row.b)} </span>
+              <span class={isNoise || row.delta === 0 ? "quiet" : row.delta > 0 ? "more" : "less"}>
+                {formatSigned(row.delta, format)}
+              </span>
+            </>
+          );
+        }}
       </VirtualList>
     </section>
   );

@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
-import { useChanges } from "../changes/use-changes.ts";
+import type { Changes } from "../changes/use-changes.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { formatShare } from "../format/numbers.ts";
@@ -15,18 +15,26 @@ import { comparisonSource } from "../profile/server-source.ts";
 import { RemoveStackFilters } from "../profile/stack-filter-controls.tsx";
 import { useAnalysis, useSearch, type Analysis } from "../profile/use-analysis.ts";
 import { formatFilters } from "../selection/filters.ts";
-import { useNow, useTimeRange } from "../time/use-time-range.ts";
+import { useNow } from "../time/use-time-range.ts";
+import { CallLists } from "./call-lists.tsx";
 import { ComparedFunctions } from "./compared-functions.tsx";
+import { ComparedLines } from "./compared-lines.tsx";
 import { Findings } from "./findings.tsx";
 import { ReleaseNote } from "./release-note.tsx";
 import { scalingOf } from "./scaling.ts";
 import { useEarliestMs, type Side, type Sides } from "./use-sides.ts";
 
 const NORMALIZATIONS: Record<Normalization, string> = { work: "Same work", rate: "Totals", share: "Shares" };
+const LISTS = { calls: "What changed", own: "Your functions", all: "All functions" };
 
-export function ComparisonPane({ sides }: { readonly sides: Sides }): VNode {
+export function ComparisonPane({
+  sides,
+  changes,
+}: {
+  readonly sides: Sides;
+  readonly changes: Changes | undefined;
+}): VNode {
   const query = useAnalysis(comparisonSource(sides.a.selection, sides.b.selection));
-  const changes = useChanges(useAddress().get("service"), sides.b.selection.typeId, useTimeRange());
   // The previous result stays on screen while a new one loads. Remember the sides that it was
   // loaded for, so that it is not shown with the filters and units of the new sides.
   const shown = useRef(sides);
@@ -41,7 +49,7 @@ export function ComparisonPane({ sides }: { readonly sides: Sides }): VNode {
           <Result
             analysis={analysis}
             sides={shown.current}
-            note={<ReleaseNote sides={shown.current} changes={changes} />}
+            note={changes && <ReleaseNote sides={shown.current} changes={changes} />}
           />
         );
       }}
@@ -61,18 +69,32 @@ function Result({
   const { result } = analysis;
   const type = profileType(sides.a.selection.typeId);
   const search = useSearch(analysis);
-  const norm = useAddress().get("norm");
+  const { get } = useAddress();
+  const norm = get("norm");
   const normalization = norm === "rate" || norm === "share" ? norm : "work";
+  // The changed calls cannot be searched or scaled, so those choices show the functions instead.
+  const list = get("list", get("find") || normalization !== "work" ? "all" : "calls");
   const scaling = scalingOf(result, { type, normalization });
   return (
     <div class="comparison">
       <div class="comparison-lists fill">
-        <Findings result={result} sides={sides} type={type} normalization={normalization}>
-          {note}
-        </Findings>
-        <Pane class="fill hide-phone" query={{ ...search, data: search.data ?? result }}>
-          {(listed) => <ComparedFunctions listed={listed} scaling={scaling} />}
-        </Pane>
+        {result.finding && (
+          <Findings result={result} finding={result.finding} sides={sides} type={type}>
+            {note}
+          </Findings>
+        )}
+        <div class="function-row list-head">
+          <span class="list-tabs">
+            <ChoiceButtons parameter="list" value={list} labels={LISTS} />
+          </span>
+        </div>
+        {list === "calls" ? (
+          <CallLists result={result} />
+        ) : (
+          <Pane class="fill" query={{ ...search, data: search.data ?? result }}>
+            {(listed) => <ComparedFunctions listed={listed} scaling={scaling} isOwnOnly={list === "own"} />}
+          </Pane>
+        )}
       </div>
       <div class="fill">
         <div class="tools">
@@ -90,6 +112,7 @@ function Result({
         <GraphPane
           analysis={analysis}
           scale={scaling.scale}
+          lines={<ComparedLines sides={sides} />}
           rootLabel={scaling.rootLabel}
           format={(value) => type.formatLevel((value / result.a.total) * result.a.level)}
         />

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";
 import { useQuery } from "../api/use-query.ts";
-import { shortVersion } from "../changes/events.ts";
+import { shortVersion } from "../changes/verdicts.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";

@@ -1,7 +1,8 @@
-import { VERSION_LABELS, type LabelTotals } from "@hearth/analysis";
+import { VERSION_LABELS, type LabelTotals, type Release } from "@hearth/analysis";
 
 import type { Params } from "../address/address.ts";
-import { shortVersion } from "../changes/events.ts";
+import { sidesOfRelease } from "../changes/events.ts";
+import { shortVersion } from "../changes/verdicts.ts";
 import { compareNames } from "../format/names.ts";
 import { formatDuration } from "../format/times.ts";
 import { addFilter, equals, formatFilters, type Filter } from "../selection/filters.ts";
@@ -25,6 +26,14 @@ const DAY_MS = 86_400_000;
  * times say nothing about their age. They are ordered by name instead.
  */
 const INITIAL_PERIOD_MS = 5 * 60_000;
+
+/** Pairs a release with its predecessor, as the server did when it checked the release. */
+export function checkedPair(release: Release, range: TimeRange): Pair {
+  return {
+    label: `${shortVersion(release.previousVersion)} with ${shortVersion(release.version)}`,
+    params: sidesOfRelease(release, range),
+  };
+}
 
 /** Pairs the two newest releases. Returns undefined if fewer than two releases have profiles. */
 export function releasePair(labels: readonly LabelTotals[], filters: readonly Filter[]): Pair | undefined {

@@ -1,52 +1,47 @@
 import type { VNode } from "preact";
 
-import { linkWith } from "../address/router.ts";
-import type { Query } from "../api/use-query.ts";
-import { describeEvent, shortVersion } from "../changes/events.ts";
+import { linkWith, useAddress } from "../address/router.ts";
+import { sidesOfRelease } from "../changes/events.ts";
 import type { Changes } from "../changes/use-changes.ts";
+import { shortVersion, verdictLabel } from "../changes/verdicts.ts";
 import { formatTime } from "../format/times.ts";
 import { addFilter, equals, formatFilters, hasFilter } from "../selection/filters.ts";
-import { useNow } from "../time/use-time-range.ts";
+import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import type { Sides } from "./use-sides.ts";
-
-/** Explains why the verdict on a release differs from the percentage that other screens show. */
-export function ReleaseNote({
-  sides,
-  changes: { data, isLoading },
-}: {
-  readonly sides: Sides;
-  readonly changes: Query<Changes>;
-}): VNode {
-  return (
-    <div aria-busy={isLoading}>
-      {data && <WholeService sides={sides} changes={data} />}
-      {data && <MixedReleases sides={sides} changes={data} />}
-    </div>
-  );
-}
 
 interface NoteProps {
   readonly sides: Sides;
   readonly changes: Changes;
 }
 
-/**
- * When two releases are compared, repeats the release's headline from the Services and Service
- * views, such as "+46% CPU in total since 2.14.0 arrived". The user may have followed it here.
- */
-function WholeService({ sides: { a, b }, changes }: NoteProps): VNode | null {
-  const nowMs = useNow();
-  const event = changes.events?.find(
-    ({ release }) =>
-      release &&
-      hasFilter(a.filters, equals(release.label, release.previousVersion)) &&
-      hasFilter(b.filters, equals(release.label, release.version)),
+/** Explains why the verdict may differ from the one that other screens show for a release. */
+export function ReleaseNote(props: NoteProps): VNode {
+  return (
+    <>
+      <CheckedRelease {...props} />
+      <MixedReleases {...props} />
+    </>
   );
-  if (!event) return null;
+}
+
+/** Links to the server's check of a release, if the sides compare that release in another way. */
+function CheckedRelease({ sides: { a, b }, changes }: NoteProps): VNode | null {
+  const { get } = useAddress();
+  const range = useTimeRange();
+  const release = changes.releases?.findLast(
+    ({ label, previousVersion, version }) =>
+      hasFilter(a.filters, equals(label, previousVersion)) && hasFilter(b.filters, equals(label, version)),
+  );
+  if (!release?.finding?.a) return null;
+  const checked = sidesOfRelease(release, range);
+  if (Object.entries(checked).every(([name, value]) => get(name) === String(value))) return null;
   return (
     <p class="caveat">
-      Whole service: <b>{describeEvent(event, changes.type, nowMs).headline}</b>. That figure also depends on
-      the load, and on how many instances run the release.
+      Hearth checked {shortVersion(release.version)} with other times or filters:{" "}
+      <a class="link" href={linkWith(checked)}>
+        {verdictLabel(release.finding)}
+      </a>
+      .
     </p>
   );
 }
@@ -54,6 +49,7 @@ function WholeService({ sides: { a, b }, changes }: NoteProps): VNode | null {
 /** A side in which a release arrives shows only part of that release's effect. */
 function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
   const nowMs = useNow();
+  const range = useTimeRange();
   for (const { name, filters, selection } of [b, a]) {
     const release = changes.releases?.findLast(
       ({ label, timeMs }) =>
@@ -64,11 +60,12 @@ function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
     const [older, newer] = [previousVersion, version].map((value) =>
       formatFilters(addFilter(filters, equals(label, value))),
     );
+    const sides = { ...sidesOfRelease(release, range), ...(filters.length > 0 && { a: older, b: newer }) };
     return (
       <p class="caveat">
         {name} mixes two releases, because {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}. For
         the full effect,{" "}
-        <a class="link" href={linkWith({ a: older, b: newer, afrom: "", ato: "", bfrom: "", bto: "" })}>
+        <a class="link" href={linkWith(sides)}>
           compare {shortVersion(previousVersion)} with {shortVersion(version)}
         </a>
         .

@@ -7,6 +7,7 @@ import type { ProfileType } from "../format/profile-types.ts";
 export interface Scaling {
   /** The factor by which side B's values are multiplied to make them comparable with side A's. */
   readonly scale: number;
+  readonly isSameWork: boolean;
   /** Formats a value of A, or a scaled value of B. Omits "cores" or "threads": see `caption`. */
   readonly format: Format;
   /** Explains the formatted values, such as "In cores. B is scaled to the same work as A." */
@@ -22,7 +23,13 @@ export function scalingOf(
   const scale = scales[normalization];
   if (normalization === "share") {
     const format: Format = (value) => formatShare(value / a.total);
-    return { scale, format, caption: "Shares of each side’s total.", rootLabel: "All  100% of each side" };
+    return {
+      scale,
+      isSameWork: false,
+      format,
+      caption: "Shares of each side’s total.",
+      rootLabel: "All  100% of each side",
+    };
   }
   const levelOf = (value: number): number => (value / a.total) * a.level;
   const unit = type.isGauge ? "Per instance." : type.levelUnit ? `In ${type.levelUnit}.` : "Per second.";
@@ -30,6 +37,7 @@ export function scalingOf(
   const isSameWork = normalization === "work";
   return {
     scale,
+    isSameWork,
     format: (value) => type.formatShortLevel(levelOf(value)),
     caption: isSameWork ? `${unit} B is scaled to the same work as A.` : unit,
     rootLabel: isSameWork ? `${levels} for the same work` : levels,

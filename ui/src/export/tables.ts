@@ -15,7 +15,19 @@ export function functionTable({ functions }: ProfileAnalysis, unit: string): Tab
 
 export function comparisonTable({ functions }: Comparison, unit: string): Table {
   return [
-    ["function", "owner", "self_a", "self_b", "total_a", "total_b", "unit", "same_work_change"],
+    [
+      "function",
+      "owner",
+      "self_a",
+      "self_b",
+      "total_a",
+      "total_b",
+      "unit",
+      "same_work_change",
+      "same_work_change_low",
+      "same_work_change_high",
+      "is_significant",
+    ],
     ...functions.map((row) => [
       row.name,
       row.owner,
@@ -25,6 +37,9 @@ export function comparisonTable({ functions }: Comparison, unit: string): Table 
       row.totalB,
       unit,
       row.sameWorkChange,
+      row.sameWorkChangeLow,
+      row.sameWorkChangeHigh,
+      String(row.isSignificant),
     ]),
   ];
 }

@@ -1,6 +1,6 @@
 import { OTHER_NAME } from "@hearth/analysis";
 
-import { formatChange, formatShare } from "../format/numbers.ts";
+import { formatShare } from "../format/numbers.ts";
 import { chainForms, fitText, type Measure } from "./bar-text.ts";
 import { diffFill, LIGHT, type Palette, type Rgb } from "./colors.ts";
 import { type FrameTree, isOther, ROOT } from "./frame-tree.ts";
@@ -137,5 +137,8 @@ function shareText({ layout, whole }: Scene, bar: number): string {
   const frame = layout.first[bar]!;
   const share = tree.total[frame]! / whole;
   if (!tree.baseline) return share > MIN_LABELED_SHARE ? formatShare(share) : "";
-  return heatOf(tree, frame) === 0 ? "" : formatChange(share - tree.baseline.total[frame]! / whole);
+  // A factor shows where the change is strongest. A percentage would compete with the verdict's.
+  const factor = Number((tree.total[frame]! / tree.baseline.total[frame]!).toPrecision(2));
+  if (heatOf(tree, frame) === 0 || factor === 1) return "";
+  return factor === Infinity ? "new" : factor === 0 ? "gone" : `${factor}×`;
 }

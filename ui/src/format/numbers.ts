@@ -46,6 +46,11 @@ export function formatChange(change: number): string {
   return formatSigned(change, (size) => `${(size * 100).toFixed(size < 0.0995 ? 1 : 0)}%`);
 }
 
+/** Formats an estimated change in whole percent, as the server's verdicts do. */
+export function formatEstimate(change: number): string {
+  return formatSigned(change, (size) => `${Math.round(size * 100)}%`);
+}
+
 export function formatSigned(value: number, format: Format): string {
   const size = format(Math.abs(value));
   // A value that rounds to zero has no sign.

@@ -5,7 +5,7 @@ import { setParams } from "../address/router.ts";
 import { analysisService } from "../api/analysis.ts";
 import type { Json } from "../api/json.ts";
 import { useQuery } from "../api/use-query.ts";
-import { shortVersion } from "../changes/events.ts";
+import { shortVersion } from "../changes/verdicts.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState, Pane } from "../controls/pane.tsx";
@@ -31,10 +31,12 @@ export interface LinesProps {
   readonly line?: number | undefined;
   /** The version to show. The default is the newest one that has the function. */
   readonly version?: string | undefined;
+  /** Leaves the scrolling to another listing on the same page. */
+  readonly isSecondary?: boolean;
 }
 
 /** Shows what each line of a function costs, beside the source if a repository is known. */
-export function Lines({ selection, functionName, line, version }: LinesProps): VNode {
+export function Lines({ selection, functionName, line, version, isSecondary }: LinesProps): VNode {
   const request = { ...analysisFields(selection), functionName };
   const query = useQuery(["line costs", request], async (signal) => {
     const { versions = [], versionCount = 0 } = await analysisService("getLineCosts", request, signal);
@@ -67,7 +69,7 @@ export function Lines({ selection, functionName, line, version }: LinesProps): V
                   version={shown}
                   format={type.isGauge ? undefined : type.formatTotal}
                   wantsSource={index < MAX_FILES_WITH_SOURCE}
-                  isFirst={index === 0}
+                  isFirst={index === 0 && !isSecondary}
                   markedLine={wanted || !version ? line : undefined}
                 />
               ))}

@@ -50,6 +50,7 @@ java -javaagent:agent.jar -jar app.jar`,
 Pyroscope.init({
   appName: "my-service",
   serverAddress: "${url}",${withTenant(`\n  tenantID: "${tenant}",`)}
+  tags: { version: "1.0.0" },
   wall: { collectCpuTime: true },
 });
 Pyroscope.start();`,
@@ -62,6 +63,7 @@ Pyroscope.start();`,
 pyroscope.configure(
   application_name="my-service",
   server_address="${url}",${withTenant(`\n  tenant_id="${tenant}",`)}
+  tags={"version": "1.0.0"},
 )`,
     },
     {

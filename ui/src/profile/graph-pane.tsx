@@ -22,7 +22,7 @@ import {
   truncatedWeight,
 } from "../flame/frame-tree.ts";
 import { withFrameworkPaths } from "../flame/framework-frames.ts";
-import { type Format, formatChange, formatShare, plural } from "../format/numbers.ts";
+import { type Format, formatShare, plural } from "../format/numbers.ts";
 import { Lines } from "../lines/on-demand-lines.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FoldToggle, useIsFolded } from "./fold-toggle.tsx";
@@ -46,6 +46,8 @@ export interface GraphPaneProps {
   readonly format: Format;
   /** In a comparison, the factor by which side B's values are multiplied. */
   readonly scale?: number;
+  /** In a comparison, the selected function's lines on both sides. */
+  readonly lines?: VNode;
 }
 
 /** Shows the flame graph, or the details of the function that the URL names. */
@@ -145,12 +147,14 @@ function FunctionDetails(props: FunctionProps): VNode {
         )}
       </div>
       {selection && tab === "lines" ? (
-        <Lines
-          selection={selection}
-          functionName={functionName}
-          line={Number(get("line"))}
-          version={get("version")}
-        />
+        (props.lines ?? (
+          <Lines
+            selection={selection}
+            functionName={functionName}
+            line={Number(get("line"))}
+            version={get("version")}
+          />
+        ))
       ) : (
         <CallersAndCallees {...props} />
       )}
@@ -239,7 +243,7 @@ function summaryOf(callers: FrameTree, { analysis, format, scale = 1 }: GraphPan
   const amount =
     before === undefined
       ? `${format(total)}, ${formatShare(total / wholeOf(analysis))}`
-      : `${format(before)} to ${format(total)}, ${formatChange((total - before) / wholeOf(analysis))} of A’s total`;
+      : `${format(before)} to ${format(total)}`;
   return `${amount}, ${plural(childrenOf(callers, ROOT).length, "caller")}`;
 }
 

@@ -1,52 +1,111 @@
-import type { ChangeEvent } from "@hearth/analysis";
-import type { VNode } from "preact";
+import type { ChangeEvent, Release } from "@hearth/analysis";
+import type { ComponentChildren, VNode } from "preact";
 
+import type { Params } from "../address/address.ts";
 import { linkTo } from "../address/router.ts";
-import { describeEvent, shortVersion, sidesOfEvent } from "../changes/events.ts";
+import { CheckStatus } from "../changes/check-status.tsx";
+import { describeEvent, sidesOfEvent, sidesOfRelease } from "../changes/events.ts";
+import { LineLink, Sentence } from "../changes/finding-text.tsx";
+import { useLeaks } from "../changes/use-changes.ts";
+import { shortVersion, toneOf, type Tone } from "../changes/verdicts.ts";
 import { Icon } from "../controls/icon.tsx";
-import { typeParam, type ProfileType } from "../format/profile-types.ts";
+import { profileType, typeParam } from "../format/profile-types.ts";
+import { formatTime } from "../format/times.ts";
 import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps } from "./use-service.ts";
 
-/** Describes the service's most important event, with a link to the comparison that explains it. */
+interface TypedProps extends ServiceProps {
+  readonly typeId: string;
+}
+
+/** Describes a leak, the most important event, and the newest release if it came after that. */
 export function ChangeNotice({ service }: ServiceProps): VNode {
-  const { data, error, isLoading, retry } = service.changes;
-  const event = data?.events?.[0];
+  const { name, range, changes, rangeTotals } = service;
+  const totals = rangeTotals.data;
+  const leaks = useLeaks(totals && { type: totals.type, typeIds: totals.typeIds, range, serviceName: name });
+  const leak = leaks.data?.leaks[0];
+  const typeId = changes.data?.type.id ?? "";
+  const event = changes.data?.events?.[0];
+  const release = changes.data?.releases?.at(-1);
+  const isNews =
+    release &&
+    release.timeMs >= Math.max(range.fromMs, event?.timeMs ?? 0) &&
+    release.version !== (event?.release ?? event?.coincidingRelease)?.version &&
+    release.version !== leak?.event.release?.version;
   return (
-    <div aria-busy={isLoading}>
-      {error && (
-        <div class="change-notice" role="alert">
-          <p>Changes could not be loaded: {error.message}</p>
-          <button class="button" onClick={retry}>
-            Try again
-          </button>
-        </div>
-      )}
-      {event && <EventNotice service={service} event={event} type={data.type} />}
+    <div class="change-notices">
+      {leak && <EventNotice service={service} {...leak} />}
+      {event && <EventNotice service={service} typeId={typeId} event={event} />}
+      {isNews && <ReleaseNotice service={service} typeId={typeId} release={release} />}
+      <CheckStatus queries={[changes, leaks]} />
     </div>
   );
 }
 
-function EventNotice({
-  service,
-  event,
-  type,
-}: ServiceProps & { readonly event: ChangeEvent; readonly type: ProfileType }): VNode {
-  const { release, before, after } = event;
-  const { headline, detail } = describeEvent(event, type, useNow());
-  const link = linkTo("compare", {
-    service: service.name,
-    type: typeParam(type.id),
-    ...sidesOfEvent(event, service.range),
-  });
+function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeEvent }): VNode {
+  const { service, typeId } = props;
+  const { finding, release, coincidingRelease } = event;
+  const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
+  const tone = toneOf(finding);
+  const cause = tone === "quiet" ? undefined : finding?.causes[0];
+  const mayBeRelease = !finding || finding.verdict === "too_early" || finding.verdict === "unclear";
   return (
-    <div class={`change-notice ${event.totalChange > 0 ? "increase" : "decrease"}`}>
+    <Notice
+      {...props}
+      tone={event.isOver ? "quiet" : tone}
+      sides={sidesOfEvent(event, service.range)}
+      release={release}
+    >
+      <b>
+        <Sentence text={headline} />
+      </b>
+      <br />
+      <Sentence text={`${time}. ${detail}`} />{" "}
+      {cause && <LineLink service={service.name} typeId={typeId} cause={cause} />}
+      {coincidingRelease &&
+        tone === "quiet" &&
+        `${shortVersion(coincidingRelease.version)} arrived at about the same time, but ${mayBeRelease ? "it is not known whether it is responsible" : "nothing points to it as the cause"}.`}
+    </Notice>
+  );
+}
+
+function ReleaseNotice({ release, ...props }: TypedProps & { readonly release: Release }): VNode | null {
+  const nowMs = useNow();
+  const { version, timeMs, finding } = release;
+  if (!finding) return null;
+  return (
+    <Notice
+      {...props}
+      tone={toneOf(finding)}
+      sides={sidesOfRelease(release, props.service.range)}
+      release={release}
+    >
+      <b>
+        {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}.
+      </b>{" "}
+      <Sentence text={finding.summary} />
+    </Notice>
+  );
+}
+
+interface NoticeProps extends TypedProps {
+  readonly tone: Tone;
+  readonly sides: Params;
+  readonly release: Release | undefined;
+  readonly children: ComponentChildren;
+}
+
+function Notice({ service, typeId, tone, sides, release, children }: NoticeProps): VNode {
+  return (
+    <div class="change-notice" data-tone={tone}>
       <p>
         {service.filters.length > 0 && "Whole service: "}
-        <b>{headline}</b>
-        {detail} ({type.formatShortLevel(before.level)} to {type.formatLevel(after.level)})
+        {children}
       </p>
-      <a class="button" href={link}>
+      <a
+        class="button"
+        href={linkTo("compare", { service: service.name, type: typeParam(typeId), ...sides })}
+      >
         <Icon name="compare" />
         <span class="cut">
           {release

@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 
 import { currentAddress, linkTo, setParams, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
-import { shortVersion } from "../changes/events.ts";
+import { shortVersion, verdictLabel } from "../changes/verdicts.ts";
 import { TimeChart } from "../chart/time-chart.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
@@ -27,9 +27,9 @@ export function ChartPane({ service }: ServiceProps): VNode {
   const { window, chart, changes } = service;
   const { get } = useAddress();
   const showsTop = get("chart") === "functions";
-  const markers = (changes.data?.releases ?? []).map(({ timeMs, version }) => ({
+  const markers = (changes.data?.releases ?? []).map(({ timeMs, version, finding }) => ({
     timeMs,
-    label: `${shortVersion(version)} arrives`,
+    label: `${shortVersion(version)}: ${verdictLabel(finding)}`,
   }));
   return (
     <section class="chart-pane" aria-label="Chart">

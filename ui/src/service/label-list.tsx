@@ -72,7 +72,7 @@ function Sections({ service, totals }: Omit<LabelProps, "label">): VNode {
         <section>
           <h2 class="label-head">No labels</h2>
           <p class="label-note quiet">
-            Add labels such as version or region in your agent to filter and compare by them.
+            Add labels such as region or pod in your agent to filter and compare by them.
           </p>
         </section>
       )}

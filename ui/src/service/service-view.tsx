@@ -24,6 +24,7 @@ import { InvalidFilters, NoProfiles } from "./empty-states.tsx";
 import { LabelList } from "./label-list.tsx";
 import { MissingSymbols } from "./missing-symbols.tsx";
 import { RejectedProfiles } from "./rejected-profiles.tsx";
+import { ReleaseList } from "./release-list.tsx";
 import { useService, type ServiceProps } from "./use-service.ts";
 import "./service.css";
 
@@ -120,6 +121,7 @@ function Content({ service }: ServiceProps): VNode {
         />
       </div>
       <section class={panes === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
+        <ReleaseList service={service} />
         <LabelList service={service} />
       </section>
     </div>

@@ -5,6 +5,7 @@ import { useAddress } from "../address/router.ts";
 import { analysis } from "../api/analysis.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
+import type { CheckedQuery } from "../changes/use-checked.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
 import { languageOf } from "../format/names.ts";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "../format/profile-types.ts";
@@ -58,7 +59,7 @@ export interface Service {
   /** These also ignore the window, and the filters on a span, trace or profile. */
   readonly rangeTotals: Query<Totals>;
   readonly chart: Query<ServiceChart>;
-  readonly changes: Query<Changes>;
+  readonly changes: CheckedQuery<Changes>;
 }
 
 export interface ServiceProps {

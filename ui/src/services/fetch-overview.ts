@@ -19,7 +19,15 @@ export interface LoadedOverview extends Overview {
   readonly type: ProfileType;
   /** The types to offer, with only one of each group of equivalent types. */
   readonly typeIds: readonly string[];
+  /** Every type that has profiles. */
+  readonly allTypeIds: readonly string[];
   readonly range: TimeRange;
+  readonly pendingChecks: number;
+}
+
+interface ReportOptions {
+  readonly range: TimeRange;
+  readonly skipChecks: boolean;
 }
 
 /**
@@ -28,13 +36,14 @@ export interface LoadedOverview extends Overview {
  */
 export async function fetchOverview(
   chosenId: string,
-  range: TimeRange,
+  options: ReportOptions,
   signal: AbortSignal,
 ): Promise<LoadedOverview> {
+  const { range } = options;
   const likelyId = chosenId || CPU_TYPE_ID;
   const [services, likelyReport] = await Promise.all([
     fetchServices(range, signal),
-    fetchReport(likelyId, range, signal),
+    fetchReport(likelyId, options, signal),
   ]);
   const available = sortTypeIds(services.flatMap(({ typeIds }) => typeIds));
   const typeId = chosenId || (available[0] ?? CPU_TYPE_ID);
@@ -43,14 +52,16 @@ export async function fetchOverview(
     ids
       .filter((id) => isEquivalentType(id, typeId))
       .map(
-        async (id) => [id, id === likelyId ? likelyReport : await fetchReport(id, range, signal)] as const,
+        async (id) => [id, id === likelyId ? likelyReport : await fetchReport(id, options, signal)] as const,
       ),
   );
   return {
     ...buildOverview(services, new Map(reports)),
     type: profileType(typeId),
     typeIds: ids.filter((id) => ids.find((other) => isEquivalentType(id, other)) === id),
+    allTypeIds: available,
     range,
+    pendingChecks: reports.reduce((sum, [, { pendingChecks }]) => sum + pendingChecks, 0),
   };
 }
 
@@ -62,12 +73,12 @@ export async function fetchOverview(
  */
 async function fetchReport(
   profileTypeId: string,
-  range: TimeRange,
+  { range, skipChecks }: ReportOptions,
   signal: AbortSignal,
 ): Promise<ChangeReport> {
   const request = { profileTypeId, labelSelector: "{}", start: range.fromMs, end: range.toMs };
   const [report, totals] = await Promise.all([
-    analysis("listChanges", { ...request, includePoints: true }, signal),
+    analysis("listChanges", { ...request, includePoints: true, skipChecks }, signal),
     profileType(profileTypeId).isGauge
       ? analysis("getLabelTotals", { ...request, maxValues: MAX_LABEL_VALUES }, signal)
       : undefined,

@@ -1,11 +1,25 @@
-import type { ChangeReport, ServiceChanges } from "@hearth/analysis";
+import type { ChangeReport, Finding, ServiceChanges } from "@hearth/analysis";
 
+import type { Leak } from "../changes/use-changes.ts";
+import { isRegression } from "../changes/verdicts.ts";
 import { compareNames, languageOf } from "../format/names.ts";
 import { sortTypeIds } from "../format/profile-types.ts";
 
 /** Smaller changes count as noise, and get no color. */
 export const MIN_CHANGE = 0.05;
 const FULL_COLOR_CHANGE = 0.35;
+
+const NO_CHANGES: Omit<ServiceChanges, "serviceName"> = {
+  level: 0,
+  events: [],
+  releases: [],
+  points: [],
+  previousPoints: [],
+  intervalMs: 0,
+  hasRecurringSpikes: false,
+  versionLabel: "",
+  profileTypeId: "",
+};
 
 export interface ServiceInfo {
   readonly serviceName: string;
@@ -17,6 +31,7 @@ export interface ServiceInfo {
 export interface ServiceRow extends ServiceInfo, ServiceChanges {
   /** The profile type that the numbers belong to. */
   readonly typeId: string;
+  readonly leak?: Leak | undefined;
 }
 
 export interface Overview {
@@ -71,6 +86,32 @@ export function buildOverview(
   };
 }
 
+/**
+ * Adds the leaks to their services' rows. A leaking service that lacks the page's profile type gets
+ * a row without numbers.
+ */
+export function withLeaks(
+  { rows, others }: Overview,
+  leaks: readonly Leak[],
+): Pick<Overview, "rows" | "others"> {
+  const byService = new Map(leaks.map((leak) => [leak.serviceName, leak]));
+  const added = others.flatMap((info): ServiceRow | [] => {
+    const leak = byService.get(info.serviceName);
+    return leak ? { ...NO_CHANGES, ...info, typeId: leak.typeId, leak } : [];
+  });
+  return {
+    rows: [...rows.map((row) => ({ ...row, leak: byService.get(row.serviceName) })), ...added],
+    others: others.filter(({ serviceName }) => !byService.has(serviceName)),
+  };
+}
+
+/** Returns the findings that make a service slower or leak right now. */
+export function regressionsOf({ events: [event], leak }: ServiceRow): Finding[] {
+  return [event, leak?.event].flatMap((each) =>
+    each?.finding && !each.isOver && isRegression(each.finding) ? each.finding : [],
+  );
+}
+
 /** Returns whether any service has enough earlier data to compare with. */
 export function canCompare(rows: readonly ServiceChanges[]): boolean {
   return rows.some(({ previousLevel }) => previousLevel !== undefined);
@@ -96,8 +137,10 @@ export function matchesSearch({ serviceName, description }: ServiceInfo, search:
   return `${serviceName} ${description}`.toLowerCase().includes(search.trim().toLowerCase());
 }
 
-/** Ranks ongoing rises highest, then ongoing falls, then events that are over. */
-function rankOf({ events: [event] }: ServiceRow): number {
+/** Ranks regressions highest, then other rises, then falls, then events that are over. */
+function rankOf(row: ServiceRow): number {
+  const [event] = row.events;
+  if (regressionsOf(row).length > 0) return 4;
   if (!event) return 0;
   if (event.isOver) return 1;
   return event.totalChange > 0 ? 3 : 2;
@@ -109,6 +152,8 @@ function movementOf(row: ServiceRow): number {
     changeAgainstFleet = 0,
     previousLevel = 0,
   } = row;
+  const [regression] = regressionsOf(row);
+  if (regression) return regression.change;
   if (event) return Math.abs(event.after.level - event.before.level);
   return heatOf(row) === 0 ? 0 : Math.abs(changeAgainstFleet * previousLevel);
 }

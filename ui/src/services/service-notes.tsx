@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
-import type { ServiceInfo } from "./overview.ts";
+import { plural } from "../format/numbers.ts";
+import type { ServiceInfo, ServiceRow } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
 
 interface NoteProps {
@@ -24,6 +25,22 @@ export function OtherServices({
           </a>
         </>
       ))}
+      .
+    </p>
+  );
+}
+
+/** Points to the hint on a service's page, which shows the setting for its language. */
+export function UnversionedServices({ rows }: { readonly rows: readonly ServiceRow[] }): VNode | null {
+  const [first, ...rest] = rows.filter(({ versionLabel, level }) => versionLabel === "" && level > 0);
+  if (!first) return null;
+  return (
+    <p class="services-note">
+      {first.serviceName} {rest.length > 0 ? `and ${plural(rest.length, "other service")} have` : "has"} no
+      version label, so Hearth cannot name a slow release.{" "}
+      <a class="link" href={serviceLink(first)}>
+        See how to set one
+      </a>
       .
     </p>
   );

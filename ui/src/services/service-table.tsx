@@ -1,14 +1,17 @@
-import { NO_PROFILES } from "@hearth/analysis";
+import { NO_PROFILES, type ChangeEvent } from "@hearth/analysis";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { describeEvent, sidesOfEvent } from "../changes/events.ts";
+import { LineLink, Sentence } from "../changes/finding-text.tsx";
+import { toneOf } from "../changes/verdicts.ts";
 import { Sparkline } from "../chart/sparkline.tsx";
 import { formatChange, formatSigned } from "../format/numbers.ts";
-import { typeParam } from "../format/profile-types.ts";
+import { isEquivalentType, profileType, typeParam } from "../format/profile-types.ts";
 import { formatDuration } from "../format/times.ts";
+import type { TimeRange } from "../time/time-range.ts";
 import { useNow } from "../time/use-time-range.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
 import { canCompare, heatOf, MIN_CHANGE, type ServiceRow } from "./overview.ts";
@@ -74,6 +77,14 @@ function SortHeader({ order, label }: { readonly order: string; readonly label: 
 }
 
 function Row({ overview, row }: RowProps): VNode {
+  const { type, range } = overview;
+  const {
+    serviceName,
+    typeId,
+    leak,
+    events: [event],
+  } = row;
+  const hasType = isEquivalentType(typeId, type.id);
   const link = serviceLink(row);
   const hasTrend = [...row.points, ...row.previousPoints].some((level) => level !== NO_PROFILES);
   const open = ({ target }: Event): void => {
@@ -95,15 +106,15 @@ function Row({ overview, row }: RowProps): VNode {
             previous={row.previousLevel === undefined ? [] : withGaps(row.previousPoints)}
           />
         ) : (
-          <small class="quiet">too few profiles</small>
+          <small class="quiet">{hasType ? "too few profiles" : `no ${type.name} profiles`}</small>
         )}
       </td>
-      <td class="column-level">{overview.type.formatShortLevel(row.level)}</td>
-      <td class="column-delta">
-        <PeriodChange overview={overview} row={row} />
-      </td>
+      <td class="column-level">{hasType && type.formatShortLevel(row.level)}</td>
+      <td class="column-delta">{hasType && <PeriodChange overview={overview} row={row} />}</td>
       <td class="column-event">
-        <EventLink overview={overview} row={row} />
+        {leak && <EventSummary {...leak} service={serviceName} range={range} />}
+        {event && <EventSummary service={serviceName} typeId={typeId} event={event} range={range} />}
+        {!event && row.hasRecurringSpikes && <span class="quiet">Recurring spikes</span>}
       </td>
       <td class="quiet cut hide-medium">{summarizeTypes(row.typeIds)}</td>
     </tr>
@@ -116,35 +127,55 @@ function PeriodChange({ overview, row }: RowProps): VNode {
   if (level === 0 && !row.typeIds.includes(row.typeId)) return <span class="quiet">stopped</span>;
   if (periodChange === undefined) return <span class="quiet hide-phone">no earlier data</span>;
   if (heat === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
+  const amount = formatSigned(level - previousLevel, overview.type.formatShortLevel);
+  // The event has its own percentage, and a second one would compete with it.
+  if (row.events.some(({ type }) => type !== "spike"))
+    return (
+      <span class="quiet hide-phone">
+        {amount} <span class="period-change" />
+      </span>
+    );
   // Color the number only if the service's own change and its change relative to the fleet trend
   // have the same sign. For example, a service that fell less than the fleet did stays gray.
   const color = heat * periodChange > 0 ? (heat > 0 ? "more" : "less") : "quiet";
   return (
     <span class={color}>
-      <span class="hide-phone">{formatSigned(level - previousLevel, overview.type.formatShortLevel)}</span>{" "}
-      <span class="period-change">{formatChange(periodChange)}</span>
+      <span class="hide-phone">{amount}</span> <span class="period-change">{formatChange(periodChange)}</span>
     </span>
   );
 }
 
-function EventLink({ overview, row }: RowProps): VNode | null {
-  const nowMs = useNow();
-  const [event] = row.events;
-  if (!event) return row.hasRecurringSpikes ? <span class="quiet">Recurring spikes</span> : null;
-  const { headline, detail } = describeEvent(event, overview.type, nowMs);
-  const link = linkTo("compare", {
-    service: row.serviceName,
-    type: typeParam(row.typeId),
-    ...sidesOfEvent(event, overview.range),
-  });
+interface EventProps {
+  readonly service: string;
+  readonly typeId: string;
+  readonly event: ChangeEvent;
+  readonly range: TimeRange;
+}
+
+function EventSummary({ service, typeId, event, range }: EventProps): VNode {
+  const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
+  const tone = toneOf(event.finding);
+  const cause = tone === "quiet" ? undefined : event.finding?.causes[0];
+  const link = linkTo("compare", { service, type: typeParam(typeId), ...sidesOfEvent(event, range) });
   return (
-    <a class={event.totalChange > 0 ? "more" : "less"} href={link} title="See which code is responsible">
-      <i class="swatch hide-phone" />
-      <span class="link">
-        {headline}
-        {detail}
-      </span>
-    </a>
+    <div class={`event ${event.isOver ? "quiet" : tone}`}>
+      <a class="link" href={link} title="See which code is responsible">
+        <Sentence text={headline} />
+      </a>
+      <small>
+        {time}
+        {cause ? (
+          <>
+            {(cause.callee || !headline.includes("`")) && <Sentence text={` · \`${cause.functionName}\``} />}
+            {cause.callee && <Sentence text={` calls \`${cause.callee}\``} />}
+            {" · "}
+            <LineLink service={service} typeId={typeId} cause={cause} />
+          </>
+        ) : (
+          detail && <Sentence text={` · ${detail}`} />
+        )}
+      </small>
+    </div>
   );
 }
 

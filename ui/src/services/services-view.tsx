@@ -3,28 +3,30 @@ import { useEffect } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
-import { useQuery } from "../api/use-query.ts";
 import { ArrivalsStrip } from "../arrivals/arrivals-strip.tsx";
 import { every } from "../browser/clock.ts";
 import { onDemand } from "../controls/on-demand.tsx";
+import { CheckStatus } from "../changes/check-status.tsx";
+import { useLeaks, type Leak } from "../changes/use-changes.ts";
+import { useChecked } from "../changes/use-checked.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
 import { serviceTable } from "../export/tables.ts";
-import { typeParam } from "../format/profile-types.ts";
+import { isEquivalentType, typeParam } from "../format/profile-types.ts";
 import { formatDuration } from "../format/times.ts";
 import { SpanSearch } from "../samples/on-demand-span-search.ts";
 import { parseSpanId } from "../selection/sample-ids.ts";
 import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
 import { fetchOverview, type LoadedOverview } from "./fetch-overview.ts";
-import { matchesSearch, sortRows } from "./overview.ts";
+import { matchesSearch, sortRows, withLeaks } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
-import { OtherServices, UnnamedServiceHint } from "./service-notes.tsx";
+import { OtherServices, UnnamedServiceHint, UnversionedServices } from "./service-notes.tsx";
 import { ServiceTable } from "./service-table.tsx";
 import { ShareBar } from "./share-bar.tsx";
-import { summarizeChange, summarizeLevel } from "./summary.ts";
+import { summarizeChange, summarizeLevel, summarizeRegressions } from "./summary.ts";
 import "./services.css";
 
 /**
@@ -43,27 +45,42 @@ export function ServicesView(): VNode {
 function ServiceList(): VNode {
   const typeId = useAddress().get("type");
   const range = useTimeRange();
-  const query = useQuery(["services", typeId, range], (signal) => fetchOverview(typeId, range, signal));
+  const query = useChecked(["services", typeId, range], (skipChecks, signal) =>
+    fetchOverview(typeId, { range, skipChecks }, signal),
+  );
+  // Leaks are loaded after the list, so that they don't delay it.
+  const leaks = useLeaks(
+    query.data && { type: query.data.type, typeIds: query.data.allTypeIds, range: query.data.range },
+  );
+  const isChecking = query.isChecking || leaks.isChecking;
+  const status = <CheckStatus queries={[query, leaks]} />;
   const refreshMs = Math.max(MIN_REFRESH_MS, (range.toMs - range.fromMs) / REFRESHES_PER_RANGE);
-  const shouldRefresh = useRangeText().to === "now" && !query.isLoading;
+  const shouldRefresh = useRangeText().to === "now" && !query.isLoading && !isChecking;
   useEffect(() => (shouldRefresh ? every(refreshMs, advanceNow) : undefined), [shouldRefresh, refreshMs]);
   return (
     <>
       {!query.data && <h1 class="sr">Services</h1>}
       <Pane class="page" query={query}>
-        {(overview) => <Services overview={overview} />}
+        {(overview) => <Services overview={overview} leaks={leaks.data?.leaks ?? []} status={status} />}
       </Pane>
       <ArrivalsStrip />
     </>
   );
 }
 
-function Services({ overview }: { readonly overview: LoadedOverview }): VNode {
+interface ServicesProps {
+  readonly overview: LoadedOverview;
+  readonly leaks: readonly Leak[];
+  readonly status: VNode;
+}
+
+function Services({ overview, leaks, status }: ServicesProps): VNode {
   const { get } = useAddress();
   const { type, range } = overview;
   const search = get("find");
-  const rows = sortRows(overview.rows, get("sort")).filter((row) => matchesSearch(row, search));
-  const others = overview.others.filter((service) => matchesSearch(service, search));
+  const listed = withLeaks(overview, leaks);
+  const rows = sortRows(listed.rows, get("sort")).filter((row) => matchesSearch(row, search));
+  const others = listed.others.filter((service) => matchesSearch(service, search));
   const matches = [...rows, ...others];
   const best = matches.find(({ serviceName }) => serviceName === search) ?? matches[0];
   const span = best ? undefined : parseSpanId(search);
@@ -74,14 +91,24 @@ function Services({ overview }: { readonly overview: LoadedOverview }): VNode {
         <div>
           <h1>{isActive ? summarizeLevel(overview, type) : "Services"}</h1>
           {isActive && <p>{summarizeChange(overview, type, formatDuration(range.toMs - range.fromMs))}</p>}
+          <b class="more">{summarizeRegressions(listed.rows)}</b>
         </div>
+        {status}
         <SearchField label="Service, span or trace ID" onEnter={() => best && navigate(serviceLink(best))} />
         <TypePicker
           value={type.id}
           typeIds={overview.typeIds}
           onChange={(id) => setParams({ type: typeParam(id) })}
         />
-        <ExportMenu name="services" loadTable={() => serviceTable(rows, type)}>
+        <ExportMenu
+          name="services"
+          loadTable={() =>
+            serviceTable(
+              rows.filter(({ typeId }) => isEquivalentType(typeId, type.id)),
+              type,
+            )
+          }
+        >
           <SelectionExports name="all-services" selection={{ typeId: type.id, selector: "{}", ...range }} />
         </ExportMenu>
       </div>
@@ -101,6 +128,7 @@ function Services({ overview }: { readonly overview: LoadedOverview }): VNode {
         </EmptyState>
       )}
       <OtherServices services={others} typeName={type.name} />
+      <UnversionedServices rows={rows} />
       <UnnamedServiceHint services={matches} />
     </>
   );

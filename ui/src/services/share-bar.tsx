@@ -45,7 +45,9 @@ export function ShareBar({
             <b>{row.serviceName}</b>
             <small>
               {type.formatShortLevel(row.level)}
-              {heatOf(row) !== 0 && <span>{formatChange(row.periodChange ?? 0)}</span>}
+              {heatOf(row) !== 0 && row.events.every((event) => event.type === "spike") && (
+                <span>{formatChange(row.periodChange ?? 0)}</span>
+              )}
             </small>
           </div>
         ))}

@@ -1,6 +1,6 @@
 import { plural } from "../format/numbers.ts";
 import type { ProfileType } from "../format/profile-types.ts";
-import { MIN_CHANGE, type Overview, type ServiceRow } from "./overview.ts";
+import { MIN_CHANGE, regressionsOf, type Overview, type ServiceRow } from "./overview.ts";
 
 const GROUP_NAMES = new Map([
   ["process_cpu", "CPU"],
@@ -44,6 +44,19 @@ export function summarizeChange({ rows, fleetChange }: Overview, type: ProfileTy
   if (Math.abs(fleetChange) < MIN_CHANGE) return sentence;
   const trend = `${Math.round(Math.abs(fleetChange) * 100)}% ${moreOrLess(fleetChange)}`;
   return `${sentence}. Most services use ${trend}; colors show which ones differ from that trend.`;
+}
+
+/** Counts the current regressions, as in "2 services got slower. 1 service leaks memory.". */
+export function summarizeRegressions(rows: readonly ServiceRow[]): string {
+  const verdicts = rows.flatMap(regressionsOf).map(({ verdict }) => verdict);
+  const leakCount = verdicts.filter((verdict) => verdict === "leak").length;
+  const slowerCount = verdicts.length - leakCount;
+  return [
+    slowerCount > 0 && `${plural(slowerCount, "service")} got slower.`,
+    leakCount > 0 && `${plural(leakCount, "service leaks", "services leak")} memory.`,
+  ]
+    .filter(Boolean)
+    .join(" ");
 }
 
 /** Lists profile types in a few words, such as "CPU, memory, locks". */

@@ -1,0 +1,169 @@
+import { expect } from "@jest/globals";
+import type { Page } from "playwright-core";
+
+import {
+  accessibilityFindings,
+  browserTest,
+  requestsOf,
+  saveScreenshot,
+  settle,
+  sidewaysScrollers,
+} from "./harness/index.ts";
+import { choose, paramOf } from "./page-actions.ts";
+import { changeTo, pushSmallServices, STEADY, VERDICT_SERVICES } from "./small-services.ts";
+
+const percentsIn = async (page: Page, selector: string): Promise<string[]> =>
+  (await page.innerText(selector)).match(/[\d.]+%/gu) ?? [];
+
+browserTest("a regression has one number in every view", async (ui) => {
+  const page = await ui.open("");
+  const [number, ...others] = await percentsIn(page, "tr:has-text('checkout')");
+  expect(others).toHaveLength(1); // The end of the interval.
+  await choose(page, "checkout");
+  for (const selector of [".change-notice", ".chart-marker", ".release"])
+    expect([selector, (await percentsIn(page, selector))[0]]).toEqual([selector, number]);
+
+  const links = [".change-notice .button", ".release", ".context a.button", "header a:text-is('Compare')"];
+  for (const link of links) {
+    await page.click(link);
+    await settle(page);
+    for (const selector of [".findings h2", ".cause"])
+      expect([link, selector, (await percentsIn(page, selector))[0]]).toEqual([link, selector, number]);
+    expect(await page.locator(".caveat").count()).toBe(0);
+    await page.goBack();
+    await settle(page);
+  }
+
+  await page.goto('compare?service=checkout&a=version="2.13.2"&b=version="2.14.0"');
+  await settle(page);
+  expect(await percentsIn(page, ".caveat")).toEqual([number]);
+});
+
+browserTest("one click leads from the start page to the responsible line, also on a phone", async (ui) => {
+  const page = await ui.open("", { size: "phone" });
+  await choose(page, "rule.go:132");
+  const line = page.getByRole("region", { name: "Lines" }).getByRole("row", { name: /rule\.go:132/u });
+  expect(await line.innerText()).toContain("regexp.MustCompile");
+  const { y, height } = (await line.boundingBox())!;
+  expect(y + height).toBeLessThan(page.viewportSize()!.height);
+});
+
+browserTest("a release that arrives together with more load is not blamed", async (ui) => {
+  const page = await ui.open("");
+  const row = await page.innerText("tr:has-text('storefront')");
+  expect(row).toContain("evenly across the code");
+  expect(row).not.toContain("12.4.0");
+  await choose(page, "storefront");
+  expect(await page.innerText(".change-notice")).toContain(
+    "12.4.0 arrived at about the same time, but nothing",
+  );
+  expect(await page.getAttribute(".change-notice", "data-tone")).toBe("quiet");
+});
+
+browserTest("every verdict is shown for its release, and regressions come first", async (ui) => {
+  const server = await ui.startServer();
+  await pushSmallServices(server.url, VERDICT_SERVICES);
+  const page = await ui.open("", { server });
+  await saveScreenshot(page, "services-verdicts");
+  expect((await page.locator("tbody .column-name a").allInnerTexts()).slice(0, 2)).toEqual([
+    "leak",
+    "slower",
+  ]);
+  expect(await page.innerText("tbody tr")).toMatch(/Memory held by remember.*remember\.js:42/su);
+  expect(await accessibilityFindings(page)).toEqual([]);
+
+  const expected = {
+    slower: ["slower, +30%", "2 needs about 30% more CPU"],
+    leak: ["leak, +", "Memory held by remember"],
+    faster: ["faster, −18%", "2 needs about 18% less CPU"],
+    unchanged: ["unchanged", "No function clearly changed"],
+    uniform: ["probably load", "CPU rose by 50%, evenly"],
+    mix: ["other traffic", "Everything under pay"],
+    moved: ["cost moved", "Cost moved from price to quote"],
+    unclear: ["cannot tell", "too much changed"],
+    too_early: ["too early", "Too early to tell"],
+  } as const;
+  for (const [name, [label, sentence]] of Object.entries(expected)) {
+    await page.goto(`service?service=${name}`);
+    await settle(page);
+    expect(await page.innerText(".release")).toContain(label);
+    expect(await page.innerText(".chart-marker")).toContain(label);
+    expect(await page.innerText(".change-notices")).toContain(sentence);
+  }
+});
+
+browserTest("the list appears before the missing checks have run, and is then completed", async (ui) => {
+  const server = await ui.startServer();
+  await pushSmallServices(server.url, VERDICT_SERVICES.slice(0, 1));
+  const page = await ui.open("status", { server });
+  const checks = Promise.withResolvers<void>();
+  await page.route("**/ListChanges", async (route) => {
+    if (route.request().postData()?.includes('"skipChecks":false')) await checks.promise;
+    await route.continue();
+  });
+  await page.getByRole("link", { name: "Services", exact: true }).click();
+  await page.getByText("Checking for regressions…").waitFor();
+  expect(await page.innerText("tbody")).toMatch(/^slower/u);
+  checks.resolve();
+  await settle(page);
+  expect(await page.innerText("tbody")).toContain("validate.js:42");
+  expect(await page.innerText(".check-status")).toBe("");
+
+  const sentCount = requestsOf(page).length;
+  await page.reload();
+  await settle(page);
+  expect(await page.innerText("tbody")).toContain("validate.js:42");
+  expect(
+    requestsOf(page)
+      .slice(sentCount)
+      .filter((each) => each.postData()?.includes('"skipChecks":false')),
+  ).toEqual([]);
+});
+
+browserTest(
+  "a service without a version label learns how to set one, and still gets findings",
+  async (ui) => {
+    const server = await ui.startServer();
+    await pushSmallServices(server.url, [
+      { name: "app", versionAt: () => "", costsAt: changeTo({ ...STEADY, validate: 40 }) },
+    ]);
+    const page = await ui.open("", { server });
+    expect(await page.innerText("tbody")).toContain("The same work now needs about 30% more CPU");
+    await choose(page, "See how to set one");
+    expect(await page.innerText(".version-hint")).toMatch(/Node\.js SDK.*tags: \{ version/su);
+    await saveScreenshot(page, "service-no-version");
+  },
+);
+
+browserTest("long lists of changes leave each other in view, and gray out noise", async (ui) => {
+  const server = await ui.startServer();
+  const costs = (growth: number): Record<string, number> =>
+    Object.fromEntries(
+      Array.from({ length: 24 }, (_, index) => [`f${index}`, 4 + (index % 2 ? growth : -growth)]),
+    );
+  await pushSmallServices(server.url, [
+    { name: "app", costsAt: changeTo({ ...costs(1), ...STEADY, validate: 70 }, { ...costs(0), ...STEADY }) },
+  ]);
+  const page = await ui.open("compare?service=app", { server, size: "medium" });
+  const hiddenHeights = (): Promise<number[]> =>
+    page
+      .locator(".comparison-lists, .call-list > div")
+      .evaluateAll((all) => all.map((each) => each.scrollHeight - each.clientHeight));
+  expect(await hiddenHeights()).toEqual([0, 0, 0]);
+  const rows = page.getByRole("group", { name: "Takes more" }).locator(".cause");
+  expect(await rows.evaluateAll((all) => all.map(({ className }) => className))).toEqual([
+    "cause",
+    "cause noise",
+    "cause noise",
+  ]);
+  expect(await rows.first().innerText()).toMatch(/\+31%\s+\+\d+ to \+\d+%\s+validate.*validate\.js:42/su);
+
+  await choose(page, /^Show all/u);
+  await saveScreenshot(page, "compare-long-lists");
+  expect((await hiddenHeights()).map(Math.sign)).toEqual([0, 1, 0]);
+  expect(await sidewaysScrollers(page)).toEqual([]);
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await choose(page, "All functions");
+  expect(paramOf(page, "list")).toBe("all");
+  expect(await page.locator(".function-rows .noise").first().innerText()).toMatch(/likely −[\d.]+ to \+/u);
+});

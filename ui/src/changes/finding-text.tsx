@@ -1,0 +1,52 @@
+import { parseFunctionName, type FindingCause } from "@hearth/analysis";
+import type { VNode } from "preact";
+
+import { linkTo } from "../address/router.ts";
+import { typeParam } from "../format/profile-types.ts";
+import { locationOf, shortVersion } from "./verdicts.ts";
+
+/** Shows text in which backticks enclose the names of functions. */
+export function Sentence({ text }: { readonly text: string }): VNode {
+  return (
+    <>
+      {text
+        .split("`")
+        .map((part, index) =>
+          index % 2 === 0 ? (
+            keepRanges(shortVersion(part))
+          ) : (
+            <code title={part}>{parseFunctionName(part).short}</code>
+          ),
+        )}
+    </>
+  );
+}
+
+/** Prevents a line break within an interval such as "19–38%". */
+function keepRanges(text: string): (string | VNode)[] {
+  return text
+    .split(/(\d+–\d+%)/u)
+    .map((part, index) => (index % 2 === 0 ? part : <span class="num">{part}</span>));
+}
+
+interface LineLinkProps {
+  readonly service: string;
+  readonly typeId: string;
+  readonly cause: FindingCause;
+}
+
+/** Links to the responsible line, or to the function if the profiles have no lines. */
+export function LineLink({ service, typeId, cause }: LineLinkProps): VNode {
+  const { functionName, file, line } = cause;
+  const link = linkTo("service", {
+    service,
+    type: typeParam(typeId),
+    fn: functionName,
+    ...(line > 0 && { tab: "lines", line }),
+  });
+  return (
+    <a class="link" href={link} title={file}>
+      {locationOf(cause) || "Show the function"}
+    </a>
+  );
+}

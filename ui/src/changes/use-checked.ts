@@ -1,0 +1,40 @@
+import { useRef } from "preact/hooks";
+
+import { useQuery, type Query } from "../api/use-query.ts";
+
+export interface CheckedQuery<T> extends Query<T> {
+  /** Whether `data` still lacks the findings of checks that are running. */
+  readonly isChecking: boolean;
+  /** Why the missing checks could not be run. `data` is still valid. */
+  readonly checkError: Error | undefined;
+}
+
+/**
+ * Loads the stored findings, which is fast. If checks are missing, it then has the server run them,
+ * and replaces the result. The key is that of `useQuery`.
+ */
+export function useChecked<T extends { readonly pendingChecks: number }>(
+  key: readonly [name: string, ...inputs: unknown[]] | undefined,
+  load: (skipChecks: boolean, signal: AbortSignal) => Promise<T>,
+): CheckedQuery<T> {
+  const stored = useQuery(key, (signal) => load(true, signal));
+  const isIncomplete = !stored.isLoading && (stored.data?.pendingChecks ?? 0) > 0;
+  const checked = useQuery(key && isIncomplete ? [...key, "checked"] : undefined, async (signal) => {
+    // One request runs only so many checks. Repeat it for as long as that makes progress.
+    for (let pending = Infinity; ;) {
+      const result = await load(false, signal);
+      if (result.pendingChecks === 0 || result.pendingChecks >= pending) return result;
+      pending = result.pendingChecks;
+    }
+  });
+  // While a new key is loading, the most complete result of the old key stays on screen.
+  const latest = useRef<T | undefined>(undefined);
+  if (!stored.isLoading) latest.current = (!checked.isLoading && checked.data) || stored.data;
+  return {
+    ...stored,
+    data: latest.current,
+    isChecking: checked.isLoading,
+    checkError: checked.error,
+    retry: checked.error ? checked.retry : stored.retry,
+  };
+}

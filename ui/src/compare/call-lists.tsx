@@ -1,0 +1,79 @@
+import type { Comparison } from "@hearth/analysis";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { setParams } from "../address/router.ts";
+import { formatEstimate } from "../format/numbers.ts";
+import { CallName, subjectOf } from "../profile/function-names.tsx";
+import { rowHandlers } from "../profile/virtual-list.tsx";
+import { changedCalls, type ChangedCall } from "./changed-calls.ts";
+
+/** With this many rows in each list, both lists fit on a small laptop's screen. */
+const FOLDED_ROWS = 3;
+
+export function CallLists({ result }: { readonly result: Comparison }): VNode {
+  const rows = changedCalls(result);
+  if (result.finding?.verdict === "leak")
+    return (
+      <div class="call-lists">
+        <CallList title="Keeps growing" rows={rows} />
+        <p class="list-note">In percent of A’s total.</p>
+      </div>
+    );
+  return (
+    <div class="call-lists">
+      <CallList title="Takes more" rows={rows.filter(({ change }) => change > 0)} />
+      <CallList title="Takes less" rows={rows.filter(({ change }) => change < 0)} />
+      <p class="list-note">
+        Each row is one part of the change, in percent of A’s total, with its likely range. Gray rows may be
+        noise.
+      </p>
+    </div>
+  );
+}
+
+function CallList({ title, rows }: { readonly title: string; readonly rows: readonly ChangedCall[] }): VNode {
+  const [isExpanded, setExpanded] = useState(false);
+  return (
+    <div class="call-list" role="group" aria-label={title}>
+      <header>
+        <h3>{title}</h3>
+        {rows.length === 0 && <small class="quiet">nothing</small>}
+        {rows.length > FOLDED_ROWS && (
+          <button class="link quiet" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
+            {isExpanded ? "Show fewer" : `Show all ${rows.length}`}
+          </button>
+        )}
+      </header>
+      <div>
+        {rows.slice(0, isExpanded ? undefined : FOLDED_ROWS).map((row) => (
+          <CallRow key={`${row.caller} ${row.callee}`} row={row} />
+        ))}
+      </div>
+    </div>
+  );
+}
+
+function CallRow({ row }: { readonly row: ChangedCall }): VNode {
+  const { caller, callee, change, changeLow, changeHigh, isSignificant, line } = row;
+  return (
+    <button
+      class={isSignificant ? "cause" : "cause noise"}
+      {...rowHandlers(callee || caller, () =>
+        setParams({ fn: subjectOf(row), focus: "", line: line || "", ...(line > 0 && { tab: "lines" }) }),
+      )}
+    >
+      <span>
+        <b class={change > 0 ? "more" : "less"}>{formatEstimate(change)} </b>
+        {changeLow < changeHigh && (
+          <small class="quiet">
+            {formatEstimate(changeLow).slice(0, -1)} to {formatEstimate(changeHigh)}{" "}
+          </small>
+        )}
+      </span>
+      <CallName {...row} />
+      {row.location && <small class="link cut">{row.location}</small>}
+      {!isSignificant && <span class="sr">may be noise</span>}
+    </button>
+  );
+}

@@ -1,0 +1,30 @@
+import type { VNode } from "preact";
+
+import { useAddress } from "../address/router.ts";
+import { Lines } from "../lines/on-demand-lines.ts";
+import { formatFilters } from "../selection/filters.ts";
+import type { Sides } from "./use-sides.ts";
+
+/** Shows the selected function's lines for each side. The `line` parameter refers to B. */
+export function ComparedLines({ sides: { a, b } }: { readonly sides: Sides }): VNode {
+  const { get } = useAddress();
+  const functionName = get("fn");
+  return (
+    <div class="compared-lines">
+      {[a, b].map(({ key, name, filters, selection }) => (
+        <section key={key} class="fill" aria-label={`Lines of ${name}`}>
+          <h2 class="cut">
+            <b class={key === "a" ? "less" : "more"}>{name}</b> {formatFilters(filters)}
+          </h2>
+          <Lines
+            selection={selection}
+            functionName={functionName}
+            line={key === "b" ? Number(get("line")) : undefined}
+            version={get("version")}
+            isSecondary={key === "a"}
+          />
+        </section>
+      ))}
+    </div>
+  );
+}

@@ -7,7 +7,7 @@ export function amountFormat(unit: string, type: ProfileType): Format {
   return unit === "bytes" ? formatBytes : type.formatLevel;
 }
 
-/** Formats money, without cents from 100 on. The operator may name any currency, not only ISO codes. */
+/** Formats money, without cents from 100 on. The currency need not be an ISO code. */
 export function formatMoney(value: number, currency: string): string {
   const digits = value < 99.995 ? 2 : 0;
   const number = value.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits });

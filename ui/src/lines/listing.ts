@@ -34,7 +34,7 @@ export function groupByFile(costs: readonly LineCost[]): FileLines[] {
     .sort((a, b) => sumOf(b.costs) - sumOf(a.costs));
 }
 
-/** Returns whether a name comes from the Node.js SDK, which reports only a function's first line. */
+/** Returns whether a name is from the Node.js SDK, which reports only a function's first line. */
 export function hasOnlyFirstLine(functionName: string): boolean {
   return /^node:|\.[cm]?[jt]sx?:/u.test(functionName);
 }

@@ -146,7 +146,7 @@ function Amount({
   );
 }
 
-/** Shows a function's details in the current tab. If only the list is visible, also shows the graph. */
+/** Shows a function's details. If only the list is visible, also shows the graph. */
 function selectFunction(fn: string): void {
   setParams({ fn, focus: "", line: "", ...(currentAddress.value.get("panes") === "table" && { panes: "" }) });
 }

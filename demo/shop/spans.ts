@@ -16,7 +16,9 @@ interface ProfileKey {
   readonly hasExample: boolean;
 }
 
-/** Returns the labels that OpenTelemetry's profiling integration adds to the samples of a request. */
+/**
+ * Returns the labels that OpenTelemetry's profiling integration adds to the samples of a request.
+ */
 export function spanLabels(
   { endpoints = {} }: Service,
   { key, hasExample }: ProfileKey,

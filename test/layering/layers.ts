@@ -86,7 +86,7 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
     path: /^libs\/symbols\/src\/hash\.ts$/u,
     reason: "also runs in browsers, and its random key never affects a result",
   },
-  { path: /^ui\/src\/browser\/clock\.ts$/u, reason: "provides them to the rest of the UI" },
+  { path: /^ui\/src\/browser\/(?:clock|random)\.ts$/u, reason: "provides them to the rest of the UI" },
   { path: /^libs\/testing\/src\//u, reason: "runs only in tests" },
   {
     path: /^cli\/src\/commands\/serve\.ts$/u,

@@ -13,7 +13,9 @@ export interface SmallService {
   readonly name: string;
   /** @param minute - from -30 to 29. */
   readonly costsAt?: (minute: number) => Costs;
-  /** By default, version 2 replaces version 1 at minute 0. An empty version leaves out the label. */
+  /**
+   * By default, version 2 replaces version 1 at minute 0. An empty version leaves out the label.
+   */
   readonly versionAt?: (minute: number) => string;
   readonly isHeap?: boolean;
 }

@@ -37,7 +37,7 @@ export {
   type ComparedProfiles,
   type Comparison,
   type Normalization,
-} from "./functions/compare-profiles.ts";
+} from "./regressions/compare-profiles.ts";
 export type { CallPair } from "./functions/function-index.ts";
 export { OTHER_NAME, ROOT_NAME, type Graph } from "./functions/graph.ts";
 export { reportLineCosts, type LineCost, type LineCosts, type VersionLines } from "./functions/line-costs.ts";

@@ -17,7 +17,7 @@ import { formatTime } from "../format/times.ts";
 import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
 import { hasFilter } from "../selection/filters.ts";
 import { selectorOf } from "../selection/selection.ts";
-import { useTypeFallback } from "../selection/use-type-fallback.ts";
+import { useTypeFallback } from "../address/use-type-fallback.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { CompareExport } from "./compare-export.tsx";
 import { ComparisonPane } from "./comparison-pane.tsx";

@@ -8,7 +8,7 @@ import { ALL_ROWS, functionTable } from "../export/tables.ts";
 import { formatBytes } from "../format/numbers.ts";
 import { formatterFor, sortTypeIds } from "../format/profile-types.ts";
 import type { TaskResult } from "../local-profile/profile-worker.ts";
-import { useOwnCodePrefixes } from "../profile/own-code-prefixes.ts";
+import { useOwnCodePrefixes } from "../own-code/own-code-prefixes.ts";
 import { ProfilePanel } from "../profile/profile-panel.tsx";
 import type { SourceOptions } from "../profile/source.ts";
 import { DropZone, FileButton } from "./drop-zone.tsx";

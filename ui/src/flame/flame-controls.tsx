@@ -6,7 +6,7 @@ import type { Point } from "../controls/placement.ts";
 import { copyText } from "../controls/toast.tsx";
 import { Tooltip } from "../controls/tooltip.tsx";
 import type { Format } from "../format/numbers.ts";
-import { OwnCodeItems } from "../profile/own-code-items.tsx";
+import { OwnCodeItems } from "../own-code/own-code-items.tsx";
 import { FrameDetails, spokenDetails } from "./frame-details.tsx";
 import { type FrameTree, nameOf, ROOT } from "./frame-tree.ts";
 import { barAt, barHasName, barOf, type Direction, neighborOf, paintedWidth } from "./layout.ts";

@@ -2,6 +2,7 @@ import type { VCSService } from "@hearth/proto/vcs/v1";
 
 import { createClient } from "../api/client.ts";
 import { ApiError } from "../api/http.ts";
+import { randomToken } from "../browser/random.ts";
 import { takeAuthorizationCode, TRIP_KEY, type Trip } from "./github-return.ts";
 
 export const vcs = createClient<typeof VCSService>("vcs.v1.VCSService");
@@ -13,7 +14,7 @@ let renewal: Promise<void> | undefined;
 
 /** Leaves for GitHub, where the user authorizes the operator's app. */
 export function signIn(clientId: string): void {
-  const trip: Trip = { state: crypto.randomUUID(), returnUrl: location.href };
+  const trip: Trip = { state: randomToken(), returnUrl: location.href };
   sessionStorage.setItem(TRIP_KEY, JSON.stringify(trip));
   const query = new URLSearchParams({
     client_id: clientId,

@@ -9,7 +9,7 @@ import { copyText } from "../controls/toast.tsx";
 import { type Format, formatShare } from "../format/numbers.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
-import { OwnCodeItems } from "./own-code-items.tsx";
+import { OwnCodeItems } from "../own-code/own-code-items.tsx";
 import { FunctionMenuItems } from "./stack-filter-controls.tsx";
 import type { Analysis } from "./use-analysis.ts";
 import { VirtualList } from "./virtual-list.tsx";

@@ -8,7 +8,7 @@ import { OWNER_NAMES, OwnerSwatch } from "../flame/owner-swatch.tsx";
 import { formatShare } from "../format/numbers.ts";
 import type { Analysis } from "./use-analysis.ts";
 
-const OwnCodeDialog = onDemand(async () => (await import("./own-code-dialog.tsx")).OwnCodeDialog);
+const OwnCodeDialog = onDemand(async () => (await import("../own-code/own-code-dialog.tsx")).OwnCodeDialog);
 
 /** Explains the graph's colors, with each owner's share of the self values. */
 export function OwnerLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode {

@@ -31,7 +31,9 @@ export interface ProfilePanelProps {
    * scaled to make the root show this mean.
    */
   readonly gaugeTotal?: number | undefined;
-  /** The sum that `gaugeTotal` stands for, if a filter has removed a part of it from the profile. */
+  /**
+   * The sum that `gaugeTotal` stands for, if a filter has removed a part of it from the profile.
+   */
   readonly unfilteredTotal?: number | undefined;
   /** Adds a "Labels" tab on phones. The view shows the labels while `panes` is `labels`. */
   readonly hasLabelsTab?: boolean;

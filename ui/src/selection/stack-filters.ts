@@ -1,5 +1,3 @@
-import type { Address, Params } from "../address/address.ts";
-
 /** The URL parameters that keep and drop stacks. */
 export const STACK_FILTER_KINDS = ["with", "without"] as const;
 export type StackFilterKind = (typeof STACK_FILTER_KINDS)[number];
@@ -10,7 +8,12 @@ export interface StackFilter {
   readonly withoutFunctions: readonly string[];
 }
 
-type Parameters = Pick<Address, "get">;
+/** Reads a URL parameter, as an `Address` does. */
+interface Parameters {
+  readonly get: (name: string) => string;
+}
+
+type Params = Readonly<Record<StackFilterKind, string>>;
 
 /** Function names can contain commas and spaces, so the URL separates them with line breaks. */
 const SEPARATOR = "\n";

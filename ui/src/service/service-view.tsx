@@ -17,7 +17,7 @@ import { formatFilters } from "../selection/filters.ts";
 import { findId, labelFilters, SPAN_LABELS } from "../selection/sample-ids.ts";
 import { describeSelection } from "../selection/selection.ts";
 import { stackFilterParams } from "../selection/stack-filters.ts";
-import { useTypeFallback } from "../selection/use-type-fallback.ts";
+import { useTypeFallback } from "../address/use-type-fallback.ts";
 import { ChangeNotice } from "./change-notice.tsx";
 import { ChartPane } from "./chart-pane.tsx";
 import { InvalidFilters, NoProfiles } from "./empty-states.tsx";

@@ -43,7 +43,9 @@ export function ownCallers(
   return callers;
 }
 
-/** Returns a test for the functions that can contain an anonymous one. Undefined if it has a name. */
+/**
+ * Returns a test for the functions that can contain an anonymous one. Undefined if it has a name.
+ */
 function container(
   text: string,
   { syntax, file }: FunctionName,

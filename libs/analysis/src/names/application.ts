@@ -27,10 +27,14 @@ export interface Application {
   readonly frameworks: ReadonlySet<string>;
 }
 
-/** The score is multiplied by up to these factors, in proportion to the stacks that were entered so. */
+/**
+ * The score is multiplied by up to these factors, in proportion to the stacks that were entered so.
+ */
 const REFLECTION_FACTOR = 20;
 const LAMBDA_FACTOR = 4;
-/** Popular libraries lose a close contest. They still win where they clearly are the application. */
+/**
+ * Popular libraries lose a close contest. They still win where they clearly are the application.
+ */
 const POPULAR_FACTOR = 0.25;
 /** In a profile of a few stacks, all entropies can be 0. The shares then decide. */
 const MIN_ENTROPY = 0.01;

@@ -7,7 +7,9 @@ import { functionIdentity, isNamedClosure, isTrampoline } from "./function-ident
 export interface FunctionTree extends CallNodes {
   /** One of the stored files of each function. */
   readonly files: readonly string[];
-  /** Maps each node of the line tree to its node here. A skipped frame maps to its caller's node. */
+  /**
+   * Maps each node of the line tree to its node here. A skipped frame maps to its caller's node.
+   */
   readonly nodeOf: Uint32Array;
 }
 

@@ -1,10 +1,14 @@
 import type { Attribution } from "./attribution.ts";
 import type { SideRows } from "./cell-table.ts";
 
-/** Deep stacks can have any number of large functions, and each column takes memory for every row. */
+/**
+ * Deep stacks can have any number of large functions, and each column takes memory for every row.
+ */
 const MAX_COLUMNS = 1000;
 
-/** Returns the indexes of the values that reach a minimum, or the largest ones if there are many. */
+/**
+ * Returns the indexes of the values that reach a minimum, or the largest ones if there are many.
+ */
 export function chooseColumns(values: Float64Array, minValue: number): number[] {
   return [...values.keys()]
     .filter((i) => values[i]! >= minValue)

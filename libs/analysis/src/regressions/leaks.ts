@@ -1,6 +1,7 @@
 /*
  * A leak needs no correction for load, because it shows in the shape of the curve: the floor of a
- * function's live memory keeps rising. Floors ignore the garbage that waits for the next collection.
+ * function's live memory keeps rising. Floors ignore the garbage that waits for the next
+ * collection.
  */
 import { type Cell, sumCells } from "../cells/cell-profile.ts";
 import { sumFunctions } from "../functions/function-index.ts";
@@ -22,8 +23,9 @@ const MIN_STEP = 0.1;
 const MIN_BUCKETS = 8;
 
 /**
- * Finds a function whose live memory keeps growing in B, and did not in A. If A is empty, the growth
- * is measured against the start of B. The interval is the range of the growth among the instances.
+ * Finds a function whose live memory keeps growing in B, and did not in A. If A is empty, the
+ * growth is measured against the start of B. The interval is the range of the growth among the
+ * instances.
  */
 export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>): FindingCause | undefined {
   const { lines, functions, index } = attribution;

@@ -77,7 +77,9 @@ function linesOf(
     .sort((x, y) => x.number - y.number);
 }
 
-/** Pairs the lines in order so that they share the most cost, and returns the change of B's lines. */
+/**
+ * Pairs the lines in order so that they share the most cost, and returns the change of B's lines.
+ */
 function alignLines({ a, b }: Sides<readonly Line[]>): { number: number; change: number }[] {
   // `best[i][j]` is the most cost that the lines from `a[i]` and `b[j]` on can share.
   const best = Array.from({ length: a.length + 1 }, () => new Float64Array(b.length + 1));

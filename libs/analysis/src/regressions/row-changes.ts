@@ -102,7 +102,8 @@ function rowChange(
 ): RowChange {
   const { layout, unchanged } = tests;
   const changeOf = (a: number, b: number): number => (b / load - a) / layout.a.total;
-  // The runtime's cost may stay the same or follow the load. Only what lies beyond both is a change.
+  // The runtime's cost may stay the same or follow the load. Only what lies beyond both is a
+  // change.
   const [least, most] = [Math.min(steadyLoad, load), Math.max(steadyLoad, load)];
   const expected = Math.min(Math.max(runtime.b, least * runtime.a), most * runtime.a);
   const change = changeOf(all.a - runtime.a, all.b - expected);

@@ -37,7 +37,8 @@ export function findBusierPath(
       ? { name, ratio: (unit.b + other.b) / (unit.a + other.a), size: unit.a + other.a }
       : [];
   });
-  // The callers of a busier endpoint also grow, but less. Its callees grow as much, but are smaller.
+  // The callers of a busier endpoint also grow, but less. Its callees grow as much, but are
+  // smaller.
   const steepest = Math.max(...paths.map(({ ratio }) => Math.log(ratio)));
   return largest(
     paths.filter(({ ratio }) => Math.log(ratio) >= 0.8 * steepest),

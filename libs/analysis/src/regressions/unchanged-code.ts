@@ -11,7 +11,9 @@ export interface UnchangedCode extends Column {
   readonly load: number;
 }
 
-/** A unit is left out of the unchanged code if its share moved by more standard errors than this. */
+/**
+ * A unit is left out of the unchanged code if its share moved by more standard errors than this.
+ */
 const MAX_UNCHANGED_Z = 2.5;
 
 /**

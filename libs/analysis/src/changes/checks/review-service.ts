@@ -259,7 +259,9 @@ function earlierRegressions(
     });
 }
 
-/** Ends the known regressions that a later check has not confirmed, so that their alerts resolve. */
+/**
+ * Ends the known regressions that a later check has not confirmed, so that their alerts resolve.
+ */
 function retracted(
   book: CheckBook,
   suspects: readonly Suspect[],

@@ -4,17 +4,22 @@ import { type Cell, type LineTree, sumCells } from "../cells/cell-profile.ts";
 import { selfByFunctionNode } from "../names/identify-functions.ts";
 import type { Owner } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
-import { attribute } from "../regressions/attribution.ts";
-import { mapSides } from "../regressions/cell-table.ts";
-import { type FindingOptions, findingOf } from "../regressions/compare-cells.ts";
-import type { Finding } from "../regressions/finding.ts";
-import { measure } from "../regressions/measure.ts";
-import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "../regressions/row-changes.ts";
-import { buildGraphs } from "./build-graphs.ts";
-import { type CallPair, type FunctionIndex, type FunctionSums, sumFunctions } from "./function-index.ts";
-import type { Graphs } from "./graph.ts";
-import type { AnalysisOptions } from "./options.ts";
-import { byCallPair, byName, topRows } from "./rows.ts";
+import { attribute } from "./attribution.ts";
+import { mapSides } from "./cell-table.ts";
+import { type FindingOptions, findingOf } from "./compare-cells.ts";
+import type { Finding } from "./finding.ts";
+import { measure } from "./measure.ts";
+import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "./row-changes.ts";
+import { buildGraphs } from "../functions/build-graphs.ts";
+import {
+  type CallPair,
+  type FunctionIndex,
+  type FunctionSums,
+  sumFunctions,
+} from "../functions/function-index.ts";
+import type { Graphs } from "../functions/graph.ts";
+import type { AnalysisOptions } from "../functions/options.ts";
+import { byCallPair, byName, topRows } from "../functions/rows.ts";
 
 /** Two profiles that share one call tree. Each side has its own cells. */
 export interface ComparedProfiles {

@@ -1,6 +1,6 @@
 import { useLayoutEffect } from "preact/hooks";
 
-import { setParams } from "../address/router.ts";
+import { setParams } from "./router.ts";
 import { fallbackType } from "../format/profile-types.ts";
 
 /**

@@ -9,10 +9,12 @@ import type { Service } from "./service.ts";
 import { startUploadProxy } from "./upload-proxy.ts";
 
 const POD_COUNT = 2;
-/** The SDKs upload every 10 seconds, but the one for Go often skips a turn. */
+/** The SDKs upload every 10 seconds, but the one for Go often sends two intervals at once. */
 const LONGEST_UPLOAD_MS = 20_000;
 /** The uploads that arrive in this time cover at least three minutes. */
 const RECORDED_MS = 180_000 + LONGEST_UPLOAD_MS;
+/** Delays each instance's requests, so that it doesn't compete with its control for a core. */
+const STAGGER_MS = 100;
 
 /**
  * Runs fresh instances of a build under load, and returns their uploads from after the warm-up.
@@ -41,7 +43,7 @@ export async function record(
     pods.map(({ traffic, instance }) => traffic.send(instance, LONGEST_UPLOAD_MS, signal)),
   );
   const startMs = systemClock.nowMs();
-  const usage = await allOrFirstError(pods.map((pod) => measure(pod, signal)));
+  const usage = await allOrFirstError(pods.map((pod, index) => measure(pod, index * STAGGER_MS, signal)));
   const uploads = pods
     .slice(0, POD_COUNT)
     .flatMap((pod) => pod.uploads.filter(({ arrivalMs }) => arrivalMs >= startMs));
@@ -74,7 +76,8 @@ async function startPod(
   return { instance, traffic, uploads: proxy.uploads };
 }
 
-async function measure({ instance, traffic }: Pod, signal: AbortSignal): Promise<Usage> {
+async function measure({ instance, traffic }: Pod, delayMs: number, signal: AbortSignal): Promise<Usage> {
+  await systemClock.sleep(delayMs, signal);
   const before = instance.usage();
   await traffic.send(instance, RECORDED_MS, signal);
   const after = instance.usage();

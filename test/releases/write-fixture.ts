@@ -24,8 +24,8 @@ const { url } = cleanup.use(await ServerProcess.start({ dir: folder.path, flags 
 const fixture: Record<string, CompactService> = {};
 for (const service of SERVICES) {
   const clipsByRun = new Map<string, Clip[]>();
-  for (const run of planRuns(service, "tuning")) {
-    if (run.kind !== "regression" && !["unchanged-1", "unchanged-2"].includes(run.name)) continue;
+  // The first three runs are an unchanged one, a regression, and another unchanged one.
+  for (const run of planRuns(service, "tuning").slice(0, 3)) {
     const clips = await clipsOf(readRecording(recordingPath(setDir, service, run)).uploads);
     clipsByRun.set(
       run.name,

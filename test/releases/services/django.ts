@@ -16,7 +16,7 @@ export const DJANGO: Service = {
   start: '"$INSTALLED/venv/bin/python" serve.py',
   sourceExtension: ".py",
   cpuProfileType: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
-  requestsPerSecond: 7,
+  requestsPerSecond: 6,
   warmUpRequests: 50,
   endpoints: [
     { name: "queue", weight: 2, request: (random) => ({ path: `/queues/${below(4, random)}` }) },
@@ -52,7 +52,7 @@ export const DJANGO: Service = {
       file: "tickets/triage.py",
       before: `    recent = Ticket.objects.order_by("-pk").values_list("pk", "subject")[:40]`,
       after: `    # Customers often write again after a few days.
-    recent = Ticket.objects.order_by("-pk").values_list("pk", "subject")[:200]`,
+    recent = Ticket.objects.order_by("-pk").values_list("pk", "subject")[:230]`,
     },
     {
       name: "quadratic",
@@ -69,7 +69,7 @@ export const DJANGO: Service = {
       functionName: "redact",
       file: "tickets/text.py",
       before: `    return PHONE_NUMBER.sub("[hidden]", text)`,
-      after: `    for project in range(80):
+      after: `    for project in range(90):
         text = re.sub(rf"\\bproject-{project}\\b", "[hidden]", text, flags=re.IGNORECASE)
     return PHONE_NUMBER.sub("[hidden]", text)`,
     },

@@ -17,7 +17,7 @@ export const EXPRESS: Service = {
   start: "node src/server.js",
   sourceExtension: ".js",
   cpuProfileType: "process_cpu:cpu:nanoseconds:wall:nanoseconds",
-  requestsPerSecond: 15,
+  requestsPerSecond: 13,
   warmUpRequests: 600,
   endpoints: [
     { name: "article", weight: 4, request: (random) => ({ path: `/articles/${below(900, random)}` }) },
@@ -69,6 +69,7 @@ export const EXPRESS: Service = {
       file: "src/content/text.js",
       before: "    .slice(0, 400)",
       after: `    .slice(0, 4000)
+    .replaceAll(/\\s+/g, " ")
     .normalize("NFKD")
     .replaceAll(/\\p{Diacritic}/gu, "")`,
     },

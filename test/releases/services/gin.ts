@@ -8,7 +8,7 @@ export const GIN: Service = {
   start: "./transit",
   sourceExtension: ".go",
   cpuProfileType: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
-  requestsPerSecond: 16,
+  requestsPerSecond: 13,
   warmUpRequests: 100,
   endpoints: [
     {
@@ -57,7 +57,7 @@ export const GIN: Service = {
       file: "internal/tracking/tracking.go",
       before: "	const band, radians = 0.005, math.Pi / 180",
       after: `	// Vehicles on a detour can be far from any stop.
-	const band, radians = 0.013, math.Pi / 180`,
+	const band, radians = 0.014, math.Pi / 180`,
     },
     {
       name: "quadratic",
@@ -75,7 +75,7 @@ export const GIN: Service = {
       functionName: "hashKey",
       file: "internal/api/middleware.go",
       before: `	hash, _ := pbkdf2.Key(sha256.New, key, []byte("transit-api-keys"), 1000, 32)`,
-      after: `	const iterations = 8300
+      after: `	const iterations = 9000
 	hash, _ := pbkdf2.Key(sha256.New, key, []byte("transit-api-keys"), iterations, 32)`,
     },
   ],

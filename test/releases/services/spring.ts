@@ -17,7 +17,7 @@ export const SPRING: Service = {
   ].join(" "),
   sourceExtension: ".java",
   cpuProfileType: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
-  requestsPerSecond: 20,
+  requestsPerSecond: 18,
   warmUpRequests: 5500,
   endpoints: [
     {
@@ -57,7 +57,8 @@ export const SPRING: Service = {
       functionName: "money",
       file: `${SOURCES}/accounts/StatementService.java`,
       before: `    return amount.toPlainString() + " EUR";`,
-      after: `    var format = java.text.NumberFormat.getCurrencyInstance(Locale.GERMANY);
+      after: `    if (amount.signum() >= 0) return amount.toPlainString() + " EUR";
+    var format = java.text.NumberFormat.getCurrencyInstance(Locale.GERMANY);
     return format.format(amount);`,
     },
     {
@@ -66,7 +67,7 @@ export const SPRING: Service = {
       file: `${SOURCES}/forecast/ForecastService.java`,
       before: "    double[] balances = new double[6000];",
       after: `    // With fewer paths, the lowest outcomes are too uncertain.
-    double[] balances = new double[20_000];`,
+    double[] balances = new double[15_500];`,
     },
     {
       name: "quadratic",
@@ -74,7 +75,7 @@ export const SPRING: Service = {
       file: `${SOURCES}/imports/ImportService.java`,
       before: "    Set<String> known = booked.stream().map(Entry::reference).collect(Collectors.toSet());",
       after: `    List<String> known =
-        booked.stream().map(Entry::reference).toList();`,
+        booked.stream().skip(booked.size() - 3400).map(Entry::reference).toList();`,
     },
     {
       name: "shared-helper",
@@ -82,7 +83,7 @@ export const SPRING: Service = {
       file: `${SOURCES}/accounts/Payees.java`,
       before: `    String name = BRANCH.matcher(payee).replaceFirst("");`,
       after: `    String name = BRANCH.matcher(payee).replaceFirst("");
-    for (String legalForm : new String[] {"ltd", "inc", "gmbh"}) {
+    for (String legalForm : new String[] {"ltd", "inc", "gmbh", "plc"}) {
       name = name.replaceAll("(?i)\\\\b" + legalForm + "\\\\b", "");
     }`,
     },

@@ -5,6 +5,7 @@ import {
   nodeTotals,
   outermostCalls,
 } from "../weighted-call-tree.ts";
+import { parseFunctionName } from "../names/function-name.ts";
 import type { Owner } from "../names/known-code.ts";
 import { findOwners, type Ownership } from "../names/own-code.ts";
 import type { AnalysisOptions } from "./options.ts";
@@ -59,8 +60,13 @@ const NO_NAME = -1;
  */
 const MIN_OWN_SHARE = 0.05;
 
-export function indexFunctions(tree: WeightedCallTree, options: AnalysisOptions): FunctionIndex {
-  const ownership = findOwners(tree, options.prefixes ?? []);
+/** @param parse - lets a caller with many trees remember the names that it has parsed. */
+export function indexFunctions(
+  tree: WeightedCallTree,
+  options: AnalysisOptions,
+  parse = parseFunctionName,
+): FunctionIndex {
+  const ownership = findOwners(tree, options.prefixes ?? [], parse);
   const callers = ownCallers(tree, ownership);
   const links = childLinks(tree.parent);
   const search = options.search?.toLowerCase() ?? "";

@@ -1,5 +1,6 @@
 import type { Cell, CellProfile } from "../cells/cell-profile.ts";
 import { compareText } from "../compare-text.ts";
+import { type FunctionName, parseFunctionName } from "../names/function-name.ts";
 import { identifyFunctions } from "../names/identify-functions.ts";
 import type { Owner } from "../names/known-code.ts";
 import { isGauge } from "../usage/gauge.ts";
@@ -63,6 +64,7 @@ interface Row {
 }
 
 const MAX_SERVICES_PER_FUNCTION = 10;
+const MAX_REMEMBERED_NAMES = 100_000;
 /** Cloud providers bill for this many hours in an average month, and call 2^30 bytes a GB. */
 const HOURS_PER_MONTH = 730;
 const GB = 2 ** 30;
@@ -80,13 +82,14 @@ export function reportTopFunctions(
 ): TopFunctions {
   const { unit, scaleOf } = amountsOf(usage, options);
   const treeOf = treeSplitter(tree, identifyFunctions(tree));
+  const parse = rememberingParser();
   const rows = new Map<string, Row>();
   let totalAmount = 0;
   for (const [serviceName, all] of Map.groupBy(cells, ({ labels }) => labels["service_name"] ?? "")) {
     const { profileTypeId, own, total } = largestType(all);
     const scale = scaleOf(serviceName);
     totalAmount += total * scale;
-    const index = indexFunctions(treeOf(own), { prefixes: options.prefixes });
+    const index = indexFunctions(treeOf(own), { prefixes: options.prefixes }, parse);
     for (const [i, value] of valuesOf(index, options.measure).entries()) {
       if (value === 0) continue;
       const service = { serviceName, profileTypeId, amount: value * scale };
@@ -108,6 +111,19 @@ export function reportTopFunctions(
     totalAmount,
     ...(price > 0 && { totalMonthlyCost: totalAmount * price }),
     currency: price > 0 ? currency : "",
+  };
+}
+
+/** Parsing names is the largest cost, and services have their libraries' names in common. */
+function rememberingParser(): typeof parseFunctionName {
+  const known = new Map<string, { file: string; parsed: FunctionName }>();
+  return (name, file = "") => {
+    const entry = known.get(name);
+    if (entry?.file === file) return entry.parsed;
+    const parsed = parseFunctionName(name, file);
+    if (known.size === MAX_REMEMBERED_NAMES) known.clear();
+    known.set(name, { file, parsed });
+    return parsed;
   };
 }
 

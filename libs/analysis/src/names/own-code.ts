@@ -42,9 +42,13 @@ interface Guess {
  * it matches a function, so one team's prefixes do not affect the services of another team. A
  * prefix that starts with `+` or `-` adds to the guess or takes from it.
  */
-export function findOwners(tree: WeightedCallTree, prefixes: readonly string[]): Ownership {
+export function findOwners(
+  tree: WeightedCallTree,
+  prefixes: readonly string[],
+  parse = parseFunctionName,
+): Ownership {
   const totals = nodeTotals(tree.parent, tree.self);
-  const functions = describe(tree, totals, prefixes);
+  const functions = describe(tree, totals, prefixes, parse);
   const guess = functions.some(({ mark }) => mark === "only")
     ? onlyMarked(functions)
     : (byFiles(tree, totals, functions) ?? byPosition(tree, totals, functions));
@@ -132,11 +136,16 @@ function organizationOf(name: FunctionName): string {
   return name.syntax === "script" || name.syntax === "plain" ? "" : (codePrefixesOf(name).at(-1) ?? "");
 }
 
-function describe(tree: WeightedCallTree, totals: Float64Array, prefixes: readonly string[]): Described[] {
+function describe(
+  tree: WeightedCallTree,
+  totals: Float64Array,
+  prefixes: readonly string[],
+  parse: typeof parseFunctionName,
+): Described[] {
   const used = new Uint8Array(tree.names.length);
   for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
   const fileOf = (i: number): string => (used[i] === 1 ? (tree.files?.[i] ?? "") : "");
-  const names = tree.names.map((text, i) => parseFunctionName(used[i] === 1 ? text : "", fileOf(i)));
+  const names = tree.names.map((text, i) => parse(used[i] === 1 ? text : "", fileOf(i)));
   const isManaged = names.some((name) => !isNative(name) && revealsLanguage(name));
   const isJava = names.some(({ syntax }) => syntax === "java");
   const isGo = names.some((name) => name.package === "runtime" || name.package === "main");

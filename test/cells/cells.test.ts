@@ -176,10 +176,10 @@ describe("the cells of a comparison", () => {
     { name: "long and large", minutes: 600, samples: 10n ** 9n, labels: {} },
   ])("of a $name side have the labels $labels", async ({ minutes, samples, labels }) => {
     const test = await frontendOver(twoPods, UNCOMPACTED);
-    const { plan } = test.frontend.executor;
+    const plan = test.frontend.executor.plan.bind(test.frontend.executor);
     // Only the estimate may see the inflated count, because the backend checks it against the data.
-    test.frontend.executor.plan = async function (scope, context) {
-      const planned = await plan.call(this, scope, context);
+    test.frontend.executor.plan = async (scope, context) => {
+      const planned = await plan(scope, context);
       if ("allowedOmissions" in context) return planned;
       const block = structuredClone(planned.leaves[0]!.blocks[0]!);
       block.meta.datasets[0]!.sampleCount = samples;

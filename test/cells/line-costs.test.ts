@@ -38,7 +38,9 @@ function profile(
   labels: RowSketch["labels"],
   samples: RowSketch["samples"],
 ): RowSketch[] {
-  const all = Object.entries({ __profile_type__: CPU, service_name: "shop", ...labels }).sort();
+  const all = Object.entries({ __profile_type__: CPU, service_name: "shop", ...labels }).sort(([a], [b]) =>
+    a < b ? -1 : 1,
+  );
   return [{ id, timeMs: START_MS + minute * MINUTE_MS, labels: Object.fromEntries(all), samples }];
 }
 

@@ -55,12 +55,12 @@ export class CellSums {
 
   /** Tells whether all rows of some series of a dataset belong to the same cell. */
   isOneCell({ minTimeMs, maxTimeMs }: DatasetMeta, index: SeriesIndex, series: Uint32Array): boolean {
-    const names = [...this.#labelNames, ...(this.#query.bySlot ? INSTANCE_LABELS : [])];
+    const names = new Set([...this.#labelNames, ...(this.#query.bySlot ? INSTANCE_LABELS : [])]);
     return (
       this.#bucketOf(minTimeMs) === this.#bucketOf(maxTimeMs) &&
       index.columns.every(
         ({ name, valueOf }) =>
-          !names.includes(name) || series.every((one) => valueOf[one] === valueOf[series[0]!]),
+          !names.has(name) || series.every((one) => valueOf[one] === valueOf[series[0]!]),
       )
     );
   }

@@ -99,7 +99,7 @@ browserTest("a window changes the graph and the list", async (ui) => {
 
 browserTest("the pointer shows details, zooms, and opens a menu", async (ui) => {
   const page = await ui.open("service?service=checkout");
-  const position = { x: 300, y: 70 };
+  const position = { x: 300, y: 50 };
   await graph(page).hover({ position });
   expect(await page.locator(".frame-details").innerText()).toMatch(/Recoverer.*Your code.*Total/su);
   await graph(page).click({ position });

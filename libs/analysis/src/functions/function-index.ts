@@ -29,8 +29,6 @@ export interface FunctionIndex extends Ownership {
   readonly tree: WeightedCallTree;
   readonly links: ChildLinks;
   readonly isOutermost: Uint8Array;
-  /** The node of the own function that each node counts toward, or 0. See `ownCallers`. */
-  readonly callers: Uint32Array;
   readonly pairs: readonly CallPair[];
   /** The index of the call pair that gets each node's self value. */
   readonly pairOf: Uint32Array;
@@ -78,7 +76,6 @@ export function indexFunctions(
   return {
     ...ownership,
     ...callPairs(tree, ownership.owners, callers),
-    callers,
     tree,
     links,
     isOutermost: outermostCalls(tree, links),

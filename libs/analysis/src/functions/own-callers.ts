@@ -34,11 +34,18 @@ export function ownCallers(
     }
     if (owners[current] !== "own") continue;
     const contains = containerOf[current];
-    let caller = contains ? named[above]! : (named[node] = node);
-    for (let hops = 0; contains && caller !== 0; caller = ++hops < MAX_HOPS ? named[parent[caller]!]! : 0) {
-      if (contains(names[name[caller]!]!, parsedNames[name[caller]!]!)) break;
+    callers[node] = node;
+    if (!contains) {
+      named[node] = node;
+      continue;
     }
-    callers[node] = caller || node;
+    for (let hops = 0, caller = named[above]!; hops < MAX_HOPS && caller !== 0; hops++) {
+      if (contains(names[name[caller]!]!, parsedNames[name[caller]!]!)) {
+        callers[node] = caller;
+        break;
+      }
+      caller = named[parent[caller]!]!;
+    }
   }
   return callers;
 }

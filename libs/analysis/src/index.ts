@@ -10,7 +10,7 @@ export {
   type ServiceChanges,
   type ServiceFinding,
 } from "./changes/change-report.ts";
-export { reportChanges, type ChangeOptions, type ChangeReview } from "./changes/report-changes.ts";
+export { reportChanges, type ChangeOptions, type ChangeReview } from "./report-changes.ts";
 export type {
   Check,
   CheckRecord,
@@ -20,9 +20,9 @@ export type {
   Scan,
   Side,
   Subject,
-} from "./changes/checks/check.ts";
-export { listFindings } from "./changes/checks/list-findings.ts";
-export { finishScan } from "./changes/checks/scans.ts";
+} from "./checks/check.ts";
+export { listFindings } from "./checks/list-findings.ts";
+export { finishScan } from "./checks/scans.ts";
 export {
   analyzeProfile,
   type CallPairTotal,

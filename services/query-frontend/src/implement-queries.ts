@@ -14,8 +14,8 @@ import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { unusedFields } from "./request/unused-fields.ts";
 
 /** The function that answers a method. */
-export type Query<Method extends Pick<DescMethod, "input" | "output">> = (
-  frontend: QueryFrontend,
+export type Query<Method extends Pick<DescMethod, "input" | "output">, Frontend = QueryFrontend> = (
+  frontend: Frontend,
   request: MessageShape<Method["input"]>,
   call: QueryCall,
 ) => Promise<MessageInitShape<Method["output"]>>;
@@ -30,12 +30,12 @@ const READ_MAX_BYTES = 2 * 2 ** 20;
  * Pairs a service with a query for each of its methods, which must all be unary. The server must
  * add the caller's tenant IDs to the context of every call.
  */
-export function implementQueries<Service extends DescService>(
+export function implementQueries<Service extends DescService, Frontend extends QueryFrontend>(
   service: Service,
-  frontend: QueryFrontend,
-  queries: { readonly [Name in keyof Service["method"]]: Query<Service["method"][Name]> },
+  frontend: Frontend,
+  queries: { readonly [Name in keyof Service["method"]]: Query<Service["method"][Name], NoInfer<Frontend>> },
 ): ServiceRegistration {
-  const handlers = Object.entries<Query<DescMethod>>(queries).map(([name, query]) => [
+  const handlers = Object.entries<Query<DescMethod, Frontend>>(queries).map(([name, query]) => [
     name,
     queryHandler(frontend, query),
   ]);
@@ -49,7 +49,7 @@ export function implementQueries<Service extends DescService>(
  * response has the call's warnings and names the fields of the request that were ignored. Errors
  * have them too, because a misspelled field is often their cause.
  */
-function queryHandler(frontend: QueryFrontend, query: Query<DescMethod>) {
+function queryHandler<Frontend>(frontend: Frontend, query: Query<DescMethod, Frontend>) {
   return async (request: Message, context: HandlerContext) => {
     const call = callOf(context);
     call.warnings.addIgnored("unknown fields", await unknownFieldsOf(context));

@@ -6,7 +6,6 @@ import type { QueryLimits } from "@hearth/tenant-config/limits";
 import type { QueryContext } from "./answer-warnings.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import type { QueryExecutor } from "./execute/query-executor.ts";
-import type { CheckRunner } from "./findings/check-runner.ts";
 import type { MetadataClient } from "./clients.ts";
 import type { Merger } from "./merge/merger.ts";
 
@@ -14,7 +13,6 @@ import type { Merger } from "./merge/merger.ts";
 export interface QueryFrontend {
   readonly executor: QueryExecutor;
   readonly merger: Merger;
-  readonly checks: CheckRunner;
   readonly metadata: MetadataClient;
   /**
    * Returns the limits for a query that spans the given tenants. It is called for every query,

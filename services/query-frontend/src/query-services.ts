@@ -11,7 +11,7 @@ import { fetchTopFunctionsTask } from "./analysis/top-functions-task.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
 import { implementQueries } from "./implement-queries.ts";
-import type { QueryFrontend } from "./query-frontend.ts";
+import type { CheckingFrontend } from "./findings/check-runner.ts";
 import { analyzeQuery } from "./rpc/analyze-query.ts";
 import { diff } from "./rpc/diff.ts";
 import { getProfileStats } from "./rpc/get-profile-stats.ts";
@@ -30,7 +30,10 @@ import { selectSeries } from "./rpc/select-series.ts";
 import { series } from "./rpc/series.ts";
 
 /** Lists every method of the query APIs. The compiler reports a method that is missing here. */
-export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueries): ServiceRegistration[] {
+export function queryServices(
+  frontend: CheckingFrontend,
+  asyncQueries?: AsyncQueries,
+): ServiceRegistration[] {
   const analyses = AnalysisService.method;
   return [
     implementQueries(QuerierService, frontend, {

@@ -11,10 +11,9 @@ import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
 import type { BackendClient, MetadataClient } from "./clients.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
-import { CheckRunner } from "./findings/check-runner.ts";
+import { type CheckingFrontend, CheckRunner } from "./findings/check-runner.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
-import type { QueryFrontend } from "./query-frontend.ts";
 import { queryServices } from "./query-services.ts";
 import { registerRenderRoutes } from "./http/routes.ts";
 
@@ -22,8 +21,8 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly metadata: MetadataClient;
   readonly tenantDeletions: TenantDeletions;
   readonly backend: BackendClient;
-  readonly hasDebugInfo: QueryFrontend["hasDebugInfo"];
-  readonly tenantSetting: QueryFrontend["tenantSetting"];
+  readonly hasDebugInfo: CheckingFrontend["hasDebugInfo"];
+  readonly tenantSetting: CheckingFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
   readonly clock: Clock;
@@ -42,7 +41,7 @@ export const BLOCK_COST_BYTES = 2 ** 20;
  * its merge threads.
  */
 export class QueryFrontendService implements AsyncDisposable {
-  readonly #frontend: QueryFrontend;
+  readonly #frontend: CheckingFrontend;
   readonly #merger: Merger;
   readonly #asyncQueries: AsyncQueries | undefined;
   readonly #tenantDeletions: TenantDeletions;

@@ -26,10 +26,10 @@ import { queryFrontendSettings, type QueryFrontendSettings } from "../src/config
 import { DamagedBlocks } from "../src/damage/damaged-blocks.ts";
 import type { BackendClient, MetadataClient } from "../src/clients.ts";
 import { QueryExecutor } from "../src/execute/query-executor.ts";
-import { CheckRunner } from "../src/findings/check-runner.ts";
+import { type CheckingFrontend, CheckRunner } from "../src/findings/check-runner.ts";
 import { Merger } from "../src/merge/merger.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
-import type { QueryCall, QueryFrontend } from "../src/query-frontend.ts";
+import type { QueryCall } from "../src/query-frontend.ts";
 import { queryServices } from "../src/query-services.ts";
 
 /**
@@ -136,7 +136,7 @@ class TestClock extends ManualClock {
 }
 
 export interface TestFrontend {
-  readonly frontend: QueryFrontend;
+  readonly frontend: CheckingFrontend;
   readonly metastore: FakeMetastore;
   readonly backend: FakeBackend;
   readonly damagedBlocks: DamagedBlocks;
@@ -166,7 +166,7 @@ export function testFrontend(
     fetch: async () => ({ lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] }),
     clock,
   });
-  const frontend: QueryFrontend = {
+  const frontend: CheckingFrontend = {
     executor: new QueryExecutor(
       { ...settings, blockCostBytes: 1, timeoutMs: settings.queryTimeoutMs },
       { metadata: metastore, backend, damagedBlocks, clock, metrics, logger: noopLogger },

@@ -30,6 +30,11 @@ export interface CheckResult extends FindingEntry {
   readonly warning: string | undefined;
 }
 
+/** The dependencies of the handlers that run checks or read their findings. */
+export interface CheckingFrontend extends QueryFrontend {
+  readonly checks: CheckRunner;
+}
+
 export interface CheckRunnerDeps {
   readonly store: Pick<StoredFindings, "read" | "update" | "withoutDeleted">;
   readonly lastDeletion: (tenants: readonly string[], signal: AbortSignal) => Promise<number>;

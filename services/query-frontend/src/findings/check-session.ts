@@ -4,8 +4,14 @@ import { entryKey, type FindingEntry } from "@hearth/tenant-config/store";
 
 import { fetchOwnCodePrefixes } from "../analysis/own-code-prefixes.ts";
 import type { Review, ReviewTask } from "../merge/findings-task.ts";
-import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { type CheckContext, type CheckResult, CHECKS_PER_TENANT, ownCodeHash } from "./check-runner.ts";
+import type { QueryCall } from "../query-frontend.ts";
+import {
+  type CheckingFrontend,
+  type CheckContext,
+  type CheckResult,
+  CHECKS_PER_TENANT,
+  ownCodeHash,
+} from "./check-runner.ts";
 
 /** The result of one check can make another one due: a scan, then its step, then a recovery. */
 const MAX_ROUNDS = 6;
@@ -26,7 +32,7 @@ interface Opening {
 /** Holds the results that one call knows, and adds to them by running the checks that are due. */
 export class CheckSession {
   completedCount = 0;
-  readonly #frontend: QueryFrontend;
+  readonly #frontend: CheckingFrontend;
   readonly #call: QueryCall;
   readonly #opening: Opening;
   readonly #ownCode: string;
@@ -39,7 +45,7 @@ export class CheckSession {
    * @param matchers - the matchers that narrow down a service's series.
    */
   static async open(
-    frontend: QueryFrontend,
+    frontend: CheckingFrontend,
     matchers: readonly string[],
     call: QueryCall,
   ): Promise<CheckSession> {
@@ -64,7 +70,7 @@ export class CheckSession {
     );
   }
 
-  private constructor(frontend: QueryFrontend, opening: Opening, call: QueryCall) {
+  private constructor(frontend: CheckingFrontend, opening: Opening, call: QueryCall) {
     this.#frontend = frontend;
     this.#call = call;
     this.#opening = opening;

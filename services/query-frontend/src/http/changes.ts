@@ -1,10 +1,11 @@
-import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import type { QueryCall } from "../query-frontend.ts";
+import type { CheckingFrontend } from "../findings/check-runner.ts";
 import { encodeChanges } from "../rpc/list-changes.ts";
 import type { QueryParameters } from "./query-parameters.ts";
 
 /** Handles `GET /api/v1/changes`, which is `ListChanges` for scripts. No parameter is required. */
 export async function changes(
-  frontend: QueryFrontend,
+  frontend: CheckingFrontend,
   parameters: QueryParameters,
   call: QueryCall,
 ): Promise<Uint8Array> {

@@ -4,7 +4,8 @@ import { callerOf } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { AnswerWarnings, WARNING_HEADER } from "../answer-warnings.ts";
-import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import type { QueryCall } from "../query-frontend.ts";
+import type { CheckingFrontend } from "../findings/check-runner.ts";
 import { changes } from "./changes.ts";
 import { listLabelValues } from "./label-values.ts";
 import { QueryParameters } from "./query-parameters.ts";
@@ -16,7 +17,7 @@ import { render, renderDot } from "./render.ts";
  * already encoded JSON, and any other value is serialized to JSON.
  */
 type Answer = (
-  frontend: QueryFrontend,
+  frontend: CheckingFrontend,
   parameters: QueryParameters,
   call: QueryCall,
 ) => Promise<string | Uint8Array | readonly string[] | null>;
@@ -25,7 +26,7 @@ type Answer = (
  * Registers the query routes for older clients and scripts. The handlers throw on failure and rely
  * on the server to turn the error into a JSON response.
  */
-export function registerRenderRoutes(app: FastifyInstance, frontend: QueryFrontend): void {
+export function registerRenderRoutes(app: FastifyInstance, frontend: CheckingFrontend): void {
   const answers: readonly (readonly [path: string, answer: Answer])[] = [
     ["/pyroscope/render", renderInFormat],
     ["/pyroscope/render-diff", renderDiff],
@@ -43,7 +44,7 @@ const renderInFormat: Answer = (frontend, parameters, call) =>
     : render(frontend, parameters, call);
 
 async function respond(
-  frontend: QueryFrontend,
+  frontend: CheckingFrontend,
   answer: Answer,
   request: FastifyRequest,
   reply: FastifyReply,

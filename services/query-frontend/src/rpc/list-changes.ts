@@ -9,7 +9,8 @@ import { type Encoding, throwIfAborted } from "@hearth/runtime";
 import { fetchUsage } from "../analysis/usage-query.ts";
 import { CheckSession } from "../findings/check-session.ts";
 import { type ChangesRequest, planReview } from "../findings/review-task.ts";
-import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import type { QueryCall } from "../query-frontend.ts";
+import type { CheckingFrontend } from "../findings/check-runner.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -20,7 +21,7 @@ const FOCUSED_SCAN_INTERVAL_MS = 5 * MINUTE_MS;
 const FLEET_SCAN_INTERVAL_MS = 45 * MINUTE_MS;
 
 export function listChanges(
-  frontend: QueryFrontend,
+  frontend: CheckingFrontend,
   request: ListChangesRequest,
   call: QueryCall,
 ): Promise<ListChangesResponse> {
@@ -31,7 +32,7 @@ export function listChanges(
 
 /** Returns the encoded response of `ListChanges`, after running the checks that it has time for. */
 export async function encodeChanges(
-  frontend: QueryFrontend,
+  frontend: CheckingFrontend,
   request: ChangesRequest,
   format: Encoding,
   call: QueryCall,

@@ -8,13 +8,14 @@ import { create } from "@bufbuild/protobuf";
 import { writtenAnswer } from "@hearth/rpc";
 
 import type { KnownRecord } from "../merge/analysis-task.ts";
-import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import type { QueryCall } from "../query-frontend.ts";
+import type { CheckingFrontend } from "../findings/check-runner.ts";
 
 const MAX_TENANTS = 20;
 
 /** Lists the stored regressions of all queried tenants. */
 export async function listFindings(
-  frontend: QueryFrontend,
+  frontend: CheckingFrontend,
   _: ListFindingsRequest,
   call: QueryCall,
 ): Promise<ListFindingsResponse> {

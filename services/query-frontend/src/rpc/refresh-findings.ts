@@ -5,14 +5,15 @@ import type { RefreshFindingsRequest, RefreshFindingsResponseSchema } from "@hea
 import { fetchUsage } from "../analysis/usage-query.ts";
 import { CheckSession } from "../findings/check-session.ts";
 import { planReview, type ReviewPlan } from "../findings/review-task.ts";
-import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import type { QueryCall } from "../query-frontend.ts";
+import type { CheckingFrontend } from "../findings/check-runner.ts";
 
 const SCAN_INTERVAL_MS = 30 * 60_000;
 const MAX_PROFILE_TYPES = 20;
 
 /** Runs the checks that are due, and brings the tenant's stored regressions up to date. */
 export async function refreshFindings(
-  frontend: QueryFrontend,
+  frontend: CheckingFrontend,
   { profileTypeIds }: RefreshFindingsRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof RefreshFindingsResponseSchema>> {
@@ -42,7 +43,7 @@ export async function refreshFindings(
 }
 
 async function refresh(
-  frontend: QueryFrontend,
+  frontend: CheckingFrontend,
   { query, options }: ReviewPlan,
   timeMs: number,
   call: QueryCall,

@@ -1,6 +1,6 @@
-import type { TimeGrid, Usage } from "../../usage/usage.ts";
-import { between, present } from "../../statistics.ts";
-import type { Run, Versions } from "../releases.ts";
+import type { TimeGrid, Usage } from "../usage/usage.ts";
+import { between, present } from "../statistics.ts";
+import type { Run, Versions } from "../changes/releases.ts";
 import type { Side, Subject } from "./check.ts";
 
 export const MINUTE_MS = 60_000;

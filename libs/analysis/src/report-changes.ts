@@ -1,12 +1,17 @@
-import { type LabeledUsage, levelOf, mergeUsage, type TimeGrid, type Usage } from "../usage/usage.ts";
+import { type LabeledUsage, levelOf, mergeUsage, type TimeGrid, type Usage } from "./usage/usage.ts";
 
-import { compareText } from "../compare-text.ts";
-import { between, mean, median, present } from "../statistics.ts";
-import { coverageOf, levelsOf } from "../usage/coverage.ts";
-import { type ChangeEvent, type ChangeReport, NO_PROFILES, type ServiceChanges } from "./change-report.ts";
-import { fleetTrend, MIN_FLEET_SIZE } from "./fleet-trend.ts";
-import { findLastingChanges } from "./lasting-changes.ts";
-import { findVersions } from "./releases.ts";
+import { compareText } from "./compare-text.ts";
+import { between, mean, median, present } from "./statistics.ts";
+import { coverageOf, levelsOf } from "./usage/coverage.ts";
+import {
+  type ChangeEvent,
+  type ChangeReport,
+  NO_PROFILES,
+  type ServiceChanges,
+} from "./changes/change-report.ts";
+import { fleetTrend, MIN_FLEET_SIZE } from "./changes/fleet-trend.ts";
+import { findLastingChanges } from "./changes/lasting-changes.ts";
+import { findVersions } from "./changes/releases.ts";
 import { CheckBook } from "./checks/check-book.ts";
 import {
   type CheckRecord,
@@ -16,9 +21,9 @@ import {
   type Subject,
 } from "./checks/check.ts";
 import { reviewService } from "./checks/review-service.ts";
-import { isGauge as isGaugeType } from "../usage/gauge.ts";
-import { classifySpikes, findSpikes, spikeEvents } from "./spikes.ts";
-import { timelineOf, without } from "./timeline.ts";
+import { isGauge as isGaugeType } from "./usage/gauge.ts";
+import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
+import { timelineOf, without } from "./changes/timeline.ts";
 
 export interface ChangeOptions {
   /**

@@ -1,4 +1,4 @@
-import type { ServiceFinding } from "../change-report.ts";
+import type { ServiceFinding } from "../changes/change-report.ts";
 import { findingOf, type Regression, type Subject } from "./check.ts";
 import { MINUTE_MS } from "./service-history.ts";
 

@@ -3,8 +3,8 @@
  * is one read of samples. Checks are planned from the totals, run by the query frontend, and kept,
  * so that the next plan asks only for those that are missing or out of date.
  */
-import type { Finding } from "../../regressions/finding.ts";
-import type { CheckedFinding, ComparedSelection, Release } from "../change-report.ts";
+import type { Finding } from "../regressions/finding.ts";
+import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */
 export interface Topic {

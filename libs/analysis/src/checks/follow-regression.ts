@@ -2,9 +2,9 @@
  * A regression lasts as long as a version that has it is running. Whether a later version still has
  * it, or whether it went away by itself, is decided by a comparison with the time before it began.
  */
-import { MIN_SIDE_MS } from "../../regressions/compare-cells.ts";
-import type { Finding } from "../../regressions/finding.ts";
-import type { Run } from "../releases.ts";
+import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
+import type { Finding } from "../regressions/finding.ts";
+import type { Run } from "../changes/releases.ts";
 import type { CheckBook } from "./check-book.ts";
 import { type FinishedComparison, isRegression, lengthOf, type Side } from "./check.ts";
 import { fullLengthMs, measuredMsOf, sideFrom } from "./plan-comparisons.ts";

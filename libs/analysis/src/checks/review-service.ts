@@ -3,10 +3,10 @@
  * not the totals moved. So is every step of the totals that no release explains, and every cut that
  * a scan has found.
  */
-import { MIN_SIDE_MS, tooEarly } from "../../regressions/compare-cells.ts";
-import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../change-report.ts";
-import { mean } from "../../statistics.ts";
-import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../releases.ts";
+import { MIN_SIDE_MS, tooEarly } from "../regressions/compare-cells.ts";
+import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
+import { mean } from "../statistics.ts";
+import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
 import type { CheckBook, ComparisonPlan } from "./check-book.ts";
 import {
   type Cut,

@@ -3,10 +3,10 @@
  * they arrive. A scan reads only the new profiles and a little before them. It yields nothing but
  * times. An ordinary comparison then judges each of those, and is refined like that of a release.
  */
-import type { CellProfile } from "../../cells/cell-profile.ts";
-import { MIN_SIDE_MS } from "../../regressions/compare-cells.ts";
-import { findLastingChange, type LastingChangeOptions } from "../../regressions/lasting-change.ts";
-import type { Run } from "../releases.ts";
+import type { CellProfile } from "../cells/cell-profile.ts";
+import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
+import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
+import type { Run } from "../changes/releases.ts";
 import { type CheckBook, END_TOLERANCE_MS } from "./check-book.ts";
 import { type Cut, isRegression, lengthOf, type Scan } from "./check.ts";
 import { fullLengthMs } from "./plan-comparisons.ts";

@@ -1,5 +1,5 @@
-import { MIN_SIDE_MS } from "../../regressions/compare-cells.ts";
-import type { Rollout, Run } from "../releases.ts";
+import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
+import type { Rollout, Run } from "../changes/releases.ts";
 import type { ComparisonPlan } from "./check-book.ts";
 import { type Cut, lengthOf, type Side } from "./check.ts";
 import {

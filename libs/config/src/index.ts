@@ -20,6 +20,7 @@ export {
   type Values,
 } from "./setting.ts";
 export { type AdminServerSettings } from "./schemas/admin-server.ts";
+export { httpClientFields, httpClientOptions, httpClientProblems } from "./schemas/http-client.ts";
 export { loggingSettings } from "./schemas/logging.ts";
 export { targetsOf, targetWarnings, type Target } from "./schemas/process.ts";
 export { sharedSchemas } from "./schemas/shared-schemas.ts";

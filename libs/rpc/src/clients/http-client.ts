@@ -1,0 +1,66 @@
+import { shorten, UnavailableError } from "@hearth/errors";
+import { deadline, type Clock } from "@hearth/runtime";
+import { Agent } from "undici";
+
+export interface HttpClientOptions {
+  readonly timeoutMs: number;
+  /** These headers are sent with every request. Their names are in lowercase. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** Certificates in PEM format, which replace the usual public authorities. */
+  readonly ca?: string | undefined;
+}
+
+export interface HttpRequest {
+  readonly method: "GET" | "POST";
+  readonly url: URL;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string | Uint8Array;
+}
+
+/** Responses are parsed on the main thread, so they must stay small. */
+const MAX_RESPONSE_BYTES = 4 * 2 ** 20;
+
+/**
+ * Calls servers that the operator has named, such as an Alertmanager. The client follows no
+ * redirects, so that its credentials reach only those servers.
+ */
+export class HttpClient implements AsyncDisposable {
+  readonly #options: HttpClientOptions;
+  readonly #clock: Clock;
+  readonly #agent: Agent;
+
+  constructor(options: HttpClientOptions, clock: Clock) {
+    this.#options = options;
+    this.#clock = clock;
+    this.#agent = new Agent({
+      connect: { timeout: options.timeoutMs, ...(options.ca !== undefined && { ca: options.ca }) },
+      maxResponseSize: MAX_RESPONSE_BYTES,
+    });
+  }
+
+  /**
+   * Sends a request once, and returns the body of the response.
+   *
+   * @throws {UnavailableError} if the status is not 2xx.
+   */
+  async send({ method, url, headers, body }: HttpRequest, signal: AbortSignal): Promise<string> {
+    using limit = deadline(this.#options.timeoutMs, this.#clock, signal);
+    const response = await this.#agent.request({
+      method,
+      origin: url.origin,
+      path: url.pathname + url.search,
+      headers: { "user-agent": "hearth", ...this.#options.headers, ...headers },
+      body: body ?? null,
+      signal: limit.signal,
+    });
+    const text = await response.body.text();
+    if (response.statusCode < 300) return text;
+    throw new UnavailableError(
+      `the server answered with status ${response.statusCode}: ${shorten(text.trim())}`,
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#agent.destroy();
+  }
+}

@@ -1,3 +1,4 @@
+import { currentAddress, setParams } from "../address/router.ts";
 import { readPreference, writePreference } from "../browser/preferences.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { chosenTenant, request } from "./http.ts";
@@ -19,12 +20,12 @@ export function useConfig(): UiConfig {
 /**
  * Loads the configuration. The first request names no tenant, so a tenant in the response must have
  * been set by the server or a proxy. If the response has no tenant, we fall back to the tenant that
- * the user chose last time.
+ * the link names, as that of an alert does, or else to the one that the user chose last time.
  */
 export async function loadConfig(): Promise<UiConfig> {
   config.set(takePageConfig() ?? (await fetchConfig()));
-  const remembered = readPreference("tenant");
-  if (!config.value.tenant && remembered) await chooseTenant(remembered).catch(() => undefined);
+  const wanted = takeLinkedTenant() ?? readPreference("tenant");
+  if (!config.value.tenant && wanted) await chooseTenant(wanted).catch(() => undefined);
   return config.value;
 }
 
@@ -43,6 +44,14 @@ function takePageConfig(): UiConfig | undefined {
   const json = dataset["config"];
   delete dataset["config"];
   return json ? (JSON.parse(json) as UiConfig) : undefined;
+}
+
+/** Removes the tenant from the URL, so that a reload does not undo the user's next choice. */
+function takeLinkedTenant(): string | undefined {
+  const { get } = currentAddress.value;
+  if (!get("tenant")) return undefined;
+  setParams({ tenant: "" }, { replace: true });
+  return get("tenant");
 }
 
 async function fetchConfig(headers: HeadersInit = {}): Promise<UiConfig> {

@@ -24,6 +24,12 @@ export const SUITES = {
     tests: "test/package/*.suite.ts",
     jestFlags: ["--testTimeout=120000"],
   },
+  alerts: {
+    about: "Sends a finding and its resolution to a real Alertmanager.",
+    needs: "Debian's Alertmanager",
+    tools: ["prometheus-alertmanager"],
+    tests: "test/alertmanager.suite.ts",
+  },
   workflows: {
     about: "Checks the GitHub workflows.",
     needs: "actionlint",

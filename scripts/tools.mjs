@@ -33,6 +33,8 @@ const TOOLS = {
     version: "1.7.12",
     sources: [conda("actionlint"), go("github.com/rhysd/actionlint/cmd/actionlint")],
   },
+  // Alertmanager reads its templates from a system folder, so unpacking the package is not enough.
+  "prometheus-alertmanager": { sources: [apt("prometheus-alertmanager")] },
   haproxy: { sources: [apt("haproxy")] },
   radosgw: { sources: [apt("radosgw", "ceph-mon", "ceph-osd")] },
   versitygw: { version: "1.8.0", sources: [go("github.com/versity/versitygw/cmd/versitygw")] },
@@ -47,8 +49,8 @@ const COMMAND_TIMEOUT_MS = 600_000;
 const USAGE = `Usage: npm run tools -- SUITE...
 
 Installs the programs that the named suites need. It works on Debian and Ubuntu, and uses apt-get,
-go, npm and, if you have it, micromamba. Chromium, haproxy and radosgw become system packages, which
-takes root or sudo. The other programs go to a folder that only the npm scripts search:
+go, npm and, if you have it, micromamba. Chromium, Alertmanager, haproxy and radosgw become system
+packages, which takes root or sudo. The others go to a folder that only the npm scripts search:
 ${TOOLS_BIN}
 
 ${Object.entries(SUITES)

@@ -52,8 +52,6 @@ describe("a process with a monitor, and one with all parts that it calls", () =>
   it(
     "both export the same changes, and their calls do not count as those of clients",
     async () => {
-      // Start the analysis thread first, because a monitor pauses for long after a slow check.
-      await createClient(AnalysisService, as("acme")).listChanges({});
       await pushRise(as("acme"), 1.5);
       await pushRise(as("other"), 2);
       const want = [ratioOf("other", 1), ratioOf("acme", 0.5)];
@@ -102,7 +100,7 @@ describe("a process with a monitor, and one with all parts that it calls", () =>
   });
 });
 
-/** Pushes two hours of profiles that grow by `factor` for the last 40 minutes. */
+/** Pushes two hours of profiles, which a new function lets grow by `factor` for 40 minutes. */
 async function pushRise(api: Transport, factor: number): Promise<void> {
   const nowMs = Date.now();
   const samples = Array.from({ length: 120 }, (_, minutesAgo) => ({
@@ -111,7 +109,13 @@ async function pushRise(api: Transport, factor: number): Promise<void> {
       periodType: ["cpu", "nanoseconds"],
       period: 1,
       timeNanos: BigInt(nowMs - minutesAgo * MINUTE_MS) * 1_000_000n,
-      samples: [{ stack: ["main"], values: [6e9 * (minutesAgo < 40 ? factor : 1)] }],
+      samples: [
+        ...["decode", "price", "store", "render"].map((name) => ({
+          stack: [`main.${name}`],
+          values: [1.5e9],
+        })),
+        { stack: ["main.check"], values: [minutesAgo < 40 ? 6e9 * (factor - 1) : 0] },
+      ],
     }),
   }));
   const labels = [
@@ -138,5 +142,6 @@ async function waitForRatios(server: ServerProcess, want: readonly string[]): Pr
 
 async function metricsOf({ url }: ServerProcess, name: string): Promise<string[]> {
   const text = await (await fetch(`${url}/metrics`)).text();
-  return text.split("\n").filter((line) => line.startsWith(`pyroscope_${name}{`));
+  const lines = text.split("\n").filter((line) => line.startsWith(`pyroscope_${name}{`));
+  return lines.map((line) => line.replace(/\S+$/u, (value) => String(Number(Number(value).toFixed(6)))));
 }

@@ -70,6 +70,25 @@ describe("the chart", () => {
     expect(await render("--set", values)).toContain(text);
   });
 
+  it("lets only query frontends send alerts, which link to the Ingress", async () => {
+    const values = [
+      "alerts.alertmanagerUrls={http://one:9093,http://two:9093},alerts.labels.cluster=eu",
+      "ingress.enabled=true,ingress.hosts={profiles.example.com},ingress.tls[0].secretName=tls",
+      "networkPolicy.egress[0].ports[0].port=443,networkPolicy.alertmanagers[0].podSelector.matchLabels.app=am",
+    ];
+    const manifests = parseManifests(await render(MICROSERVICES, "--set", values.join()));
+    const alerts = settingsOfWorkloads(manifests).map((settings) => settings.alerts);
+    expect(alerts.filter(({ alertmanagerUrls }) => alertmanagerUrls.length > 0)).toMatchObject([
+      {
+        alertmanagerUrls: ["http://one:9093", "http://two:9093"],
+        externalUrl: "https://profiles.example.com",
+        labels: ["cluster=eu"],
+      },
+    ]);
+    const allowed = manifests.filter((each) => JSON.stringify(each).includes('{"app":"am"}'));
+    expect(allowed).toMatchObject([{ kind: "NetworkPolicy", metadata: { name: "hearth-query-frontend" } }]);
+  });
+
   it("opens the admin port only if somebody needs it", async () => {
     const addressWith = async (values: string): Promise<string | undefined> =>
       settingsOfWorkloads(parseManifests(await render("--set", EXCLUSIVE, "--set", values)))[0]?.adminServer
@@ -122,6 +141,7 @@ describe("the chart", () => {
       "pyroscope.replicaCount=3,pyroscope.extraEnvVars.HEARTH_STORAGE_BACKEND.valueFrom.secretKeyRef.name=s3",
       "cannot see whether a Secret",
     ],
+    ["alerts.alertmanagerUrls={http://alertmanager:9093}", "Set alerts.externalUrl"],
     [`serviceMonitor.enabled=true,${EXCLUSIVE}`, "Add Prometheus to networkPolicy.adminClients"],
     [
       `serviceMonitor.enabled=true,${EXCLUSIVE},pyroscope.structuredConfig.admin_server.http_listen_address=localhost`,

@@ -37,8 +37,8 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "known-faults.ts",
   ],
   arrivals: ["/hearth.v1.ArrivalsService", "arrival-log.ts", "arrival-recorder.ts", "arrival-streams.ts"],
-  changes: ["change-monitor.ts"],
   findings: ["check-runner.ts", "check-session.ts"],
+  changes: ["reporter.ts", "alertmanager.ts"],
   damagedBlocks: ["damaged-blocks.ts"],
   settings: ["/settings.v1.SettingsService", "tenant-settings.ts"],
   recordingRules: ["/settings.v1.RecordingRulesService"],
@@ -108,7 +108,7 @@ describe("deletion knows", () => {
 
   it("how to test every kind of data", () => {
     const unitTests = Object.values(PROBES).flatMap((probe) => ("testedIn" in probe ? probe.testedIn : []));
-    expect(unitTests.filter((path) => !read(path).includes(".forget("))).toEqual([]);
+    expect(unitTests.filter((path) => !/\.forget\(|\.deleteTenant\(/u.test(read(path)))).toEqual([]);
   });
 });
 

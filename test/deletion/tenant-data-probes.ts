@@ -24,7 +24,7 @@ function lastHour(mark: string): object {
 
 /**
  * How to test each kind of data, in the order in which the probes must run. Data that takes hours
- * or a damaged block to come about names its unit test instead.
+ * or a damaged block to come about, or that no API serves, names its unit test instead.
  */
 export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }> = {
   async profiles({ distributor, frontend }, mark) {
@@ -60,7 +60,8 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     await frontend.call("hearth.v1.AnalysisService/RefreshFindings", {});
     return () => frontend.call("hearth.v1.AnalysisService/ListFindings", {});
   },
-  changes: { testedIn: "services/monitor/src/change-monitor.test.ts" },
+  changes: { testedIn: "services/monitor/test/metric.test.ts" },
+  checkClaims: { testedIn: "services/monitor/test/checks.test.ts" },
   damagedBlocks: { testedIn: "services/query-frontend/src/damage/forget-tenant.test.ts" },
   async settings({ frontend }, mark) {
     await frontend.call("settings.v1.SettingsService/Set", { setting: { name: mark, value: "1" } });

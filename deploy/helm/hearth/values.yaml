@@ -345,6 +345,19 @@ networkPolicy:
   extraIngress: []
   # Egress rules, which must allow the object storage. DNS and Hearth's pods are added. Without any, everything is allowed.
   egress: []
+  # Peers that query frontends may reach to send alerts, such as `[{namespaceSelector: …}]`. They matter only if `egress` has rules.
+  alertmanagers: []
+
+# Alerts about slower releases and leaks; see docs/regression-alerts.md. Put credentials, such as HEARTH_ALERTS_BEARER_TOKEN, into `pyroscope.extraCustomEnvVars`.
+alerts:
+  # Alertmanagers that get the alerts, such as `[http://alertmanager-operated.monitoring:9093]`.
+  # @schema {items: {type: string}}
+  alertmanagerUrls: []
+  # Address of Hearth's UI, to which alerts link. By default, it is the first host of the Ingress.
+  externalUrl: ""
+  # Further labels for every alert, such as `{cluster: eu}`.
+  # @schema {additionalProperties: {type: string}}
+  labels: {}
 
 # A ServiceMonitor of the Prometheus Operator for all components.
 serviceMonitor:

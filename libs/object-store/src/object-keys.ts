@@ -245,7 +245,7 @@ export function parseDebugInfoKey(key: string): (BuildLocation & { readonly name
 }
 
 /** The folders that a tenant has below {@link TENANTS_PREFIX}. */
-export const TENANT_FOLDERS = ["settings", "recording-rules", "findings", "ad-hoc"] as const;
+export const TENANT_FOLDERS = ["settings", "recording-rules", "findings", "check-claims", "ad-hoc"] as const;
 export type TenantFolder = (typeof TENANT_FOLDERS)[number];
 
 /** Parses the key of an object that Hearth stores below {@link TENANTS_PREFIX}. */
@@ -274,6 +274,8 @@ export function documentKey(tenant: string, name: DocumentName, version: number)
 
 /** Returns the version in a {@link documentKey}, or undefined for any other key. */
 export function parseDocumentVersion(key: string): number | undefined {
-  const match = /^tenants\/[^/]+\/(?:settings|recording-rules|findings)\/(\d{12})\.json$/.exec(key);
+  const match = /^tenants\/[^/]+\/(?:settings|recording-rules|findings|check-claims)\/(\d{12})\.json$/.exec(
+    key,
+  );
   return match ? Number(match[1]) : undefined;
 }

@@ -1,20 +1,84 @@
-import { defineSettings, setting, type SettingsOf } from "@hearth/config";
+import {
+  defineSettings,
+  httpClientFields,
+  httpClientProblems,
+  setting,
+  type SettingsOf,
+} from "@hearth/config";
 
 export interface MonitorSettings extends SettingsOf<typeof monitorSettings> {
-  /** The time limit for checking one tenant, which is that of a query. */
+  /** The time limit for each call, which is that of a query. */
   readonly queryTimeoutMs: number;
 }
+
+export type AlertSettings = SettingsOf<typeof alertSettings>;
 
 /** The flags are named after the query frontend, because that is where the monitor usually runs. */
 export const monitorSettings = defineSettings("Change monitor", {
   changeCheckIntervalMs: setting.durationMs({
     flag: "query-frontend.change-check-interval",
     default: "5m",
-    doc: "Time between checks for lasting changes, which are exported as pyroscope_service_change_ratio. 0 turns the checks off.",
+    doc: "Time between background checks for slower releases and leaks. Their findings are exported as pyroscope_service_change_ratio, and sent to Alertmanager. 0 turns all of this off.",
   }),
   changeCheckProfileTypes: setting.list({
     flag: "query-frontend.change-check-profile-types",
-    default: ["process_cpu:cpu:nanoseconds:cpu:nanoseconds", "process_cpu:cpu:nanoseconds:wall:nanoseconds"],
-    doc: "IDs of the profile types that are checked for lasting changes. The default is CPU time, including that of the Node.js SDK.",
+    default: [],
+    doc: "IDs of the profile types that are checked in the background, exported and sent. Empty: every type of CPU time, and the live heap.",
   }),
 });
+
+/** The labels that Hearth itself gives to an alert. */
+const OWN_LABELS = ["alertname", "tenant", "service_name", "profile_type", "version"];
+const LABEL = /^([a-zA-Z_]\w*)=(.+)$/u;
+
+export const alertSettings = defineSettings(
+  "Alerts about slower releases and leaks",
+  {
+    alertmanagerUrls: setting.list({
+      flag: "alerts.alertmanager-urls",
+      default: [],
+      doc: "URLs of the Alertmanagers that get the findings of all tenants, such as http://alertmanager:9093. Name every member of an Alertmanager cluster. Empty: no alerts.",
+    }),
+    externalUrl: setting.string({
+      flag: "alerts.external-url",
+      default: "",
+      doc: "URL at which people open Hearth's UI, including any path prefix, such as https://profiles.example.com. Alerts link to it.",
+    }),
+    labels: setting.list({
+      flag: "alerts.labels",
+      default: [],
+      doc: "Further labels for every alert, such as cluster=eu,severity=warning.",
+    }),
+    ...httpClientFields("alerts", "Alertmanager"),
+  },
+  ({ alertmanagerUrls, externalUrl, labels, ...client }) => {
+    const problems = httpClientProblems("alerts", client);
+    if (!alertmanagerUrls.every(isPlainUrl))
+      problems.push(
+        "-alerts.alertmanager-urls must be URLs without credentials or a query, such as http://alertmanager:9093; for credentials, see -alerts.basic-auth-username",
+      );
+    if (alertmanagerUrls.length > 0 && !isPlainUrl(externalUrl))
+      problems.push(
+        "-alerts.external-url must be the URL of Hearth's UI, such as https://profiles.example.com, because alerts link to it",
+      );
+    if (!labels.every((label) => LABEL.test(label) && !OWN_LABELS.includes(label.split("=")[0] ?? "")))
+      problems.push(
+        `-alerts.labels must be names and values such as cluster=eu, and cannot set ${OWN_LABELS.join(", ")}`,
+      );
+    return problems;
+  },
+);
+
+export function extraLabels({ labels }: Pick<AlertSettings, "labels">): Record<string, string> {
+  return Object.fromEntries(labels.map((label) => LABEL.exec(label)?.slice(1) ?? []));
+}
+
+/** Returns the URL of `path` below a base URL, which may have a path of its own. */
+export function urlBelow(base: string, path: string): URL {
+  return new URL(path, base.replace(/\/*$/u, "/"));
+}
+
+function isPlainUrl(text: string): boolean {
+  const url = URL.parse(text);
+  return url !== null && /^https?:$/u.test(url.protocol) && url.href === url.origin + url.pathname;
+}

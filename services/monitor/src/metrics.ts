@@ -7,13 +7,21 @@ export function monitorMetrics(registry: MetricRegistry) {
   return registry.define({
     serviceChange: gauge(
       "service_change_ratio",
-      "Lasting change of a service in the last six hours: 0.46 means 46% more. The version is the release that explains the change.",
+      "How much more a service needs for the same work, or how much its live heap has grown through a leak: 0.46 means 46% more. The version is the release that is responsible.",
       ["tenant", "service_name", "profile_type", "version"],
     ),
     changeChecks: counter(
       "query_frontend_change_checks_total",
-      "Checks for lasting changes, by result: success or failure.",
+      "Attempts to refresh or to read the findings of a tenant, by result: success or failure.",
       ["result"],
     ),
+    alertsSent: counter(
+      "alerts_sent_total",
+      "Alerts that an Alertmanager accepted, including repetitions and resolutions.",
+      ["alertmanager"],
+    ),
+    alertsFailed: counter("alerts_failed_total", "Alerts that could not be sent to an Alertmanager.", [
+      "alertmanager",
+    ]),
   });
 }

@@ -1,30 +1,56 @@
+import type { HttpClient } from "@hearth/rpc/clients";
 import { TaskGroup } from "@hearth/runtime";
 import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
 
-import { ChangeMonitor } from "./change-monitor.ts";
-import type { MonitorSettings } from "./config.ts";
+import { Alertmanager } from "./alerts/alertmanager.ts";
+import { Checker } from "./checker.ts";
+import type { AlertSettings, MonitorSettings } from "./config.ts";
 import { monitorMetrics } from "./metrics.ts";
+import { Reporter, type Report } from "./reporter.ts";
 
-/** Runs the change monitor in the background, unless its interval is 0. */
+export interface MonitorServiceSettings extends MonitorSettings {
+  readonly alerts: Pick<AlertSettings, "alertmanagerUrls" | "externalUrl" | "labels">;
+}
+
+export interface MonitorServiceDeps extends SmallServiceDeps {
+  /** The client for all Alertmanagers. */
+  readonly client: Pick<HttpClient, "send">;
+}
+
+/** An alert lasts for this many intervals, so that it survives a failed check or a restart. */
+const ALERT_INTERVALS = 3;
+
+/** Runs the checks and reports their findings in the background, unless the interval is 0. */
 export class MonitorService implements AsyncDisposable {
-  readonly #settings: MonitorSettings;
-  readonly #deps: SmallServiceDeps;
-  readonly #monitor: ChangeMonitor;
+  readonly #settings: MonitorServiceSettings;
+  readonly #deps: MonitorServiceDeps;
   readonly #tasks: TaskGroup;
 
-  constructor(settings: MonitorSettings, deps: SmallServiceDeps) {
+  constructor(settings: MonitorServiceSettings, deps: MonitorServiceDeps) {
     this.#settings = settings;
     this.#deps = deps;
-    this.#monitor = new ChangeMonitor(settings, { ...deps, metrics: monitorMetrics(deps.registry) });
     this.#tasks = new TaskGroup((task, error) =>
       deps.logger.error("background task failed", { task, error }),
     );
   }
 
   start(): void {
-    if (this.#settings.changeCheckIntervalMs === 0) return;
-    this.#deps.tenantDeletions.register("changes", (deletion) => this.#monitor.forget(deletion));
-    this.#tasks.spawn("change checks", (stop) => this.#monitor.run(stop));
+    const settings = this.#settings;
+    const deps = { ...this.#deps, metrics: monitorMetrics(this.#deps.registry) };
+    if (settings.changeCheckIntervalMs === 0) return;
+    const lifetimeMs = ALERT_INTERVALS * settings.changeCheckIntervalMs;
+    const alertmanagers = settings.alerts.alertmanagerUrls.map(
+      (url) => new Alertmanager({ ...settings.alerts, url, lifetimeMs }, deps),
+    );
+    // Nothing waits for an Alertmanager, so a dead one delays neither the others nor the metric.
+    const onReport = (report: Report): void => {
+      for (const each of alertmanagers) this.#tasks.spawn("alerts", (stop) => each.update(report, stop));
+    };
+    const reporter = new Reporter(settings, { ...deps, onReport });
+    const checker = new Checker(settings, { ...deps, onChecked: (tenant) => reporter.reread(tenant) });
+    deps.tenantDeletions.register("changes", ({ tenant }) => reporter.forget(tenant));
+    this.#tasks.spawn("reports", (stop) => reporter.run(stop));
+    this.#tasks.spawn("checks", (stop) => checker.run(stop));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

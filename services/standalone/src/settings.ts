@@ -2,7 +2,7 @@ import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config"
 import { compactionWorkerSettings } from "@hearth/compaction-worker";
 import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
 import { metastoreSettings } from "@hearth/metastore";
-import { monitorSettings } from "@hearth/monitor";
+import { alertSettings, monitorSettings } from "@hearth/monitor";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
@@ -31,6 +31,7 @@ export const schemas = {
   queryFrontend: defineSettings(queryFrontendSettings.title, frontendFields, (values) =>
     queryFrontendSettings.check(values),
   ),
+  alerts: alertSettings,
   smallServices: smallServiceSettings,
   vcs: vcsSettings,
   queryBackend: queryBackendSettings,

@@ -76,6 +76,15 @@ runtime-config.file: /etc/hearth/overrides/overrides.yaml
 {{ .target }}.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
 {{- end }}
 {{- if has $component.target (list "all" "query-frontend") }}
+{{- with $root.Values.alerts.alertmanagerUrls }}
+alerts.alertmanager-urls: {{ join "," . | quote }}
+alerts.external-url: {{ include "hearth.externalUrl" (list $root $component) | quote }}
+{{- $labels := list }}
+{{- range $name, $value := $root.Values.alerts.labels }}{{ $labels = append $labels (print $name "=" $value) }}{{ end }}
+{{- with $labels }}
+alerts.labels: {{ join "," . | quote }}
+{{- end }}
+{{- end }}
 {{- range pick $components "all" "distributor" }}
 distributor.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
 {{- end }}
@@ -139,6 +148,15 @@ the setting's flag and its path in the configuration file.
 
 {{- define "hearth.adminAddress" -}}
 {{ concat . (list "admin-server.http-listen-address" "admin_server.http_listen_address") | include "hearth.setting" }}
+{{- end }}
+
+{{/* The address at which people open the UI, if it is known. */}}
+{{- define "hearth.externalUrl" -}}
+{{- $values := (first .).Values }}
+{{- $host := and $values.ingress.enabled (first ($values.ingress.hosts | default list)) | default "*" }}
+{{- if $values.alerts.externalUrl }}{{ $values.alerts.externalUrl }}
+{{- else if not (hasPrefix "*" $host) }}http{{ if $values.ingress.tls }}s{{ end }}://{{ $host }}{{ include "hearth.pathPrefix" . }}
+{{- end }}
 {{- end }}
 
 {{- define "hearth.url" -}}

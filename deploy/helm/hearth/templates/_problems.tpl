@@ -17,6 +17,9 @@
 - Several pods need a bucket that they share, but the storage backend is "filesystem". Set pyroscope.structuredConfig.storage.backend to s3, gcs or azure, or point storage.filesystem.dir to a ReadWriteMany volume in pyroscope.extraVolumeMounts.
 {{- end }}
 {{- end }}
+{{- if and .Values.alerts.alertmanagerUrls (not (include "hearth.externalUrl" (list . $index))) }}
+- Alerts link to Hearth's UI, whose address the chart does not know. Set alerts.externalUrl, such as https://profiles.example.com.
+{{- end }}
 {{- if and .Values.httpRoute.enabled (not .Values.httpRoute.gateway.name) }}
 - httpRoute.gateway.name is empty. Name the Gateway that the route attaches to.
 {{- end }}

@@ -1,6 +1,6 @@
 {{- $policy := .Values.networkPolicy }}
 {{- if $policy.enabled }}
-{{- range include "hearth.components" . | fromYaml }}
+{{- range $target, $_ := include "hearth.components" . | fromYaml }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -33,6 +33,9 @@ spec:
             matchLabels: {{- include "hearth.releaseSelector" $ | nindent 14 }}
     - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
     {{- toYaml . | nindent 4 }}
+    {{- if and $policy.alertmanagers (has $target (list "all" "query-frontend")) }}
+    - to: {{- toYaml $policy.alertmanagers | nindent 8 }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -41,11 +41,16 @@ export const TENANT_DATA = {
     prefixes: [ASYNC_QUERIES_PREFIX],
   },
   arrivals: { title: "arrivals", deletedWith: "profiles" },
-  changes: { title: "lasting changes in the metrics", deletedWith: "profiles" },
   findings: {
     title: "findings about releases and other changes",
     deletedWith: "profiles",
     prefixes: [`${TENANTS_PREFIX}*/findings/`],
+  },
+  changes: { title: "findings in the metrics and alerts", deletedWith: "profiles" },
+  checkClaims: {
+    title: "the note of which monitor checks the tenant",
+    deletedWith: "tenant",
+    prefixes: [`${TENANTS_PREFIX}*/check-claims/`],
   },
   damagedBlocks: { title: "entries in the list of damaged blocks", deletedWith: "tenant" },
   settings: { title: "settings", deletedWith: "tenant", prefixes: [`${TENANTS_PREFIX}*/settings/`] },

@@ -1,0 +1,67 @@
+import { CheckClaims } from "./check-claims.ts";
+import type { MonitorSettings } from "./config.ts";
+import { MonitorApi, type MonitorDeps } from "./monitor-api.ts";
+
+/**
+ * After a call, the checker pauses this many times as long as the call took, but at most for one
+ * interval, so that a call that hangs does not stop all checks for long.
+ */
+const PAUSE_FACTOR = 9;
+
+export interface CheckerDeps extends MonitorDeps {
+  /** Called when a tenant's stored findings may have changed. */
+  readonly onChecked: (tenant: string) => void;
+}
+
+/** Has the query frontends run the checks that are due, once per interval in the whole cluster. */
+export class Checker {
+  readonly #intervalMs: number;
+  readonly #deps: CheckerDeps;
+  readonly #api: MonitorApi;
+  readonly #claims: CheckClaims;
+
+  constructor(settings: MonitorSettings, deps: CheckerDeps) {
+    this.#intervalMs = settings.changeCheckIntervalMs;
+    this.#deps = deps;
+    this.#api = new MonitorApi(settings, deps);
+    this.#claims = new CheckClaims(this.#intervalMs, deps);
+  }
+
+  /** Rejects when `stop` is aborted. */
+  async run(stop: AbortSignal): Promise<void> {
+    const { clock, listTenants } = this.#deps;
+    // Tenants take turns, so that the backlog of one does not hold up the others.
+    const queue = new Set<string>();
+    for (let nextRoundMs = clock.monotonicMs() + this.#intervalMs; ;) {
+      if (queue.size === 0) await clock.sleep(Math.max(0, nextRoundMs - clock.monotonicMs()), stop);
+      if (queue.size === 0 || clock.monotonicMs() >= nextRoundMs) {
+        nextRoundMs = clock.monotonicMs() + this.#intervalMs;
+        for (const tenant of (await this.#api.attempt({}, listTenants, stop)) ?? []) queue.add(tenant);
+      }
+      const [tenant] = queue;
+      if (tenant === undefined) continue;
+      queue.delete(tenant);
+      if (await this.#takeTurn(tenant, stop)) queue.add(tenant);
+    }
+  }
+
+  /** Returns whether the tenant needs another turn in this round. */
+  async #takeTurn(tenant: string, stop: AbortSignal): Promise<boolean> {
+    const { clock, onChecked } = this.#deps;
+    if (!(await this.#api.attempt({ tenant }, (signal) => this.#isOurs(tenant, signal), stop))) return false;
+    const startMs = clock.monotonicMs();
+    const refresh = (signal: AbortSignal) => this.#api.refreshFindings(tenant, signal);
+    const counts = await this.#api.attempt({ tenant }, refresh, stop);
+    // Findings can change even if no check was due, as when a rollback ends a regression.
+    if (counts) onChecked(tenant);
+    await clock.sleep(Math.min(PAUSE_FACTOR * (clock.monotonicMs() - startMs), this.#intervalMs), stop);
+    // Without progress, another call would only repeat this one.
+    return counts !== undefined && counts.pendingChecks > 0 && counts.completedChecks > 0;
+  }
+
+  /** A tenant without new profiles is not claimed, so an idle server leaves the bucket alone. */
+  async #isOurs(tenant: string, signal: AbortSignal): Promise<boolean> {
+    const isActive = (await this.#api.idleMs(tenant, signal)) <= this.#intervalMs;
+    return isActive && this.#claims.claim(tenant, signal);
+  }
+}

@@ -1,0 +1,40 @@
+import { describe, expect, it } from "@jest/globals";
+import { defaultsOf, renderSettings } from "@hearth/config";
+
+import { alertSettings, type AlertSettings } from "./config.ts";
+
+const valid = {
+  ...defaultsOf(alertSettings),
+  alertmanagerUrls: ["http://alertmanager:9093", "https://example.com/alertmanager/"],
+  externalUrl: "https://profiles.example.com/hearth",
+};
+
+describe("the settings for alerts", () => {
+  it.each<{ change: Partial<AlertSettings>; flag: string }>([
+    { change: { alertmanagerUrls: ["alertmanager:9093"] }, flag: "alertmanager-urls" },
+    { change: { alertmanagerUrls: ["http://user:hunter2@alertmanager"] }, flag: "alertmanager-urls" },
+    { change: { externalUrl: "" }, flag: "external-url" },
+    { change: { labels: ["cluster"] }, flag: "labels" },
+    { change: { labels: ["tenant=other"] }, flag: "labels" },
+    { change: { bearerToken: "hunter2", basicAuthUsername: "user" }, flag: "bearer-token" },
+    { change: { bearerToken: "hunter2\nx" }, flag: "bearer-token" },
+    { change: { basicAuthPassword: "hunter2" }, flag: "basic-auth-password" },
+    { change: { headers: "X-Key: hunter2" }, flag: "headers" },
+  ])("refuse $change, without showing secrets", ({ change, flag }) => {
+    const problems = alertSettings.check({ ...valid, ...change });
+    expect(problems).toEqual([expect.stringMatching(`^-alerts.${flag} `)]);
+    expect(problems.join()).not.toContain("hunter2");
+  });
+
+  it("hide their secrets in /config", () => {
+    const alerts = {
+      ...valid,
+      bearerToken: "hunter2",
+      basicAuthPassword: "hunter2",
+      headers: "X-Key=hunter2",
+    };
+    const text = renderSettings({ alerts: alertSettings }, { alerts }, "diff");
+    expect(text).toMatch(/bearer_token:.*basic_auth_password:.*headers:/su);
+    expect(text).not.toContain("hunter2");
+  });
+});

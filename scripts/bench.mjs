@@ -9,6 +9,11 @@ const PROGRAMS = {
     file: "bench/backlog/run.ts",
   },
   cluster: { about: "Compares one process with a cluster of 14.", file: "bench/cluster/run.ts" },
+  findings: {
+    about: "Measures the background checks for regressions against ingest, and the start page.",
+    needs: "Linux",
+    file: "bench/findings/run.ts",
+  },
   otlp: {
     about: "Measures a large OTLP export.",
     needs: "Linux and a running server",

@@ -13,17 +13,21 @@ export interface Fleet {
   readonly intervalMs: number;
   readonly startMs: number;
   readonly endMs: number;
+  /** The time of one of the first service's releases. */
+  readonly releaseMs: number;
 }
 
 const TIME_NANOS_FIELD = 9;
 const PROFILES_PER_PUSH = 120;
-const CONCURRENT_PUSHES = 8;
+const CONCURRENT_PUSHES = 3;
 
 /** Real uploads of a Go program. The heap profile has four sample types. */
-const UPLOADS = Object.entries({ process_cpu: "go-worker-cpu", memory: "go-sdk-heap-2" }).map(([name, file]) => ({
-  name,
-  pprof: gunzipSync(readFileSync(new URL(`../../test/golden/profiles/${file}.pb.gz`, import.meta.url))),
-}));
+const UPLOADS = Object.entries({ process_cpu: "go-worker-cpu", memory: "go-sdk-heap-2" }).map(
+  ([name, file]) => ({
+    name,
+    pprof: gunzipSync(readFileSync(new URL(`../../test/golden/profiles/${file}.pb.gz`, import.meta.url))),
+  }),
+);
 
 /** Pushes the fleet's profiles in batches, oldest first, and returns their number. */
 export async function pushFleet(url: string, fleet: Fleet): Promise<number> {
@@ -32,7 +36,8 @@ export async function pushFleet(url: string, fleet: Fleet): Promise<number> {
   const push = async (): Promise<void> => {
     for (;;) {
       const series = [];
-      for (let next; series.length < PROFILES_PER_PUSH && !(next = queue.next()).done; ) series.push(next.value);
+      for (let next; series.length < PROFILES_PER_PUSH && !(next = queue.next()).done;)
+        series.push(next.value);
       if (series.length === 0) return;
       const response = await fetch(`${url}/push.v1.PusherService/Push`, {
         method: "POST",
@@ -49,16 +54,22 @@ export async function pushFleet(url: string, fleet: Fleet): Promise<number> {
 }
 
 /** Each service releases once a day, and the releases are spread evenly over the day. */
-function* seriesOf({ serviceCount, podCount, intervalMs, startMs, endMs }: Fleet) {
+function* seriesOf({ serviceCount, podCount, intervalMs, startMs, endMs, releaseMs }: Fleet) {
   for (let timeMs = startMs; timeMs < endMs; timeMs += intervalMs) {
     // In protobuf, the last occurrence of a field wins.
     const time = new ProtoWriter().number(TIME_NANOS_FIELD, BigInt(timeMs) * 1_000_000n).finish();
     for (let service = 0; service < serviceCount; service++) {
-      const days = (endMs - 3.5 * HOUR_MS - timeMs) / (24 * HOUR_MS) - service / serviceCount;
+      const days = (releaseMs - timeMs) / (24 * HOUR_MS) + service / serviceCount;
       const version = `1.${10 - Math.ceil(days)}`;
       for (let pod = 0; pod < podCount; pod++) {
         for (const { name, pprof } of UPLOADS) {
-          const labels = { __name__: name, __delta__: "false", service_name: `service-${service}`, version, pod: `${version}-${pod}` };
+          const labels = {
+            __name__: name,
+            __delta__: "false",
+            service_name: `service-${service}`,
+            version,
+            pod: `${version}-${pod}`,
+          };
           yield {
             labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
             samples: [{ rawProfile: Buffer.concat([pprof, time]) }],

@@ -53,18 +53,27 @@ const fleet = {
   podCount: Number(values.pods),
   intervalMs: 1000 * Number(values["interval-s"]),
   startMs: nowMs - HISTORY_HOURS * HOUR_MS,
+  releaseMs: nowMs,
   endMs: nowMs + (hours + 0.25) * HOUR_MS,
 };
 const folder = temporaryFolder("findings");
 try {
   await measureChecks();
   await measureStartPage();
+} catch (error) {
+  // If the server also fails to stop, that error would hide the first one.
+  throw error instanceof SuppressedError ? error.suppressed : error;
 } finally {
   folder.remove();
 }
 
 async function measureChecks(): Promise<void> {
-  await using server = await ServerProcess.start({ dir: join(folder.path, "data"), flags: FLAGS, env: STEPPED_CLOCK, isTuned: true });
+  await using server = await ServerProcess.start({
+    dir: join(folder.path, "data"),
+    flags: FLAGS,
+    env: STEPPED_CLOCK,
+    isTuned: true,
+  });
   const ingest = await cpuOf(server, async () => {
     console.log(`pushed ${await pushFleet(server.url, fleet)} profiles`);
     await untilIdle(server);
@@ -84,9 +93,13 @@ async function measureChecks(): Promise<void> {
   const perHour = { ingest: ingest / ((fleet.endMs - fleet.startMs) / HOUR_MS), checks: checks / hours };
   for (const [name, seconds] of Object.entries(perHour)) {
     const scaled = (seconds * TARGET_SERVICES) / fleet.serviceCount;
-    console.log(`${name}: ${seconds.toFixed(2)} s of CPU time per hour, or ${scaled.toFixed(0)} s for ${TARGET_SERVICES} services`);
+    console.log(
+      `${name}: ${seconds.toFixed(2)} s of CPU time per hour, or ${scaled.toFixed(0)} s for ${TARGET_SERVICES} services`,
+    );
   }
-  console.log(`${checkCount} checks; they cost ${((100 * perHour.checks) / perHour.ingest).toFixed(1)}% of ingest`);
+  console.log(
+    `${checkCount} checks; they cost ${((100 * perHour.checks) / perHour.ingest).toFixed(1)}% of ingest`,
+  );
 }
 
 /** Alternates between the servers, so that a busy machine slows both alike. */
@@ -96,9 +109,15 @@ async function measureStartPage(): Promise<void> {
   const servers: [name: string, ServerProcess][] = [];
   if (values.baseline) {
     cpSync(dir, copy, { recursive: true });
-    servers.push(["baseline", opened.use(await ServerProcess.start({ dir: copy, flags: FLAGS, program: values.baseline }))]);
+    servers.push([
+      "baseline",
+      opened.use(await ServerProcess.start({ dir: copy, flags: FLAGS, program: values.baseline })),
+    ]);
   }
-  servers.push(["this checkout", opened.use(await ServerProcess.start({ dir, flags: FLAGS, isTuned: true }))]);
+  servers.push([
+    "this checkout",
+    opened.use(await ServerProcess.start({ dir, flags: FLAGS, isTuned: true })),
+  ]);
   const results = servers.map(([name, server]) => ({ name, server, timesMs: [] as number[], cpu: 0 }));
   for (const { server } of results) {
     for (let load = 0; load < 3; load++) await loadStartPage(server);
@@ -113,7 +132,9 @@ async function measureStartPage(): Promise<void> {
   }
   for (const { name, timesMs, cpu } of results) {
     const medianMs = timesMs.sort((a, b) => a - b)[PAGE_LOADS >> 1]!;
-    console.log(`start page, ${name}: median ${medianMs.toFixed(0)} ms, mean CPU time ${((1000 * cpu) / PAGE_LOADS).toFixed(0)} ms`);
+    console.log(
+      `start page, ${name}: median ${medianMs.toFixed(0)} ms, mean CPU time ${((1000 * cpu) / PAGE_LOADS).toFixed(0)} ms`,
+    );
   }
 }
 
@@ -125,13 +146,18 @@ function loadStartPage(server: ServerProcess): Promise<unknown> {
   const labelNames = ["service_name", "pyroscope_spy", "namespace", "__profile_type__"];
   return Promise.all([
     call(server, "querier.v1.QuerierService/Series", { ...range, labelNames }),
-    call(server, "hearth.v1.AnalysisService/ListChanges", { ...range, profileTypeId, includePoints: true, skipChecks: true }),
+    call(server, "hearth.v1.AnalysisService/ListChanges", {
+      ...range,
+      profileTypeId,
+      includePoints: true,
+      skipChecks: true,
+    }),
   ]);
 }
 
 /** Runs all due checks, and returns their number. */
 async function refresh(server: ServerProcess): Promise<number> {
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const answer = await call(server, "hearth.v1.AnalysisService/RefreshFindings", {});
     const { completedChecks = 0, pendingChecks, failedChecks } = answer as Record<string, number | undefined>;
     if (failedChecks) throw new Error(`checks failed:\n${server.logs}`);
@@ -140,10 +166,17 @@ async function refresh(server: ServerProcess): Promise<number> {
   }
 }
 
-async function call({ url }: ServerProcess, method: string, request: object): Promise<unknown> {
-  const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(request) };
-  const response = await fetch(`${url}/${method}`, init);
-  if (!response.ok) throw new Error(`${method} failed: status=${response.status} body=${await response.text()}`);
+async function call(server: ServerProcess, method: string, request: object): Promise<unknown> {
+  const init = {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify(request),
+  };
+  const response = await fetch(`${server.url}/${method}`, init);
+  if (!response.ok)
+    throw new Error(
+      `${method} failed: status=${response.status} body=${await response.text()}\n${server.logs}`,
+    );
   return response.json();
 }
 

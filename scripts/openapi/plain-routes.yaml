@@ -283,7 +283,7 @@ paths:
         - { <<: *until, description: The end of the period. The default is now. }
         - name: type
           in: query
-          description: A profile type ID. The default is CPU time.
+          description: A profile type ID. The default is every type of CPU time, and the live heap.
           schema: { type: string }
           example: process_cpu:cpu:nanoseconds:cpu:nanoseconds
         - name: selector

@@ -295,6 +295,7 @@ describe("a heap", () => {
     const service = new CheckedService(script, HEAP);
     service.follow(60, 480, 60);
     expect(findingsOf(service, 480)).toEqual(expected);
+    expect(eventsOf(service.review(480)).filter((event) => event.startsWith("leak")).length).toBeLessThan(2);
   });
 });
 

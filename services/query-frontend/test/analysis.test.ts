@@ -10,6 +10,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
 import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
+import { review } from "../src/merge/findings-answers.ts";
 import { QueryParameters } from "../src/http/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
 import { changes } from "../src/http/changes.ts";
@@ -42,6 +43,8 @@ function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[
   // The analysis runs on this thread. The worker thread is covered by test/tiers.
   test.frontend.merger.warmUpAnalysis = () => {};
   test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
+  test.frontend.merger.review = async (task) => review(task, ResponseLimit.NONE);
+  test.frontend.merger.check = () => Promise.reject(new Error("checks.test.ts covers the checks"));
   test.backend.answer = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage"
       ? usageReport(first.query.value as UsageQuery)
@@ -67,13 +70,13 @@ describe("AnalysisService", () => {
 
   it("looks for changes only within the length and lookback limits", async () => {
     const { client, metastore } = setUp({ maxQueryLookbackMs: 1.5 * HOUR_MS });
-    expect((await client.listChanges({ includePoints: true })).services).toHaveLength(55);
+    expect((await client.listChanges({ includePoints: true, skipChecks: true })).services).toHaveLength(55);
     expect(metastore.queries[0]?.startTimeMs).toBe(hoursAgo(1.5, 0).start);
     await expect(client.listChanges(hoursAgo(1.5, 0))).rejects.toThrow("exceeds the limit");
   });
 
   it("returns only the most important changes if asked to", async () => {
-    const { services } = await setUp().client.listChanges({ maxServices: 20 });
+    const { services } = await setUp().client.listChanges({ maxServices: 20, skipChecks: true });
     expect(services.map(({ events }) => events[0]?.totalChange)).toEqual(Array<number>(20).fill(0.5));
   });
 

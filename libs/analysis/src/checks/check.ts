@@ -57,6 +57,8 @@ export type Check = Comparison | Scan;
 
 export interface FinishedComparison extends Comparison {
   readonly finding: Finding;
+  /** Identifies the setting for own code that the comparison used. */
+  readonly ownCode?: string;
 }
 
 /** A slowdown or a leak. It is kept, because it may last longer than the time that a plan sees. */

@@ -88,6 +88,8 @@ export function reviewService(
       events.push(regressionEvent(history, suspect, regression));
       continue;
     }
+    // The further growth of a known leak is no event of its own.
+    if (!suspect.rollout && finding?.verdict === "leak" && check?.b.version !== undefined) continue;
     const isRecovery = ({ totalChange, before, after }: ChangeEvent): boolean =>
       totalChange < 0 &&
       regressions.some(
@@ -259,9 +261,7 @@ function earlierRegressions(
     });
 }
 
-/**
- * Ends the known regressions that a later check has not confirmed, so that their alerts resolve.
- */
+/** Ends the regressions that a later check has not confirmed, so that their alerts resolve. */
 function retracted(
   book: CheckBook,
   suspects: readonly Suspect[],

@@ -94,7 +94,7 @@ function planScan(
   const { history } = book;
   const factor = history.isGauge ? GAUGE_FACTOR : 1;
   const end = Math.min(run.endMs, history.endMs);
-  const start = Math.max(run.startMs, history.endMs - MAX_SCAN_MS);
+  const start = Math.max(run.startMs, Math.min(history.endMs, history.usage.lastMs) - MAX_SCAN_MS);
   if (end - start < MIN_SCAN_MS) return;
   // Until the comparison of a release is complete, any leak of its heap is left to that comparison.
   const isReleased = history.rollouts.some((rollout) => rollout.run === run);

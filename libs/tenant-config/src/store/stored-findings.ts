@@ -95,8 +95,10 @@ export class StoredFindings {
   ): Promise<void> {
     const nowMs = this.#deps.clock.nowMs();
     const replaced = new Set([...put, ...remove].map(entryKey));
+    // Parsing drops any other fields that the caller's entries have.
+    const parsed = put.map((entry) => entrySchema.parse(entry));
     // The leader may already have swept the bucket for a deletion that came during the checks.
-    const added = await this.withoutDeleted([tenant], put, signal);
+    const added = await this.withoutDeleted([tenant], parsed, signal);
     const change = (entries: readonly FindingEntry[]): FindingEntry[] =>
       fitEntries([
         ...added,

@@ -15,6 +15,7 @@ import { ManualClock, settled } from "@hearth/testing";
 import { z } from "zod";
 
 import { AdHocFiles, MAX_AD_HOC_FILES } from "./ad-hoc-files.ts";
+import { type FindingEntry, StoredFindings, sweepFindings } from "./stored-findings.ts";
 import { TenantDeletions } from "./tenant-deletions.ts";
 import { isDeletedObject } from "./tenant-objects.ts";
 import { TenantSettings } from "./tenant-settings.ts";
@@ -50,7 +51,7 @@ function setUp() {
   const deps = { clock, tenantDeletions, random: seededRandom(1), openObjectStore: async () => bucket };
   const countObjects = async () => (await Array.fromAsync(bucket.list("", {}, signal))).length;
   const openDocument = () => new VersionedDocument("settings", z.number(), deps);
-  return { clock, bucket, deps, countObjects, openDocument, remove };
+  return { clock, bucket, deps, countObjects, openDocument, remove, deletions };
 }
 
 const append = (document: VersionedDocument<number>, entry: number) =>
@@ -191,5 +192,80 @@ describe("AdHocFiles", () => {
     expect(await files.list("a", signal)).toEqual(planned.slice(1).reverse());
     expect(await files.get("a", planned[1]!.id, signal)).toMatchObject({ name: "..__.pprof" });
     await expect(files.get("b", planned[1]!.id, signal)).rejects.toMatchObject({ code: Code.NotFound });
+  });
+});
+
+describe("StoredFindings", () => {
+  const DAY_MS = 24 * 3_600_000;
+
+  function setUpFindings() {
+    const test = setUp();
+    const { clock, bucket, deletions } = test;
+    const store = new StoredFindings(test.deps);
+    const entry = (serviceName: string, fields: Partial<FindingEntry> = {}): FindingEntry => ({
+      serviceName,
+      profileTypeId: "cpu",
+      id: "1",
+      isRegression: false,
+      ownCode: "",
+      json: "{}",
+      startMs: 100,
+      endMs: 200,
+      lastDeletion: 0,
+      createdMs: clock.nowMs(),
+      ...fields,
+    });
+    return {
+      ...test,
+      entry,
+      put: (...put: FindingEntry[]) => store.update("a", { put, remove: [] }, signal),
+      names: async () => (await store.read("a", signal)).map(({ serviceName }) => serviceName).sort(),
+      sweep: (cutoffMs = 0) =>
+        sweepFindings(bucket, { tenant: "a", deletions, cutoffMs, nowMs: clock.nowMs() }, signal),
+      /** Returns the text of all versions. */
+      stored: async () => {
+        const listed = await Array.fromAsync(bucket.list("", {}, signal));
+        const keys = listed.flatMap((each) => (each.type === "object" ? each.key : []));
+        return Buffer.concat(await Promise.all(keys.map((key) => bucket.get(key, signal)))).toString();
+      },
+    };
+  }
+
+  it("hides deleted entries at once, and a sweep removes them from every version", async () => {
+    const { entry, put, names, remove, sweep, stored, clock } = setUpFindings();
+    await clock.advance(1000);
+    await put(entry("secret"));
+    await put(entry("other"));
+    await remove([{ name: "service_name", operator: "=", value: "secret" }]);
+    expect([await names(), await stored()]).toEqual([["other"], expect.stringContaining("secret")]);
+    await sweep();
+    // This check began before the deletion.
+    await put(entry("secret"));
+    expect([await names(), await stored()]).toEqual([["other"], expect.not.stringContaining("secret")]);
+  });
+
+  it("expires entries with their profiles, and by age", async () => {
+    const { entry, put, names, sweep, stored, clock } = setUpFindings();
+    await put(entry("expired", { startMs: 10 }), entry("check"), entry("regression", { isRegression: true }));
+    await sweep(50);
+    expect([await names(), await stored()]).toEqual([
+      ["check", "regression"],
+      expect.not.stringContaining("expired"),
+    ]);
+    await clock.advance(8 * DAY_MS);
+    expect(await names()).toEqual(["regression"]);
+    await clock.advance(23 * DAY_MS);
+    await sweep();
+    expect(await stored()).toBe("");
+  });
+
+  it("keeps regressions and the newest checks within its limit", async () => {
+    const { entry, put, names } = setUpFindings();
+    const json = '"'.repeat(500_000);
+    await put(
+      entry("regression", { isRegression: true, endMs: 0, json }),
+      ...[1, 2, 3, 4].map((endMs) => entry(`check-${endMs}`, { endMs, json })),
+    );
+    expect(await names()).toEqual(["check-3", "check-4", "regression"]);
   });
 });

@@ -26,6 +26,8 @@ export interface CheckContext extends CheckScope {
 export interface CheckResult extends FindingEntry {
   /** Whether the result is complete, and about the latest time that has been checked. */
   readonly isStorable: boolean;
+  /** Equal checks have the same key. */
+  readonly checkKey: string;
   /** Set if some profiles could not be read. */
   readonly warning: string | undefined;
 }
@@ -86,10 +88,13 @@ export class CheckRunner implements AsyncDisposable {
 
   run(frontend: QueryFrontend, context: CheckContext, due: DueCheck): Promise<CheckResult> {
     const key = hashOf([context, due.serviceName, due.profileTypeId, due.check]);
+    // The check may have finished since the caller asked for the recent results.
+    const finished = this.#results.peek(scopeKey(context))?.find(({ checkKey }) => checkKey === key);
+    if (finished) return Promise.resolve(finished);
     const running =
       this.#running.get(key) ??
       this.#slots
-        .run(context.tenants.join("|"), () => this.#run(frontend, context, due), this.#stop.signal)
+        .run(context.tenants.join("|"), () => this.#run(frontend, context, due, key), this.#stop.signal)
         .finally(() => this.#running.delete(key));
     // All callers may have stopped waiting before the check fails.
     running.catch(() => undefined);
@@ -102,22 +107,29 @@ export class CheckRunner implements AsyncDisposable {
     await Promise.allSettled(this.#running.values());
   }
 
-  async #run(frontend: QueryFrontend, context: CheckContext, due: DueCheck): Promise<CheckResult> {
+  async #run(
+    frontend: QueryFrontend,
+    context: CheckContext,
+    due: DueCheck,
+    checkKey: string,
+  ): Promise<CheckResult> {
     const { clock } = frontend;
     const { tenants, prefixes, lastDeletion } = context;
     const call = { tenants, signal: this.#stop.signal, warnings: new AnswerWarnings() };
     const { type } = due.check;
+    const ownCode = ownCodeHash(prefixes);
     try {
-      const record = await runCheck(frontend, due, prefixes, call);
+      const record = await runCheck(frontend, due, { prefixes, ownCode }, call);
       const warning = call.warnings.header;
       const result = {
         ...record,
         id: due.isRetrospective ? `${record.id} until ${record.endMs}` : record.id,
         lastDeletion,
         createdMs: clock.nowMs(),
-        ownCode: ownCodeHash(prefixes),
+        ownCode,
         isStorable: !due.isRetrospective && warning === undefined,
         warning,
+        checkKey,
       };
       this.#remember(context, (results) => [result, ...results.filter((other) => !isSame(other, result))]);
       this.deps.metrics.checks.inc({ type, result: "success" });

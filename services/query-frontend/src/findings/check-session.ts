@@ -22,6 +22,8 @@ export interface CheckBudget {
   readonly retriesFailed: boolean;
 }
 
+type SessionTask = Omit<ReviewTask, "known" | "ownCode">;
+
 interface Opening {
   readonly context: CheckContext;
   /** Undefined unless the call is about whole services of one tenant, and the bucket was read. */
@@ -57,8 +59,9 @@ export class CheckSession {
       call.warnings.add("the stored findings cannot be read from the bucket");
     };
     const isShared = tenants.length === 1 && matchers.length === 0;
-    const [lastDeletion, prefixes, recent, stored] = await Promise.all([
-      checks.deps.lastDeletion(tenants, signal),
+    // This comes first, so that everything below respects at least these deletions.
+    const lastDeletion = await checks.deps.lastDeletion(tenants, signal);
+    const [prefixes, recent, stored] = await Promise.all([
       fetchOwnCodePrefixes(frontend, call),
       checks.recent({ tenants, matchers }, signal),
       isShared ? checks.deps.store.read(tenants[0]!, signal).catch(unreadable) : undefined,
@@ -87,7 +90,7 @@ export class CheckSession {
     return this.#opening.stored !== undefined;
   }
 
-  review(task: Omit<ReviewTask, "known">): Promise<Review> {
+  review(task: SessionTask): Promise<Review> {
     const { serviceName: only } = task.options;
     const entries = [...this.#known.values()].filter(
       ({ serviceName }) => only === "" || serviceName === only,
@@ -99,11 +102,11 @@ export class CheckSession {
       profileTypeId,
       json,
     }));
-    return this.#frontend.merger.review({ ...task, known }, this.#call);
+    return this.#frontend.merger.review({ ...task, known, ownCode: this.#ownCode }, this.#call);
   }
 
   /** Runs the due checks and reviews again, until nothing more can run or the time is up. */
-  async complete(task: Omit<ReviewTask, "known">, first: Review, budget: CheckBudget): Promise<Review> {
+  async complete(task: SessionTask, first: Review, budget: CheckBudget): Promise<Review> {
     using limit = deadline(budget.timeMs, this.#frontend.clock, this.#call.signal);
     let review = first;
     for (let round = 0; round < MAX_ROUNDS && !limit.signal.aborted; round++) {
@@ -132,7 +135,7 @@ export class CheckSession {
     const results = [...this.#known.values()]
       .filter((entry) => "isStorable" in entry)
       .filter(({ isStorable }) => isStorable);
-    const put: FindingEntry[] = results.map(({ isStorable: _, warning: __, ...entry }) => entry);
+    const put: FindingEntry[] = [...results];
     const remove: FindingEntry[] = [];
     const byService = Map.groupBy(
       stored.filter(({ isRegression }) => isRegression),

@@ -4,7 +4,7 @@ import { isGauge } from "@hearth/analysis/usage";
 
 import { fetchComparison } from "../analysis/comparison-query.ts";
 import { type CellSelection, fetchCells } from "../fetch/cells-query.ts";
-import type { EncodedRecord } from "../merge/findings-task.ts";
+import type { CheckTask, EncodedRecord } from "../merge/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { profileSelection } from "../request/selectors.ts";
@@ -18,7 +18,7 @@ const SCAN_STEP_MS = 5 * 60_000;
 export async function runCheck(
   frontend: QueryFrontend,
   { serviceName, profileTypeId, check }: DueCheck,
-  prefixes: readonly string[],
+  setting: Pick<CheckTask, "prefixes" | "ownCode">,
   call: MergeCall,
 ): Promise<EncodedRecord> {
   const { maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
@@ -27,7 +27,7 @@ export async function runCheck(
     matchers: profileSelection(profileTypeId, labelSelector).matchers,
     range: end > oldestMs ? { startMs: Math.max(start, oldestMs), endMs: end - 1 } : undefined,
   });
-  const task = { serviceName, profileTypeId, prefixes };
+  const task = { serviceName, profileTypeId, ...setting };
   if (check.type === "scan") {
     const { side } = check;
     const stepMs = isGauge(profileTypeId) ? cellStepMs(side.end - side.start, true) : SCAN_STEP_MS;

@@ -19,12 +19,15 @@ import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-ta
 /** Limits the message to the main thread. No call has the time to run more checks than this. */
 const MAX_DUE_CHECKS = 1000;
 
-export function review({ usage, options, known, format }: ReviewTask, limit: ResponseLimit): Review {
+export function review({ usage, options, known, ownCode, format }: ReviewTask, limit: ResponseLimit): Review {
   const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
   const recordsOf = ({ serviceName, profileTypeId }: Subject): CheckRecord[] =>
-    (byService.get(serviceName) ?? [])
-      .filter((entry) => entry.profileTypeId === profileTypeId)
-      .map(({ json }) => JSON.parse(json) as CheckRecord);
+    withTheirChecks(
+      (byService.get(serviceName) ?? [])
+        .filter((entry) => entry.profileTypeId === profileTypeId)
+        .map(({ json }) => JSON.parse(json) as CheckRecord),
+      ownCode,
+    );
   const { report, due, regressions } = reportChanges(
     decodeUsage(usage).groups,
     { ...options, grid: usage.grid },
@@ -60,7 +63,15 @@ export function finishCheck(task: CheckTask): EncodedRecord {
     maxRows: 1,
   };
   const { finding = NO_SAMPLES } = compareProfiles(decodeComparison(task.inputs), options);
-  return encodeRecord(task, { ...task.check, finding });
+  return encodeRecord(task, { ...task.check, finding, ownCode: task.ownCode });
+}
+
+/** A regression is stored for longer than its check, so it supplies the check once that is gone. */
+function withTheirChecks(records: readonly CheckRecord[], ownCode: string): CheckRecord[] {
+  const isKept = ({ key, timeMs }: CheckRecord): boolean =>
+    records.some((other) => other.type !== "regression" && other.key === key && other.timeMs === timeMs);
+  const checks = records.flatMap((record) => (record.type === "regression" ? record.check : []));
+  return [...records, ...checks.filter((check) => check.ownCode === ownCode && !isKept(check))];
 }
 
 function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckRecord): EncodedRecord {

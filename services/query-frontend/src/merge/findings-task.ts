@@ -13,6 +13,8 @@ export interface ReviewTask {
   readonly usage: UsageParts;
   readonly options: Omit<ChangeOptions, "grid">;
   readonly known: readonly KnownRecord[];
+  /** Identifies the current setting for own code. */
+  readonly ownCode: string;
   /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
   readonly format: Encoding | undefined;
 }
@@ -27,7 +29,7 @@ export interface Review {
 }
 
 /** The profiles that a check has fetched. */
-export type CheckTask = Subject & { readonly prefixes: readonly string[] } & (
+export type CheckTask = Subject & { readonly prefixes: readonly string[]; readonly ownCode: string } & (
     | { readonly check: PlannedComparison; readonly inputs: ComparisonInputs }
     | { readonly check: Scan; readonly cells: EncodedCells }
   );

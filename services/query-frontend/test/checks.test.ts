@@ -1,0 +1,130 @@
+import { create, toBinary } from "@bufbuild/protobuf";
+import { UnavailableError } from "@hearth/errors";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
+import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
+import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { ResponseLimit, untilAborted } from "@hearth/runtime";
+import { ManualClock, settled } from "@hearth/testing";
+import { describe, expect, it, jest } from "@jest/globals";
+
+import { finishCheck, review } from "../src/merge/findings-answers.ts";
+import { clientOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
+
+const MINUTE_MS = 60_000;
+
+/** Each service has run two versions for 20 minutes each, so only its release needs a check. */
+function usageReport({ startMs, stepMs, stepCount }: UsageQuery, serviceCount: number): Report {
+  const groups = Array.from({ length: 2 * serviceCount }, (_, i) => {
+    const firstMs = NOW_MS - (i % 2 === 0 ? 40 : 20) * MINUTE_MS;
+    const lastMs = firstMs + 19 * MINUTE_MS;
+    const counts = Array.from({ length: stepCount }, (_, step) => startMs + step * stepMs).map((timeMs) =>
+      Number(timeMs >= firstMs && timeMs <= lastMs),
+    );
+    const labels = { service_name: `service-${i >> 1}`, version: String(i % 2) };
+    return { labels, profileCount: 20, firstMs, lastMs, intervalMs: MINUTE_MS, sums: counts, counts };
+  });
+  return { case: "usage", value: toBinary(UsageReportSchema, create(UsageReportSchema, { groups })) };
+}
+
+function setUp(serviceCount: number) {
+  const bucket = new MemoryObjectStore({ clock: new ManualClock() });
+  const test = testFrontend({}, {}, bucket);
+  const { merger } = test.frontend;
+  merger.warmUpAnalysis = () => {};
+  merger.review = async (task) => review(task, ResponseLimit.NONE);
+  const check = jest.spyOn(merger, "check").mockImplementation(async (task) => finishCheck(task));
+  test.backend.answer = ({ queries: [first] = [] }) =>
+    first?.query?.case === "usage"
+      ? usageReport(first.query.value as UsageQuery, serviceCount)
+      : { case: "cells", value: {} };
+  return { ...test, bucket, check, client: clientOf(AnalysisService, test) };
+}
+
+/** Makes the checks wait, and returns a function that lets them finish. */
+function hold({ check }: ReturnType<typeof setUp>): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  check.mockImplementation(async (task, { signal }) =>
+    untilAborted(promise, signal).then(() => finishCheck(task)),
+  );
+  return resolve;
+}
+
+async function until(isDone: () => boolean): Promise<void> {
+  while (!isDone()) await settled();
+}
+
+describe("the checks of ListChanges", () => {
+  it("do not run if the request skips them", async () => {
+    const { client, check } = setUp(1);
+    expect((await client.listChanges({ skipChecks: true })).pendingChecks).toBe(1);
+    expect(check).not.toHaveBeenCalled();
+  });
+
+  it("are shared by concurrent calls", async () => {
+    const test = setUp(1);
+    const release = hold(test);
+    const run = jest.spyOn(test.frontend.checks, "run");
+    const calls = [test.client.listChanges({}), test.client.listChanges({ serviceName: "service-0" })];
+    await until(() => run.mock.calls.length === 2);
+    release();
+    expect(await Promise.all(calls)).toMatchObject([{ pendingChecks: 0 }, { pendingChecks: 0 }]);
+    expect(test.check).toHaveBeenCalledTimes(1);
+  });
+
+  it("stop holding up a fleet's query after a while, and serve a later one", async () => {
+    const test = setUp(8);
+    const release = hold(test);
+    const call = test.client.listChanges({});
+    await until(() => test.check.mock.calls.length > 0);
+    await test.clock.advance(test.frontend.settings.checkTimeMs);
+    expect((await call).pendingChecks).toBe(8);
+    release();
+    expect((await test.client.listChanges({})).pendingChecks).toBe(0);
+    expect(test.check).toHaveBeenCalledTimes(8);
+  });
+
+  it("stay pending if they fail, and do not fail the listing", async () => {
+    const { client, check } = setUp(1);
+    check.mockRejectedValueOnce(new UnavailableError("down"));
+    let headers = new Headers();
+    const failed = await client.listChanges({}, { onHeader: (all) => (headers = all) });
+    expect([failed.pendingChecks, failed.services[0]?.releases[0]?.finding]).toEqual([1, undefined]);
+    expect(headers.get("x-hearth-warning")).toContain("checks for regressions failed");
+    expect(await client.refreshFindings({})).toMatchObject({
+      completedChecks: 0,
+      pendingChecks: 0,
+      failedChecks: 1,
+    });
+    expect((await client.listChanges({})).pendingChecks).toBe(0);
+  });
+
+  it("work without the bucket, unlike a refresh", async () => {
+    const { client, bucket, check } = setUp(1);
+    jest.spyOn(bucket, "list").mockImplementation(() => {
+      throw new UnavailableError("down");
+    });
+    for (let call = 0; call < 2; call++) expect((await client.listChanges({})).pendingChecks).toBe(0);
+    expect(check).toHaveBeenCalledTimes(1);
+    await expect(client.refreshFindings({})).rejects.toThrow("cannot be read from the bucket");
+  });
+
+  it.each([
+    { name: "a service", labelSelector: '{service_name=~"service-.*"}', tenants: ["acme"], writes: 1 },
+    { name: "a pod", labelSelector: '{pod="a"}', tenants: ["acme"], writes: 0 },
+    { name: "two tenants", labelSelector: "", tenants: ["acme", "other"], writes: 0 },
+  ])("of $name run once, and write $writes objects", async ({ labelSelector, tenants, writes }) => {
+    const test = setUp(1);
+    const put = jest.spyOn(test.bucket, "put");
+    const client = clientOf(AnalysisService, test, tenants);
+    for (let call = 0; call < 2; call++) await client.listChanges({ labelSelector });
+    expect([test.check.mock.calls.length, put.mock.calls.length]).toEqual([1, writes]);
+  });
+});
+
+it("a refresh of a tenant without profiles sends no request to the bucket", async () => {
+  const { client, bucket, metastore } = setUp(0);
+  metastore.blocks = [[]];
+  const list = jest.spyOn(bucket, "list");
+  await client.refreshFindings({});
+  expect(list).not.toHaveBeenCalled();
+});

@@ -6,7 +6,6 @@ import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { orReload } from "../controls/on-demand.tsx";
 import { copyText } from "../controls/toast.tsx";
-import { flameGraphImage } from "../flame/image.ts";
 import { CPU_TYPE_ID } from "../format/profile-types.ts";
 import { filtersOf, findId, idNoun, PROFILE_ID, SPAN_LABELS, withoutIds } from "../selection/sample-ids.ts";
 import type { Selection } from "../selection/selection.ts";
@@ -29,6 +28,8 @@ export interface ExportMenuProps extends Named {
 }
 
 export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenuProps): VNode {
+  const draw = async (format: "png" | "svg", title: string): Promise<Blob> =>
+    (await orReload(import("../flame/image.ts"))).flameGraphImage(format, title);
   return (
     <MenuButton
       label="Export"
@@ -44,8 +45,8 @@ export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenu
         `${name}.csv`,
         async () => new Blob([toCsv(await loadTable())]),
       )}
-      {graphTitle && download("Flame graph as PNG", `${name}.png`, () => flameGraphImage("png", graphTitle))}
-      {graphTitle && download("Flame graph as SVG", `${name}.svg`, () => flameGraphImage("svg", graphTitle))}
+      {graphTitle && download("Flame graph as PNG", `${name}.png`, () => draw("png", graphTitle))}
+      {graphTitle && download("Flame graph as SVG", `${name}.svg`, () => draw("svg", graphTitle))}
       <hr />
       {children}
     </MenuButton>

@@ -1,19 +1,13 @@
 import type { VNode } from "preact";
 
-import { linkTo, linkWith, setParams, useAddress } from "../address/router.ts";
-import { useConfig } from "../api/config.ts";
-import { querier } from "../api/client.ts";
-import { useQuery } from "../api/use-query.ts";
+import { linkWith, setParams, useAddress } from "../address/router.ts";
 import { FilterError } from "../controls/filter-menu.tsx";
-import { EmptyState, Pane } from "../controls/pane.tsx";
-import { RangeSuggestions } from "../controls/range-suggestions.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
+import { EmptyState } from "../controls/pane.tsx";
 import { profileType, typeParam } from "../format/profile-types.ts";
-import { formatDuration } from "../format/times.ts";
-import { selectorOf } from "../selection/selection.ts";
-import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps, Totals } from "./use-service.ts";
 
-const DAY_MS = 86_400_000;
+const SilentService = onDemand(async () => (await import("./silent-service.tsx")).SilentService);
 
 export function InvalidFilters(): VNode {
   return (
@@ -42,35 +36,6 @@ export function NoProfiles({ service, totals }: ServiceProps & { readonly totals
         </a>
       ))}
     </EmptyState>
-  );
-}
-
-function SilentService({ service: { name } }: ServiceProps): VNode {
-  const end = useNow();
-  const lengthMs = Math.min(DAY_MS, useConfig().maxQueryLengthMs || DAY_MS);
-  const request = { matchers: [selectorOf(name)], labelNames: ["service_name"], start: end - lengthMs, end };
-  const recent = useQuery(["recent series", request], (signal) => querier("series", request, signal));
-  return (
-    <Pane class="fill" query={recent}>
-      {({ labelsSet }) => (
-        <EmptyState title={`No profiles from ${name} in this time range`}>
-          <p>
-            The service has sent {labelsSet ? "profiles" : "nothing"} in the last {formatDuration(lengthMs)}.{" "}
-            <a class="link" href={linkTo("status")}>
-              See what the server has received
-            </a>
-            .
-          </p>
-          {labelsSet ? (
-            <RangeSuggestions />
-          ) : (
-            <a class="button" href={linkTo("services")}>
-              Show all services
-            </a>
-          )}
-        </EmptyState>
-      )}
-    </Pane>
   );
 }
 

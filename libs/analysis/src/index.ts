@@ -1,6 +1,5 @@
 export { CallTreeBuilder, nodeTotals, type WeightedCallTree } from "./weighted-call-tree.ts";
 export {
-  NO_PROFILES,
   type ChangeEvent,
   type ChangeReport,
   type CheckedFinding,
@@ -52,6 +51,7 @@ export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
 export type { Owner } from "./names/known-code.ts";
 export type { OwnCode } from "./names/own-code.ts";
 export { coverageOf } from "./usage/coverage.ts";
+export { NO_PROFILES } from "./usage/no-profiles.ts";
 export { isGauge } from "./usage/gauge.ts";
 export {
   reportLabelTotals,

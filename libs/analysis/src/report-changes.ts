@@ -3,12 +3,8 @@ import { type LabeledUsage, levelOf, mergeUsage, type TimeGrid, type Usage } fro
 import { compareText } from "./compare-text.ts";
 import { between, mean, median, present } from "./statistics.ts";
 import { coverageOf, levelsOf } from "./usage/coverage.ts";
-import {
-  type ChangeEvent,
-  type ChangeReport,
-  NO_PROFILES,
-  type ServiceChanges,
-} from "./changes/change-report.ts";
+import { NO_PROFILES } from "./usage/no-profiles.ts";
+import { type ChangeEvent, type ChangeReport, type ServiceChanges } from "./changes/change-report.ts";
 import { fleetTrend, MIN_FLEET_SIZE } from "./changes/fleet-trend.ts";
 import { findLastingChanges } from "./changes/lasting-changes.ts";
 import { findVersions } from "./changes/releases.ts";

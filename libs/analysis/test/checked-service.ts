@@ -26,7 +26,7 @@ export type Script = (minute: number, pod: number) => PodMinute | undefined;
 
 /** Minute 0 is a full hour, well after the epoch. */
 export const START_MS = 1000 * 3_600_000;
-const POD_COUNT = 2;
+const POD_COUNT = 4;
 
 /** Plays the query frontend for one service: it runs the due checks, and keeps their results. */
 export class CheckedService {

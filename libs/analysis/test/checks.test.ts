@@ -32,8 +32,8 @@ function canary(costs: Costs, untilMinute = Infinity): Script {
       : { version: "1", costs: USUAL };
 }
 
-function rollout(overlapMinutes: number): Script {
-  return (minute, pod) => SLOW_RELEASE(minute >= 100 + pod * overlapMinutes ? 100 : 0, pod);
+function rollout(minutesPerPod: number): Script {
+  return (minute, pod) => SLOW_RELEASE(minute >= 100 + pod * minutesPerPod ? 100 : 0, pod);
 }
 
 const minuteOf = (timeMs: number): number => Math.round((timeMs - START_MS) / MINUTE_MS);
@@ -97,8 +97,8 @@ describe("the sides of a release", () => {
     ],
     ["the same time for a canary", canary(SLOW), 130, "1: 100-130, 2: 100-130"],
     ["the same time for a withdrawn canary", canary(SLOW, 115), 300, "1: 100-115, 2: 100-115"],
-    ["the same time for a slow rollout", rollout(45), 300, "1: 100-145, 2: 100-145"],
-    ["before and after a quick rollout", rollout(12), 300, "1: 40-100, 2: 100-160"],
+    ["the same time for a slow rollout", rollout(15), 300, "1: 100-145, 2: 100-145"],
+    ["before and after a quick rollout", rollout(4), 300, "1: 40-100, 2: 100-160"],
     [
       "cut short by another change",
       phases([0, "1", USUAL], [100, "2", USUAL], [132, "2", SLOW]),

@@ -23,7 +23,7 @@ export interface ServiceChanges {
   /** The most important event comes first. */
   readonly events: readonly ChangeEvent[];
   readonly releases: readonly Release[];
-  /** The level over time. A point without profiles has the value {@link NO_PROFILES}. */
+  /** The level over time. A point without profiles has the value `NO_PROFILES`. */
   readonly points: readonly number[];
   readonly previousPoints: readonly number[];
   readonly intervalMs: number;
@@ -82,6 +82,3 @@ export interface ServiceFinding {
   readonly finding: CheckedFinding;
   readonly endMs: number;
 }
-
-/** Marks a point without profiles, because JSON has no NaN. */
-export const NO_PROFILES = -1;

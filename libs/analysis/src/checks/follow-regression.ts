@@ -28,7 +28,8 @@ export function endOfRegression(
   const replacedMs = replacementTime(book, regression, others);
   const later = others
     .filter(({ type, timeMs }) => type === "step" && timeMs > regression.b.start && timeMs < replacedMs)
-    .filter(({ finding }) => !isRegression(finding))
+    // A leaking heap falls at every restart, so a step says nothing about its end.
+    .filter(({ finding }) => !isRegression(finding) && regression.finding.verdict !== "leak")
     // A healthy version that runs beside a slow canary says nothing about the canary.
     .filter(({ b }) => !regression.release || (b.version !== undefined && b.version !== regression.a.version))
     .map(({ timeMs, b }) => ({ timeMs, b }));

@@ -1,5 +1,5 @@
 import { type CellProfile, sumCells } from "../cells/cell-profile.ts";
-import { NO_PROFILES } from "../changes/change-report.ts";
+import { NO_PROFILES } from "../usage/no-profiles.ts";
 import { compareText } from "../compare-text.ts";
 import { identifyFunctions, selfByFunctionNode } from "../names/identify-functions.ts";
 import type { TimeGrid } from "../usage/usage.ts";

@@ -117,7 +117,8 @@ export function reportTopFunctions(
 /** Parsing names is the largest cost, and services have their libraries' names in common. */
 function rememberingParser(): typeof parseFunctionName {
   const known = new Map<string, { file: string; parsed: FunctionName }>();
-  return (name: string, file = "") => {
+  return (name, givenFile) => {
+    const file = givenFile ?? "";
     const entry = known.get(name);
     if (entry?.file === file) return entry.parsed;
     const parsed = parseFunctionName(name, file);

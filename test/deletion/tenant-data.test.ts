@@ -97,7 +97,9 @@ describe("every kind of a tenant's data, in separate processes,", () => {
     "can be stored again without bringing deleted data back, which then leaves the bucket",
     async () => {
       const later = await storeAll("tenant", MARKS.later);
-      expect(await later()).toEqual(kinds);
+      // A finding needs past profiles, which the deletion also removes if they arrive later.
+      const storedAgain = kinds.filter((kind) => kind !== "findings");
+      expect(await later()).toEqual(storedAgain);
       expect(await readable.get("tenant")!()).toEqual([]);
 
       await storage.kill("SIGTERM");
@@ -112,7 +114,7 @@ describe("every kind of a tenant's data, in separate processes,", () => {
       });
       await frontend.waitUntilReady();
       // The restart has emptied the arrivals.
-      expect(await later()).toEqual(kinds.filter((kind) => kind !== "arrivals"));
+      expect(await later()).toEqual(storedAgain.filter((kind) => kind !== "arrivals"));
       expect(await readable.get("profiles")!()).toEqual(keptByDeleteProfiles);
     },
     TIMEOUT_MS,

@@ -171,8 +171,11 @@ async function inBrowser(bytes: Uint8Array): Promise<Stacks[]> {
   const { profiles } = await browser.readFile(new Blob([Uint8Array.from(bytes)]));
   return comparable(
     profiles.map(({ tree }) => {
-      const paths = pathsOf(tree, (name) => tree.names[name]!);
-      return Object.fromEntries(paths.map((path, node) => [path, tree.self[node]!]));
+      // The browser keeps functions of the same name apart if their files differ.
+      const stacks: Stacks = {};
+      for (const [node, path] of pathsOf(tree, (name) => tree.names[name]!).entries())
+        stacks[path] = (stacks[path] ?? 0) + tree.self[node]!;
+      return stacks;
     }),
   );
 }

@@ -48,7 +48,7 @@ browserTest("a cause opens its lines on both sides, and its call paths", async (
   expect(await page.locator(".flame.callers").count()).toBe(1);
   await saveScreenshot(page, "compare-callers");
   await choose(page, "What to compare");
-  await choose(page, /3.h before/u);
+  await choose(page, /1.h before/u);
   expect(paramOf(page, "fn")).toBeNull();
 });
 
@@ -80,7 +80,7 @@ browserTest("twice the load without a slow function is not a regression", async 
   const page = await ui.open(
     'compare?service=checkout&from=13:30&to=16:30&a=region="ap-south-1"&b=region="us-east-1"',
   );
-  expect(await verdict(page)).toContain("evenly across the code");
+  expect(await verdict(page)).toContain("No function clearly changed");
   expect(await causes(page, "Takes")).toEqual([]);
   await choose(page, "Totals");
   expect(await page.innerText(".function-rows li")).toMatch(/\+[\d.]+$/u);
@@ -92,7 +92,7 @@ browserTest("two pods are compared with two clicks, within the filters and the w
     `service?service=checkout&q=version="2.14.0"&window=${from / 1000}-${to / 1000}`,
   );
   const buttons = page.getByRole("button", { name: /^Compare pod /u });
-  const pods = await buttons.evaluateAll((all) => all.map(({ ariaLabel }) => ariaLabel?.split(" ")[2]));
+  const pods = await buttons.evaluateAll((all) => all.map(({ title }) => title.split(" ")[2]));
   await buttons.nth(0).click();
   expect(await accessibilityFindings(page)).toEqual([]);
   expect(
@@ -139,7 +139,9 @@ browserTest("every pair that is offered works, and each side has its own time", 
   expect(await accessibilityFindings(page)).toEqual([]);
   await saveScreenshot(page, "compare-pairs");
   await choose(page, "2.13.2 with 2.14.0");
-  for (const pair of [/3.h before/u, /the day before/u]) {
+  // The release is judged by its first hour, which then becomes "this period".
+  const endMs = Number(paramOf(page, "bto"));
+  for (const pair of [/1.h before/u, /the day before/u]) {
     await choose(page, "What to compare");
     expect(await page.getByRole("menu").innerText()).not.toContain("week");
     await choose(page, pair);
@@ -150,7 +152,7 @@ browserTest("every pair that is offered works, and each side has its own time", 
   await choose(page, "Last hour");
   await settle(page);
   expect([paramOf(page, "ato"), paramOf(page, "bfrom")]).toEqual([
-    String(NOW_UNIX_MS - 86_400_000),
+    String(endMs - 86_400_000),
     "now-1h",
   ]);
 });

@@ -50,6 +50,7 @@ browserTest("the changed service stays first while all others decline in the eve
   expect(await page.innerText(".page-head")).toMatch(/Most services use \d+% less/u);
   expect(await page.locator("tr:has(.column-event a) .column-name a").allInnerTexts()).toEqual([
     "checkout",
+    "storefront",
     "search",
     "notifications",
   ]);

@@ -151,10 +151,7 @@ browserTest("every pair that is offered works, and each side has its own time", 
   await page.getByTitle("Time range of B").click();
   await choose(page, "Last hour");
   await settle(page);
-  expect([paramOf(page, "ato"), paramOf(page, "bfrom")]).toEqual([
-    String(endMs - 86_400_000),
-    "now-1h",
-  ]);
+  expect([paramOf(page, "ato"), paramOf(page, "bfrom")]).toEqual([String(endMs - 86_400_000), "now-1h"]);
 });
 
 browserTest("a service with one release is compared with the period before a fixed range", async (ui) => {

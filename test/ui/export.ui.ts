@@ -47,7 +47,7 @@ browserTest("all exports of a selection have the same total, whatever the node l
 
 browserTest("the other views export their tables and profiles", async (ui) => {
   const page = await ui.open("");
-  expect(String(await exported(page, "CSV"))).toMatch(/^service,level.*\r\ncheckout,\d/u);
+  expect(String(await exported(page, "CSV"))).toMatch(/^service,level.*\r\npayments,\d.*\r\ncheckout,\d/u);
 
   await choose(page, /2.14.0 needs/u);
   expect(String(await exported(page, "CSV"))).toMatch(

@@ -42,7 +42,7 @@ browserTest("a regression has one number in every view", async (ui) => {
 browserTest("one click leads from the start page to the responsible line, also on a phone", async (ui) => {
   const page = await ui.open("", { size: "phone" });
   await choose(page, "rule.go:132");
-  const line = page.getByRole("region", { name: "Lines" }).getByRole("row", { name: /rule\.go:132/u });
+  const line = page.getByRole("group", { name: "Lines" }).getByRole("row", { name: /rule\.go:132/u });
   expect(await line.innerText()).toContain("regexp.MustCompile");
   const { y, height } = (await line.boundingBox())!;
   expect(y + height).toBeLessThan(page.viewportSize()!.height);

@@ -60,7 +60,7 @@ export function Lines({ selection, functionName, line, version, isSecondary }: L
                 {selection.filter && " that passes the filters"}.
               </p>
             </div>
-            <div class="lines-body" tabIndex={0} role="region" aria-label="Lines">
+            <div class="lines-body" tabIndex={0} role="group" aria-label="Lines">
               {files.map((file, index) => (
                 <FileListing
                   key={JSON.stringify([name, shown.version, file.file])}

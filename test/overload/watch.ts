@@ -113,7 +113,8 @@ export class WatchedServer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#server[Symbol.asyncDispose]();
+    // An attack may leave a request unfinished, which delays a clean stop by 30 seconds.
+    await this.#server.kill("SIGKILL");
   }
 
   /**

@@ -92,7 +92,7 @@ browserTest("two pods are compared with two clicks, within the filters and the w
     `service?service=checkout&q=version="2.14.0"&window=${from / 1000}-${to / 1000}`,
   );
   const buttons = page.getByRole("button", { name: /^Compare pod /u });
-  const pods = await buttons.evaluateAll((all) => all.map(({ title }) => title.split(" ")[2]));
+  const pods = await buttons.evaluateAll((all) => all.map((one) => one.getAttribute("title")?.split(" ")[2]));
   await buttons.nth(0).click();
   expect(await accessibilityFindings(page)).toEqual([]);
   expect(

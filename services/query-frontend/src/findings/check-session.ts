@@ -119,7 +119,7 @@ export class CheckSession {
     }
     if (review.due.some((due) => this.hasFailed(due)))
       this.#call.warnings.add(
-        "some checks for regressions failed, so findings may be missing; see the query frontend's log",
+        "some checks for regressions failed, so findings may be missing; try again later",
       );
     return review;
   }

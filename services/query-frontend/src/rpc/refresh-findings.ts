@@ -52,9 +52,7 @@ async function refresh(
   if (usage.reports.length === 0) return { completed: 0, pending: 0, failed: 0 };
   const session = await CheckSession.open(frontend, [], call);
   if (!session.isStored)
-    throw new UnavailableError(
-      "the stored findings cannot be read from the bucket; see the query frontend's log",
-    );
+    throw new UnavailableError("the stored findings cannot be read from the bucket; try again later");
   const task = { usage, options: { ...options, scanIntervalMs: SCAN_INTERVAL_MS }, format: undefined };
   const review = await session.complete(task, await session.review(task), { timeMs, retriesFailed: false });
   await session.save(review.regressions);

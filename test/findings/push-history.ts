@@ -4,7 +4,7 @@ import type { Tenant } from "../deletion/deletion-client.ts";
 
 export const MINUTE_MS = 60_000;
 
-/** What one pod does in one minute. */
+/** Describes one minute of one pod. */
 export interface PodMinute {
   readonly version?: string;
   /** The milliseconds of CPU time, or the kilobytes of heap, of each `;`-separated stack. */

@@ -14,7 +14,7 @@ export interface Upload {
   readonly bodyBase64: string;
 }
 
-/** What a process used during the recorded time, according to the kernel. */
+/** Holds the kernel's account of a process's usage during the recorded time. */
 export interface Usage {
   readonly cpuMs: number;
   readonly requestCount: number;

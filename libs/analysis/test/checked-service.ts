@@ -15,7 +15,7 @@ import { measureUsage } from "../src/usage/usage.ts";
 import { CellBuilder } from "./cell-builder.ts";
 import { CPU, MINUTE_MS } from "./simulated-service.ts";
 
-/** What one pod does in one minute. `costs` holds the value of each function. */
+/** Describes one minute of one pod. `costs` holds the value of each function. */
 export interface PodMinute {
   readonly version?: string;
   readonly costs: Readonly<Record<string, number>>;

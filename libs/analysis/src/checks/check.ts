@@ -71,7 +71,7 @@ export interface Regression extends Topic {
   readonly lastSeenMs: number;
 }
 
-/** What is kept between two plans. */
+/** These records are kept from one plan to the next. */
 export type CheckRecord = FinishedComparison | Scan | Regression;
 
 export interface Subject {

@@ -6,7 +6,7 @@ import type { Side, Subject } from "./check.ts";
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 
-/** What the totals tell about one service and profile type. */
+/** Describes one service and profile type, using only its totals. */
 export interface ServiceHistory extends Subject, Versions {
   readonly usage: Usage;
   /** The level in each step of the grid, or NaN. */

@@ -13,7 +13,7 @@ export interface StepSums {
   readonly functions: readonly { readonly name: string; readonly sums: Float64Array }[];
 }
 
-/** What it takes to turn sums into levels. */
+/** Holds the inputs for turning sums into levels. */
 export interface HistoryTimes {
   readonly grid: TimeGrid;
   /** The half-open range that was read. It may cover only a part of the first and last step. */

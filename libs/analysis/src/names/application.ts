@@ -12,7 +12,7 @@
  */
 import { childLinks, nodeTotals, type WeightedCallTree } from "../weighted-call-tree.ts";
 
-/** What the score needs to know about a function. */
+/** Describes a function for the score. */
 export interface Member {
   /** Empty if the function cannot be own code. */
   readonly organization: string;

@@ -2,7 +2,7 @@
 import type { FunctionName } from "./function-name.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
 
-/** What a prefix says: `only` for a plain one, `own` after a `+`, and `foreign` after a `-`. */
+/** A plain prefix means `only`, one after `+` means `own`, and one after `-` means `foreign`. */
 export type Mark = "only" | "own" | "foreign";
 
 const MAX_COMMON_PREFIXES = 20;

@@ -72,8 +72,7 @@ describe("the demo", () => {
 
   it.each([
     { service: "storefront", version: "12.4.0", verdict: "uniform" },
-    // Its rollout is gradual, so the two versions do different amounts of work.
-    { service: "cart", version: "3.1.0", verdict: expect.stringMatching(/^(?:unchanged|uniform)$/u) },
+    { service: "cart", version: "3.1.0", verdict: "unchanged" },
     { service: "payments", version: "5.5.0", verdict: "unchanged" },
   ])("does not blame $service $version for its CPU time", async ({ service, version, verdict }) => {
     const changes = await changesOf(service);

@@ -98,7 +98,8 @@ describe("the sides of a release", () => {
     ["the same time for a canary", canary(SLOW), 130, "1: 100-130, 2: 100-130"],
     ["the same time for a withdrawn canary", canary(SLOW, 115), 300, "1: 100-115, 2: 100-115"],
     ["the same time for a slow rollout", rollout(15), 300, "1: 100-145, 2: 100-145"],
-    ["before and after a quick rollout", rollout(4), 300, "1: 40-100, 2: 100-160"],
+    ["before and after a quick rollout", rollout(4), 300, "1: 40-100, 2: 112-172"],
+    ["from the start of a rollout that has just ended", rollout(2), 112, "1: 40-100, 2: 100-112"],
     [
       "cut short by another change",
       phases([0, "1", USUAL], [100, "2", USUAL], [132, "2", SLOW]),

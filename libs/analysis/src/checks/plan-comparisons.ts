@@ -29,6 +29,8 @@ const SIDE_MS = HOUR_MS;
 const GAUGE_SIDE_MS = 4 * HOUR_MS;
 /** If a finished rollout took less than this, the times before and after it have more profiles. */
 const BRIEF_OVERLAP_MS = 30 * MINUTE_MS;
+/** A rollout that took no longer than this is treated as instant. */
+const MAX_INSTANT_MS = 2 * MINUTE_MS;
 
 /**
  * Plans the comparison of a release with its predecessor.
@@ -52,22 +54,27 @@ export function planRelease(
   const breaksMs = [...cutsOf(baseline.version), ...cutsOf(run.version).filter(({ isRise }) => isRise)].map(
     ({ timeMs }) => timeMs,
   );
-  const sequential = beforeAndAfter(history, {
-    before: {
-      version: baseline.version,
-      start: earliestMs(history, baseline),
-      end: Math.min(baseline.endMs, run.startMs),
-    },
-    after: { version: run.version, start: run.startMs, end: run.endMs },
-    isOver: !run.isCurrent,
-    breaksMs,
-  });
+  const comparedFrom = (start: number) =>
+    beforeAndAfter(history, {
+      before: {
+        version: baseline.version,
+        start: earliestMs(history, baseline),
+        end: Math.min(baseline.endMs, run.startMs),
+      },
+      after: { version: run.version, start, end: run.endMs },
+      isOver: !run.isCurrent,
+      breaksMs,
+    });
+  const isReplaced = !baseline.isCurrent && baseline.endMs < run.endMs;
+  // During a rollout, the new version runs on few instances, which would look like less traffic.
+  const isGradual = isReplaced && !history.isGauge && baseline.endMs - run.startMs > MAX_INSTANT_MS;
+  const settled = isGradual ? comparedFrom(baseline.endMs) : undefined;
+  const sequential = settled && "a" in settled ? settled : comparedFrom(run.startMs);
   const together = {
     start: run.startMs,
     end: Math.min(run.startMs + SIDE_MS, run.endMs, baseline.endMs, history.endMs),
   };
   const overlapMs = recordedMs(history, [run.usage, baseline.usage], together);
-  const isReplaced = !baseline.isCurrent && baseline.endMs < run.endMs;
   const isBrief = isReplaced && overlapMs < BRIEF_OVERLAP_MS && "a" in sequential;
   // A young heap says little when it is set against an old one at the same time.
   if (history.isGauge || overlapMs < MIN_SIDE_MS || isBrief)

@@ -3956,8 +3956,8 @@ components:
           description: True for a spike, for a lasting change that was undone, and for the return that undid it.
         finding:
           $ref: "#/components/schemas/hearth.v1.Finding"
-          description: What changed in the code. If the verdict is "slower", "faster" or "leak", its `change`
-            is the event's headline number. Unset for spikes, and until the event has been checked.
+          description: Explains the change. If the verdict is "slower", "faster" or "leak", its `change` is
+            the event's headline number. Unset for spikes, and until the event has been checked.
         coincidingRelease:
           $ref: "#/components/schemas/hearth.v1.Release"
           description: A release that arrived at about the same time, but is not known to be responsible.
@@ -4234,7 +4234,7 @@ components:
           description: Whether both sides ran at the same time, as during a canary.
         a:
           $ref: "#/components/schemas/hearth.v1.ComparedSelection"
-          description: What was compared. Given these selections, `CompareProfiles` returns the same numbers.
+          description: The two sides. Given these selections, `CompareProfiles` returns the same numbers.
         b:
           $ref: "#/components/schemas/hearth.v1.ComparedSelection"
     hearth.v1.FunctionHistory:
@@ -4919,8 +4919,8 @@ components:
           description: The guess, as up to 20 prefixes that the setting accepts. Empty if `rule` is "prefixes".
         rule:
           type: string
-          description: 'What decided: "prefixes", "files" (their paths) or "position" (in the stacks).
-            Prefixes that start with `+` or `-` correct the result of each rule.'
+          description: 'The rule that decided: "prefixes", "files" (their paths) or "position" (in the
+            stacks). Prefixes that start with `+` or `-` correct the result of each rule.'
     hearth.v1.OwnerTotals:
       type: object
       properties:

@@ -80,6 +80,7 @@ describe("a real Alertmanager", () => {
           timeoutMs: TIMEOUT_MS,
           what: () => `${what}\n${server.logs}`,
         });
+      // Alertmanager decides by the real time whether an alert has ended.
       const nowMs = Date.now();
       const push = (service: string, version: string, [fromMinute, toMinute]: [number, number]) =>
         pushHistory(client(), {

@@ -47,7 +47,7 @@ export const COMPOSITION_ROOT = "standalone";
 export const SERVER_OF_THE_UI = "console";
 
 /**
- * What a feature would need, and the composition root therefore may not import: a web framework, or
+ * The composition root may not import what only a feature would need: a web framework, or
  * a library that computes with profiles. The root only hands `placement` to the services.
  */
 export const FEATURE_IMPORTS: readonly string[] = [

@@ -29,7 +29,7 @@ export interface ReadOptions extends FormatHints {
 
 export interface UploadFacts {
   readonly sampleRateHz?: number | undefined;
-  /** What the values measure, as returned by `splitKindSuffix`, if the file does not say. */
+  /** The kind of the values, as returned by `splitKindSuffix`, if the file does not say. */
   readonly suffix?: string | undefined;
   /** Returns the Java agent's `labels` part, decompressed. It is not called for pprof. */
   readonly agentLabels?: () => Uint8Array | undefined;

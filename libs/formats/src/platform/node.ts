@@ -1,4 +1,4 @@
-// What Node.js does faster than browsers, or what only Node.js can do. When this package is bundled
+// These functions are faster in Node.js than in browsers, or exist only there. In a bundle
 // for browsers, the `browser` field of its package.json replaces this file with `browser.ts`.
 import { brotliDecompressSync, constants, inflateRawSync } from "node:zlib";
 

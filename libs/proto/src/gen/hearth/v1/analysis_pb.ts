@@ -369,8 +369,8 @@ export type OwnCode = Message<"hearth.v1.OwnCode"> & {
   inferredPrefixes: string[];
 
   /**
-   * What decided: "prefixes", "files" (their paths) or "position" (in the stacks). Prefixes that
-   * start with `+` or `-` correct the result of each rule.
+   * The rule that decided: "prefixes", "files" (their paths) or "position" (in the stacks).
+   * Prefixes that start with `+` or `-` correct the result of each rule.
    *
    * @generated from field: string rule = 3;
    */
@@ -1187,7 +1187,7 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
   isOver: boolean;
 
   /**
-   * What changed in the code. If the verdict is "slower", "faster" or "leak", its `change` is the
+   * Explains the change. If the verdict is "slower", "faster" or "leak", its `change` is the
    * event's headline number. Unset for spikes, and until the event has been checked.
    *
    * @generated from field: hearth.v1.Finding finding = 8;

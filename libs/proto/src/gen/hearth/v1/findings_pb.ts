@@ -105,7 +105,7 @@ export type Finding = Message<"hearth.v1.Finding"> & {
   isSideBySide: boolean;
 
   /**
-   * What was compared. Given these selections, `CompareProfiles` returns the same numbers.
+   * The two sides. Given these selections, `CompareProfiles` returns the same numbers.
    *
    * @generated from field: hearth.v1.ComparedSelection a = 12;
    */

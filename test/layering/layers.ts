@@ -18,7 +18,7 @@ export const LAYERS = {
     "symbols",
     "tree",
   ],
-  process: ["config", "object-store", "raft", "rpc", "server", "telemetry", "tenancy", "worker-pool"],
+  process: ["auth", "config", "object-store", "raft", "rpc", "server", "telemetry", "tenancy", "worker-pool"],
   shared: ["debug-info", "raft-node", "tenant-config"],
   test: ["testing"],
 } as const satisfies Record<string, readonly string[]>;

@@ -7,6 +7,7 @@ export { formatDuration, parseDuration } from "./duration.ts";
 export { loadSettings, SettingsError, sourceSettings, type LoadInput, type LoadOutcome } from "./load.ts";
 export { modulesText } from "./modules.ts";
 export { settingsReference } from "./reference.ts";
+export { type FileSource, ReloadingFile } from "./reloading-file.ts";
 export { changedSettings, renderSettings, settingsObject, type RenderMode } from "./render.ts";
 export {
   defaultsOf,

@@ -37,7 +37,8 @@ export {
   implementOnDemand,
   methodPath,
   mountServices,
-  unimplementedServices,
+  type AuditedMethod,
+  type ServiceRoles,
   type JsonToBinary,
   type ServiceRegistration,
 } from "./service-registration.ts";

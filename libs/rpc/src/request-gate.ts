@@ -1,4 +1,4 @@
-import type { DescMethod, DescService } from "@bufbuild/protobuf";
+import type { DescService } from "@bufbuild/protobuf";
 import { Code, ConnectError, type HandlerContext } from "@connectrpc/connect";
 import { invariant } from "@hearth/errors";
 import type { Caller } from "@hearth/tenancy";
@@ -6,8 +6,11 @@ import type { Caller } from "@hearth/tenancy";
 import { callerKey, tenantsKey } from "./call-context.ts";
 import { toConnectError } from "./error-mapping.ts";
 
-/** Throws if `caller` may not call `method`. */
-export type AdmitCall = (caller: Caller, method: DescMethod) => void;
+/**
+ * Throws if `caller` may not make a call. Returns "open" if anybody may make it, even a caller who
+ * cannot prove a tenant.
+ */
+export type AdmitCall = (caller: Caller, context: HandlerContext) => "open" | "admitted";
 
 /** The RPC services that can be called without a tenant ID. */
 const WITHOUT_TENANT: ReadonlySet<string> = new Set([
@@ -36,8 +39,8 @@ export function requestGate(admit: AdmitCall | undefined): (context: HandlerCont
     const caller = context.values.get(callerKey);
     invariant(caller !== undefined, "the server has identified the caller");
     try {
-      admit(caller, context.method);
-      if (needsTenant(context.service)) context.values.set(tenantsKey, caller.requireTenants());
+      if (admit(caller, context) === "open" || !needsTenant(context.service)) return;
+      context.values.set(tenantsKey, caller.requireTenants());
     } catch (error) {
       throw toConnectError(error);
     }

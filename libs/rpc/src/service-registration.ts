@@ -1,5 +1,6 @@
-import type { DescMethod, DescService } from "@bufbuild/protobuf";
+import type { DescMethod, DescService, MessageShape } from "@bufbuild/protobuf";
 import type { ConnectRouter, HandlerContext, ServiceImpl } from "@connectrpc/connect";
+import type { RequiredRole } from "@hearth/tenancy";
 
 import { jsonOptions } from "./codec-options.ts";
 
@@ -35,6 +36,25 @@ export interface ServiceRegistration {
    * silently ignoring a misspelled field would do harm.
    */
   readonly refusesUnknownFields?: boolean | undefined;
+  /** A port for clients refuses to serve a service without roles, such as an internal one. */
+  readonly roles?: ServiceRoles | undefined;
+}
+
+/** The role that a client needs for all methods of a service, or for each of them. */
+export type ServiceRoles<S extends DescService = DescService> =
+  | RequiredRole
+  | { readonly [Name in keyof S["method"]]: RequiredRole | AuditedMethod<S["method"][Name]> };
+
+export interface AuditedMethod<Method extends Pick<DescMethod, "input"> = DescMethod> {
+  readonly role: RequiredRole;
+  /** Names the thing that a request is aimed at, for the audit log. */
+  target(request: MessageShape<Method["input"]>): string;
+}
+
+export interface ServiceOptions<S extends DescService> extends Partial<
+  Pick<ServiceRegistration, "readMaxBytes" | "jsonToBinary" | "decompressesZstd">
+> {
+  readonly roles?: ServiceRoles<S>;
 }
 
 /**
@@ -55,7 +75,7 @@ export type JsonToBinary = (
 export function implement<S extends DescService>(
   service: S,
   implementation: Partial<ServiceImpl<S>>,
-  options: { readMaxBytes?: number; jsonToBinary?: JsonToBinary; decompressesZstd?: boolean } = {},
+  options: ServiceOptions<NoInfer<S>> = {},
 ): ServiceRegistration {
   return {
     service,
@@ -63,6 +83,7 @@ export function implement<S extends DescService>(
     readMaxBytes: options.readMaxBytes,
     jsonToBinary: options.jsonToBinary,
     decompressesZstd: options.decompressesZstd,
+    roles: options.roles,
   };
 }
 
@@ -73,7 +94,7 @@ export function implement<S extends DescService>(
 export function implementOnDemand<S extends DescService>(
   service: S,
   load: () => Promise<ServiceImpl<S>>,
-  options: Parameters<typeof implement>[2] = {},
+  options: ServiceOptions<NoInfer<S>> = {},
 ): ServiceRegistration {
   type Handlers = Record<string, (request: unknown, context: HandlerContext) => unknown>;
   let loaded: Promise<unknown> | undefined;
@@ -85,14 +106,6 @@ export function implementOnDemand<S extends DescService>(
     };
   }
   return implement(service, handlers as Partial<ServiceImpl<S>>, options);
-}
-
-/**
- * Registers services that Hearth does not support, so that clients get `unimplemented` instead of a
- * 404.
- */
-export function unimplementedServices(services: readonly DescService[]): ServiceRegistration[] {
-  return services.map((service) => implement(service, {}));
 }
 
 /**

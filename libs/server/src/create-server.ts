@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 import { createServer as createTlsServer, type Server as TlsServer, type TlsOptions } from "node:tls";
 
+import type { Auth } from "@hearth/auth";
 import { invariant } from "@hearth/errors";
 import { acceptAnyUtf8, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
@@ -12,6 +13,8 @@ import { fastify, type FastifyInstance } from "fastify";
 
 import { countPlainResponses } from "./limits/bounded-responses.ts";
 import { browserGuard } from "./access/browser-guard.ts";
+import { admitByRole, auditInterceptor, callRoles, declaredCalls } from "./access/call-roles.ts";
+import { type DeclaredRoute, guardRoutes } from "./access/route-roles.ts";
 import { identifyCaller } from "./access/callers.ts";
 import { limitByOpenFiles, reportConnectionLimit } from "./connections/connection-limit.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./connections/dual-protocol-server.ts";
@@ -108,6 +111,8 @@ export interface ServerDeps {
    * count calls as RPCs and do not use compression.
    */
   readonly callers?: CallerSettings;
+  /** Checks credentials and roles on a client-facing listener. It overrides `operator.access`. */
+  readonly auth?: Auth | undefined;
   /** The functions for operators on a client-facing listener, and who may change things there. */
   readonly operator?: OperatorFunctions | undefined;
   /** Learns how requests end, including those that are refused before they reach a handler. */
@@ -156,20 +161,32 @@ export class HearthServer implements AsyncDisposable {
     this.#server = new DualProtocolServer({ ...settings.limits, maxConnections });
     reportConnectionLimit(this.#server, maxConnections, deps);
     const { services: operatorServices, access } = deps.operator ?? NO_OPERATOR;
+    const services = [
+      ...deps.services,
+      ...operatorServices,
+      healthService(deps.health, this.#closing.signal),
+    ];
+    const roles = callRoles(deps.callers ? services : []);
+    const declared = declaredCalls(roles);
+    const { auth } = deps;
     const rpc = rpcOptions(settings, {
       ...deps,
-      services: [...deps.services, ...operatorServices, healthService(deps.health, this.#closing.signal)],
-      admit: deps.callers && admitCalls(operatorServices, access),
+      services,
+      admit: auth ? admitByRole(auth, roles) : deps.callers && admitCalls(operatorServices, access),
+      audit: auth && auditInterceptor(auth, roles),
     });
     const counting = deps.callers && { metrics: deps.metrics, clock: deps.clock };
     let requestCount = 0;
     const nextRequestId = (): string => String(++requestCount);
     const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
-    const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc });
+    const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc, auth, declared });
     const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0);
     const responses =
       deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportCutResponses(deps));
-    const callers = deps.callers ?? { multitenancyEnabled: false };
+    const callers = {
+      multitenancyEnabled: deps.callers?.multitenancyEnabled ?? false,
+      identify: auth?.identify,
+    };
     this.#app = createApp(
       this.#server,
       { ...settings, callers },
@@ -188,7 +205,7 @@ export class HearthServer implements AsyncDisposable {
         return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
       },
     );
-    addRoutes(this.#app, settings, { ...deps, rpc, counting });
+    addRoutes(this.#app, settings, { ...deps, rpc, counting, declared });
     this.#tls = settings.tls && tlsInFrontOf(this.#server, settings.tls);
   }
 
@@ -307,10 +324,12 @@ function addRoutes(
   {
     rpc,
     counting,
+    declared,
     ...deps
   }: ServerDeps & {
     readonly rpc: RpcRoutesOptions;
     readonly counting: RequestCounting | undefined;
+    readonly declared: DeclaredRoute[];
   },
 ): void {
   app.addHook("onRequest", (request, _, done) => {
@@ -325,13 +344,14 @@ function addRoutes(
     async (scope) => {
       await scope.register(rpcRoutes(rpc));
       await scope.register(async (plain) => {
+        if (deps.callers) guardRoutes(plain, deps.auth, declared);
         traceRequests(plain);
         countPlainResponses(plain);
         compressPlainAnswers(plain);
         for (const addTo of deps.routes) await addTo(plain);
         await plain.register(async (guarded) => {
           const { routes, access } = deps.operator ?? NO_OPERATOR;
-          guardOperatorRoutes(guarded, access);
+          if (!deps.auth) guardOperatorRoutes(guarded, access);
           for (const addTo of routes) await addTo(guarded);
         });
       });

@@ -1,4 +1,5 @@
 export { incomingRequestKey } from "./limits/bounded-requests.ts";
+export { type DeclaredRoute, needs } from "./access/route-roles.ts";
 export { callerOf, identifyCaller } from "./access/callers.ts";
 export {
   createServer,
@@ -15,7 +16,7 @@ export { listenProblem, type ListenPlace } from "./connections/listen-problem.ts
 export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./connections/mutual-tls.ts";
 export type { RequestFailure } from "./observation/connect-failure.ts";
 export { noteFailure, type RequestObserver } from "./observation/observed-requests.ts";
-export type { OperatorAccess } from "./access/operator-access.ts";
+export { onlyReads, type OperatorAccess } from "./access/operator-access.ts";
 export { operationsRoutes, type ConfigPages, type OperationsDeps } from "./operations/operations-routes.ts";
 export { HttpRefusal, plainErrorHandler, sendPlainError } from "./routing/plain-errors.ts";
 export { readBody } from "./limits/read-body.ts";

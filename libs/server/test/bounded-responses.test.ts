@@ -8,6 +8,7 @@ import { answerFormKey, implement } from "@hearth/rpc";
 import { describe, expect, it } from "@jest/globals";
 
 import { countResponse, ResponseMemory } from "../src/limits/response-memory.ts";
+import { needs } from "../src/index.ts";
 import { startServer, type StartOptions } from "./support/start-server.ts";
 
 const KIB = 1024;
@@ -26,7 +27,7 @@ function start(settings: StartOptions["settings"] & {}) {
   return startServer({
     settings,
     services: [querier],
-    routes: [(app) => void app.post("/plain", () => LARGE)],
+    routes: [(app) => void app.post("/plain", needs("none"), () => LARGE)],
   });
 }
 

@@ -9,6 +9,7 @@ import { PusherService } from "@hearth/proto/push/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement } from "@hearth/rpc";
 
+import { needs } from "../src/index.ts";
 import { type RunningServer, startServer } from "./support/start-server.ts";
 
 const start = (): Promise<RunningServer> =>
@@ -21,8 +22,8 @@ const start = (): Promise<RunningServer> =>
     ],
     routes: [
       (app) => {
-        app.post("/ingest", () => "stored");
-        app.get("/page", () => "page");
+        app.post("/ingest", needs("none"), () => "stored");
+        app.get("/page", needs("none"), () => "page");
       },
     ],
   });

@@ -5,6 +5,7 @@ import { implement } from "@hearth/rpc";
 import { describe, expect, it } from "@jest/globals";
 
 import type { OperatorAccess } from "../src/index.ts";
+import { needs } from "../src/index.ts";
 import { startServer } from "./support/start-server.ts";
 
 const SERVICE = "/hearth.deletion.v1.ProfileDeletionService";
@@ -24,7 +25,13 @@ async function send(call: Call, headers: OutgoingHttpHeaders, access = LOCAL_ONL
   await using server = await startServer({
     operator: {
       services: [implement(ProfileDeletionService, { deleteTenant: handle, listDeletions: handle })],
-      routes: [(app) => void app.get("/nodes", handle).post("/nodes", handle).delete("/nodes", handle)],
+      routes: [
+        (app) =>
+          void app
+            .get("/nodes", needs("none"), handle)
+            .post("/nodes", needs("none"), handle)
+            .delete("/nodes", needs("none"), handle),
+      ],
       access,
     },
   });

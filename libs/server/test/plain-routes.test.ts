@@ -5,16 +5,18 @@ import { describe, expect, it } from "@jest/globals";
 
 import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
 
-import { type Routes, sendPlainError } from "../src/index.ts";
+import { needs, type Routes, sendPlainError } from "../src/index.ts";
 import { acceptsEncoding } from "../src/routing/response-gzip.ts";
 import { routeLabel } from "../src/observation/http-metrics.ts";
 import { startServer } from "./support/start-server.ts";
 
 const routes: Routes = (app) => {
-  app.get("/bad", () => Promise.reject(new InvalidArgumentError("bad query: name=x")));
-  app.get("/later", () => Promise.reject(new UnavailableError("not now", { retryAfterMs: 3000 })));
-  app.get("/defect", () => Promise.reject(new TypeError("secret detail")));
-  app.get("/too-large", (_, reply) =>
+  app.get("/bad", needs("none"), () => Promise.reject(new InvalidArgumentError("bad query: name=x")));
+  app.get("/later", needs("none"), () =>
+    Promise.reject(new UnavailableError("not now", { retryAfterMs: 3000 })),
+  );
+  app.get("/defect", needs("none"), () => Promise.reject(new TypeError("secret detail")));
+  app.get("/too-large", needs("none"), (_, reply) =>
     sendPlainError(reply, { status: 413, code: Code.ResourceExhausted, message: "too large" }),
   );
   app.addContentTypeParser(
@@ -22,7 +24,7 @@ const routes: Routes = (app) => {
     { parseAs: "string" },
     app.getDefaultJsonParser("error", "error"),
   );
-  app.post("/echo/:name", (request) => request.body);
+  app.post("/echo/:name", needs("none"), (request) => request.body);
 };
 
 describe("errors of plain routes", () => {
@@ -80,7 +82,7 @@ describe("errors of plain routes", () => {
 describe("HTTP/2 bodies without a content-type", () => {
   const readsText: Routes = (app) => {
     app.addContentTypeParser("*", { parseAs: "string" }, (_, body, done) => done(null, body));
-    app.post("/text", (request) => `read ${String(request.body)}`);
+    app.post("/text", needs("none"), (request) => `read ${String(request.body)}`);
   };
 
   it.each([

@@ -6,7 +6,7 @@ import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import { PusherService } from "@hearth/proto/push/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
-import { implement, tenantsKey, unimplementedServices } from "@hearth/rpc";
+import { implement, tenantsKey } from "@hearth/rpc";
 
 import { type RunningServer, startServer, type StartOptions } from "./support/start-server.ts";
 
@@ -25,7 +25,7 @@ const services = [
     },
   }),
   implement(PusherService, { push: () => ({}) }, { readMaxBytes: 4096 }),
-  ...unimplementedServices([VCSService]),
+  implement(VCSService, {}),
 ];
 
 const LABEL_NAMES = "/querier.v1.QuerierService/LabelNames";

@@ -10,6 +10,7 @@ import { PusherService } from "@hearth/proto/push/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement } from "@hearth/rpc";
 
+import { needs } from "../src/index.ts";
 import { type RunningServer, startServer } from "./support/start-server.ts";
 
 const start = (pathPrefix: string): Promise<RunningServer> =>
@@ -21,7 +22,7 @@ const start = (pathPrefix: string): Promise<RunningServer> =>
     ],
     routes: [
       (app) => {
-        app.post("/ingest", (request) => request.query);
+        app.post("/ingest", needs("none"), (request) => request.query);
       },
     ],
   });

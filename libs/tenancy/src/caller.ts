@@ -2,12 +2,16 @@ import type { IncomingHttpHeaders } from "node:http";
 
 import { UnauthenticatedError } from "@hearth/errors";
 
+import { CLUSTER_ROLES, covers, type Identity, type RequiredRole } from "./identity.ts";
 import { isDirectAndLocal } from "./local-request.ts";
+import type { Refusal } from "./refusal.ts";
 import { checkTenantId, DEFAULT_TENANT, noTenant, parseTenants, TENANT_HEADER } from "./tenant-id.ts";
 
 export interface CallerSettings {
   /** If this is false, every caller is {@link DEFAULT_TENANT}, whatever its headers say. */
   readonly multitenancyEnabled: boolean;
+  /** Checks a request's credentials. Without it, every caller has every role. */
+  readonly identify?: ((headers: IncomingHttpHeaders) => Identity) | undefined;
 }
 
 /** The parts of a request that identify its caller. */
@@ -22,11 +26,19 @@ export interface CallingRequest {
  * probes and operator pages need no tenant.
  */
 export class Caller {
-  /** The caller's tenants, sorted and distinct. The list is empty if it names no valid tenant. */
-  readonly tenants: readonly string[] = [];
+  /**
+   * The caller's tenants, sorted and distinct. The list is empty if the caller names no valid
+   * tenant, or one in which it has no role, so that strangers leave no trace under a tenant's name.
+   */
+  readonly tenants: readonly string[];
   /** Says what is wrong with the tenants that the caller named, if it named any. */
   readonly problem: UnauthenticatedError | undefined;
-  readonly #request: CallingRequest;
+  /** Undefined if authentication is off, or if the caller is one of Hearth's own services. */
+  readonly identity: Identity | undefined;
+  readonly request: CallingRequest;
+  readonly #settings: CallerSettings;
+  /** The tenants in which the caller needs a role. Without multi-tenancy, there are none. */
+  readonly #named: readonly string[] = [];
 
   /**
    * Creates the caller on whose behalf one of Hearth's own services works. It is never local.
@@ -39,21 +51,48 @@ export class Caller {
     return new Caller({ headers, remoteAddress: undefined }, { multitenancyEnabled: true });
   }
 
-  constructor(request: CallingRequest, { multitenancyEnabled }: CallerSettings) {
-    this.#request = request;
-    const header = request.headers[TENANT_HEADER];
+  constructor(request: CallingRequest, settings: CallerSettings) {
+    this.request = request;
+    this.#settings = settings;
+    this.identity = settings.identify?.(request.headers);
     try {
-      if (!multitenancyEnabled) this.tenants = [DEFAULT_TENANT];
-      else if (header !== undefined) this.tenants = parseTenants(String(header));
+      if (settings.multitenancyEnabled) this.#named = namedTenants(request.headers, this.identity);
     } catch (error) {
       if (!(error instanceof UnauthenticatedError)) throw error;
       this.problem = error;
     }
+    if (this.identity && !isMember(this.identity, this.#named)) this.tenants = [];
+    else this.tenants = settings.multitenancyEnabled ? this.#named : [DEFAULT_TENANT];
   }
 
   /** Whether the caller is on this machine and did not come through a proxy. */
   get isLocal(): boolean {
-    return isDirectAndLocal(this.#request.remoteAddress, this.#request.headers);
+    return isDirectAndLocal(this.request.remoteAddress, this.request.headers);
+  }
+
+  /** Returns whether the caller has `role` in every tenant that it names. */
+  may(role: RequiredRole): boolean {
+    return this.refusalFor(role) === undefined;
+  }
+
+  /** Returns why the caller must be refused where `role` is required, or undefined to admit it. */
+  refusalFor(role: RequiredRole): Refusal | undefined {
+    const { identity } = this;
+    if (identity === undefined || role === "none") return undefined;
+    if (identity.problem) return { reason: identity.problem, role, identity };
+    const grants = identity.grants.filter(({ roles }) => roles.has(role));
+    const named = CLUSTER_ROLES.includes(role) ? [] : this.#named;
+    const tenant = named.find((id) => !grants.some((grant) => covers(grant, id)));
+    if (grants.length > 0 && tenant === undefined) return undefined;
+    if (identity.type === "anonymous") return { reason: "no_credentials", role, identity };
+    if (grants.length === 0 || tenant === undefined) return { reason: "missing_role", role, identity };
+    return { reason: isMember(identity, [tenant]) ? "missing_role" : "wrong_tenant", role, identity, tenant };
+  }
+
+  /** Checks the same credentials for the same tenants again, since they may have been revoked. */
+  identifyAgain(): Caller {
+    const named = this.#named.length > 0 && { [TENANT_HEADER]: this.#named.join("|") };
+    return new Caller({ ...this.request, headers: { ...this.request.headers, ...named } }, this.#settings);
   }
 
   /**
@@ -65,4 +104,20 @@ export class Caller {
     if (this.tenants.length === 0) throw this.problem ?? noTenant();
     return this.tenants;
   }
+}
+
+/** An identity that has only one tenant doesn't need to name it. */
+function namedTenants(headers: IncomingHttpHeaders, identity: Identity | undefined): readonly string[] {
+  const header = headers[TENANT_HEADER];
+  if (header !== undefined) return parseTenants(String(header));
+  const ids = new Set<string>();
+  for (const { tenants } of identity?.grants ?? []) {
+    if (tenants === "all" || tenants.size > 1) return [];
+    for (const id of tenants) ids.add(id);
+  }
+  return ids.size === 1 ? [...ids] : [];
+}
+
+function isMember({ grants }: Identity, tenants: readonly string[]): boolean {
+  return grants.length > 0 && tenants.every((tenant) => grants.some((grant) => covers(grant, tenant)));
 }

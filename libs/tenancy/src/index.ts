@@ -1,4 +1,16 @@
 export { Caller, type CallerSettings, type CallingRequest } from "./caller.ts";
+export {
+  CLUSTER_ROLES,
+  type CredentialsProblem,
+  type Grant,
+  grantedTenants,
+  type Identity,
+  identityName,
+  type RequiredRole,
+  type Role,
+  ROLES,
+} from "./identity.ts";
+export { type Refusal, refusalError, type RefusalReason } from "./refusal.ts";
 export { onlyTenant, shareOf, tenantOfPush } from "./tenant-list.ts";
 export { checkTenantId, DEFAULT_TENANT, TENANT_HEADER } from "./tenant-id.ts";
 export { authorityOf, hostName, isLoopback } from "./local-request.ts";

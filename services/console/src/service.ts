@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { ServiceRegistration } from "@hearth/rpc";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
+import { needs } from "@hearth/server";
 import type { FastifyInstance } from "fastify";
 
 import type { DamagedBlock } from "./damage-page/damaged-blocks-page.ts";
@@ -36,7 +37,7 @@ export class ConsoleService {
   }
 
   registerRoutes(app: FastifyInstance): void {
-    app.get("/arrivals", (_, reply) => reply.redirect("status"));
+    app.get("/arrivals", needs("none"), (_, reply) => reply.redirect("status"));
     // The server waits for open requests when it closes, so the streams have to end first.
     app.addHook("preClose", async () => this.#closing.abort());
   }

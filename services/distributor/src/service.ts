@@ -111,6 +111,7 @@ export class DistributorService implements AsyncDisposable {
       },
     };
     const pusher = implement(PusherService, implementation, {
+      roles: "write",
       jsonToBinary: (json, tenant, signal) => this.#preparer.pushRequestToBinary(json, tenant, signal),
     });
     return [pusher, exportService(this.#distributor, this.#delay, this.#mirror)];

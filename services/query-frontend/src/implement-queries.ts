@@ -8,6 +8,8 @@ import {
   tenantsKey,
   unknownFieldsOf,
 } from "@hearth/rpc";
+import { onlyReads } from "@hearth/server";
+import type { Role } from "@hearth/tenancy";
 
 import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
@@ -29,18 +31,23 @@ const READ_MAX_BYTES = 2 * 2 ** 20;
 /**
  * Pairs a service with a query for each of its methods, which must all be unary. The server must
  * add the caller's tenant IDs to the context of every call.
+ *
+ * @param otherRoles - the roles of the methods with side effects. All others need "read".
  */
 export function implementQueries<Service extends DescService, Frontend extends QueryFrontend>(
   service: Service,
   frontend: Frontend,
   queries: { readonly [Name in keyof Service["method"]]: Query<Service["method"][Name], NoInfer<Frontend>> },
+  otherRoles: { readonly [Name in keyof Service["method"]]?: Role } = {},
 ): ServiceRegistration {
   const handlers = Object.entries<Query<DescMethod, Frontend>>(queries).map(([name, query]) => [
     name,
     queryHandler(frontend, query),
   ]);
+  const reading = service.methods.filter(onlyReads).map(({ localName }) => [localName, "read"]);
   return implement(service, Object.fromEntries(handlers) as ServiceImpl<Service>, {
     readMaxBytes: READ_MAX_BYTES,
+    roles: { ...Object.fromEntries(reading), ...otherRoles },
   });
 }
 

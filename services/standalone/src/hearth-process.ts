@@ -113,6 +113,7 @@ export class HearthProcess implements AsyncDisposable {
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
     await this.#startTracing();
+    await this.#context.openAuth();
     const status = processStatus(this.#context, this.#currentReadiness);
     this.#context.services.push(status.service);
     const limits = await this.#context.openLimits();
@@ -163,7 +164,12 @@ export class HearthProcess implements AsyncDisposable {
    * server is unable to start.
    */
   async listenOnly(routes: Routes): Promise<void> {
-    await this.#listen(publicListener(this.#settings), { services: [], routes: [routes] });
+    await this.#context.openAuth();
+    await this.#listen(publicListener(this.#settings), {
+      services: [],
+      routes: [routes],
+      callers: this.#settings.process,
+    });
   }
 
   /**
@@ -319,6 +325,7 @@ export class HearthProcess implements AsyncDisposable {
       metrics: this.#context.requestMetrics,
       health: isInternal ? this.#health.internal : this.#health.external,
       ...content,
+      auth: isInternal ? undefined : this.#context.auth,
       observer: isInternal ? undefined : loggingOutages(content.observer, this.#context),
     });
     this.#context.resources.use(server);
@@ -337,6 +344,7 @@ export class HearthProcess implements AsyncDisposable {
       registry: this.#context.registry,
       buildInfo: thisBuild,
       probesOnly,
+
       config: {
         current: () => renderSettings(schemas, settings, "current"),
         diff: () => renderSettings(schemas, settings, "diff"),

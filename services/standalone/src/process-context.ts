@@ -9,6 +9,7 @@ import {
   ServicePool,
   type MetastoreClients,
 } from "@hearth/rpc/clients";
+import { type Auth, AuthFiles } from "@hearth/auth";
 import { targetsOf, type Target } from "@hearth/config";
 import { DebugInfoStore } from "@hearth/debug-info";
 import { decodingThreads } from "@hearth/distributor";
@@ -33,7 +34,7 @@ import {
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
 import { buildThreads } from "@hearth/segment-writer";
 import { readInternalTls } from "@hearth/server";
-import { MetricRegistry, type RootLogger } from "@hearth/telemetry";
+import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { RuntimeLimits } from "@hearth/tenant-config/limits";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
 import { Threads } from "@hearth/worker-pool";
@@ -81,6 +82,7 @@ export class ProcessContext {
    */
   readonly #storage = new AsyncDisposableStack();
   readonly #pools = new Map<string, ServicePool>();
+  #authFiles: AuthFiles | undefined;
   #ingestThreads: Threads | undefined;
   #objectStore: Promise<ObjectStore> | undefined;
   #metastoreGroup: MetastoreGroup | undefined;
@@ -182,6 +184,28 @@ export class ProcessContext {
       metrics: objectStoreMetrics(this.registry),
       clock: this.clock,
     });
+  }
+
+  /** Reads the files for authentication. Call this before opening any port or connection. */
+  async openAuth(): Promise<void> {
+    // The audit log has a logger of its own, so that `-log.level` cannot silence it.
+    const logger = createLogger(
+      { ...this.settings.logging, level: "info" },
+      { clock: this.clock, sink: process.stderr },
+    );
+    this.resources.defer(() => logger.flush());
+    const files = await AuthFiles.open(this.settings.auth, {
+      ...this.shared,
+      auditLogger: logger.child("audit"),
+    });
+    this.#authFiles = files;
+    this.tasks.spawn("auth", (stop) => files.reloadUntil(stop));
+  }
+
+  /** Undefined without `-auth.file`. */
+  get auth(): Auth | undefined {
+    invariant(this.#authFiles, "openAuth has been called");
+    return this.#authFiles.auth;
   }
 
   async openLimits(): Promise<RuntimeLimits> {

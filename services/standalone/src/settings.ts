@@ -1,3 +1,4 @@
+import { authSettings } from "@hearth/auth";
 import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config";
 import { compactionWorkerSettings } from "@hearth/compaction-worker";
 import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
@@ -21,6 +22,7 @@ const frontendFields = { ...queryFields, ...monitorSettings.fields, workerMergeB
  */
 export const schemas = {
   ...sharedSchemas,
+  auth: authSettings,
   addresses: addressSettings,
   internalTls: internalTlsSettings,
   distributor: distributorSettings,

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
-import { implementOnDemand, unimplementedServices, type ServiceRegistration } from "@hearth/rpc";
+import { implement, implementOnDemand, type ServiceRegistration } from "@hearth/rpc";
 import type { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
 import { type Threads, WorkerPool } from "@hearth/worker-pool";
 
@@ -48,27 +48,49 @@ function drilldownServices(deps: TenantApiDeps): ServiceRegistration[] {
   const vcs = implementOnDemand(
     VCSService,
     async () => (await import("./vcs/vcs-service.ts")).vcsService(deps.vcs, { ...deps, fetch }),
-    { readMaxBytes: MAX_SMALL_REQUEST_BYTES },
+    { readMaxBytes: MAX_SMALL_REQUEST_BYTES, roles: "read" },
   );
   const entry = new URL("ad-hoc/ad-hoc-worker.ts", import.meta.url);
   const pool: AdHocPool = new WorkerPool({ entry, endsAbandonedTasks: true, maxQueued: 16 }, deps.threads);
   return [
-    ...(deps.vcs.enabled ? [vcs] : unimplementedServices([VCSService])),
+    // Without handlers, clients get `unimplemented` instead of a 404.
+    deps.vcs.enabled ? vcs : implement(VCSService, {}, { roles: "read" }),
     implementOnDemand(
       SettingsService,
       async () => (await import("./settings/settings-service.ts")).settingsService(deps.tenantSettings),
-      { readMaxBytes: MAX_SETTING_BYTES },
+      {
+        readMaxBytes: MAX_SETTING_BYTES,
+        roles: {
+          get: "read",
+          set: { role: "edit", target: ({ setting }) => setting?.name ?? "" },
+          delete: { role: "edit", target: ({ name }) => name },
+        },
+      },
     ),
     implementOnDemand(
       RecordingRulesService,
       async () => (await import("./settings/recording-rules-service.ts")).recordingRulesService(deps),
-      { readMaxBytes: MAX_SMALL_REQUEST_BYTES },
+      {
+        readMaxBytes: MAX_SMALL_REQUEST_BYTES,
+        roles: {
+          listRecordingRules: "read",
+          getRecordingRule: "read",
+          upsertRecordingRule: { role: "edit", target: ({ id, metricName }) => id || metricName },
+          deleteRecordingRule: { role: "edit", target: ({ id }) => id },
+        },
+      },
     ),
     implementOnDemand(
       AdHocProfileService,
       async () => (await import("./ad-hoc/ad-hoc-service.ts")).adHocService(deps, pool),
       {
         readMaxBytes: MAX_UPLOAD_BYTES,
+        roles: {
+          get: "read",
+          list: "read",
+          diff: "read",
+          upload: { role: "edit", target: ({ name }) => name },
+        },
         async jsonToBinary(json, tenant, signal, { name }) {
           if (name === "Upload") return pool.run("uploadToBinary", json, [], signal, tenant);
           throw new InvalidArgumentError(

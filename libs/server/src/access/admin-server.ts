@@ -36,13 +36,13 @@ export function movedServices(
   registrations: readonly ServiceRegistration[],
   adminPort: number,
 ): readonly ServiceRegistration[] {
-  return registrations.map(({ service }) => {
+  return registrations.map(({ service, roles }) => {
     const refuse = (): never => {
       throw new UnimplementedError(
         `${service.typeName} is served by the admin server on port ${adminPort}, since -admin-server.mode is exclusive`,
       );
     };
     const methods = service.methods.map(({ localName }) => [localName, refuse]);
-    return { service, implementation: Object.fromEntries(methods), readMaxBytes: undefined };
+    return { service, implementation: Object.fromEntries(methods), readMaxBytes: undefined, roles };
   });
 }

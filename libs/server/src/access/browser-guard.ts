@@ -2,12 +2,15 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { isIP } from "node:net";
 
 import { Code } from "@connectrpc/connect";
+import type { Auth } from "@hearth/auth";
 import { rejection, type Rejection } from "@hearth/errors";
 import { methodPath, type ServiceRegistration } from "@hearth/rpc";
 import { authorityOf, hostName } from "@hearth/tenancy";
 
 import { plainErrorBody } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
+import { callerOf } from "./callers.ts";
+import type { DeclaredRoute } from "./route-roles.ts";
 import { onlyReads, READING_HTTP_METHODS } from "./operator-access.ts";
 
 /**
@@ -28,6 +31,10 @@ import { onlyReads, READING_HTTP_METHODS } from "./operator-access.ts";
  *
  * Grafana's data source proxy removes `Origin`, replaces `Host` and passes `Sec-Fetch-Site` on. No
  * page can make a browser omit `Origin`, so such a request is judged by `Sec-Fetch-Site` alone.
+ *
+ * With authentication, the host name matters only for the rights of anonymous callers, because a
+ * browser never sends our cookie to an attacker's name. A bearer token needs no check at all: no
+ * browser adds one by itself.
  */
 export interface BrowserRequest {
   /**
@@ -70,6 +77,21 @@ export function browserProblem(
   );
 }
 
+/** Checks a request that would sign in, or change data with a session cookie. */
+export function originProblem(
+  { origin, fetchSite, host }: BrowserRequest,
+  trustedHosts: readonly string[],
+): Rejection | undefined {
+  if (fetchSite === "same-origin" || fetchSite === "none") return undefined;
+  // Over plain HTTP, browsers send only `Origin`. A proxy may have replaced `Host`.
+  const page = fetchSite === undefined ? URL.parse(origin ?? "") : null;
+  if (page && (page.host === host.toLowerCase() || trustedHosts.includes(page.hostname))) return undefined;
+  return untrusted(
+    `changes from a page of another origin are refused: origin=${shown(origin ?? "unknown")}`,
+    "if a proxy serves Hearth under that name, add it to -server.trusted-hosts",
+  );
+}
+
 function untrusted(problem: string, remedy: string): Rejection {
   return rejection({
     reason: "invalid_request",
@@ -85,6 +107,8 @@ export interface BrowserGuardOptions {
   readonly pathPrefix: string;
   /** The host names listed in `-server.trusted-hosts`, in lower case and without ports. */
   readonly trustedHosts: readonly string[];
+  readonly auth?: Auth | undefined;
+  readonly declared?: readonly DeclaredRoute[];
 }
 
 /**
@@ -99,13 +123,26 @@ export function browserGuard(
     const { headers, method = "", url = "" } = request;
     const { origin, "sec-fetch-site": fetchSite } = headers;
     if (origin === undefined && fetchSite === undefined) return false;
-    if (READING_HTTP_METHODS.has(method) || readingPaths.has(url.split("?", 1)[0] ?? "")) return false;
-    const problem = browserProblem(
+    const [path = ""] = url.split("?", 1);
+    if (READING_HTTP_METHODS.has(method) || readingPaths.has(path)) return false;
+    const caller = callerOf(request);
+    const sentAs = caller.identity?.sentAs;
+    if (sentAs === "bearer") return false;
+    const route = options.declared?.find(
+      (each) => !READING_HTTP_METHODS.has(each.method) && options.pathPrefix + each.path === path,
+    );
+    const needsOnlyOrigin = sentAs === "cookie" || (sentAs !== undefined && route?.role === "none");
+    const problem = (needsOnlyOrigin ? originProblem : browserProblem)(
       { origin, fetchSite: fetchSite?.toString(), host: authorityOf(headers) },
       options.trustedHosts,
     );
     if (problem === undefined) return false;
     const failure = { code: Code.PermissionDenied, message: problem.message, rejection: problem };
+    options.auth?.noteRefusal(
+      caller,
+      { action: route?.path ?? method, role: route?.role ?? "none" },
+      "cross_site",
+    );
     noteFailure(request, failure);
     refuse(response, plainErrorBody(failure));
     return true;

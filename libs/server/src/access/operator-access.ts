@@ -1,8 +1,8 @@
 /**
- * Operator functions change the cluster or delete data, and Hearth has no passwords. Anybody may
- * therefore read what they show, but by default only callers on the server's own machine may change
- * anything. The rule applies to everything that is registered as an operator service or route, so a
- * new one is protected without asking for it.
+ * Operator functions change the cluster or delete data. Without `-auth.file`, there are no roles,
+ * so anybody may read what they show, but by default only callers on the server's own machine may
+ * change anything. The rule applies to everything that is registered as an operator service or
+ * route, so a new one is protected without asking for it.
  */
 import type { DescMethod } from "@bufbuild/protobuf";
 import { MethodOptions_IdempotencyLevel as Idempotency } from "@bufbuild/protobuf/wkt";
@@ -33,8 +33,9 @@ export function admitCalls(
 ): AdmitCall {
   const methods = operatorServices.flatMap(({ service }) => service.methods);
   const changing = new Set(methods.filter((method) => !onlyReads(method)));
-  return (caller, method) => {
+  return (caller, { method }) => {
     if (changing.has(method)) admitChange(caller, access);
+    return "admitted";
   };
 }
 

@@ -151,5 +151,5 @@ export function healthService(status: HealthStatus, closing: AbortSignal): Servi
       }
     },
   });
-  return { ...registration, readMaxBytes: MAX_REQUEST_BYTES };
+  return { ...registration, roles: "none", readMaxBytes: MAX_REQUEST_BYTES };
 }

@@ -1,7 +1,10 @@
 import { type BuildInfo, buildInfoAnswer, type MetricRegistry } from "@hearth/telemetry";
 import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { refusalError } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
+import { callerOf } from "../access/callers.ts";
+import { needs } from "../access/route-roles.ts";
 import type { CheckResult, Readiness, ReadinessScope } from "./readiness.ts";
 
 export interface OperationsDeps {
@@ -32,20 +35,31 @@ const TEXT = "text/plain; charset=utf-8";
 export function operationsRoutes(deps: OperationsDeps): (app: FastifyInstance) => void {
   const { readiness, registry, buildInfo, config } = deps;
   return (app) => {
-    app.get("/ready", async (request, reply) => {
+    app.get("/ready", needs("none"), async (request, reply) => {
       const scope = scopeOf(request);
+      const refusal = "verbose" in (request.query as object) && callerOf(request.raw).refusalFor("monitor");
+      if (refusal) throw refusalError(refusal);
       return answerReady(request, reply, await readiness.evaluate(scope));
     });
-    app.get("/live", (_, reply) => reply.type(TEXT).send("alive\n"));
+    app.get("/live", needs("none"), (_, reply) => reply.type(TEXT).send("alive\n"));
     if (deps.probesOnly === true) return;
-    app.get("/metrics", async (_, reply) => {
+    app.get("/metrics", needs("monitor"), async (_, reply) => {
       const { contentType, body } = await registry.expose();
       return reply.type(contentType).send(body);
     });
-    app.get("/api/v1/status/buildinfo", (_, reply) => reply.send(buildInfoAnswer(buildInfo)));
-    app.get("/api/v1/status/config", (_, reply) => reply.type(TEXT).send(config.current()));
-    app.get("/api/v1/status/config/diff", (_, reply) => reply.type(TEXT).send(config.diff()));
-    app.get("/api/v1/status/config/default", (_, reply) => reply.type(TEXT).send(config.defaults()));
+    app.get("/api/v1/status/buildinfo", needs("monitor"), (_, reply) =>
+      reply.send(buildInfoAnswer(buildInfo)),
+    );
+    app.get("/api/v1/status/routes", needs("monitor"), (_, reply) =>
+      reply.send({ routes: app.declaredRoutes }),
+    );
+    app.get("/api/v1/status/config", needs("monitor"), (_, reply) => reply.type(TEXT).send(config.current()));
+    app.get("/api/v1/status/config/diff", needs("monitor"), (_, reply) =>
+      reply.type(TEXT).send(config.diff()),
+    );
+    app.get("/api/v1/status/config/default", needs("monitor"), (_, reply) =>
+      reply.type(TEXT).send(config.defaults()),
+    );
   };
 }
 
@@ -71,8 +85,16 @@ function answerReady(
 ): FastifyReply {
   const failed = results.find((result) => !result.ready);
   reply.code(failed === undefined ? 200 : 503).header("X-Content-Type-Options", "nosniff");
-  if (wantsDetails(request)) return reply.send({ ready: failed === undefined, checks: results });
-  const text = failed === undefined ? "ready" : `${failed.name} not ready: ${failed.reason ?? ""}`;
+  // Reasons contain paths and addresses, which are only for operators.
+  const isOperator = callerOf(request.raw).may("monitor");
+  if (wantsDetails(request))
+    return reply.send({ ready: failed === undefined, ...(isOperator && { checks: results }) });
+  const text =
+    failed === undefined
+      ? "ready"
+      : isOperator
+        ? `${failed.name} not ready: ${failed.reason ?? ""}`
+        : "not ready";
   return reply.type(TEXT).send(`${text}\n`);
 }
 

@@ -72,12 +72,14 @@ export interface RpcDeps extends Pick<RpcRoutesOptions, "services" | "admit"> {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: RequestMetrics;
+  /** Writes calls to the audit log. */
+  readonly audit?: Interceptor | undefined;
 }
 
 /** Decides what each call passes through, on a port or through the gateway. */
 export function rpcOptions(
   bounds: CallBounds,
-  { services, admit, clock, logger, metrics }: RpcDeps,
+  { services, admit, audit, clock, logger, metrics }: RpcDeps,
 ): RpcRoutesOptions {
   const isInternal = admit === undefined;
   return {
@@ -93,6 +95,7 @@ export function rpcOptions(
       isInternal
         ? tenantInterceptor()
         : responseInterceptor(new ResponseLimit(bounds.maxResponseBytes ?? Infinity)),
+      ...(audit ? [audit] : []),
     ],
     admit,
     readMaxBytes: bounds.readMaxBytes,

@@ -34,6 +34,7 @@ export interface StartOptions {
   readonly health?: HealthStatus;
   readonly settings?: Partial<ListenerSettings>;
   readonly operator?: ServerDeps["operator"];
+  readonly auth?: ServerDeps["auth"];
   /** Whether to start an internal listener. The default is a multi-tenant listener for clients. */
   readonly isInternal?: boolean;
 }
@@ -60,9 +61,13 @@ export async function startServer(options: StartOptions = {}): Promise<RunningSe
       logger,
       metrics: requestMetrics(registry),
       health,
-      services: options.services ?? [],
+      services: (options.services ?? []).map(withRoles),
       routes: [operationsRoutes({ readiness, registry, buildInfo, config }), ...(options.routes ?? [])],
-      operator: options.operator,
+      operator: options.operator && {
+        ...options.operator,
+        services: options.operator.services.map(withRoles),
+      },
+      auth: options.auth,
       ...(options.isInternal ? {} : { callers: { multitenancyEnabled: true } }),
     },
   );
@@ -78,6 +83,11 @@ export async function startServer(options: StartOptions = {}): Promise<RunningSe
     registry,
     [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
   };
+}
+
+/** Most tests are not about roles, so their services need not declare any. */
+function withRoles(service: ServiceRegistration): ServiceRegistration {
+  return { ...service, roles: service.roles ?? "read" };
 }
 
 const buildInfo = { version: "1.2.3", revision: "abc", branch: "main", buildUser: "", buildDate: "" };

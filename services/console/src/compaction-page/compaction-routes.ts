@@ -8,6 +8,7 @@ import {
   ReleaseBlocksResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
 import type { Routes } from "@hearth/server";
+import { needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { acceptForms, formOf, refuse, sendJson, sendPage, wantsJson } from "../html/page-responses.ts";
@@ -45,7 +46,7 @@ export async function registerCompactionRoutes(
 ): Promise<void> {
   await app.register(async (scope) => {
     acceptForms(scope);
-    scope.get("/compaction", (request, reply) =>
+    scope.get("/compaction", needs("monitor"), (request, reply) =>
       orRefuse(request, reply, async () => {
         const report = await admin.getCompactionReport({}, { timeoutMs: TIMEOUT_MS });
         if (wantsJson(request)) return sendJson(reply, toJson(GetCompactionReportResponseSchema, report));
@@ -54,7 +55,7 @@ export async function registerCompactionRoutes(
         return sendPage(reply, renderCompactionPage(report, blocks));
       }),
     );
-    scope.post("/compaction", (request, reply) => {
+    scope.post("/compaction", needs("operate"), (request, reply) => {
       const form = formOf(request);
       const givenUp = form.getAll(GIVE_UP);
       const ids = form.getAll("release");

@@ -1,3 +1,4 @@
+import { needs } from "@hearth/server";
 import type { FastifyInstance } from "fastify";
 
 import { sendJson, sendPage, wantsJson } from "../html/page-responses.ts";
@@ -9,7 +10,7 @@ import { type DamagedBlock, damageReport, renderDamagedBlocks } from "./damaged-
  * @param list - returns the damaged blocks found by this process's queries.
  */
 export function registerDamagedBlocksRoute(app: FastifyInstance, list: () => readonly DamagedBlock[]): void {
-  app.get("/damaged-blocks", (request, reply) => {
+  app.get("/damaged-blocks", needs("monitor"), (request, reply) => {
     const reports = list().map(damageReport);
     return wantsJson(request)
       ? sendJson(reply, { blocks: reports })

@@ -2,6 +2,7 @@ import { createClient, type Client } from "@connectrpc/connect";
 import { assertNever, Code, DomainError, UnavailableError } from "@hearth/errors";
 import { RaftNodeService } from "@hearth/proto/raft_node";
 import type { Clock } from "@hearth/runtime";
+import { needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { fetchNodes, type MetastoreNodes } from "./fetch-nodes.ts";
@@ -30,13 +31,15 @@ const READ_TIMEOUT_MS = 5_000;
 export async function registerNodesRoutes(app: FastifyInstance, deps: NodesRoutesDeps): Promise<void> {
   await app.register(async (scope) => {
     acceptForms(scope);
-    scope.get("/metastore-nodes", async (request, reply) => {
+    scope.get("/metastore-nodes", needs("monitor"), async (request, reply) => {
       const view = await fetchGroup(deps);
       return wantsJson(request) ? sendJson(reply, view) : sendPage(reply, renderNodesPage(view));
     });
-    scope.post("/metastore-nodes", (request, reply) => answerAction(deps, request, reply));
-    scope.get("/metastore-client-test", (_, reply) => sendPage(reply, renderClientTestPage(undefined)));
-    scope.post("/metastore-client-test", async (request, reply) => {
+    scope.post("/metastore-nodes", needs("operate"), (request, reply) => answerAction(deps, request, reply));
+    scope.get("/metastore-client-test", needs("operate"), (_, reply) =>
+      sendPage(reply, renderClientTestPage(undefined)),
+    );
+    scope.post("/metastore-client-test", needs("operate"), async (request, reply) => {
       const outcome = await tryRead(deps);
       if (wantsJson(request)) return sendJson(reply, outcome);
       return sendPage(reply, renderClientTestPage(outcome));

@@ -38,17 +38,21 @@ const SHARING_MS = 2000;
 /** Implements `hearth.v1.ClusterService`. Calls to other processes end when `closing` aborts. */
 export function clusterService(deps: ClusterDeps, closing: AbortSignal): ServiceRegistration {
   const surveyor = new Surveyor(deps.discovery, deps.clock, closing);
-  return implement(ClusterService, {
-    listProcesses: async () => listProcesses(await surveyor.survey()),
-    async getMetricHistory() {
-      const { responses, startMs } = await surveyor.survey();
-      return mergeHistories(
-        responses.flatMap(({ history }) => history ?? []),
-        startMs,
-      );
+  return implement(
+    ClusterService,
+    {
+      listProcesses: async () => listProcesses(await surveyor.survey()),
+      async getMetricHistory() {
+        const { responses, startMs } = await surveyor.survey();
+        return mergeHistories(
+          responses.flatMap(({ history }) => history ?? []),
+          startMs,
+        );
+      },
+      listChangedSettings: () => ({ settings: deps.changedSettings() }),
     },
-    listChangedSettings: () => ({ settings: deps.changedSettings() }),
-  });
+    { roles: "monitor" },
+  );
 }
 
 type TimedSurvey = Survey & { readonly startMs: number };

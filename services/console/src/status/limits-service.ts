@@ -31,17 +31,21 @@ const SHOWN = [
 
 /** Implements `hearth.v1.LimitsService`. */
 export function limitsService(source: LimitsSource): ServiceRegistration {
-  return implement(LimitsService, {
-    getLimits(_, { values }) {
-      const perTenant = values.get(tenantsKey).map((tenant) => source.limitsFor(tenant));
-      const { maxQueryLengthMs, maxQueryLookbackMs } = combineQueryLimits(perTenant);
-      return {
-        maxQueryLengthMs: BigInt(Math.ceil(maxQueryLengthMs)),
-        maxQueryLookbackMs: BigInt(Math.ceil(maxQueryLookbackMs)),
-        limits: perTenant.length === 1 ? perTenant.flatMap(describeLimits) : [],
-      };
+  return implement(
+    LimitsService,
+    {
+      getLimits(_, { values }) {
+        const perTenant = values.get(tenantsKey).map((tenant) => source.limitsFor(tenant));
+        const { maxQueryLengthMs, maxQueryLookbackMs } = combineQueryLimits(perTenant);
+        return {
+          maxQueryLengthMs: BigInt(Math.ceil(maxQueryLengthMs)),
+          maxQueryLookbackMs: BigInt(Math.ceil(maxQueryLookbackMs)),
+          limits: perTenant.length === 1 ? perTenant.flatMap(describeLimits) : [],
+        };
+      },
     },
-  });
+    { roles: "read" },
+  );
 }
 
 function describeLimits(limits: TenantLimits) {

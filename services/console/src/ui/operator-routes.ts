@@ -1,3 +1,4 @@
+import { needs } from "@hearth/server";
 import type { FastifyInstance } from "fastify";
 
 import { renderPage } from "../html/page-frame.ts";
@@ -15,11 +16,11 @@ export function registerAdminHome(
   { paths, hasCluster }: { readonly paths: readonly string[]; readonly hasCluster: boolean },
 ): void {
   const page = renderPage({ title: "Status", body: LINKS, ...(hasCluster && { component: "cluster" }) });
-  for (const path of paths) app.get(path, (_, reply) => sendPage(reply, page));
+  for (const path of paths) app.get(path, needs("monitor"), (_, reply) => sendPage(reply, page));
 }
 
 export function registerDeletionsPage(app: FastifyInstance): void {
   const body = "<p>Deleted profiles disappear from queries at once, and from the bucket later.</p>";
   const page = renderPage({ title: "Deletions", body, component: "deletions" });
-  app.get("/deletions", (_, reply) => sendPage(reply, page));
+  app.get("/deletions", needs("delete"), (_, reply) => sendPage(reply, page));
 }

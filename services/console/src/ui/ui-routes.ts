@@ -1,7 +1,7 @@
 import { extname } from "node:path";
 
 import { NotFoundError } from "@hearth/errors";
-import { acceptsEncoding, callerOf } from "@hearth/server";
+import { acceptsEncoding, callerOf, needs } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
 import {
   ASSET_PATH,
@@ -48,7 +48,7 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
   // All views are directly below the root, so a relative base works behind any proxy.
   const baseHref = options.baseUrl ? `${options.baseUrl.replace(/\/+$/u, "")}${app.prefix}/` : "./";
   for (const path of [...Object.values(VIEW_PATHS), ...PYROSCOPE_PATHS]) {
-    app.get(`/${path}`, async (request, reply) => {
+    app.get(`/${path}`, needs("none"), async (request, reply) => {
       const withSlash = path === "" ? redirectToSlash(request.url) : undefined;
       if (withSlash !== undefined) return reply.redirect(withSlash);
       const { manifest } = await options.loader.latest();
@@ -73,21 +73,21 @@ export function registerUiSupport(app: FastifyInstance, options: UiOptions): voi
     ["operator.css", "operatorStyle"],
     ["icon.svg", "icon"],
   ] as const)
-    app.get(`/ui/${name}`, async (_, reply) =>
+    app.get(`/ui/${name}`, needs("none"), async (_, reply) =>
       reply.redirect(`../${ASSET_PATH}/${(await loader.latest()).manifest[key]}`),
     );
   const isServed = (path: string): boolean => app.hasRoute({ method: "GET", url: `${app.prefix}/${path}` });
-  app.get("/ui/pages", (_, reply) => {
+  app.get("/ui/pages", needs("none"), (_, reply) => {
     const pages: ServedPages = {
       hasViews: isServed(VIEW_PATHS.status),
       operatorPaths: Object.keys(OPERATOR_PAGES).filter(isServed),
     };
     return sendJson(reply, pages);
   });
-  app.get<{ Params: { name: string } }>(`/${ASSET_PATH}/:name`, async (request, reply) =>
+  app.get<{ Params: { name: string } }>(`/${ASSET_PATH}/:name`, needs("none"), async (request, reply) =>
     sendAsset(reply, await loader.current(), request.params.name),
   );
-  app.get("/ui/config", (request, reply) => sendJson(reply, configFor(request, options)));
+  app.get("/ui/config", needs("read"), (request, reply) => sendJson(reply, configFor(request, options)));
 }
 
 /**
@@ -124,7 +124,8 @@ function sendAsset(reply: FastifyReply, { files }: Bundle, name: string): Fastif
  * then asks for it, because a proxy may set the tenant only for calls that fetch data.
  */
 function pageConfig(request: FastifyRequest, options: UiOptions): string {
-  return callerOf(request.raw).tenants.length === 0 ? "" : JSON.stringify(configFor(request, options));
+  const caller = callerOf(request.raw);
+  return caller.tenants.length > 0 && caller.may("read") ? JSON.stringify(configFor(request, options)) : "";
 }
 
 function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiOptions): UiConfig {

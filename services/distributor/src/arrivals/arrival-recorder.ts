@@ -46,7 +46,8 @@ export class ArrivalRecorder {
 
   readonly observer: RequestObserver = (request, path) => {
     const origin = originOf(request, path);
-    if (origin === undefined) return undefined;
+    // A sender without the role must leave no trace among a tenant's arrivals.
+    if (origin === undefined || !callerOf(request).may("write")) return undefined;
     reports.set(request, {});
     return (failure) => {
       const known = reportOf(request);

@@ -32,7 +32,7 @@ export function arrivalsService(
       );
     },
   });
-  return { ...registration, readMaxBytes: MAX_REQUEST_BYTES };
+  return { ...registration, roles: "read", readMaxBytes: MAX_REQUEST_BYTES };
 }
 
 function tenantOf(values: ContextValues): string {

@@ -59,7 +59,15 @@ export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
         return {};
       },
     },
-    { readMaxBytes: READ_MAX_BYTES },
+    {
+      readMaxBytes: READ_MAX_BYTES,
+      roles: {
+        shouldInitiateUpload: "write",
+        uploadFinished: "write",
+        listDebuginfo: "read",
+        deleteDebuginfo: { role: "delete", target: ({ gnuBuildId }) => gnuBuildId },
+      },
+    },
   );
 }
 

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { MAX_UPLOAD_MS } from "@hearth/debug-info";
 import { CanceledError, Code, DomainError, FailedPreconditionError } from "@hearth/errors";
 import { deadline, itemsUntilAborted, throwIfAborted } from "@hearth/runtime";
-import { replaceReadTimeout, sendPlainError } from "@hearth/server";
+import { replaceReadTimeout, sendPlainError, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { clientSignal, tenantOf } from "../receive/write-request.ts";
 import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
@@ -36,23 +36,27 @@ class FileTooLargeError extends Error {
 
 /** Registers the route that receives a file as the raw body of a request. */
 export function registerUploadRoute(app: FastifyInstance, uploads: Uploads): void {
-  app.post<UploadRoute>("/debuginfo.v1alpha1.DebuginfoService/Upload/:gnuBuildId", async (request, reply) => {
-    try {
-      await upload(request, uploads, clientSignal(reply));
-      uploads.metrics.uploads.inc({ outcome: "stored" });
-      return reply.send();
-    } catch (error) {
-      uploads.metrics.uploads.inc({ outcome: outcomeOf(error) });
-      // Read and discard the rest of the body, because many clients read the response only after
-      // they have sent the whole body.
-      request.raw
-        .removeAllListeners("readable")
-        .on("data", () => undefined)
-        .resume();
-      if (!(error instanceof FailedPreconditionError)) throw error;
-      return sendPlainError(reply, { status: 412, code: error.code, message: error.message });
-    }
-  });
+  app.post<UploadRoute>(
+    "/debuginfo.v1alpha1.DebuginfoService/Upload/:gnuBuildId",
+    needs("write"),
+    async (request, reply) => {
+      try {
+        await upload(request, uploads, clientSignal(reply));
+        uploads.metrics.uploads.inc({ outcome: "stored" });
+        return reply.send();
+      } catch (error) {
+        uploads.metrics.uploads.inc({ outcome: outcomeOf(error) });
+        // Read and discard the rest of the body, because many clients read the response only after
+        // they have sent the whole body.
+        request.raw
+          .removeAllListeners("readable")
+          .on("data", () => undefined)
+          .resume();
+        if (!(error instanceof FailedPreconditionError)) throw error;
+        return sendPlainError(reply, { status: 412, code: error.code, message: error.message });
+      }
+    },
+  );
 }
 
 async function upload(

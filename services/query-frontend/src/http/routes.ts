@@ -1,6 +1,6 @@
 import { CanceledError } from "@hearth/errors";
 import { allowUtf8LabelNames } from "@hearth/rpc";
-import { callerOf } from "@hearth/server";
+import { callerOf, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { AnswerWarnings, WARNING_HEADER } from "../answer-warnings.ts";
@@ -34,7 +34,7 @@ export function registerRenderRoutes(app: FastifyInstance, frontend: CheckingFro
     ["/api/v1/changes", changes],
   ];
   for (const [path, answer] of answers) {
-    app.get(path, (request, reply) => respond(frontend, answer, request, reply));
+    app.get(path, needs("read"), (request, reply) => respond(frontend, answer, request, reply));
   }
 }
 

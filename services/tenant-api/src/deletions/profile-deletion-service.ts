@@ -16,8 +16,8 @@ import {
   ProfileDeletionService,
 } from "@hearth/proto/hearth/deletion/v1";
 import { type DeletionStatus, DeletionState, type LabelMatcher } from "@hearth/proto/hearth/metastore/v1";
-import { implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
-import { onlyTenant } from "@hearth/tenancy";
+import { callerKey, implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
+import { identityName, onlyTenant } from "@hearth/tenancy";
 import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-config/store";
 
 import type { DeletionClient } from "./deletion-client.ts";
@@ -54,20 +54,38 @@ export function profileDeletionService(
     if (!request.dryRun) await tenantDeletions.catchUp(context.signal);
     return { ...response, ...effectOfDeleting(request.matchers.length === 0 ? "tenant" : "profiles") };
   };
-  const registration = implement(ProfileDeletionService, {
-    deleteProfiles: (request, context) =>
-      run({ ...request, matchers: matchersOf(request.selector) }, context),
-    deleteTenant: (request, context) => run({ ...request, matchers: [], start: 0n, end: 0n }, context),
-    async listDeletions(_, context) {
-      return { deletions: (await list(metastore, 0n, context)).map(deletionOf) };
+  const registration = implement(
+    ProfileDeletionService,
+    {
+      deleteProfiles: (request, context) =>
+        run({ ...request, matchers: matchersOf(request.selector) }, context),
+      deleteTenant: (request, context) => run({ ...request, matchers: [], start: 0n, end: 0n }, context),
+      async listDeletions(_, context) {
+        return { deletions: (await list(metastore, 0n, context)).map(deletionOf) };
+      },
+      async getDeletion({ number }, context) {
+        if (number === 0n) throw new InvalidArgumentError("number is required");
+        const [found] = await list(metastore, number, context);
+        if (!found) throw new NotFoundError(`no such deletion: number=${number}`);
+        return { deletion: deletionOf(found) };
+      },
     },
-    async getDeletion({ number }, context) {
-      if (number === 0n) throw new InvalidArgumentError("number is required");
-      const [found] = await list(metastore, number, context);
-      if (!found) throw new NotFoundError(`no such deletion: number=${number}`);
-      return { deletion: deletionOf(found) };
+    {
+      roles: {
+        deleteProfiles: {
+          role: "delete",
+          target: ({ selector, start, end, dryRun }) =>
+            `${dryRun ? "dry run: " : ""}start=${start} end=${end} ${selector}`,
+        },
+        deleteTenant: {
+          role: "delete",
+          target: ({ dryRun }) => `${dryRun ? "dry run: " : ""}the whole tenant`,
+        },
+        listDeletions: "delete",
+        getDeletion: "delete",
+      },
     },
-  });
+  );
   // Reject unknown fields. If we silently ignored a misnamed field (such as `dryrun` for `dryRun`,
   // or `from` for `start`), we would delete more than the caller intended.
   return { ...registration, refusesUnknownFields: true, readMaxBytes: MAX_REQUEST_BYTES };
@@ -91,7 +109,9 @@ async function requestDeletion(
   checkMilliseconds("end", end);
   const tenant = tenantOf(context);
   const times = { startTimeMs: start, endTimeMs: end };
-  const audit = { reason, requestedBy, requestId };
+  // Where we know who is calling, we don't take their word for it.
+  const identity = context.values.get(callerKey)?.identity;
+  const audit = { reason, requestedBy: identity ? identityName(identity) : requestedBy, requestId };
   const { reach, deletion } = await metastore.requestDeletion(
     { tenant, matchers, ...times, ...audit, dryRun },
     context.signal,

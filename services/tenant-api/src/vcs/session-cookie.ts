@@ -2,7 +2,8 @@
  * A user's GitHub tokens live in an encrypted cookie, so any frontend can serve any user. Drilldown
  * expects the cookie to be base64-encoded JSON with the fields `metadata` and `expiry`.
  */
-import { createCipheriv, createDecipheriv, createHmac } from "node:crypto";
+import { createHmac } from "node:crypto";
+import { seal, unseal } from "@hearth/auth";
 import { UnauthenticatedError } from "@hearth/errors";
 import type { Random } from "@hearth/runtime";
 
@@ -12,10 +13,6 @@ export const COOKIE_NAME = "pyroscope_git_session";
  * too, because Drilldown requests source files only if the cookie exists.
  */
 export const ANONYMOUS_SESSION = "cHVibGlj";
-
-const CIPHER = "aes-256-gcm";
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
 
 export interface Session {
   readonly accessToken: string;
@@ -33,14 +30,7 @@ export function sessionKey(secret: string, tenants: readonly string[]): Uint8Arr
 }
 
 export function encodeSession(session: Session, key: Uint8Array, random: Random): string {
-  const nonce = random.fill(new Uint8Array(NONCE_BYTES));
-  const cipher = createCipheriv(CIPHER, key, nonce);
-  const sealed = Buffer.concat([
-    nonce,
-    cipher.update(JSON.stringify(session)),
-    cipher.final(),
-    cipher.getAuthTag(),
-  ]);
+  const sealed = seal(session, key, random);
   return btoa(JSON.stringify({ metadata: sealed.toString("base64"), expiry: session.expiresUnixMs }));
 }
 
@@ -48,17 +38,17 @@ export function encodeSession(session: Session, key: Uint8Array, random: Random)
 export function decodeSession(header: string, key: Uint8Array): Session | undefined {
   const value = new RegExp(`(?:^|[;,] ?)${COOKIE_NAME}=([^;,]+)`).exec(header)?.[1];
   if (value === undefined || value === ANONYMOUS_SESSION) return undefined;
+  const session = unseal(sealedIn(value), [key]);
+  if (session) return session as Session;
+  throw new UnauthenticatedError(
+    `invalid GitHub session: delete the cookie ${COOKIE_NAME} and sign in again`,
+  );
+}
+
+function sealedIn(cookie: string): Uint8Array {
   try {
-    const sealed = Buffer.from(String((JSON.parse(atob(value)) as { metadata: unknown }).metadata), "base64");
-    const cipher = createDecipheriv(CIPHER, key, sealed.subarray(0, NONCE_BYTES), {
-      authTagLength: TAG_BYTES,
-    });
-    cipher.setAuthTag(sealed.subarray(-TAG_BYTES));
-    const json = Buffer.concat([cipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()]);
-    return JSON.parse(json.toString()) as Session;
+    return Buffer.from(String((JSON.parse(atob(cookie)) as { metadata: unknown }).metadata), "base64");
   } catch {
-    throw new UnauthenticatedError(
-      `invalid GitHub session: delete the cookie ${COOKIE_NAME} and sign in again`,
-    );
+    return new Uint8Array();
   }
 }

@@ -1,6 +1,6 @@
 import { Code } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import { sendPlainError } from "@hearth/server";
+import { sendPlainError, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
@@ -33,7 +33,7 @@ export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRou
     delayResponses(scope, deps);
     refuseByHeaders(scope, deps);
     for (const path of ["/ingest", "/pyroscope/ingest"]) {
-      scope.post(path, async (request, reply) => {
+      scope.post(path, needs("write"), async (request, reply) => {
         try {
           const warnings = await ingest(request, reply, deps);
           return reply.code(200).send(warnings.length > 0 ? { warnings } : undefined);

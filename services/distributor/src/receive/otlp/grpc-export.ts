@@ -66,6 +66,7 @@ export function exportService(
   // The service descriptor is built at run time, so the compiler does not know its types.
   const implementation = { export: exportProfiles } as unknown as Parameters<typeof implement>[1];
   return implement(rawProfilesService, implementation, {
+    roles: "write",
     readMaxBytes: READ_MAX_BYTES,
     decompressesZstd: true,
   });

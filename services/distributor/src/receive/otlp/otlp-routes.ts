@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { shorten, DomainError } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
-import { HttpRefusal, noteFailure } from "@hearth/server";
+import { HttpRefusal, noteFailure, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../delay-responses.ts";
@@ -46,9 +46,9 @@ export async function registerOtlpRoutes(app: FastifyInstance, deps: WriteRouteD
     refuseByHeaders(scope, deps);
     const handler = (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
       exportProfiles(request, reply, deps);
-    scope.post("/v1development/profiles", handler);
+    scope.post("/v1development/profiles", needs("write"), handler);
     for (const encoding of ["protobuf", "json"] satisfies ExportEncoding[]) {
-      scope.post(RPC_PATH, { constraints: { [ENCODING]: encoding } }, handler);
+      scope.post(RPC_PATH, { ...needs("write"), constraints: { [ENCODING]: encoding } }, handler);
     }
   });
 }

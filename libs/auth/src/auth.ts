@@ -1,0 +1,106 @@
+import type { IncomingHttpHeaders } from "node:http";
+
+import type { Clock } from "@hearth/runtime";
+import type { MetricRegistry } from "@hearth/telemetry";
+import { type Caller, type Identity, refusalError, type RequiredRole } from "@hearth/tenancy";
+
+import { Authenticator, type AuthenticatorDeps } from "./authenticator.ts";
+import type { AuditLog } from "./observation/audit-log.ts";
+import { type AuthMetrics, authMetrics } from "./observation/metrics.ts";
+import { RefusedPushes } from "./observation/refused-pushes.ts";
+import type { Session } from "./sessions/session.ts";
+import { shortHash } from "./tokens/token.ts";
+
+export interface AuthDeps extends AuthenticatorDeps {
+  readonly clock: Clock;
+  readonly audit: AuditLog;
+  readonly registry: MetricRegistry;
+}
+
+/** An RPC or a route, and the role that it has declared. */
+export interface GuardedAction {
+  readonly action: string;
+  readonly role: RequiredRole;
+}
+
+interface OpenStream {
+  readonly caller: Caller;
+  readonly role: RequiredRole;
+  readonly end: (error: Error) => void;
+}
+
+/** Decides who may do what on the client port and the admin port, and keeps track of it. */
+export class Auth {
+  readonly audit: AuditLog;
+  readonly refusedPushes: RefusedPushes;
+  readonly file: AuthDeps["file"];
+  readonly secrets: AuthDeps["secrets"];
+  readonly #authenticator: Authenticator;
+  readonly #metrics: AuthMetrics;
+  readonly #streams = new Set<OpenStream>();
+
+  constructor(deps: AuthDeps) {
+    this.audit = deps.audit;
+    this.refusedPushes = new RefusedPushes(deps.clock);
+    this.file = deps.file;
+    this.secrets = deps.secrets;
+    this.#authenticator = new Authenticator(deps);
+    this.#metrics = authMetrics(deps.registry);
+    deps.registry.onScrape(() => this.#reportTokens());
+  }
+
+  readonly identify = (headers: IncomingHttpHeaders): Identity => this.#authenticator.identify(headers);
+
+  /** Returns the identity that a browser would have with this session. */
+  identifySession(session: Session): Identity {
+    return this.#authenticator.identifySession(session);
+  }
+
+  /** @throws {UnauthenticatedError | PermissionDeniedError} unless the caller has the role. */
+  admit(caller: Caller, { action, role }: GuardedAction): void {
+    const refusal = caller.refusalFor(role);
+    if (refusal === undefined) {
+      if (caller.identity?.type === "anonymous" && role !== "none")
+        this.#metrics.anonymousRequests.inc({ role });
+      return;
+    }
+    this.noteRefusal(caller, { action, role }, refusal.reason);
+    if (role === "write") this.refusedPushes.add(caller, refusal);
+    throw refusalError(refusal);
+  }
+
+  /** Counts and logs a refusal. `reason` becomes a metric label, so it must be a constant. */
+  noteRefusal(caller: Caller, { action, role }: GuardedAction, reason: string): void {
+    this.#metrics.refusals.inc({ reason, role });
+    this.audit.recordRefusal(caller, { action, outcome: reason });
+  }
+
+  /** Has {@link applyChanges} end a stream whose caller loses its role before `over` aborts. */
+  watchStream(stream: OpenStream, over: AbortSignal): void {
+    if (over.aborted) return;
+    this.#streams.add(stream);
+    over.addEventListener("abort", () => this.#streams.delete(stream), { once: true });
+  }
+
+  /** Applies revocations and expiries to what is already open. Call this after each reload. */
+  applyChanges(): void {
+    for (const { caller, role, end } of this.#streams) {
+      const refusal = caller.identifyAgain().refusalFor(role);
+      if (refusal) end(refusalError(refusal));
+    }
+    const { lastUsesUnixMs } = this.#authenticator;
+    for (const sha256 of lastUsesUnixMs.keys())
+      if (!this.file.current.tokensByHash.has(sha256)) lastUsesUnixMs.delete(sha256);
+  }
+
+  #reportTokens(): void {
+    const { tokenLastUse, tokenExpiry } = this.#metrics;
+    tokenLastUse.reset();
+    tokenExpiry.reset();
+    for (const [sha256, { name, expiresUnixMs }] of this.file.current.tokensByHash) {
+      const labels = { token: name, hash: shortHash(sha256) };
+      tokenLastUse.set(labels, Math.floor((this.#authenticator.lastUsesUnixMs.get(sha256) ?? 0) / 1000));
+      if (expiresUnixMs < Infinity) tokenExpiry.set(labels, expiresUnixMs / 1000);
+    }
+  }
+}

@@ -1,0 +1,10 @@
+export { Auth, type GuardedAction } from "./auth.ts";
+export { AuthFiles } from "./auth-files.ts";
+export { isAudited } from "./observation/audit-log.ts";
+export type { RefusedSender } from "./observation/refused-pushes.ts";
+export { seal, unseal } from "./secrets/seal.ts";
+export { Secrets } from "./secrets/secrets.ts";
+export { encodeSession, type Session, SESSION_COOKIE } from "./sessions/session.ts";
+export { authSettings, type AuthSettings } from "./settings.ts";
+export { type AuthFile, parseAuthFile, type TokenEntry } from "./tokens/auth-file.ts";
+export { hashToken, newToken, shortHash } from "./tokens/token.ts";

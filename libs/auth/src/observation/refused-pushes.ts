@@ -1,0 +1,60 @@
+import type { Clock } from "@hearth/runtime";
+import type { Caller, Refusal, RefusalReason } from "@hearth/tenancy";
+
+import { maskTokens } from "../tokens/token.ts";
+
+/** The pushes that were refused for one reason, from one address and with one token. */
+export interface RefusedSender {
+  readonly reason: RefusalReason;
+  /** Empty if the token is unknown. */
+  readonly tokenName: string;
+  readonly address: string;
+  readonly userAgent: string;
+  readonly count: number;
+  readonly lastUnixMs: number;
+}
+
+/** Together, these two limits keep the list below 100 KB. */
+const MAX_SENDERS = 100;
+const MAX_USER_AGENT_LENGTH = 100;
+const KEEP_MS = 60 * 60_000;
+
+/**
+ * Remembers who was recently refused a push, because some SDKs hide a 401 from their users. The
+ * list belongs to operators. It names no tenant, since a refused sender has proved none.
+ */
+export class RefusedPushes {
+  readonly #clock: Pick<Clock, "nowMs">;
+  /** The sender that was refused last comes last. */
+  readonly #senders = new Map<string, RefusedSender>();
+
+  constructor(clock: Pick<Clock, "nowMs">) {
+    this.#clock = clock;
+  }
+
+  add({ request }: Caller, { reason, identity }: Refusal): void {
+    const address = request.remoteAddress ?? "";
+    // A slice would keep the whole header in memory, so copy it.
+    const userAgent = Buffer.from(
+      maskTokens(request.headers["user-agent"] ?? "").slice(0, MAX_USER_AGENT_LENGTH),
+    ).toString();
+    const key = JSON.stringify([reason, identity.name, address, userAgent]);
+    const count = (this.#senders.get(key)?.count ?? 0) + 1;
+    this.#senders.delete(key);
+    this.#senders.set(key, {
+      reason,
+      tokenName: identity.name,
+      address,
+      userAgent,
+      count,
+      lastUnixMs: this.#clock.nowMs(),
+    });
+    if (this.#senders.size > MAX_SENDERS) this.#senders.delete(this.#senders.keys().next().value!);
+  }
+
+  /** Returns the senders of the last hour, the most recent one first. */
+  list(): RefusedSender[] {
+    const sinceMs = this.#clock.nowMs() - KEEP_MS;
+    return [...this.#senders.values()].filter(({ lastUnixMs }) => lastUnixMs > sinceMs).reverse();
+  }
+}

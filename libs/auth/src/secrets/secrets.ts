@@ -1,0 +1,50 @@
+import { hkdfSync } from "node:crypto";
+
+import { FailedPreconditionError } from "@hearth/errors";
+
+/** Each purpose has keys of its own, so that a value made for one is useless for the others. */
+export type KeyPurpose = "session cookie" | "sign-in cookie" | "internal token";
+
+const MIN_SECRET_LENGTH = 32;
+const MAX_SECRETS = 8;
+const KEY_BYTES = 32;
+
+/** The secrets that all processes share. The first one is used, and all are accepted. */
+export class Secrets {
+  readonly #secrets: readonly string[];
+  readonly #keys = new Map<KeyPurpose, readonly Buffer[]>();
+
+  /**
+   * Reads the file of `-auth.secret-file`, which has one secret per line.
+   *
+   * @throws {FailedPreconditionError} if it is invalid. The message contains no secret.
+   */
+  static parse(fileName: string, text: string): Secrets {
+    const secrets = text.split("\n").flatMap((line) => line.trim() || []);
+    if (
+      secrets.length > 0 &&
+      secrets.length <= MAX_SECRETS &&
+      secrets.every(({ length }) => length >= MIN_SECRET_LENGTH)
+    )
+      return new Secrets(secrets);
+    throw new FailedPreconditionError(
+      `-auth.secret-file must have 1 to ${MAX_SECRETS} lines of at least ${MIN_SECRET_LENGTH} random characters: ` +
+        `${JSON.stringify(fileName)}; create one with "openssl rand -hex 32"`,
+    );
+  }
+
+  constructor(secrets: readonly string[]) {
+    this.#secrets = secrets;
+  }
+
+  /** Derives a 256-bit key from each secret with HKDF (RFC 5869), in the order of the secrets. */
+  keysFor(purpose: KeyPurpose): readonly Buffer[] {
+    const keys =
+      this.#keys.get(purpose) ??
+      this.#secrets.map((secret) =>
+        Buffer.from(hkdfSync("sha256", secret, "", `hearth ${purpose}`, KEY_BYTES)),
+      );
+    this.#keys.set(purpose, keys);
+    return keys;
+  }
+}

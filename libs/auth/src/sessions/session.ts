@@ -1,0 +1,25 @@
+/**
+ * A browser's session lives in a sealed cookie, so that any frontend accepts it. It says only who
+ * has signed in. Rights are looked up for each request, so changes to the token file apply at once.
+ */
+import type { Random } from "@hearth/runtime";
+
+import { seal, unseal } from "../secrets/seal.ts";
+import type { Secrets } from "../secrets/secrets.ts";
+
+export const SESSION_COOKIE = "hearth_session";
+
+export type Session = { readonly expiresUnixMs: number } & (
+  | { readonly type: "token"; readonly sha256: string }
+  | { readonly type: "user"; readonly name: string; readonly groups: readonly string[] }
+);
+
+/** Returns the value of the session cookie. */
+export function encodeSession(session: Session, secrets: Secrets, random: Pick<Random, "fill">): string {
+  return seal(session, secrets.keysFor("session cookie")[0]!, random).toString("base64url");
+}
+
+/** Returns undefined if the value is forged or was sealed with a secret that has been removed. */
+export function decodeSession(value: string, secrets: Secrets): Session | undefined {
+  return unseal(Buffer.from(value, "base64url"), secrets.keysFor("session cookie")) as Session | undefined;
+}

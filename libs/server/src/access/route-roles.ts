@@ -1,0 +1,83 @@
+/** Enforces the roles that plain HTTP routes declare with {@link needs}. */
+import { type Auth, isAudited } from "@hearth/auth";
+import { invariant, UnauthenticatedError } from "@hearth/errors";
+import type { RequiredRole } from "@hearth/tenancy";
+import type { FastifyInstance, FastifyRequest, RouteHandlerMethod } from "fastify";
+
+import { callerOf } from "./callers.ts";
+
+declare module "fastify" {
+  interface FastifyContextConfig {
+    readonly role?: RequiredRole;
+  }
+  interface FastifyInstance {
+    /** Everything that a client-facing listener serves. The list is complete once it listens. */
+    readonly declaredRoutes: readonly DeclaredRoute[];
+  }
+}
+
+export interface DeclaredRoute {
+  /** An HTTP method, or "RPC" for a call over Connect, gRPC or gRPC-Web. */
+  readonly method: string;
+  /** The path without the listener's prefix. */
+  readonly path: string;
+  readonly role: RequiredRole;
+}
+
+/** The header of a 401. It never offers Basic, because browsers would then cache a token. */
+export const CHALLENGE = ["www-authenticate", 'Bearer realm="hearth"'] as const;
+
+/** Returns the options with which a route declares its role: `app.get(path, needs("read"), …)`. */
+export function needs(role: RequiredRole): { readonly config: { readonly role: RequiredRole } } {
+  return { config: { role } };
+}
+
+/**
+ * Makes every route that is added to `scope` declare a role, and enforces it if there is an `auth`.
+ * A route without a role keeps the server from starting. Call this before adding other hooks.
+ *
+ * @param declared - receives the routes as they are added.
+ */
+export function guardRoutes(scope: FastifyInstance, auth: Auth | undefined, declared: DeclaredRoute[]): void {
+  scope.decorate("declaredRoutes", declared);
+  scope.addHook("onRoute", (route) => {
+    const role = route.config?.role;
+    const path = route.url.slice(scope.prefix.length) || "/";
+    invariant(role !== undefined, `the route ${path} declares no role`);
+    for (const method of [route.method].flat())
+      if (!declared.some((other) => other.method === method && other.path === path))
+        declared.push({ method, path, role });
+    if (auth && isAudited(role)) route.handler = audited(route.handler, auth);
+  });
+  if (!auth) return;
+  scope.addHook("onRequest", async (request, reply) => {
+    try {
+      auth.admit(callerOf(request.raw), {
+        action: actionOf(request),
+        role: request.routeOptions.config.role!,
+      });
+    } catch (error) {
+      if (error instanceof UnauthenticatedError) void reply.header(...CHALLENGE);
+      throw error;
+    }
+  });
+}
+
+/** Wraps the handler, because Fastify's hooks miss requests whose client leaves early. */
+function audited(handler: RouteHandlerMethod, { audit }: Auth): RouteHandlerMethod {
+  return async function auditedHandler(request, reply) {
+    const target = request.body instanceof URLSearchParams ? request.body.toString() : undefined;
+    let outcome = "failure";
+    try {
+      const result: unknown = await handler.call(this, request, reply);
+      if (reply.statusCode < 400) outcome = "success";
+      return result;
+    } finally {
+      audit.record(callerOf(request.raw), { action: actionOf(request), target, outcome });
+    }
+  };
+}
+
+function actionOf({ method, routeOptions }: FastifyRequest): string {
+  return `${method} ${routeOptions.url}`;
+}

@@ -1,0 +1,50 @@
+/** docs/operate-access.md says what each role allows. */
+export const ROLES = ["write", "read", "edit", "delete", "monitor", "operate"] as const;
+export type Role = (typeof ROLES)[number];
+
+/** A route that requires "none" is open to anybody. */
+export type RequiredRole = Role | "none";
+
+/** These roles reveal the names of all tenants, so they cannot be limited to some. */
+export const CLUSTER_ROLES: readonly Role[] = ["monitor", "operate"];
+
+/** Gives each of the roles in each of the tenants. */
+export interface Grant {
+  readonly tenants: ReadonlySet<string> | "all";
+  readonly roles: ReadonlySet<Role>;
+}
+
+export type CredentialsProblem = "invalid_token" | "expired_token" | "invalid_session";
+
+/** The result of checking a request's credentials. */
+export interface Identity {
+  /** A user has signed in through OIDC. An anonymous caller has sent no credentials. */
+  readonly type: "token" | "user" | "anonymous";
+  /** The name of the token or the user, or an empty string if it is unknown. */
+  readonly name: string;
+  readonly sentAs: "bearer" | "basic" | "cookie" | "nothing";
+  /** A user has one grant per group. A role applies only to the tenants of its own grant. */
+  readonly grants: readonly Grant[];
+  /** Set if the credentials are not valid. There are no grants then. */
+  readonly problem?: CredentialsProblem;
+}
+
+export function covers({ tenants }: Grant, tenant: string): boolean {
+  return tenants === "all" || tenants.has(tenant);
+}
+
+/** Returns the tenants in which an identity has any role, sorted. */
+export function grantedTenants({ grants }: Pick<Identity, "grants">): readonly string[] | "all" {
+  const ids = new Set<string>();
+  for (const { tenants } of grants) {
+    if (tenants === "all") return "all";
+    for (const id of tenants) ids.add(id);
+  }
+  return [...ids].sort();
+}
+
+/** Names an identity in logs and records, such as `token:grafana` or `user:ann@example.com`. */
+export function identityName({ type, name }: Pick<Identity, "type" | "name">): string {
+  if (type === "anonymous") return type;
+  return name === "" ? "unknown" : `${type}:${name}`;
+}

@@ -19,9 +19,15 @@ info:
 
     If the answer to a query may be incomplete, or a part of the query was ignored, the response
     header `X-Hearth-Warning` says so.
+
+    With `-auth.file`, a request needs a token with the role that docs/roles.md lists. Otherwise, it
+    gets the status 401 or 403.
 servers:
   - url: http://localhost:4040
-security: []
+security:
+  - {}
+  - bearer: []
+  - basic: []
 tags:
   - name: Ingestion
     description: Uploads of profiles and debug files.
@@ -31,8 +37,8 @@ tags:
     description: Checks for load balancers and Kubernetes.
   - name: Operators
     description: Functions for operators. With `-admin-server.mode=exclusive`, only the admin port
-      serves them. By default, only callers on the server's own machine may change anything through
-      them.
+      serves them. Without `-auth.file`, only callers on the server's own machine may change
+      anything through them.
   - name: push.v1.PusherService
     description: >-
       Accepts profiles from clients. Once a push has been acknowledged, its profiles are stored and
@@ -700,6 +706,31 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/BuildInfo"
+  /api/v1/status/routes:
+    get:
+      operationId: routes
+      tags:
+        - Operators
+      summary: List the routes and RPCs of this port, with their roles
+      responses:
+        "200":
+          description: The routes. The method of an RPC is `RPC`.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  routes:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        method:
+                          type: string
+                        path:
+                          type: string
+                        role:
+                          type: string
   /api/v1/status/config:
     get:
       operationId: config
@@ -2479,11 +2510,20 @@ components:
     Tenant:
       name: X-Scope-OrgID
       in: header
-      description: The tenant. It is required with `-auth.multitenancy-enabled`, and ignored otherwise.
-        Most queries accept several tenants, separated by `|`.
+      description: The tenant. It is required with `-auth.multitenancy-enabled`, unless the token has only
+        one tenant, and ignored otherwise. Most queries accept several tenants, separated by `|`.
       schema:
         type: string
       example: acme
+  securitySchemes:
+    bearer:
+      type: http
+      scheme: bearer
+      description: A token from `hearth token new`.
+    basic:
+      type: http
+      scheme: basic
+      description: The token is the password. The user name is ignored.
   headers:
     Warning:
       description: Why the answer may be incomplete, or which parameters were ignored.

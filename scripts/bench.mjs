@@ -32,6 +32,7 @@ const PROGRAMS = {
 /** The micro-benchmarks. Each is a file `bench/NAME.bench.ts`. */
 const MICRO = {
   analysis: { about: "Analyzes and compares large call trees." },
+  auth: { about: "Checks a token, in a small file and a large one." },
   cells: { about: "Sums samples into cells, and ranks the functions of many services." },
   folded: { about: "Parses folded stacks." },
   "label-queries": { about: "Lists the values of a label." },

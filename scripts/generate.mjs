@@ -31,6 +31,10 @@ const GENERATORS = {
     needs: "helm",
     files: ["scripts/generate-chart.mjs", "test/chart/update.ts"],
   },
+  roles: {
+    about: "Generates docs/roles.md from the routes of a running server.",
+    files: ["test/access/roles-page.ts"],
+  },
   font: { about: "Generates the UI's font.", files: ["scripts/generate-font.mjs"] },
   screenshots: {
     about: "Takes the screenshots in docs/images.",

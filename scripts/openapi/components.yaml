@@ -4,10 +4,13 @@ parameters:
     name: X-Scope-OrgID
     in: header
     description: >-
-      The tenant. It is required with `-auth.multitenancy-enabled`, and ignored otherwise. Most queries
-      accept several tenants, separated by `|`.
+      The tenant. It is required with `-auth.multitenancy-enabled`, unless the token has only one tenant,
+      and ignored otherwise. Most queries accept several tenants, separated by `|`.
     schema: { type: string }
     example: acme
+securitySchemes:
+  bearer: { type: http, scheme: bearer, description: A token from `hearth token new`. }
+  basic: { type: http, scheme: basic, description: The token is the password. The user name is ignored. }
 headers:
   Warning:
     description: Why the answer may be incomplete, or which parameters were ignored.

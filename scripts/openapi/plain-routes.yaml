@@ -20,10 +20,13 @@ info:
 
     If the answer to a query may be incomplete, or a part of the query was ignored, the response
     header `X-Hearth-Warning` says so.
+
+    With `-auth.file`, a request needs a token with the role that docs/roles.md lists. Otherwise, it
+    gets the status 401 or 403.
 servers:
   - url: http://localhost:4040
-# Hearth does not authenticate callers.
-security: []
+# Credentials are needed only with -auth.file.
+security: [{}, { bearer: [] }, { basic: [] }]
 tags:
   - { name: Ingestion, description: Uploads of profiles and debug files. }
   - { name: Queries, description: Queries for scripts and older clients. }
@@ -31,7 +34,7 @@ tags:
   - name: Operators
     description: >-
       Functions for operators. With `-admin-server.mode=exclusive`, only the admin port serves them.
-      By default, only callers on the server's own machine may change anything through them.
+      Without `-auth.file`, only callers on the server's own machine may change anything through them.
 
 paths:
   /ingest:
@@ -356,6 +359,24 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/BuildInfo" }
+  /api/v1/status/routes:
+    get:
+      operationId: routes
+      tags: [Operators]
+      summary: List the routes and RPCs of this port, with their roles
+      responses:
+        "200":
+          description: The routes. The method of an RPC is `RPC`.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  routes:
+                    type: array
+                    items:
+                      type: object
+                      properties: { method: { type: string }, path: { type: string }, role: { type: string } }
   /api/v1/status/config:
     get: &config
       operationId: config

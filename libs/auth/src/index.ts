@@ -1,6 +1,6 @@
 export { Auth, type GuardedAction } from "./auth.ts";
 export { AuthFiles } from "./auth-files.ts";
-export { isAudited } from "./observation/audit-log.ts";
+export { AuditLog, isAudited } from "./observation/audit-log.ts";
 export type { RefusedSender } from "./observation/refused-pushes.ts";
 export { seal, unseal } from "./secrets/seal.ts";
 export { Secrets } from "./secrets/secrets.ts";

@@ -19,8 +19,6 @@ describe("judgeFlag", () => {
     "storage.swift.auth-url",
     "storage.gcs.tls-handshake-timeout",
     "storage.cos.tls-handshake-timeout",
-    "server.tls-min-version",
-    "server.tls-cipher-suites",
     "metastore.snapshot-compact-on-restore",
     "usage-stats.enabled",
     "config.show_banner",
@@ -31,8 +29,8 @@ describe("judgeFlag", () => {
   });
 
   it.each([
-    { flag: "server.http-tls-cert-path", value: "/cert.pem", want: "refused" },
-    { flag: "server.http-tls-cert-path", value: "", want: "ignored" },
+    { flag: "server.grpc-tls-client-auth", value: "/cert.pem", want: "refused" },
+    { flag: "server.grpc-tls-client-auth", value: "", want: "ignored" },
     { flag: "metastore.grpc-client-config.tls-enabled", value: "true", want: "refused" },
     { flag: "metastore.grpc-client-config.tls-enabled", value: undefined, want: "refused" },
     { flag: "metastore.grpc-client-config.tls-enabled", value: "false", want: "ignored" },
@@ -59,10 +57,8 @@ describe("judgeYamlPath", () => {
     { path: "storage.swift", value: {}, want: "ignored" },
     { path: "storage.s3.http.idle_conn_timeout", value: "1s", want: "ignored" },
     { path: "limits.max_global_series_per_tenant", value: 5000, want: "ignored" },
-    { path: "server.http_tls_config", value: { cert_file: "", client_auth_type: "" }, want: "ignored" },
-    { path: "server.http_tls_config", value: { cert_file: "a.pem" }, want: "refused" },
-    { path: "server.tls_min_version", value: "VersionTLS13", want: "ignored" },
-    { path: "server.tls_cipher_suites", value: "TLS_AES_128_GCM_SHA256", want: "ignored" },
+    { path: "server.http_tls_config.cert", value: "", want: "ignored" },
+    { path: "server.http_tls_config.cert", value: "PEM", want: "refused" },
     { path: "storage.gcs.http", value: { tls_handshake_timeout: "5s" }, want: "ignored" },
     { path: "memberlists", value: {}, want: undefined },
     { path: "server.nonsense", value: 1, want: undefined },

@@ -341,10 +341,10 @@ describe("loadSettings reports", () => {
       want: ["hearth.yaml:1:12: unknown key no_such.thing"],
     },
     {
-      name: "TLS settings, which would have no effect",
-      given: { file: "server: { http_tls_config: { cert_file: a.pem } }" },
+      name: "an inline certificate, which would have no effect",
+      given: { file: "server: { http_tls_config: { cert: PEM } }" },
       want: [
-        "hearth.yaml:1:11: server.http_tls_config is not supported: TLS is not available yet; use a proxy",
+        "hearth.yaml:1:30: server.http_tls_config.cert is not supported: certificates and keys are read only from files; use cert_file, key_file and client_ca_file",
       ],
     },
     {

@@ -1,7 +1,5 @@
-import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
-import { createServer as createTlsServer, type Server as TlsServer, type TlsOptions } from "node:tls";
 
 import type { Auth } from "@hearth/auth";
 import { invariant } from "@hearth/errors";
@@ -19,6 +17,7 @@ import { identifyCaller } from "./access/callers.ts";
 import { limitByOpenFiles, reportConnectionLimit } from "./connections/connection-limit.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./connections/dual-protocol-server.ts";
 import { directRoute } from "./routing/direct-route.ts";
+import type { TlsSource } from "./connections/tls-acceptor.ts";
 import { Drain } from "./connections/drain.ts";
 import { dropOverlongTimeouts } from "./limits/overlong-timeouts.ts";
 import { type HealthStatus, healthService } from "./operations/health.ts";
@@ -76,11 +75,9 @@ export interface ListenerSettings {
   readonly maxCallMs: number;
   /** How long the server waits for pending requests during shutdown before it aborts them. */
   readonly gracefulShutdownTimeoutMs: number;
-  /** The options to pass to Node's `tls.createServer`. If absent, connections are not encrypted. */
-  readonly tls?: TlsOptions;
+  /** If this is absent, connections are not encrypted. */
+  readonly tls?: TlsSource | undefined;
 }
-
-const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
 
 /**
  * A function that registers plain HTTP routes. Their paths are relative to the listener's path
@@ -144,11 +141,6 @@ export class HearthServer implements AsyncDisposable {
   readonly #app: FastifyInstance;
   readonly #drain: Drain;
   readonly #closing = new AbortController();
-  /**
-   * The TLS server, if TLS is enabled. It listens on the port in place of `#server`, and hands the
-   * decrypted connections to `#server`.
-   */
-  readonly #tls: TlsServer | undefined;
   #closeLoopback: () => void = () => undefined;
   #closed: Promise<void> | undefined;
 
@@ -158,7 +150,10 @@ export class HearthServer implements AsyncDisposable {
     this.#drain = new Drain(deps.clock);
     acceptAnyUtf8();
     const maxConnections = limitByOpenFiles(settings.limits.maxConnections);
-    this.#server = new DualProtocolServer({ ...settings.limits, maxConnections });
+    this.#server = new DualProtocolServer({ ...settings.limits, maxConnections }, settings.tls);
+    this.#server.on("handshakeError", ({ code }: NodeJS.ErrnoException) =>
+      deps.logger.debug("TLS handshake failed", { code }),
+    );
     reportConnectionLimit(this.#server, maxConnections, deps);
     const { services: operatorServices, access } = deps.operator ?? NO_OPERATOR;
     const services = [
@@ -206,7 +201,6 @@ export class HearthServer implements AsyncDisposable {
       },
     );
     addRoutes(this.#app, settings, { ...deps, rpc, counting, declared });
-    this.#tls = settings.tls && tlsInFrontOf(this.#server, settings.tls);
   }
 
   /**
@@ -218,22 +212,20 @@ export class HearthServer implements AsyncDisposable {
     const { host, port } = this.#settings;
     await this.#app.ready();
     await listenOn(host, async (address) => {
-      if (this.#tls) await once(this.#tls.listen(port, address), "listening");
-      else await this.#app.listen({ host: address, port });
+      await this.#app.listen({ host: address, port });
     });
-    if (host === "localhost")
-      this.#closeLoopback = await alsoListenOnLoopback(this.#tls ?? this.#server, this.port);
+    if (host === "localhost") this.#closeLoopback = await alsoListenOnLoopback(this.#server, this.port);
   }
 
   get port(): number {
-    const address = (this.#tls ?? this.#server).address();
+    const address = this.#server.address();
     invariant(address !== null && typeof address === "object", "the server is listening");
     return address.port;
   }
 
   /** Allows the process to exit even though the server is still listening. */
   unref(): void {
-    (this.#tls ?? this.#server).unref();
+    this.#server.unref();
   }
 
   /**
@@ -258,17 +250,12 @@ export class HearthServer implements AsyncDisposable {
   async #close(): Promise<void> {
     this.#closing.abort();
     this.#closeLoopback();
-    // Fastify only waits for connections that its own server accepted. When TLS is enabled, a
-    // separate server accepts the connections, so we have to wait for that server ourselves.
-    const tlsClosed = this.#tls?.listening ? once(this.#tls.close(), "close") : undefined;
-    if (this.#tls) this.#server.closeIdleConnections();
     const drained = new AbortController();
     const cut = this.#clock
       .sleep(this.#settings.gracefulShutdownTimeoutMs, drained.signal)
       .then(() => this.#server.closeAllConnections())
       .catch(() => undefined);
     await this.#app.close();
-    await Promise.race([tlsClosed, cut]);
     drained.abort();
     await cut;
   }
@@ -277,12 +264,6 @@ export class HearthServer implements AsyncDisposable {
 function closeAfterResponse(request: IncomingMessage | Http2ServerRequest, response: ServerResponse): void {
   if ("stream" in request) request.stream.session?.close();
   else response.setHeader("connection", "close");
-}
-
-function tlsInFrontOf(server: DualProtocolServer, options: TlsOptions): TlsServer {
-  return createTlsServer({ ...options, handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS }, (socket) => {
-    server.emit("connection", socket);
-  });
 }
 
 /**

@@ -13,7 +13,7 @@ export {
 export { DualProtocolServer, type ConnectionLimits } from "./connections/dual-protocol-server.ts";
 export { HealthStatus } from "./operations/health.ts";
 export { listenProblem, type ListenPlace } from "./connections/listen-problem.ts";
-export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./connections/mutual-tls.ts";
+export { readTlsFiles, serverTls, type TlsPaths } from "./tls/mutual-tls.ts";
 export type { RequestFailure } from "./observation/connect-failure.ts";
 export { noteFailure, type RequestObserver } from "./observation/observed-requests.ts";
 export { onlyReads, type OperatorAccess } from "./access/operator-access.ts";
@@ -30,7 +30,11 @@ export {
 export { acceptsEncoding } from "./routing/response-gzip.ts";
 export { loggingOutages } from "./observation/outage-log.ts";
 export { accessOnAdminPort, accessOnClientPort, movedServices } from "./access/admin-server.ts";
-export { internalTlsSettings, readInternalTls } from "./connections/internal-tls.ts";
+export { internalTlsSettings, readInternalTls } from "./tls/internal-tls.ts";
+export type { TlsSource } from "./connections/tls-acceptor.ts";
+export { HttpTls } from "./tls/http-tls.ts";
+export { httpTlsSettings } from "./tls/http-tls-settings.ts";
+export { TlsMetrics } from "./tls/metrics.ts";
 export { metastoreCheck, partCheck, storageCheck } from "./operations/dependency-checks.ts";
 export { registerOutageRoutes, type Outage } from "./operations/outage-routes.ts";
 export { ProcessHealth } from "./operations/process-health.ts";

@@ -81,6 +81,18 @@ describe("closing the server", () => {
     expect(silent.destroyed).toBe(true);
   });
 
+  it("does not wait for a client that has sent only a part of its headers", async () => {
+    const server = await startServer({ settings: { gracefulShutdownTimeoutMs: 3_600_000 } });
+    const partial = connectTcp(server.port, "127.0.0.1");
+    await new Promise((resolve) => partial.write("GET /ready HTTP/1.1\r\nHo", resolve));
+    // By the time that this request has been answered, the server has read the other one's bytes.
+    await (await fetch(`${server.baseUrl}/ready`)).text();
+    const cut = once(partial.resume(), "close");
+    await server[Symbol.asyncDispose]();
+    await cut;
+    expect(partial.bytesRead).toBe(0);
+  }, 10_000);
+
   it("aborts requests that do not finish in time", async () => {
     const { services, entered } = gate();
     const server = await startServer({ services, settings: { gracefulShutdownTimeoutMs: 50 } });

@@ -12,6 +12,7 @@ import {
   type ServiceRegistration,
 } from "@hearth/rpc";
 import type { Clock, Random } from "@hearth/runtime";
+import type { TlsMetrics } from "@hearth/server";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import type { TierAges } from "./compaction/tier-plan.ts";
@@ -50,6 +51,7 @@ import type { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
 import type { MetastoreState } from "./state/metastore-state.ts";
 
 export interface MetastoreServiceDeps {
+  readonly tlsMetrics?: TlsMetrics;
   readonly objectStore: ObjectStore;
   readonly clock: Clock;
   readonly random: Random;

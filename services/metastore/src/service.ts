@@ -300,6 +300,7 @@ export class MetastoreService implements AsyncDisposable {
     this.#directory = files.directory;
     const cluster = clusterOf(settings);
     this.#tls = await tlsOf(settings);
+    if (this.#tls) this.#deps.tlsMetrics?.noteInUse("raft", this.#tls.cert);
     const importing = { ...files, stateMachine: new SuccessorStateMachine(), objectStore, logger };
     await importAtStart(importing, { ...settings, ...cluster }, this.#tasks.signal);
     if (settings.backupEnabled) {

@@ -211,12 +211,12 @@ export class HearthProcess implements AsyncDisposable {
   /** Lets maintenance commands use this run of the server, until it is closed. */
   #serveCommands({ port, adminPort }: { port: number; adminPort: number | undefined }): void {
     const context = this.#context;
-    const { addresses, adminServer, server } = this.#settings;
+    const { addresses, adminServer, server, httpTls } = this.#settings;
     const { maintenance } = this.#options;
     const url =
       adminPort === undefined
-        ? `${localUrl(server.httpListenAddress, port)}${server.pathPrefix}`
-        : localUrl(adminServer.httpListenAddress, adminPort);
+        ? `${localUrl(httpTls, server.httpListenAddress, port)}${server.pathPrefix}`
+        : localUrl(httpTls, adminServer.httpListenAddress, adminPort);
     let metastore: Promise<Transport> | undefined;
     maintenance.started = {
       deletionUrl: context.runs("query-frontend") ? url : "",
@@ -319,7 +319,8 @@ export class HearthProcess implements AsyncDisposable {
 
   async #listen(listener: Listener, content: ListenerContent): Promise<HearthServer> {
     const { isInternal } = listener;
-    const server = createServer(listener, {
+    const settings = isInternal ? listener : { ...listener, tls: this.#context.httpTls };
+    const server = createServer(settings, {
       clock: this.#context.clock,
       logger: this.#logger.child("server"),
       metrics: this.#context.requestMetrics,

@@ -51,10 +51,11 @@ export function adminListener(settings: HearthSettings): Listener {
 }
 
 export async function internalListener(
-  context: Pick<ProcessContext, "settings" | "logger" | "metastoreHasPeers">,
+  context: Pick<ProcessContext, "settings" | "logger" | "tlsMetrics" | "metastoreHasPeers">,
 ): Promise<Listener> {
   const { server, internalTls, metastore } = context.settings;
   const tls = await readInternalTls(internalTls);
+  if (tls) context.tlsMetrics.noteInUse("grpc", tls.cert);
   if (tls && context.metastoreHasPeers && metastore.tlsCaPath === "") {
     context.logger.warn(
       "the metastore's Raft port accepts all calls without a certificate; set -metastore.raft.tls-ca-path, -tls-cert-path and -tls-key-path too",

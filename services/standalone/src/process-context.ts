@@ -9,7 +9,7 @@ import {
   ServicePool,
   type MetastoreClients,
 } from "@hearth/rpc/clients";
-import { type Auth, AuthFiles } from "@hearth/auth";
+import { AuditLog, type Auth, AuthFiles } from "@hearth/auth";
 import { targetsOf, type Target } from "@hearth/config";
 import { DebugInfoStore } from "@hearth/debug-info";
 import { decodingThreads } from "@hearth/distributor";
@@ -33,7 +33,7 @@ import {
 } from "@hearth/rpc";
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
 import { buildThreads } from "@hearth/segment-writer";
-import { readInternalTls } from "@hearth/server";
+import { HttpTls, readInternalTls, TlsMetrics } from "@hearth/server";
 import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { RuntimeLimits } from "@hearth/tenant-config/limits";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
@@ -57,6 +57,7 @@ export class ProcessContext {
   readonly random: Random = systemRandom;
   readonly registry: MetricRegistry;
   readonly requestMetrics: RequestMetrics;
+  readonly tlsMetrics: TlsMetrics;
   /**
    * Owns the parts of this process and every resource that the process has opened. Disposing this
    * stack closes them all in reverse order.
@@ -83,6 +84,7 @@ export class ProcessContext {
   readonly #storage = new AsyncDisposableStack();
   readonly #pools = new Map<string, ServicePool>();
   #authFiles: AuthFiles | undefined;
+  #httpTls: HttpTls | undefined;
   #ingestThreads: Threads | undefined;
   #objectStore: Promise<ObjectStore> | undefined;
   #metastoreGroup: MetastoreGroup | undefined;
@@ -97,6 +99,7 @@ export class ProcessContext {
     this.logger = logger;
     this.registry = new MetricRegistry(settings.metrics);
     this.requestMetrics = requestMetrics(this.registry);
+    this.tlsMetrics = new TlsMetrics(this.registry);
     this.tasks = new TaskGroup((name, error) => onFailure(`task ${name} failed: ${String(error)}`, error));
     this.resources.defer(() => logger.flush());
     this.resources.defer(() => this.tasks.stop());
@@ -186,7 +189,7 @@ export class ProcessContext {
     });
   }
 
-  /** Reads the files for authentication. Call this before opening any port or connection. */
+  /** Reads the files for authentication and TLS. Call this before opening any port or connection. */
   async openAuth(): Promise<void> {
     // The audit log has a logger of its own, so that `-log.level` cannot silence it.
     const logger = createLogger(
@@ -200,6 +203,20 @@ export class ProcessContext {
     });
     this.#authFiles = files;
     this.tasks.spawn("auth", (stop) => files.reloadUntil(stop));
+    const audit = new AuditLog(logger.child("audit"), this.clock);
+    const tls = await HttpTls.open(this.settings.httpTls, {
+      clock: this.clock,
+      metrics: this.tlsMetrics,
+      audit,
+    });
+    this.#httpTls = tls;
+    if (tls) this.tasks.spawn("tls", (stop) => tls.reloadUntil(stop));
+  }
+
+  /** The certificate of the ports for clients and operators, or undefined without TLS. */
+  get httpTls(): HttpTls | undefined {
+    invariant(this.#authFiles, "openAuth has been called");
+    return this.#httpTls;
   }
 
   /** Undefined without `-auth.file`. */

@@ -7,7 +7,7 @@ import { alertSettings, monitorSettings } from "@hearth/monitor";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
-import { internalTlsSettings } from "@hearth/server";
+import { httpTlsSettings, internalTlsSettings } from "@hearth/server";
 import { vcsSettings } from "@hearth/tenant-api";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
 import { addressSettings, smallServiceSettings } from "./address-settings.ts";
@@ -23,6 +23,7 @@ const frontendFields = { ...queryFields, ...monitorSettings.fields, workerMergeB
 export const schemas = {
   ...sharedSchemas,
   auth: authSettings,
+  httpTls: httpTlsSettings,
   addresses: addressSettings,
   internalTls: internalTlsSettings,
   distributor: distributorSettings,

@@ -4,10 +4,12 @@ import { describe, expect, it } from "@jest/globals";
 import { startupMessage } from "./startup-message.ts";
 import { schemas } from "./settings.ts";
 
-function messageFor(pathPrefix: string, target: "all" | "metastore", address = ""): string {
+function messageFor(pathPrefix: string, target: "all" | "metastore", address = "", file = ""): string {
   const settings = {
     server: { ...defaultsOf(schemas.server), pathPrefix, httpListenAddress: address },
     adminServer: { ...defaultsOf(schemas.adminServer), httpListenAddress: address },
+    auth: { ...defaultsOf(schemas.auth), file },
+    httpTls: { ...defaultsOf(schemas.httpTls), certPath: file },
     storage: defaultsOf(schemas.storage),
     metastore: defaultsOf(schemas.metastore),
     process: { ...defaultsOf(schemas.process), target: [target] },
@@ -16,6 +18,12 @@ function messageFor(pathPrefix: string, target: "all" | "metastore", address = "
 }
 
 describe("startupMessage", () => {
+  it("uses https and a token if the server needs them", () => {
+    const message = messageFor("", "all", "", "some-file");
+    expect(message).not.toContain("http://");
+    expect(message).toMatch(/token new .* --file some-file\n.*Bearer \$HEARTH_TOKEN.*https:/u);
+  });
+
   it.each(["all", "metastore"] as const)("includes the path prefix in every address: target %s", (target) => {
     const addresses = messageFor("/hearth", target).match(/http:\/\/localhost:4040\S*/gu) ?? [];
     expect(addresses.length).toBeGreaterThan(0);

@@ -1,5 +1,5 @@
 import { isIPv6 } from "node:net";
-import { programName } from "@hearth/config";
+import { programName, shellWord } from "@hearth/config";
 import { bucketLocation } from "@hearth/object-store";
 import type { HearthSettings } from "./settings.ts";
 
@@ -13,20 +13,34 @@ export function startupMessage(
     storage,
     metastore,
     adminServer,
+    auth,
+    httpTls,
     process: own,
-  }: Pick<HearthSettings, "server" | "storage" | "metastore" | "adminServer" | "process">,
+  }: Pick<
+    HearthSettings,
+    "server" | "storage" | "metastore" | "adminServer" | "auth" | "httpTls" | "process"
+  >,
   { version, port, adminPort }: { version: string; port: number; adminPort: number | undefined },
 ): string {
-  const address = `${localUrl(server.httpListenAddress, port)}${server.pathPrefix}`;
+  const address = `${localUrl(httpTls, server.httpListenAddress, port)}${server.pathPrefix}`;
   if (!own.target.includes("all"))
     return `Hearth ${version}, ${own.target.join(", ")}: listens on ${address}\n`;
   const tenant = own.multitenancyEnabled ? " -H 'X-Scope-OrgID: my-tenant'" : "";
+  const hasAuth = auth.file !== "";
+  // A token with one tenant needs no tenant header.
+  const headers = hasAuth ? ' -H "Authorization: Bearer $HEARTH_TOKEN"' : tenant;
+  const rights = `${own.multitenancyEnabled ? "--tenants my-tenant " : ""}--roles write,read`;
   return [
     `Hearth ${version} listens on ${address}`,
     `  data   profiles in ${storage.backend === "filesystem" ? storage.filesystemDir : bucketLocation(storage)}, index in ${metastore.raftDir}`,
-    `  send   curl${tenant} --data-binary @cpu.pb.gz '${address}/ingest?name=my-service&format=pprof'`,
+    ...(hasAuth
+      ? [`  token  ${programName()} token new my-name ${rights} --file ${shellWord(auth.file)}`]
+      : []),
+    `  send   curl${headers} --data-binary @cpu.pb.gz '${address}/ingest?name=my-service&format=pprof'`,
     `  view   ${address}/ in a browser, or in Grafana as a data source of type Grafana Pyroscope`,
-    ...(adminPort === undefined ? [] : [`  admin  ${localUrl(adminServer.httpListenAddress, adminPort)}/`]),
+    ...(adminPort === undefined
+      ? []
+      : [`  admin  ${localUrl(httpTls, adminServer.httpListenAddress, adminPort)}/`]),
     `  help   ${programName()} -help`,
     "  stop   Ctrl-C",
     "",
@@ -36,7 +50,8 @@ export function startupMessage(
 const ALL_ADDRESSES: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "[::]"]);
 
 /** Returns the URL at which this machine reaches a listener. */
-export function localUrl(listenAddress: string, port: number): string {
-  if (ALL_ADDRESSES.has(listenAddress)) return `http://localhost:${port}`;
-  return `http://${isIPv6(listenAddress) ? `[${listenAddress}]` : listenAddress}:${port}`;
+export function localUrl(tls: { readonly certPath: string }, listenAddress: string, port: number): string {
+  const scheme = tls.certPath === "" ? "http" : "https";
+  if (ALL_ADDRESSES.has(listenAddress)) return `${scheme}://localhost:${port}`;
+  return `${scheme}://${isIPv6(listenAddress) ? `[${listenAddress}]` : listenAddress}:${port}`;
 }

@@ -17,7 +17,7 @@ export const serverSettings = defineSettings("Server", {
     default: 4040,
     ...PORT,
     common: true,
-    doc: "Port for clients: HTTP/1.1 and HTTP/2 cleartext, Connect, gRPC, gRPC-Web and REST. 0: any free port.",
+    doc: "Port for clients: HTTP/1.1 and HTTP/2, Connect, gRPC, gRPC-Web and REST. 0: any free port.",
   }),
   grpcListenPort: setting.int({
     flag: "server.grpc-listen-port",

@@ -8,6 +8,7 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 
 import { deadline, systemClock } from "@hearth/runtime";
 
@@ -16,11 +17,12 @@ import { sniffProtocol } from "./http2-preface.ts";
 import { OpenConnections } from "./open-connections.ts";
 import { answerOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
 import { hasOwnReadTimeout } from "./read-timeout.ts";
+import { TlsAcceptor, type TlsSource } from "./tls-acceptor.ts";
 
 export interface ConnectionLimits {
   /**
    * How long a client may take to send the headers of a request. The same limit applies to the
-   * first bytes on a new connection.
+   * TLS handshake and to the first bytes on a new connection.
    */
   readonly headersTimeoutMs: number;
   /** Time limit for receiving a whole request, including its body. */
@@ -59,10 +61,10 @@ const STREAM_WINDOW_BYTES = 4 << 20;
 const SESSION_WINDOW_BYTES = 16 << 20;
 
 /**
- * Serves cleartext HTTP/1.1 and HTTP/2 on the same port, detecting the protocol from the first
- * bytes of each connection. The class extends Node's HTTP/1.1 server, which takes care of listening
- * and timeouts. It hands HTTP/2 connections to an inner HTTP/2 server, and re-emits that server's
- * requests as its own.
+ * Serves HTTP/1.1 and HTTP/2 on the same port, with or without TLS, detecting the protocol from the
+ * first bytes of each connection. The class extends Node's HTTP/1.1 server, which takes care of
+ * listening and timeouts. It hands HTTP/2 connections to an inner HTTP/2 server, and re-emits that
+ * server's requests as its own. A failed TLS handshake triggers a `handshakeError` event.
  *
  * At the connection limit, each new connection triggers a `connectionLimit` event. The event's
  * argument is true if an existing connection was closed to make room.
@@ -73,13 +75,14 @@ export class DualProtocolServer extends Http1Server {
   readonly #http2: Http2Server;
   readonly #limits: ConnectionLimits;
   readonly #acceptHttp1: readonly ((socket: Socket) => void)[];
-  /** Connections whose protocol is not known yet. */
+  readonly #tls: TlsAcceptor | undefined;
+  /** Connections whose handshake is unfinished, or whose protocol is not known yet. */
   readonly #undecided = new Set<Socket>();
   readonly #http1 = new Http1Connections();
   readonly #sessions = new Set<ServerHttp2Session>();
   readonly #open = new OpenConnections();
 
-  constructor(limits: ConnectionLimits) {
+  constructor(limits: ConnectionLimits, tls?: TlsSource) {
     super({
       noDelay: true,
       keepAlive: true,
@@ -92,6 +95,8 @@ export class DualProtocolServer extends Http1Server {
     this.keepAliveTimeout = limits.idleTimeoutMs;
     this.timeout = limits.stallTimeoutMs;
     this.#http2 = this.#createHttp2();
+    this.#tls =
+      tls && new TlsAcceptor(tls, limits.headersTimeoutMs, (error) => this.emit("handshakeError", error));
     this.#acceptHttp1 = this.listeners("connection") as ((socket: Socket) => void)[];
     this.removeAllListeners("connection");
     this.on("connection", (socket: Socket) => this.#onConnection(socket));
@@ -129,9 +134,6 @@ export class DualProtocolServer extends Http1Server {
 
   /** Closes all connections, aborting pending requests. */
   override closeAllConnections(): void {
-    // We close the connections ourselves, because Node tracks a server's connections only if that
-    // server is listening. This server does not listen when TLS is enabled; a separate TLS server
-    // listens instead.
     this.#http1.destroy();
     this.#cutUndecided();
     for (const session of this.#sessions) session.destroy();
@@ -146,12 +148,31 @@ export class DualProtocolServer extends Http1Server {
       socket.destroy();
       return;
     }
+    if (this.#tls) this.#handshake(socket, this.#tls);
+    else this.#sniff(socket);
+  }
+
+  /** Once the handshake has succeeded, the decrypted socket is tracked instead of `socket`. */
+  #handshake(socket: Socket, tls: TlsAcceptor): void {
+    this.#open.add(socket, socket.remoteAddress);
+    this.#undecided.add(socket);
+    socket.once("close", () => this.#undecided.delete(socket));
+    tls.accept(socket, (secure) => {
+      this.#open.remove(socket);
+      this.#undecided.delete(socket);
+      this.#sniff(secure);
+    });
+  }
+
+  #sniff(socket: Socket): void {
     this.#open.add(socket, socket.remoteAddress);
     this.#undecided.add(socket);
     sniffProtocol(socket, this.#limits.headersTimeoutMs, (protocol) => {
       this.#undecided.delete(socket);
-      if (protocol === "http2") this.#onHttp2(socket);
-      else if (protocol === "http1") this.#onHttp1(socket);
+      // Over TLS, HTTP/2 must have been negotiated in the handshake (RFC 9113, section 3.2).
+      const allowsHttp2 = !(socket instanceof TLSSocket) || socket.alpnProtocol === "h2";
+      if (protocol === "http2" && allowsHttp2) this.#onHttp2(socket);
+      else if (protocol !== undefined) this.#onHttp1(socket);
     });
   }
 

@@ -32,6 +32,7 @@ export class Http1Connections {
    */
   add(socket: Socket): void {
     this.#readWhenIdle.set(socket, BUSY);
+    this.#answering.set(socket, 0);
     socket.once("close", () => {
       this.#readWhenIdle.delete(socket);
       this.#answering.delete(socket);

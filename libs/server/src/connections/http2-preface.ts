@@ -12,7 +12,7 @@ export type Protocol = "http1" | "http2";
  * Detects the protocol from the first bytes of a connection. Returns undefined if more bytes are
  * needed.
  */
-function protocolOf(firstBytes: Buffer): Protocol | undefined {
+export function protocolOf(firstBytes: Buffer): Protocol | undefined {
   const length = Math.min(firstBytes.length, PREFACE.length);
   if (PREFACE.compare(firstBytes, 0, length, 0, length) !== 0) return "http1";
   return length === PREFACE.length ? "http2" : undefined;

@@ -26,6 +26,7 @@ export async function startMetastore(
   const metastore = new MetastoreService(context.settings.metastore, {
     ...context.shared,
     requestMetrics: context.requestMetrics,
+    tlsMetrics: context.tlsMetrics,
     ...deps,
     objectStore: await context.openObjectStore(),
     build: thisBuild,

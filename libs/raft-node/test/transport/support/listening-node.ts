@@ -4,7 +4,7 @@ import {
 } from "../../../src/transport/transport-service.ts";
 import { requestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
-import { createServer, defaultLimits, HealthStatus, type HearthServer, type ServerTls } from "@hearth/server";
+import { createServer, defaultLimits, HealthStatus, type HearthServer, type TlsSource } from "@hearth/server";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import type { FrameMessage } from "../../../src/transport/frame-message.ts";
@@ -24,7 +24,7 @@ export async function listen(
     nodeId?: string;
     wrap?: (service: ServiceRegistration) => ServiceRegistration;
     port?: number;
-    tls?: ServerTls;
+    tls?: TlsSource;
   } = {},
 ): Promise<ListeningNode> {
   const { nodeId = "peer:9099/4", wrap = (service) => service, port = 0, tls, ...deps } = options;
@@ -79,7 +79,7 @@ export function wrapped(service: ServiceRegistration, before: () => Promise<void
 
 function serverOf(
   services: readonly ServiceRegistration[],
-  settings: { port: number; tls?: ServerTls },
+  settings: { port: number; tls?: TlsSource },
 ): HearthServer {
   return createServer(
     {

@@ -1,9 +1,10 @@
-// This program is an OpenTelemetry Collector with only the OTLP receiver and exporters.
+// This program is an OpenTelemetry Collector with only OTLP and bearer tokens.
 package main
 
 import (
 	"log"
 
+	"github.com/open-telemetry/opentelemetry-collector-contrib/extension/bearertokenauthextension"
 	"go.opentelemetry.io/collector/component"
 	"go.opentelemetry.io/collector/confmap"
 	"go.opentelemetry.io/collector/confmap/provider/envprovider"
@@ -34,7 +35,11 @@ func factories() (otelcol.Factories, error) {
 	if err != nil {
 		return otelcol.Factories{}, err
 	}
+	extensions, err := otelcol.MakeFactoryMap(bearertokenauthextension.NewFactory())
+	if err != nil {
+		return otelcol.Factories{}, err
+	}
 	exporters, err := otelcol.MakeFactoryMap(otlpexporter.NewFactory(), otlphttpexporter.NewFactory())
 	telemetry := otelconftelemetry.NewFactory()
-	return otelcol.Factories{Receivers: receivers, Exporters: exporters, Telemetry: telemetry}, err
+	return otelcol.Factories{Receivers: receivers, Exporters: exporters, Extensions: extensions, Telemetry: telemetry}, err
 }

@@ -147,6 +147,15 @@ describe("slow clients", () => {
     session.close();
   });
 
+  it("cannot hold up a shutdown by keeping their side of the connection open", async () => {
+    const server = await startServer({ settings: { gracefulShutdownTimeoutMs: 10 } });
+    const socket = connectTcp({ port: server.port, host: "127.0.0.1", allowHalfOpen: true });
+    socket.on("error", () => undefined).write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+    await once(socket, "data");
+    await expect(server[Symbol.asyncDispose]()).resolves.toBeUndefined();
+    socket.destroy();
+  });
+
   it("lose their stream if they do not read the response", async () => {
     const limits = { ...defaultLimits, stallTimeoutMs: 50 };
     await using server = await startServer({ settings: { limits } });

@@ -80,6 +80,7 @@ export class DualProtocolServer extends Http1Server {
   readonly #undecided = new Set<Socket>();
   readonly #http1 = new Http1Connections();
   readonly #sessions = new Set<ServerHttp2Session>();
+  readonly #http2Sockets = new Set<Socket>();
   readonly #open = new OpenConnections();
 
   constructor(limits: ConnectionLimits, tls?: TlsSource) {
@@ -137,6 +138,8 @@ export class DualProtocolServer extends Http1Server {
     this.#http1.destroy();
     this.#cutUndecided();
     for (const session of this.#sessions) session.destroy();
+    // After a graceful close, Node waits for the client to close its side, which may never happen.
+    for (const socket of this.#http2Sockets) socket.destroy();
   }
 
   #cutUndecided(): void {
@@ -208,6 +211,7 @@ export class DualProtocolServer extends Http1Server {
    */
   #onHttp2(socket: Socket): void {
     this.#open.remove(socket);
+    this.#http2Sockets.add(socket.once("close", () => this.#http2Sockets.delete(socket)));
     this.#http2.emit("connection", socket);
   }
 

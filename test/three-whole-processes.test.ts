@@ -1,7 +1,10 @@
+import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { authFileText } from "@hearth/auth/testing";
 
+import { metricOf } from "./cluster/cluster.ts";
 import { queryStored, push } from "./durability/client.ts";
 import { valueOf } from "./durability/ledger.ts";
 import { listArrivals, sendInvalidUpload } from "./support/arrivals.ts";
@@ -12,21 +15,41 @@ import { waitUntil } from "./support/wait-until.ts";
 
 const SERVICE = "cart";
 const TIMEOUT_MS = 120_000;
+const [OLD, NEW] = ["o".repeat(32), "n".repeat(32)];
 
 /**
  * The three processes share a bucket, and their metastores form a single Raft group. Any process
- * can therefore handle any push or query.
+ * can therefore handle any push or query. They need the internal token to call each other.
  */
 describe("three processes with all parts", () => {
   const folder = temporaryFolder("three-whole");
   const servers: ServerProcess[] = [];
+  const authFile = join(folder.path, "auth.yaml");
+  const secretFile = (n: number): string => join(folder.path, `secret-${n}`);
+  let peers: string[];
+
+  /** Replaces the secrets of one process, and waits until it uses them. */
+  async function giveSecrets(n: number, secrets: readonly string[]): Promise<void> {
+    const reloadCount = (): number => servers[n]!.logs.split("file reloaded").length;
+    const before = reloadCount();
+    writeFileSync(`${secretFile(n)}.new`, secrets.join("\n"));
+    renameSync(`${secretFile(n)}.new`, secretFile(n));
+    await waitUntil(() => reloadCount() > before, { timeoutMs: 60_000, what: () => "the reload" });
+  }
 
   beforeAll(async () => {
     const ports = await stablePorts(9);
     const [http, rpc, peer] = [ports.slice(0, 3), ports.slice(3, 6), ports.slice(6)];
-    const peers = peer.map((port) => `127.0.0.1:${port}`);
+    peers = peer.map((port) => `127.0.0.1:${port}`);
+    writeFileSync(
+      authFile,
+      authFileText({ anonymous: { tenants: "all", roles: ["write", "read", "monitor"] } }),
+    );
+    for (const n of peers.keys()) writeFileSync(secretFile(n), OLD);
     const flags = [
       ...goldenFlags,
+      `-auth.file=${authFile}`,
+      "-auth.reload-period=50ms",
       // Raise the timeouts to allow for a busy machine, where the first push may have a long wait
       // for worker threads to start or for a leader to be elected.
       "-distributor.push.timeout=60s",
@@ -41,7 +64,7 @@ describe("three processes with all parts", () => {
     const starting = peers.map((name, n) =>
       ServerProcess.start({
         dir: join(folder.path, String(n)),
-        flags: [...flags, `-metastore.raft.server-id=${name}`],
+        flags: [...flags, `-metastore.raft.server-id=${name}`, `-auth.secret-file=${secretFile(n)}`],
         ports: { http: http[n]!, rpc: rpc[n]! },
       }),
     );
@@ -65,6 +88,56 @@ describe("three processes with all parts", () => {
       };
       await waitUntil(isComplete, { timeoutMs: 60_000, what: () => "all distributors" });
       expect(counts).toEqual([3n]);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "refuse none of each other's calls while their secret is replaced",
+    async () => {
+      const seconds: number[] = [];
+      for (const secrets of [[OLD, NEW], [NEW, OLD], [NEW]]) {
+        for (const n of servers.keys()) await giveSecrets(n, secrets);
+        const pushes = servers.map(({ url }) => ({ url, second: seconds.push(seconds.length + 1) }));
+        await Promise.all(pushes.map(({ url, second }) => push(url, [{ service: "rotated", second }])));
+      }
+      for (const server of servers) {
+        expect([...(await queryStored(server.url, "rotated", 9)).points.keys()]).toEqual(seconds);
+        expect(await metricOf(server, "pyroscope_auth_internal_refusals_total")).toBe(0);
+      }
+    },
+    TIMEOUT_MS,
+  );
+
+  it("refuse strangers on both internal ports", async () => {
+    for (const address of [servers[0]!.rpcAddress, peers[0]]) {
+      const url = `http://${address}/hearth.metastore.v1.TenantService/GetTenants`;
+      const headers = { "content-type": "application/proto" };
+      expect((await fetch(url, { method: "POST", headers })).status).toBe(401);
+    }
+  });
+
+  it(
+    "say why one with a wrong secret is not ready, until it is corrected",
+    async () => {
+      const { url } = servers[0]!;
+      await giveSecrets(0, [OLD]);
+      const saysWhy = async (): Promise<boolean> =>
+        (await (await fetch(`${url}/ready?scope=process`)).text()).includes("the same -auth.secret-file");
+      await waitUntil(saysWhy, { timeoutMs: 60_000, what: () => "the reason" });
+      await giveSecrets(0, [NEW]);
+      for (const server of servers) await server.waitUntilReady();
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "are not joined by a process that has no secret",
+    async () => {
+      const flags = [`-auth.file=${authFile}`, "-target=distributor"];
+      await expect(ServerProcess.start({ dir: join(folder.path, "open"), flags })).rejects.toThrow(
+        /anybody could act as any tenant.*give all processes the same -auth.secret-file/u,
+      );
     },
     TIMEOUT_MS,
   );

@@ -56,6 +56,8 @@ interface Service {
  * ```
  */
 export class SteadyLoad implements AsyncDisposable {
+  /** The token that further requests carry, if any. */
+  token: string | undefined;
   readonly #url: string;
   readonly #queryUrl: string;
   readonly #ledger = new Ledger();
@@ -116,7 +118,7 @@ export class SteadyLoad implements AsyncDisposable {
       for (let n = 0; n < PROFILES_PER_SERVICE && !this.#isStopping; n++) {
         const key = this.#ledger.send(name);
         await this.#request("push", async (signal) => {
-          await push(this.#url, [key], { originMs, signal });
+          await push(this.#url, [key], { originMs, signal, token: this.token });
           this.#ledger.acknowledge(key);
           acknowledgedMs.set(key.second, systemClock.monotonicMs());
         });
@@ -147,7 +149,7 @@ export class SteadyLoad implements AsyncDisposable {
   async #check({ name, originMs, acknowledgedMs }: Service): Promise<Stored | undefined> {
     const dueMs = systemClock.monotonicMs() - VISIBLE_WITHIN_MS;
     const stored = await this.#request("query", (signal) =>
-      queryStored(this.#queryUrl, name, PROFILES_PER_SERVICE, { originMs, signal }),
+      queryStored(this.#queryUrl, name, PROFILES_PER_SERVICE, { originMs, signal, token: this.token }),
     );
     if (stored === undefined) return undefined;
     for (const offense of this.#ledger.check(name, stored.points, { isIncomplete: true }))

@@ -33,6 +33,8 @@ export interface RequestOptions {
    */
   readonly originMs?: number;
   readonly signal?: AbortSignal;
+  /** Sent as a bearer token. */
+  readonly token?: string | undefined;
 }
 
 /**
@@ -84,7 +86,7 @@ export async function pushUntil(
 export async function push(
   url: string,
   keys: readonly ProfileKey[],
-  { originMs = ORIGIN_MS, signal }: RequestOptions = {},
+  { originMs = ORIGIN_MS, ...options }: RequestOptions = {},
 ): Promise<void> {
   const samples = keys.map((key) => ({
     rawProfile: Buffer.from(profileOf(key, originMs)).toString("base64"),
@@ -93,7 +95,7 @@ export async function push(
     { name: "__name__", value: "process_cpu" },
     { name: "service_name", value: keys[0]?.service ?? "" },
   ];
-  await call(url, "push.v1.PusherService/Push", { series: [{ labels, samples }] }, signal);
+  await call(url, "push.v1.PusherService/Push", { series: [{ labels, samples }] }, options);
 }
 
 /**
@@ -112,7 +114,7 @@ export async function queryStored(
   url: string,
   service: string,
   lastSecond: number,
-  { originMs = ORIGIN_MS, signal }: RequestOptions = {},
+  { originMs = ORIGIN_MS, ...options }: RequestOptions = {},
 ): Promise<Stored> {
   const query = {
     start: originMs,
@@ -121,9 +123,9 @@ export async function queryStored(
     labelSelector: `{service_name="${service}"}`,
   };
   const responses = [
-    await call(url, "querier.v1.QuerierService/SelectSeries", { ...query, step: 1 }, signal),
-    await call(url, "querier.v1.QuerierService/SelectMergeStacktraces", query, signal),
-    await call(url, "querier.v1.QuerierService/SelectMergeProfile", query, signal),
+    await call(url, "querier.v1.QuerierService/SelectSeries", { ...query, step: 1 }, options),
+    await call(url, "querier.v1.QuerierService/SelectMergeStacktraces", query, options),
+    await call(url, "querier.v1.QuerierService/SelectMergeProfile", query, options),
   ] as const;
   const series = responses[0].body as SeriesResponse;
   const flame = responses[1].body as FlameGraphResponse;
@@ -174,10 +176,19 @@ interface Response {
  *
  * @throws {RequestFailedError} if there is no response or the status is not 200.
  */
-async function call(url: string, method: string, body: unknown, signal?: AbortSignal): Promise<Response> {
+async function call(
+  url: string,
+  method: string,
+  body: unknown,
+  { signal, token }: RequestOptions,
+): Promise<Response> {
   const request = {
     method: "POST",
-    headers: { "content-type": "application/json", "x-scope-orgid": TENANT },
+    headers: {
+      "content-type": "application/json",
+      "x-scope-orgid": TENANT,
+      ...(token !== undefined && { authorization: `Bearer ${token}` }),
+    },
     body: JSON.stringify(body),
     signal: signal ?? null,
   };

@@ -87,6 +87,7 @@ export function rebuildHelpText(): string {
     sourceSettings.fields.configFile,
     ...Object.values(storage.fields).filter(({ isCommon }) => isCommon),
     addresses.fields.metastore,
+    commandSchemas.auth.fields.secretFile,
     metastore.fields.raftDir,
     metastore.fields.snapshotsDir,
     metastore.fields.serverId,

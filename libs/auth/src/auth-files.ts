@@ -5,6 +5,7 @@ import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { Auth } from "./auth.ts";
 import { AuditLog } from "./observation/audit-log.ts";
 import { reloadMetrics } from "./observation/metrics.ts";
+import { InternalToken } from "./secrets/internal-token.ts";
 import { Secrets } from "./secrets/secrets.ts";
 import type { AuthSettings } from "./settings.ts";
 import { type AuthFile, parseAuthFile } from "./tokens/auth-file.ts";
@@ -31,6 +32,7 @@ export class AuthFiles {
   readonly auth: Auth | undefined;
   /** Undefined without `-auth.secret-file`. */
   readonly secrets: { readonly current: Secrets } | undefined;
+  readonly internalToken: InternalToken;
   readonly #settings: AuthSettings;
   readonly #clock: Clock;
   readonly #files: OpenFiles;
@@ -58,6 +60,15 @@ export class AuthFiles {
     this.#metrics = reloadMetrics(deps.registry);
     for (const file of ["tokens", "secrets"] as const) if (files[file]) this.#metrics.isGood.set({ file }, 1);
     this.secrets = files.secrets;
+    // With only a secret, the token is sent but not required. A running cluster can thus hand out
+    // the secret first, and turn authentication on afterwards.
+    const isRequired = files.tokens !== undefined;
+    this.internalToken = new InternalToken({
+      ...deps,
+      secrets: files.secrets,
+      isRequired,
+      logger: deps.auditLogger,
+    });
     // Without a shared secret, sessions are valid only in this process, and until it stops.
     const secrets = files.secrets ?? { current: new Secrets([newToken(deps.random)]) };
     this.auth = files.tokens && new Auth({ ...deps, file: files.tokens, secrets, audit: this.#audit });
@@ -77,6 +88,7 @@ export class AuthFiles {
     await this.#reload("tokens");
     await this.#reload("secrets");
     this.auth?.applyChanges();
+    this.internalToken.applyChanges();
   }
 
   async #reload(file: keyof OpenFiles): Promise<void> {

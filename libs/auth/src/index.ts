@@ -2,6 +2,7 @@ export { Auth, type GuardedAction } from "./auth.ts";
 export { AuthFiles } from "./auth-files.ts";
 export { AuditLog, isAudited } from "./observation/audit-log.ts";
 export type { RefusedSender } from "./observation/refused-pushes.ts";
+export { InternalToken } from "./secrets/internal-token.ts";
 export { seal, unseal } from "./secrets/seal.ts";
 export { Secrets } from "./secrets/secrets.ts";
 export { encodeSession, type Session, SESSION_COOKIE } from "./sessions/session.ts";

@@ -1,10 +1,12 @@
 import { connect as connectSocket, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 
-import { Code, ConnectError } from "@connectrpc/connect";
+import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 
+import { type CallToken, tokenHeader, tokenRefusal } from "./call-token.ts";
 import { binaryOptions } from "./codec-options.ts";
+import { toConnectError } from "./error-mapping.ts";
 import { type ClientTls, type ClosableTransport, tlsOptions } from "./undici-transport.ts";
 
 export interface Http2TransportSettings {
@@ -22,6 +24,8 @@ export interface Http2TransportSettings {
    * for an `http` origin.
    */
   readonly tls?: ClientTls;
+  /** The token to send to an internal port. */
+  readonly token?: CallToken | undefined;
 }
 
 /**
@@ -42,6 +46,7 @@ export function http2Transport(settings: Http2TransportSettings): ClosableTransp
     binaryOptions,
     acceptCompression: [],
     readMaxBytes: settings.readMaxBytes,
+    interceptors: [sendToken(settings)],
   });
   return {
     unary: (...call) => transport.unary(...call),
@@ -50,6 +55,18 @@ export function http2Transport(settings: Http2TransportSettings): ClosableTransp
       session.abort(new ConnectError("the connection was closed", Code.Canceled));
       return Promise.resolve();
     },
+  };
+}
+
+function sendToken(settings: Http2TransportSettings): Interceptor {
+  return (next) => async (request) => {
+    for (const [name, value] of Object.entries(tokenHeader(settings.token))) request.header.set(name, value);
+    try {
+      return await next(request);
+    } catch (error) {
+      const refusal = error instanceof ConnectError && tokenRefusal(error.metadata, settings);
+      throw refusal ? toConnectError(refusal) : error;
+    }
   };
 }
 

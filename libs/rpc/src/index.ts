@@ -28,6 +28,7 @@ export {
   toConnectError,
 } from "./error-mapping.ts";
 export { gzipCompression, statedSize } from "./gzip.ts";
+export { type CallToken, INTERNAL_CHALLENGE, INTERNAL_TOKEN_HEADER } from "./call-token.ts";
 export { http2Transport, type Http2TransportSettings } from "./http2-transport.ts";
 export { inProcessTransport } from "./in-process-transport.ts";
 export { decodeRetryInfo, encodeRetryInfo, RETRY_INFO_TYPE } from "./retry-info.ts";

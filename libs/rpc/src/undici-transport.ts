@@ -7,6 +7,7 @@ import { traceHeaders } from "@hearth/telemetry";
 import { type Dispatcher, Pool } from "undici";
 
 import { abortReason } from "./abort-reason.ts";
+import { type CallToken, tokenHeader, tokenRefusal } from "./call-token.ts";
 import { decodeAnswer, errorOf } from "./connect-answer.ts";
 import { encodeRequest } from "./encode-request.ts";
 import { methodPath } from "./service-registration.ts";
@@ -31,6 +32,8 @@ export interface UndiciTransportSettings {
   readonly readMaxBytes: number;
   /** The certificates for mutual TLS. They are ignored for an `http` origin. */
   readonly tls?: ClientTls;
+  /** The token to send to an internal port. */
+  readonly token?: CallToken | undefined;
 }
 
 /** Certificates for mutual TLS, in PEM format. */
@@ -133,7 +136,7 @@ async function post(
     const sent = pool.request({
       method: "POST",
       path: request.path,
-      headers: requestHeaders(request),
+      headers: requestHeaders(request, settings.token),
       body: request.body,
       signal: request.signal,
     });
@@ -142,7 +145,8 @@ async function post(
     const response = await untilAborted(sent, request.signal);
     const body = await readBounded(response, settings.readMaxBytes);
     const header = webHeaders(response.headers);
-    if (response.statusCode !== 200) throw errorOf(response.statusCode, header, body);
+    if (response.statusCode !== 200)
+      throw tokenRefusal(header, settings) ?? errorOf(response.statusCode, header, body);
     return { header, body };
   } catch (error) {
     if (request.signal.aborted) throw abortReason(request.signal);
@@ -150,10 +154,11 @@ async function post(
   }
 }
 
-function requestHeaders({ header, timeoutMs }: Post): Record<string, string> {
+function requestHeaders({ header, timeoutMs }: Post, token: CallToken | undefined): Record<string, string> {
   return {
     ...(header === undefined ? {} : Object.fromEntries(new Headers(header))),
     ...traceHeaders(),
+    ...tokenHeader(token),
     "content-type": "application/proto",
     "connect-protocol-version": "1",
     // The Connect protocol limits the timeout to ten digits.

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 
-import type { Auth } from "@hearth/auth";
+import type { Auth, InternalToken } from "@hearth/auth";
 import { invariant } from "@hearth/errors";
 import { acceptAnyUtf8, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
@@ -14,6 +14,7 @@ import { browserGuard } from "./access/browser-guard.ts";
 import { admitByRole, auditInterceptor, callRoles, declaredCalls } from "./access/call-roles.ts";
 import { type DeclaredRoute, guardRoutes } from "./access/route-roles.ts";
 import { identifyCaller } from "./access/callers.ts";
+import { internalGuard } from "./access/internal-guard.ts";
 import { limitByOpenFiles, reportConnectionLimit } from "./connections/connection-limit.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./connections/dual-protocol-server.ts";
 import { directRoute } from "./routing/direct-route.ts";
@@ -110,6 +111,8 @@ export interface ServerDeps {
   readonly callers?: CallerSettings;
   /** Checks credentials and roles on a client-facing listener. It overrides `operator.access`. */
   readonly auth?: Auth | undefined;
+  /** Checks the callers of an internal listener, unless it has TLS, which is then mutual. */
+  readonly internalToken?: InternalToken | undefined;
   /** The functions for operators on a client-facing listener, and who may change things there. */
   readonly operator?: OperatorFunctions | undefined;
   /** Learns how requests end, including those that are refused before they reach a handler. */
@@ -175,6 +178,7 @@ export class HearthServer implements AsyncDisposable {
     const nextRequestId = (): string => String(++requestCount);
     const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
     const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc, auth, declared });
+    const refusesStranger = internalGuard(deps.internalToken, settings.tls !== undefined);
     const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0);
     const responses =
       deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportCutResponses(deps));
@@ -187,6 +191,7 @@ export class HearthServer implements AsyncDisposable {
       { ...settings, callers },
       nextRequestId,
       (request, response, caller) => {
+        if (refusesStranger(request, response)) return true;
         this.#drain.noteRequest(request.url ?? "");
         if (this.#drain.hasBegun) closeAfterResponse(request, response);
         // Nearly every answer depends on the tenant, which shared caches know nothing about. Routes

@@ -55,6 +55,22 @@ describe("an internal listener with mutual TLS", () => {
     expect(await call(server.port, { serverName }, tenant)).toBe(want);
   });
 
+  it.each([
+    { server: "old", caller: "new" },
+    { server: "new", caller: "old" },
+  ] as const)("trusts both authorities of a bundle, with the $server certificate", async (sides) => {
+    const other = join(import.meta.dirname, "..", "..", "raft-node", "test", "transport", "certificates");
+    const paths = { caPath: `${other}/ca.crt`, certPath: `${other}/node.crt`, keyPath: `${other}/node.key` };
+    const files = { old: tls, new: await readTlsFiles(paths, "-tls") };
+    const ca = Buffer.concat([files.old.ca, files.new.ca]);
+    await using server = await startServer({
+      services: [implement(QueryBackendService, { invoke: async () => ({}) })],
+      settings: { tls: serverTls({ ...files[sides.server], ca }) },
+      isInternal: true,
+    });
+    expect(await call(server.port, { ...files[sides.caller], ca })).toBe("ok");
+  });
+
   it("is not closed until its calls have ended, and aborts them at its time limit", async () => {
     const entered = Promise.withResolvers<void>();
     const server = await listen(() => {

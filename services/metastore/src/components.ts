@@ -1,5 +1,6 @@
 /** Creates the components of a metastore node that use the replicated log, and its RPC services. */
 import { createClient } from "@connectrpc/connect";
+import type { InternalToken } from "@hearth/auth";
 import { Code, DomainError } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
 import type { AdaptivePlacement } from "@hearth/placement";
@@ -58,6 +59,8 @@ export interface MetastoreServiceDeps {
   readonly registry: MetricRegistry;
   /** Metrics of the calls between metastore nodes. */
   readonly requestMetrics: RequestMetrics;
+  /** Sent to other nodes, and checked on the Raft port. */
+  readonly internalToken?: InternalToken;
   readonly logger: Logger;
   /** Whether this process was started to take the bucket over from its current owner. */
   readonly takesOverBucket?: boolean;

@@ -163,6 +163,7 @@ export class MetastoreService implements AsyncDisposable {
     return undiciTransport({
       ...PEER_CONNECTION,
       origin: `${tls ? "https" : "http"}://${name}`,
+      token: this.#deps.internalToken,
       ...(tls && { tls }),
     });
   }
@@ -195,7 +196,9 @@ export class MetastoreService implements AsyncDisposable {
       groupProblem(status, group.log.node?.status().leader, group.standing) ?? this.#ownership?.problem;
     if (problem !== undefined) {
       this.#caughtUpSinceMs = undefined;
-      return problem;
+      // Anybody can cause a refusal, so it only explains a problem, and never is one by itself.
+      const refusal = this.#deps.internalToken?.recentProblem;
+      return refusal === undefined ? problem : `${problem}; the cause may be: ${refusal}`;
     }
     const nowMs = this.#deps.clock.monotonicMs();
     this.#caughtUpSinceMs ??= nowMs;
@@ -295,7 +298,7 @@ export class MetastoreService implements AsyncDisposable {
 
   async #openGroup({ snapshotsDirectory, ...files }: NodeFiles): Promise<RaftGroup<CommandResult>> {
     const settings = this.#settings;
-    const { clock, random, logger, requestMetrics, objectStore, onFatal } = this.#deps;
+    const { clock, random, logger, requestMetrics, internalToken, objectStore, onFatal } = this.#deps;
     const { snapshots } = files;
     this.#directory = files.directory;
     const cluster = clusterOf(settings);
@@ -325,6 +328,7 @@ export class MetastoreService implements AsyncDisposable {
         random,
         logger,
         requestMetrics,
+        internalToken,
         observer: observeLog(observing),
         transportObserver: this.#raftMetrics.transportObserver,
         versions: { oldest: OLDEST_COMMAND_VERSION, newest: STATE_VERSION },

@@ -31,7 +31,13 @@ import {
 } from "@hearth/telemetry";
 import { clientFeatures } from "@hearth/tenant-api";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
-import { adminListener, internalListener, publicListener, type Listener } from "./listeners.ts";
+import {
+  adminListener,
+  internalListener,
+  publicListener,
+  requireProtectedPorts,
+  type Listener,
+} from "./listeners.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
 import type { Part } from "./parts/part.ts";
 import { addGateway } from "./parts/public-apis.ts";
@@ -112,6 +118,7 @@ export class HearthProcess implements AsyncDisposable {
    */
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
+    if (this.#hasInternalListener) requireProtectedPorts(this.#context);
     await this.#startTracing();
     await this.#context.openAuth();
     const status = processStatus(this.#context, this.#currentReadiness);
@@ -326,7 +333,7 @@ export class HearthProcess implements AsyncDisposable {
       metrics: this.#context.requestMetrics,
       health: isInternal ? this.#health.internal : this.#health.external,
       ...content,
-      auth: isInternal ? undefined : this.#context.auth,
+      ...(isInternal ? { internalToken: this.#context.internalToken } : { auth: this.#context.auth }),
       observer: isInternal ? undefined : loggingOutages(content.observer, this.#context),
     });
     this.#context.resources.use(server);

@@ -1,4 +1,5 @@
 /** Translates the settings of the server into those of its three ports. */
+import { FailedPreconditionError } from "@hearth/errors";
 import {
   defaultLimits,
   readInternalTls,
@@ -50,13 +51,41 @@ export function adminListener(settings: HearthSettings): Listener {
   };
 }
 
+/**
+ * Checks a process that has an internal port. Callers there can act as any tenant, so an open one
+ * would make authentication on the other ports pointless.
+ *
+ * @throws {FailedPreconditionError} if authentication is on, and a port would admit anybody.
+ */
+export function requireProtectedPorts({
+  settings: { auth, internalTls, metastore },
+  metastoreHasPeers,
+}: {
+  readonly settings: Pick<HearthSettings, "auth" | "internalTls" | "metastore">;
+  readonly metastoreHasPeers: boolean;
+}): void {
+  if (auth.file === "" || auth.secretFile !== "") return;
+  const open = [
+    ...(internalTls.caPath === "" ? [{ port: "the internal port", tls: "-server.grpc-tls" }] : []),
+    ...(metastoreHasPeers && metastore.tlsCaPath === ""
+      ? [{ port: "the Raft port", tls: "-metastore.raft.tls" }]
+      : []),
+  ];
+  if (open.length === 0) return;
+  throw new FailedPreconditionError(
+    `-auth.file is set, but anybody could act as any tenant on ${open.map(({ port }) => port).join(" and ")}: ` +
+      `give all processes the same -auth.secret-file, which "openssl rand -hex 32" can fill, ` +
+      `or turn on mutual TLS with ${open.map(({ tls }) => `${tls}-ca-path`).join(" and ")}`,
+  );
+}
+
 export async function internalListener(
   context: Pick<ProcessContext, "settings" | "logger" | "tlsMetrics" | "metastoreHasPeers">,
 ): Promise<Listener> {
-  const { server, internalTls, metastore } = context.settings;
+  const { auth, server, internalTls, metastore } = context.settings;
   const tls = await readInternalTls(internalTls);
   if (tls) context.tlsMetrics.noteInUse("grpc", tls.cert);
-  if (tls && context.metastoreHasPeers && metastore.tlsCaPath === "") {
+  if (tls && context.metastoreHasPeers && metastore.tlsCaPath === "" && auth.file === "") {
     context.logger.warn(
       "the metastore's Raft port accepts all calls without a certificate; set -metastore.raft.tls-ca-path, -tls-cert-path and -tls-key-path too",
     );

@@ -9,7 +9,7 @@ import {
   ServicePool,
   type MetastoreClients,
 } from "@hearth/rpc/clients";
-import { AuditLog, type Auth, AuthFiles } from "@hearth/auth";
+import { AuditLog, type Auth, AuthFiles, type InternalToken } from "@hearth/auth";
 import { targetsOf, type Target } from "@hearth/config";
 import { DebugInfoStore } from "@hearth/debug-info";
 import { decodingThreads } from "@hearth/distributor";
@@ -225,6 +225,11 @@ export class ProcessContext {
     return this.#authFiles.auth;
   }
 
+  get internalToken(): InternalToken {
+    invariant(this.#authFiles, "openAuth has been called");
+    return this.#authFiles.internalToken;
+  }
+
   async openLimits(): Promise<RuntimeLimits> {
     const limits = new RuntimeLimits(this.settings.limits, this.settings.runtimeConfig, {
       clock: this.clock,
@@ -317,7 +322,7 @@ export class ProcessContext {
     const tls = await readInternalTls(this.settings.internalTls);
     const pool = new ServicePool(
       parseTarget(address),
-      { ...defaultPoolSettings, ...(tls && { tls }) },
+      { ...defaultPoolSettings, token: this.internalToken, ...(tls && { tls }) },
       {
         clock: this.clock,
         random: this.random,

@@ -36,3 +36,13 @@ export function reloadMetrics(registry: MetricRegistry) {
     ),
   });
 }
+
+export function internalMetrics(registry: MetricRegistry) {
+  return registry.define({
+    refusals: counter(
+      "auth_internal_refusals_total",
+      "Calls on the internal ports that were refused for their token, by this process (incoming) or by another (outgoing).",
+      ["direction"],
+    ),
+  });
+}

@@ -1,8 +1,7 @@
 import { RaftCheckService } from "@hearth/proto/hearth/raft/v1";
 import { nameOf, type NodeId } from "@hearth/raft";
-import type { ClientTls } from "@hearth/rpc";
 
-import { callPeer, envelopeTo } from "../transport/index.ts";
+import { callPeer, envelopeTo, type PeerCredentials } from "../transport/index.ts";
 import type { Identity } from "../replicated-log/identity.ts";
 import type { StateResponse, StateRequest } from "./state-request.ts";
 
@@ -12,7 +11,7 @@ export const MAX_DIGEST_LENGTH = 64;
 export interface CheckClientDeps {
   /** Returns this node's identity, or undefined if it is not known yet. */
   readonly identity: () => Identity | undefined;
-  readonly tls: ClientTls | undefined;
+  readonly credentials: PeerCredentials;
 }
 
 /** Requests state digests from other nodes. */
@@ -37,7 +36,7 @@ export class CheckClient {
     if (!identity) return undefined;
     const envelope = envelopeTo(node, identity);
     const request = { envelope, stateVersion, index: BigInt(index), agreedDigest };
-    const address = { name: nameOf(node), tls: this.#deps.tls };
+    const address = { ...this.#deps.credentials, name: nameOf(node) };
     try {
       const response = await callPeer(RaftCheckService, address, (client) =>
         client.compareState(request, { signal }),

@@ -1,17 +1,16 @@
 import type { Client } from "@connectrpc/connect";
 import { NodeState, RaftMembershipService } from "@hearth/proto/hearth/raft/v1";
 import { nameOf } from "@hearth/raft";
-import type { ClientTls } from "@hearth/rpc";
 
-import { callPeer } from "../transport/index.ts";
+import { callPeer, type PeerCredentials } from "../transport/index.ts";
 import type { PeerState } from "./plan-first-boot.ts";
 
 /** The client that a node uses to contact its peers while it is not part of a working group. */
 export class MembershipClient {
-  readonly #tls: ClientTls | undefined;
+  readonly #credentials: PeerCredentials;
 
-  constructor(tls: ClientTls | undefined) {
-    this.#tls = tls;
+  constructor(credentials: PeerCredentials) {
+    this.#credentials = credentials;
   }
 
   /**
@@ -20,7 +19,7 @@ export class MembershipClient {
    * @param name - the peer's Raft address, as `host:port`.
    */
   call<T>(name: string, request: (client: Client<typeof RaftMembershipService>) => Promise<T>): Promise<T> {
-    return callPeer(RaftMembershipService, { name, tls: this.#tls }, request);
+    return callPeer(RaftMembershipService, { ...this.#credentials, name }, request);
   }
 
   /** Requests the state of each peer. */

@@ -1,3 +1,4 @@
+import type { InternalToken } from "@hearth/auth";
 import { membersOf, nameOf } from "@hearth/raft";
 import { UnavailableError } from "@hearth/errors";
 import { RaftTransportService } from "@hearth/proto/hearth/raft/v1";
@@ -54,6 +55,8 @@ export interface RaftGroupDeps<Result> extends StorageDeps {
   readonly random: Random;
   readonly logger: Logger;
   readonly requestMetrics: RequestMetrics;
+  /** Sent to peers, and checked on the Raft port. */
+  readonly internalToken?: InternalToken | undefined;
   readonly observer: LogObserver;
   readonly transportObserver: TransportObserver;
   /**
@@ -123,12 +126,13 @@ export class RaftGroup<Result> implements AsyncDisposable {
     this.#settings = settings;
     this.#tasks = new TaskGroup(deps.onFailure);
     this.#network = new PeerNetwork(deps);
-    this.#client = new MembershipClient(settings.tls);
+    const credentials = { tls: settings.tls, token: deps.internalToken };
+    this.#client = new MembershipClient(credentials);
     const network = settings.listen ? this.#network : noNetwork;
     const firstIdentity = settings.listen ? () => this.#firstIdentity() : undefined;
     this.log = new RaftReplicatedLog({ ...deps, network, ...(firstIdentity && { firstIdentity }) }, settings);
     const { log } = this;
-    const checkClient = new CheckClient({ identity: () => log.identity, tls: settings.tls });
+    const checkClient = new CheckClient({ identity: () => log.identity, credentials });
     this.#check = new MemberCheck({
       ...deps,
       log,
@@ -202,6 +206,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
         logger: this.#deps.logger,
         metrics: this.#deps.requestMetrics,
         health: new HealthStatus(),
+        internalToken: this.#deps.internalToken,
         services: [
           this.#lateTransportService(),
           this.#membershipService(),
@@ -281,6 +286,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
         random,
         observer,
         onUnreachable: (node) => log.node?.peerUnreachable(node),
+        token: this.#deps.internalToken,
         ...(tls && { tls }),
       },
       { ...defaultRaftTransportSettings, snapshotBytesPerSecond },

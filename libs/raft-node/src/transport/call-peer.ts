@@ -1,14 +1,19 @@
 import type { DescService } from "@bufbuild/protobuf";
 import { createClient, type Client } from "@connectrpc/connect";
-import { undiciTransport, type ClientTls } from "@hearth/rpc";
+import { undiciTransport, type CallToken, type ClientTls } from "@hearth/rpc";
 
 const TIMEOUT_MS = 2_000;
 const MAX_RESPONSE_BYTES = 64 * 1024;
 
-export interface PeerAddress {
+/** Says how a node proves to its peers that it belongs to the installation. */
+export interface PeerCredentials {
+  readonly tls: ClientTls | undefined;
+  readonly token?: CallToken | undefined;
+}
+
+export interface PeerAddress extends PeerCredentials {
   /** The peer's Raft address, as `host:port`. */
   readonly name: string;
-  readonly tls: ClientTls | undefined;
 }
 
 /**
@@ -17,7 +22,7 @@ export interface PeerAddress {
  */
 export async function callPeer<S extends DescService, T>(
   service: S,
-  { name, tls }: PeerAddress,
+  { name, tls, token }: PeerAddress,
   call: (client: Client<S>) => Promise<T>,
 ): Promise<T> {
   await using transport = undiciTransport({
@@ -26,6 +31,7 @@ export async function callPeer<S extends DescService, T>(
     connectTimeoutMs: TIMEOUT_MS,
     defaultTimeoutMs: TIMEOUT_MS,
     readMaxBytes: MAX_RESPONSE_BYTES,
+    token,
     ...(tls && { tls }),
   });
   return await call(createClient(service, transport));

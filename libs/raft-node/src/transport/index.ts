@@ -1,4 +1,4 @@
-export { callPeer } from "./call-peer.ts";
+export { callPeer, type PeerCredentials } from "./call-peer.ts";
 export { checkEnvelope, envelopeTo, ForeignEnvelopeError, originOf } from "./envelope.ts";
 export type { FrameMessage } from "./frame-message.ts";
 export { InvalidFrameError, safeInteger } from "./invalid-frame-error.ts";

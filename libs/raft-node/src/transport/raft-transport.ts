@@ -1,4 +1,10 @@
-import { http2Transport, undiciTransport, type ClientTls } from "@hearth/rpc";
+import {
+  http2Transport,
+  undiciTransport,
+  type CallToken,
+  type ClientTls,
+  type Http2TransportSettings,
+} from "@hearth/rpc";
 import type { Message, NodeId } from "@hearth/raft";
 import { type Clock, type Random, RateLimit, Semaphore } from "@hearth/runtime";
 import type { Identity } from "../replicated-log/identity.ts";
@@ -28,6 +34,7 @@ export interface RaftTransportDeps {
   readonly resolve?: (node: NodeId) => string | undefined;
   /** The certificates for mutual TLS. If they are omitted, connections are not encrypted. */
   readonly tls?: ClientTls;
+  readonly token?: CallToken | undefined;
 }
 
 /**
@@ -166,10 +173,10 @@ export class RaftTransport implements AsyncDisposable {
     });
   }
 
-  #connectionSettings(): { connectTimeoutMs: number; readMaxBytes: number; tls?: ClientTls } {
-    const { tls } = this.#deps;
+  #connectionSettings(): Omit<Http2TransportSettings, "origin"> {
+    const { tls, token } = this.#deps;
     const { connectTimeoutMs } = this.#settings;
-    return { connectTimeoutMs, readMaxBytes: MAX_RESPONSE_BYTES, ...(tls && { tls }) };
+    return { connectTimeoutMs, readMaxBytes: MAX_RESPONSE_BYTES, token, ...(tls && { tls }) };
   }
 
   #close(node: NodeId, peer: Peer): void {

@@ -1,6 +1,7 @@
 import type { Transport } from "@connectrpc/connect";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
 import { abortReason } from "../abort-reason.ts";
+import type { CallToken } from "../call-token.ts";
 import { type ClientTls, type ClosableTransport, undiciTransport } from "../undici-transport.ts";
 import {
   type Clock,
@@ -34,6 +35,7 @@ export interface PoolSettings {
   readonly refreshMs: number;
   /** Certificates for mutual TLS. If absent, connections are not encrypted. */
   readonly tls?: ClientTls;
+  readonly token?: CallToken;
 }
 
 export interface PoolDeps extends Resolvers {

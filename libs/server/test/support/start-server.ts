@@ -35,6 +35,7 @@ export interface StartOptions {
   readonly settings?: Partial<ListenerSettings>;
   readonly operator?: ServerDeps["operator"];
   readonly auth?: ServerDeps["auth"];
+  readonly internalToken?: ServerDeps["internalToken"];
   /** Whether to start an internal listener. The default is a multi-tenant listener for clients. */
   readonly isInternal?: boolean;
 }
@@ -68,6 +69,7 @@ export async function startServer(options: StartOptions = {}): Promise<RunningSe
         services: options.operator.services.map(withRoles),
       },
       auth: options.auth,
+      internalToken: options.internalToken,
       ...(options.isInternal ? {} : { callers: { multitenancyEnabled: true } }),
     },
   );

@@ -64,7 +64,7 @@ describe("an outage of the other nodes", () => {
 });
 
 describe("asking a node", () => {
-  const client = new MembershipClient(undefined);
+  const client = new MembershipClient({ tls: undefined });
 
   it("tells a founder that waits from those whose ports are closed", async () => {
     const names = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
@@ -83,6 +83,8 @@ describe("asking a node", () => {
     expect(await sight(client, name)).toBe("led");
     expect((await registry.expose()).body).toContain("pyroscope_metastore_raft_voters 2\n");
     const none = Buffer.alloc(0);
-    expect(await sight(new MembershipClient({ ca: none, cert: none, key: none }), name)).toBe("unknown");
+    expect(await sight(new MembershipClient({ tls: { ca: none, cert: none, key: none } }), name)).toBe(
+      "unknown",
+    );
   }, 60_000);
 });

@@ -52,8 +52,9 @@ export async function runRebuild(
   const logger = createLogger(settings.logging, { clock: systemClock, sink: terminal.stderr });
   const failed = new AbortController();
   const fail = (problem: string): void => failed.abort(new UnavailableError(problem));
-  const context = new ProcessContext(withoutPeerPort(settings), logger, fail);
+  const context = new ProcessContext(withoutPorts(settings, address), logger, fail);
   await using _ = context.resources;
+  await context.openAuth();
   if (settings.storage.backend === "filesystem") await expectBucket(bucketLocation(settings.storage));
   const objectStore = await context.openObjectStore();
   const stop = AbortSignal.any([signal, failed.signal]);
@@ -197,10 +198,13 @@ async function startOwnMetastore(
 
 /**
  * Returns a copy of the settings without a Raft bind address. This stops a single-node metastore
- * from listening for peers, so that no other node can reach it during the rebuild.
+ * from listening for peers, so that no other node can reach it during the rebuild. Without ports,
+ * we need no token file and no certificate, and the shared secret only to call `address`.
  */
-function withoutPeerPort(settings: HearthSettings): HearthSettings {
-  return { ...settings, metastore: { ...settings.metastore, bindAddress: "" } };
+function withoutPorts(settings: HearthSettings, address: string): HearthSettings {
+  const auth = { ...settings.auth, file: "", secretFile: address === "" ? "" : settings.auth.secretFile };
+  const httpTls = { ...settings.httpTls, certPath: "" };
+  return { ...settings, auth, httpTls, metastore: { ...settings.metastore, bindAddress: "" } };
 }
 
 function observerOn({ stdout, stderr }: Terminal): RebuildObserver {

@@ -27,6 +27,7 @@ export async function startMetastore(
     ...context.shared,
     requestMetrics: context.requestMetrics,
     tlsMetrics: context.tlsMetrics,
+    internalToken: context.internalToken,
     ...deps,
     objectStore: await context.openObjectStore(),
     build: thisBuild,

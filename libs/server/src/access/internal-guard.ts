@@ -1,0 +1,40 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+
+import type { InternalToken } from "@hearth/auth";
+import { INTERNAL_CHALLENGE, INTERNAL_TOKEN_HEADER } from "@hearth/rpc";
+
+/** A Connect error. gRPC clients derive the same code from the HTTP status. */
+const REFUSAL = JSON.stringify({
+  code: "unauthenticated",
+  message:
+    "this port is only for Hearth's processes, which need the same -auth.secret-file; clients use -server.http-listen-port",
+});
+/** The content types with which a call can be a stream. */
+const STREAMING = /^application\/(?:connect\+|grpc)/iu;
+
+/**
+ * Returns a handler that responds with 401, and returns true, unless a request has the internal
+ * token. It runs before any routing, so it covers every path and protocol of the port.
+ *
+ * @param hasMutualTls - if true, the handshake has already shown that the caller is one of us.
+ */
+export function internalGuard(
+  token: InternalToken | undefined,
+  hasMutualTls: boolean,
+): (request: IncomingMessage, response: ServerResponse) => boolean {
+  if (!token?.isRequired || hasMutualTls) return () => false;
+  return (request, response) => {
+    const sent = request.headers[INTERNAL_TOKEN_HEADER];
+    if (typeof sent !== "string" || !token.accepts(sent)) {
+      token.noteRefused(request.socket.remoteAddress ?? "unknown");
+      const headers = { "content-type": "application/json", "content-length": REFUSAL.length };
+      response.writeHead(401, { ...headers, "www-authenticate": INTERNAL_CHALLENGE }).end(REFUSAL);
+      return true;
+    }
+    if (STREAMING.test(request.headers["content-type"] ?? "")) {
+      const following = token.follow(sent, () => response.destroy());
+      response.once("close", () => following[Symbol.dispose]());
+    }
+    return false;
+  };
+}

@@ -1,0 +1,37 @@
+import { describe, expect, it } from "@jest/globals";
+import { defaultsOf } from "@hearth/config";
+
+import { requireProtectedPorts } from "./listeners.ts";
+import { schemas } from "./settings.ts";
+
+const OFF = { file: "", secretFile: "", grpcCa: "", raftCa: "", metastoreHasPeers: false };
+
+function check(given: Partial<typeof OFF>): void {
+  const { file, secretFile, grpcCa, raftCa, metastoreHasPeers } = { ...OFF, file: "auth.yaml", ...given };
+  const settings = {
+    auth: { ...defaultsOf(schemas.auth), file, secretFile },
+    internalTls: { ...defaultsOf(schemas.internalTls), caPath: grpcCa },
+    metastore: { ...defaultsOf(schemas.metastore), tlsCaPath: raftCa },
+  };
+  requireProtectedPorts({ settings, metastoreHasPeers });
+}
+
+describe("a process with an internal port", () => {
+  it.each([
+    { file: "", metastoreHasPeers: true },
+    { secretFile: "secret", metastoreHasPeers: true },
+    { grpcCa: "ca" },
+    { grpcCa: "ca", raftCa: "ca", metastoreHasPeers: true },
+  ])("may start with %j", (given) => {
+    expect(() => check(given)).not.toThrow();
+  });
+
+  it.each([
+    [{}, /on the internal port: .*-auth.secret-file.* with -server.grpc-tls-ca-path$/u],
+    [{ metastoreHasPeers: true }, /on the internal port and the Raft port: /u],
+    [{ metastoreHasPeers: true, raftCa: "ca" }, /on the internal port: /u],
+    [{ metastoreHasPeers: true, grpcCa: "ca" }, /on the Raft port: .* with -metastore.raft.tls-ca-path$/u],
+  ])("names the open ports if it has a token file and %j", (given, message) => {
+    expect(() => check(given)).toThrow(message);
+  });
+});

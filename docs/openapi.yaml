@@ -35,6 +35,8 @@ tags:
     description: Queries for scripts and older clients.
   - name: Probes
     description: Checks for load balancers and Kubernetes.
+  - name: Sign-in
+    description: Sessions for browsers, on every port. Without `-auth.file`, these routes answer 404.
   - name: Operators
     description: Functions for operators. With `-admin-server.mode=exclusive`, only the admin port
       serves them. Without `-auth.file`, only callers on the server's own machine may change
@@ -622,6 +624,145 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListChangesResponse"
+        default:
+          $ref: "#/components/responses/Error"
+  /sign-in:
+    get:
+      operationId: signInPage
+      tags:
+        - Sign-in
+      security: []
+      summary: Show the sign-in form
+      parameters:
+        - name: return
+          in: query
+          description: The page to show afterwards, relative to the UI's root. Other addresses are ignored.
+          schema:
+            type: string
+          example: service?service=checkout
+      responses:
+        "200":
+          description: A page.
+          content:
+            text/html:
+              schema:
+                type: string
+        default:
+          $ref: "#/components/responses/Error"
+    post:
+      operationId: signIn
+      tags:
+        - Sign-in
+      security: []
+      summary: Exchange a token for a session cookie that lasts 12 hours
+      parameters:
+        - name: return
+          in: query
+          description: The page to show afterwards, relative to the UI's root. Other addresses are ignored.
+          schema:
+            type: string
+          example: service?service=checkout
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              required:
+                - token
+              properties:
+                token:
+                  type: string
+      responses:
+        "303":
+          description: The cookie is set, and the browser returns to its page.
+        "400":
+          description: The form with the reason.
+          content:
+            text/html:
+              schema:
+                type: string
+        "401":
+          description: The form with the reason.
+          content:
+            text/html:
+              schema:
+                type: string
+        default:
+          $ref: "#/components/responses/Error"
+  /sign-out:
+    post:
+      operationId: signOut
+      tags:
+        - Sign-in
+      security: []
+      summary: Remove the session cookie
+      responses:
+        "204":
+          description: The cookie is removed.
+        default:
+          $ref: "#/components/responses/Error"
+  /oidc-start:
+    get:
+      operationId: startOidc
+      tags:
+        - Sign-in
+      security: []
+      summary: Begin a sign-in at the OpenID Connect provider
+      parameters:
+        - name: return
+          in: query
+          description: The page to show afterwards, relative to the UI's root. Other addresses are ignored.
+          schema:
+            type: string
+          example: service?service=checkout
+      responses:
+        "303":
+          description: The browser goes to the provider.
+        "503":
+          description: The form with the reason.
+          content:
+            text/html:
+              schema:
+                type: string
+        default:
+          $ref: "#/components/responses/Error"
+  /oidc-callback:
+    get:
+      operationId: finishOidc
+      tags:
+        - Sign-in
+      security: []
+      summary: Exchange the provider's code for a session cookie that lasts an hour
+      parameters:
+        - name: code
+          in: query
+          schema:
+            type: string
+        - name: state
+          in: query
+          schema:
+            type: string
+      responses:
+        "303":
+          description: The cookie is set, and the browser returns to its page.
+        "400":
+          description: The form with the reason.
+          content:
+            text/html:
+              schema:
+                type: string
+        "401":
+          description: The form with the reason.
+          content:
+            text/html:
+              schema:
+                type: string
+        "403":
+          description: The form with the reason.
+          content:
+            text/html:
+              schema:
+                type: string
         default:
           $ref: "#/components/responses/Error"
   /ready:
@@ -2422,6 +2563,32 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/hearth.v1.GetMetricHistoryResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
+  /hearth.v1.ClusterService/ListRefusedPushes:
+    post:
+      operationId: ClusterService_ListRefusedPushes
+      tags:
+        - hearth.v1.ClusterService
+        - Operators
+      summary: ListRefusedPushes
+      description: Lists who was refused a push in the past hour because of their credentials, at any
+        reachable distributor.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ListRefusedPushesRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ListRefusedPushesResponse"
             application/proto: {}
         default:
           $ref: "#/components/responses/Error"
@@ -4759,6 +4926,23 @@ components:
           type: number
           format: double
           description: The number of matching profiles, including those beyond `max_profiles`.
+    hearth.v1.ListRefusedPushesRequest:
+      type: object
+      properties: {}
+    hearth.v1.ListRefusedPushesResponse:
+      type: object
+      properties:
+        senders:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.RefusedSender"
+          description: The 100 senders that were refused last, the most recent one first.
+        nowMs:
+          type:
+            - string
+            - integer
+          format: int64
+          description: The server's time, in milliseconds since the Unix epoch.
     hearth.v1.ListTopFunctionsRequest:
       type: object
       properties:
@@ -5065,6 +5249,32 @@ components:
           type: integer
           minimum: 0
           description: The number of checks that have failed. They are tried again after a few minutes.
+    hearth.v1.RefusedSender:
+      type: object
+      description: The pushes that were refused for one reason, from one sender and with one token.
+      properties:
+        reason:
+          type: string
+          description: "`no_credentials`, `invalid_token`, `expired_token`, `invalid_session`, `wrong_tenant`
+            or `missing_role`."
+        tokenName:
+          type: string
+          description: Empty if the token is unknown.
+        address:
+          type: string
+        userAgent:
+          type: string
+        count:
+          type:
+            - string
+            - integer
+          format: int64
+        lastTimeMs:
+          type:
+            - string
+            - integer
+          format: int64
+          description: The time of the last refusal, in milliseconds since the Unix epoch.
     hearth.v1.Release:
       type: object
       properties:

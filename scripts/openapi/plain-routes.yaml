@@ -31,6 +31,8 @@ tags:
   - { name: Ingestion, description: Uploads of profiles and debug files. }
   - { name: Queries, description: Queries for scripts and older clients. }
   - { name: Probes, description: Checks for load balancers and Kubernetes. }
+  - name: Sign-in
+    description: Sessions for browsers, on every port. Without `-auth.file`, these routes answer 404.
   - name: Operators
     description: >-
       Functions for operators. With `-admin-server.mode=exclusive`, only the admin port serves them.
@@ -306,6 +308,72 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/hearth.v1.ListChangesResponse" }
+        default: *error
+
+  /sign-in:
+    get:
+      operationId: signInPage
+      tags: [Sign-in]
+      security: []
+      summary: Show the sign-in form
+      parameters: &return
+        - name: return
+          in: query
+          description: The page to show afterwards, relative to the UI's root. Other addresses are ignored.
+          schema: { type: string }
+          example: service?service=checkout
+      responses:
+        "200": { description: A page., content: { text/html: *text } }
+        default: *error
+    post:
+      operationId: signIn
+      tags: [Sign-in]
+      security: []
+      summary: Exchange a token for a session cookie that lasts 12 hours
+      parameters: *return
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema: { type: object, required: [token], properties: { token: { type: string } } }
+      responses:
+        "303": &signedIn { description: "The cookie is set, and the browser returns to its page." }
+        "400": &tryAgain { description: The form with the reason., content: { text/html: *text } }
+        "401": *tryAgain
+        default: *error
+  /sign-out:
+    post:
+      operationId: signOut
+      tags: [Sign-in]
+      security: []
+      summary: Remove the session cookie
+      responses:
+        "204": { description: The cookie is removed. }
+        default: *error
+  /oidc-start:
+    get:
+      operationId: startOidc
+      tags: [Sign-in]
+      security: []
+      summary: Begin a sign-in at the OpenID Connect provider
+      parameters: *return
+      responses:
+        "303": { description: The browser goes to the provider. }
+        "503": *tryAgain
+        default: *error
+  /oidc-callback:
+    get:
+      operationId: finishOidc
+      tags: [Sign-in]
+      security: []
+      summary: Exchange the provider's code for a session cookie that lasts an hour
+      parameters:
+        - { name: code, in: query, schema: { type: string } }
+        - { name: state, in: query, schema: { type: string } }
+      responses:
+        "303": *signedIn
+        "400": *tryAgain
+        "401": *tryAgain
+        "403": *tryAgain
         default: *error
 
   /ready:

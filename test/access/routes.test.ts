@@ -100,7 +100,7 @@ describe("the declarations", () => {
       .filter(({ method, path }) => !["GET", "HEAD"].includes(method) && !acceptsGet.has(path))
       .map(({ path }) => path);
     // These change nothing on the server either, although their definitions don't say so.
-    const harmless = /^\/(?:auth\/|grpc\.health\.|vcs\.v1\.VCSService\/Github)|\/WatchArrivals$/u;
+    const harmless = /^\/(?:sign-(?:in|out)$|grpc\.health\.|vcs\.v1\.VCSService\/Github)|\/WatchArrivals$/u;
     expect(changing.filter((path) => !harmless.test(path))).toEqual([]);
   });
 });
@@ -119,8 +119,7 @@ describe.each(["client", "admin"] as const)("on the %s port, every route and pro
           : isClearRefusal(answer, attempt, status);
         return isRight ? [] : [{ method, path, protocol, isHttp2, role, text: answer.text.slice(0, 500) }];
       };
-      // Signing in has its own credentials, in the body.
-      const attempts = attemptsOn(port).filter(({ path }) => !path.startsWith("/auth/"));
+      const attempts = attemptsOn(port);
       expect(attempts.length).toBeGreaterThan(100);
       expect((await Array.fromAsync(mapAhead(attempts, 8, judge))).flat()).toEqual([]);
     },

@@ -12,8 +12,8 @@ import { ajv, description, type Operation, operations, responseProblems } from "
 const TENANT = { "x-scope-orgid": "acme" };
 const HOUR_MS = 3_600_000;
 const JSON_BODY = { "content-type": "application/json" };
-/** Every port answers probes, so they do not count as functions for operators. */
-const PROBE_TAGS = new Set(["Probes", "grpc.health.v1.Health"]);
+/** Every port answers probes and signs people in, so these are not functions for operators. */
+const EVERY_PORT_TAGS = new Set(["Probes", "Sign-in", "grpc.health.v1.Health"]);
 
 describe("the description", () => {
   it("has only valid schemas, whose references exist", () => {
@@ -133,7 +133,7 @@ describe("a server", () => {
   it("serves on its admin port exactly the operations that have the tag Operators", () => {
     const served = servedAt(adminUrl);
     const wrong = operations
-      .filter(({ tags }) => !tags.some((tag) => PROBE_TAGS.has(tag)))
+      .filter(({ tags }) => !tags.some((tag) => EVERY_PORT_TAGS.has(tag)))
       .filter(({ route, tags }) => served.has(route) !== tags.includes("Operators"));
     expect(wrong.map(({ route }) => route)).toEqual([]);
   });

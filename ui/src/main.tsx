@@ -6,12 +6,14 @@ import "./controls/controls.css";
 import { render } from "preact";
 
 import { startRouter } from "./address/router.ts";
+import { session } from "./api/session.ts";
 import { App } from "./app/app.tsx";
 import { startTheme } from "./browser/theme.ts";
 import { acceptDroppedFiles } from "./file/open-file.ts";
 import { returnFromGitHub } from "./lines/github-return.ts";
 import { advanceNowBetweenViews } from "./time/use-time-range.ts";
 
+session.set(JSON.parse(document.body.dataset["session"] ?? "null"));
 startTheme();
 returnFromGitHub();
 startRouter();

@@ -5,7 +5,7 @@ import type { MetricRegistry } from "@hearth/telemetry";
 import { type Caller, type Identity, refusalError, type RequiredRole } from "@hearth/tenancy";
 
 import { Authenticator, type AuthenticatorDeps } from "./authenticator.ts";
-import type { AuditLog } from "./observation/audit-log.ts";
+import type { AuditEvent, AuditLog } from "./observation/audit-log.ts";
 import { type AuthMetrics, authMetrics } from "./observation/metrics.ts";
 import { RefusedPushes } from "./observation/refused-pushes.ts";
 import type { Session } from "./sessions/session.ts";
@@ -70,9 +70,13 @@ export class Auth {
   }
 
   /** Counts and logs a refusal. `reason` becomes a metric label, so it must be a constant. */
-  noteRefusal(caller: Caller, { action, role }: GuardedAction, reason: string): void {
+  noteRefusal(
+    caller: Caller,
+    { role, ...event }: GuardedAction & Pick<AuditEvent, "identity" | "target">,
+    reason: string,
+  ): void {
     this.#metrics.refusals.inc({ reason, role });
-    this.audit.recordRefusal(caller, { action, outcome: reason });
+    this.audit.recordRefusal(caller, { ...event, outcome: reason });
   }
 
   /** Has {@link applyChanges} end a stream whose caller loses its role before `over` aborts. */

@@ -1,5 +1,5 @@
 export { incomingRequestKey } from "./limits/bounded-requests.ts";
-export { type DeclaredRoute, needs } from "./access/route-roles.ts";
+export { CHALLENGE, type DeclaredRoute, needs } from "./access/route-roles.ts";
 export { callerOf, identifyCaller } from "./access/callers.ts";
 export {
   createServer,

@@ -125,7 +125,7 @@ export class HearthProcess implements AsyncDisposable {
     this.#context.services.push(status.service);
     const limits = await this.#context.openLimits();
     const parts = await this.#startParts(limits);
-    const ui = processUi(this.#context, limits);
+    const ui = await processUi(this.#context, limits);
     const checks = await withDependencyChecks(
       this.#context,
       parts.flatMap((part) => part.checks),

@@ -1,6 +1,7 @@
 import { authSettings } from "@hearth/auth";
 import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config";
 import { compactionWorkerSettings } from "@hearth/compaction-worker";
+import { oidcSettings } from "@hearth/console";
 import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
 import { metastoreSettings } from "@hearth/metastore";
 import { alertSettings, monitorSettings } from "@hearth/monitor";
@@ -23,6 +24,7 @@ const frontendFields = { ...queryFields, ...monitorSettings.fields, workerMergeB
 export const schemas = {
   ...sharedSchemas,
   auth: authSettings,
+  oidc: oidcSettings,
   httpTls: httpTlsSettings,
   addresses: addressSettings,
   internalTls: internalTlsSettings,

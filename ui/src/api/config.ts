@@ -2,7 +2,9 @@ import { currentAddress, setParams } from "../address/router.ts";
 import { readPreference, writePreference } from "../browser/preferences.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { chosenTenant, request } from "./http.ts";
+import { hasRole, session, tenantsWith } from "./session.ts";
 import type { UiConfig } from "./ui-config.ts";
+import type { UiRole } from "./ui-session.ts";
 import { invalidateQueries } from "./use-query.ts";
 
 const config = new Store<UiConfig>({
@@ -17,21 +19,35 @@ export function useConfig(): UiConfig {
   return useStore(config);
 }
 
+/** Returns whether the user has `role` in the current tenant. Without authentication, all do. */
+export function may(role: UiRole): boolean {
+  return hasRole(role, config.value.tenant);
+}
+
 /**
  * Loads the configuration. The first request names no tenant, so a tenant in the response must have
  * been set by the server or a proxy. If the response has no tenant, we fall back to the tenant that
  * the link names, as that of an alert does, or else to the one that the user chose last time.
+ *
+ * @param role - what the page needs. A user who has it in only one tenant doesn't have to choose.
  */
-export async function loadConfig(): Promise<UiConfig> {
-  config.set(takePageConfig() ?? (await fetchConfig()));
-  const wanted = takeLinkedTenant() ?? readPreference("tenant");
-  if (!config.value.tenant && wanted) await chooseTenant(wanted).catch(() => undefined);
+export async function loadConfig(role: UiRole): Promise<UiConfig> {
+  config.set(takePageConfig() ?? (await fetchConfig(chosenTenant.value)));
+  const { tenant } = config.value;
+  const linked = takeLinkedTenant();
+  const offered = tenantsWith(role);
+  // The last choice may have been made by somebody else who uses this browser.
+  const last = readPreference("tenant") ?? "";
+  const wanted = linked ?? (offered?.length === 1 ? offered[0] : hasRole(role, last) && last);
+  // A user's only tenant applies by itself, but must not be shown under a link to another one.
+  if (wanted && (!tenant || (offered && linked && linked !== tenant)))
+    await chooseTenant(wanted).catch(() => undefined);
   return config.value;
 }
 
 /** @throws {ApiError} if the server rejects the name. The previous tenant then stays in use. */
 export async function chooseTenant(tenant: string): Promise<void> {
-  const next = await fetchConfig({ "X-Scope-OrgID": tenant });
+  const next = await fetchConfig(tenant);
   if (chosenTenant.value) invalidateQueries();
   chosenTenant.set(tenant);
   writePreference("tenant", tenant);
@@ -54,6 +70,10 @@ function takeLinkedTenant(): string | undefined {
   return get("tenant");
 }
 
-async function fetchConfig(headers: HeadersInit = {}): Promise<UiConfig> {
-  return (await request("ui/config", { headers })).json();
+/** @param named - the tenant to ask for, or "" to let the server or a proxy decide. */
+async function fetchConfig(named: string): Promise<UiConfig> {
+  const tenant = named || (session.value?.tenant ?? "");
+  // Only readers may ask for the limits, and only readers need them.
+  if (!hasRole("read", tenant)) return { ...config.value, tenant };
+  return (await request("ui/config", { headers: named ? { "X-Scope-OrgID": named } : {} })).json();
 }

@@ -1,4 +1,5 @@
 import { Store } from "../browser/store.ts";
+import { signInLink } from "./session.ts";
 
 /** The tenant from the tenant dialog. It is empty if the server or a proxy decides the tenant. */
 export const chosenTenant = new Store("");
@@ -21,7 +22,7 @@ export class ApiError extends Error {
 }
 
 /**
- * Sends a request on behalf of the current tenant.
+ * Sends a request on behalf of the current tenant. If it needs a session, opens the sign-in form.
  *
  * @param path - relative to the base path, without a leading slash.
  * @throws {ApiError} if the server is unreachable or responds with an error.
@@ -33,6 +34,12 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
     if (init.signal?.aborted) throw error;
     throw new ApiError("The server could not be reached.", { code: "unavailable" });
   });
+  // Other answers have the status 401 too, for example when a session with GitHub has expired.
+  if (response.headers.get("WWW-Authenticate") === 'Bearer realm="hearth"') {
+    location.replace(signInLink());
+    // The page is about to be replaced, so there is no point in showing an error.
+    return new Promise(() => undefined);
+  }
   if (!response.ok) throw await errorOf(response);
   const warning = response.headers.get("X-Hearth-Warning");
   if (warning) serverWarning.set(warning);

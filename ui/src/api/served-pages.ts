@@ -11,6 +11,6 @@ export const OPERATOR_PAGES: Readonly<Record<string, string>> = {
 export interface ServedPages {
   /** Whether this port serves the five views. */
   readonly hasViews: boolean;
-  /** The keys of {@link OPERATOR_PAGES} that this port serves. */
+  /** The keys of {@link OPERATOR_PAGES} that this port serves and the caller may open. */
   readonly operatorPaths: readonly string[];
 }

@@ -1,8 +1,9 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 
+import { NoAccess } from "../account/on-demand-account.ts";
 import { setParams, useAddress } from "../address/router.ts";
-import { loadConfig, useConfig } from "../api/config.ts";
+import { loadConfig, may, useConfig } from "../api/config.ts";
 import { loadProfileStats } from "../api/profile-stats.ts";
 import { useQuery } from "../api/use-query.ts";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
@@ -18,7 +19,7 @@ import "./app.css";
 export function App(): VNode {
   const { view, get } = useAddress();
   const { tenant } = useConfig();
-  const config = useQuery(["config"], loadConfig);
+  const config = useQuery(["config"], () => loadConfig("read"));
   const main = useRef<HTMLElement>(null);
   const previousView = useRef(view);
   const title = [get("service"), view !== "service" && VIEWS[view].title, "Hearth"]
@@ -42,7 +43,12 @@ export function App(): VNode {
       <main ref={main} class="fill" tabIndex={-1}>
         <ServerWarning />
         <Pane class="fill" query={config}>
-          {() => (tenant || view === "file" ? <CurrentView key={`${view} ${tenant}`} /> : <TenantRequired />)}
+          {() => {
+            const content = <CurrentView key={`${view} ${tenant}`} />;
+            if (view === "file") return content;
+            if (may("read")) return tenant ? content : <TenantRequired need="read" />;
+            return view === "status" && may("monitor") ? content : <NoAccess need="read" />;
+          }}
         </Pane>
       </main>
       <Toasts />

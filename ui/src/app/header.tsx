@@ -1,8 +1,10 @@
 import type { VNode } from "preact";
 
+import { Account } from "../account/on-demand-account.ts";
 import { linkTo, linkWith, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
+import { hasRole, session } from "../api/session.ts";
 import { invalidateQueries } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
@@ -23,8 +25,9 @@ const SIDE_TIMES = ["afrom", "ato", "bfrom", "bto"];
 
 export function Header(): VNode {
   const { view, get } = useAddress();
+  const { tenant } = useConfig();
   const hasProfiles = useProfileStats()?.hasProfiles ?? true;
-  const hasTime = VIEWS[view].usesTimeRange && hasProfiles;
+  const hasTime = VIEWS[view].usesTimeRange && hasProfiles && hasRole("read", tenant);
   const sidesHaveTimes = view === "compare" && SIDE_TIMES.every((name) => get(name));
   const currentTab = view === "service" ? "services" : view;
   const isPhone = useIsPhone();
@@ -47,10 +50,11 @@ export function Header(): VNode {
         ))}
       </nav>
       <div class="top-tools">
-        <TenantButton />
+        <TenantButton need="read" />
         {hasTime && !sidesHaveTimes && <TimeControl />}
         {hasTime && <IconButton icon="refresh" label="Refresh" onClick={refresh} />}
         {hasTime && <CopyLinkButton />}
+        {session.value && <Account />}
       </div>
       <ShortcutHelp />
       <IconButton

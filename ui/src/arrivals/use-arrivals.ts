@@ -8,7 +8,7 @@
  */
 import { useLayoutEffect, useState } from "preact/hooks";
 
-import { useConfig } from "../api/config.ts";
+import { may, useConfig } from "../api/config.ts";
 import { after, openedAtMs } from "../browser/clock.ts";
 import { followArrivals, MAX_SILENCE_MS, type Feed } from "./follow-arrivals.ts";
 
@@ -25,7 +25,7 @@ export function useArrivals(): Feed {
     let leave: (() => void) | undefined;
     const update = (): void => {
       leave?.();
-      leave = tenant && !document.hidden ? joinFeed(tenant, setFeed) : undefined;
+      leave = tenant && may("read") && !document.hidden ? joinFeed(tenant, setFeed) : undefined;
     };
     update();
     document.addEventListener("visibilitychange", update);

@@ -21,10 +21,16 @@ export const CONTENT_SECURITY_POLICY = [
  * @param baseHref - the URL of the UI's root, escaped for HTML. It must end with a slash.
  * @param config - a `UiConfig` as JSON, escaped for HTML. It lets the UI load its data one round
  *   trip earlier. If it is empty, the UI requests the configuration instead.
+ * @param session - a `UiSession` in the same form, or "" without authentication.
  */
 export function renderUiPage(
   { script, viewScripts, style, font, icon }: Manifest,
-  { view, baseHref, config }: { view: View | undefined; baseHref: string; config: string },
+  {
+    view,
+    baseHref,
+    config,
+    session,
+  }: { view: View | undefined; baseHref: string; config: string; session: string },
 ): string {
   const preloads = (view ? viewScripts[view] : []).map(
     (name) => `<link rel="modulepreload" href="${ASSET_PATH}/${name}">\n`,
@@ -38,10 +44,10 @@ export function renderUiPage(
 <title>Hearth</title>
 <link rel="icon" href="${ASSET_PATH}/${icon}">
 <link rel="preload" href="${ASSET_PATH}/${font}" as="font" type="font/woff2" crossorigin>
-${config === "" ? '<link rel="preload" href="ui/config" as="fetch" crossorigin>\n' : ""}<link rel="stylesheet" href="${ASSET_PATH}/${style}">
+${config === "" && session === "" ? '<link rel="preload" href="ui/config" as="fetch" crossorigin>\n' : ""}<link rel="stylesheet" href="${ASSET_PATH}/${style}">
 <script type="module" src="${ASSET_PATH}/${script}"></script>
 ${preloads.join("")}</head>
-<body data-config="${config}"><noscript>Hearth needs JavaScript to show profiles.</noscript></body>
+<body data-config="${config}"${session && ` data-session="${session}"`}><noscript>Hearth needs JavaScript to show profiles.</noscript></body>
 </html>
 `;
 }

@@ -1,3 +1,4 @@
+import { session } from "../api/session.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";
 
 export interface Target {
@@ -10,6 +11,7 @@ export interface Target {
 export function curlCommand(selection: Selection, { url, tenant }: Target): string {
   return command([
     `curl ${quote(`${url}/querier.v1.QuerierService/SelectMergeStacktraces`)}`,
+    session.value && '-H "Authorization: Bearer $HEARTH_TOKEN"',
     tenant && `-H ${quote(`X-Scope-OrgID: ${tenant}`)}`,
     "-H 'Content-Type: application/json'",
     `-d ${quote(JSON.stringify(selectionFields(selection)))}`,
@@ -23,6 +25,7 @@ export function profilecliCommand(
 ): string {
   return command([
     `profilecli query profile --url=${quote(url)}`,
+    session.value && '--token="$HEARTH_TOKEN"',
     tenant && `--tenant-id=${quote(tenant)}`,
     `--profile-type=${quote(typeId)}`,
     `--query=${quote(selector)}`,
@@ -31,7 +34,7 @@ export function profilecliCommand(
   ]);
 }
 
-function command(lines: readonly string[]): string {
+function command(lines: readonly (string | null)[]): string {
   return lines.filter(Boolean).join(" \\\n  ");
 }
 

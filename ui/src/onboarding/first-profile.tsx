@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 
 import { linkTo } from "../address/router.ts";
 import { fetchProfileStats, profileStats } from "../api/profile-stats.ts";
+import { session } from "../api/session.ts";
 import { useQuery } from "../api/use-query.ts";
 import { after } from "../browser/clock.ts";
 import { useMediaQuery } from "../browser/layout.ts";
@@ -41,7 +42,7 @@ export function FirstProfile(): VNode {
               : (error?.message ?? "Listening for the first profile")}
           </div>
           <p>
-            Already sending?{" "}
+            Already sending?{session.value && " Check that the agent has a valid token."}{" "}
             <a class="link" href={linkTo("status")}>
               See whether profiles were rejected
             </a>

@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 
 import { useConfig } from "../api/config.ts";
 import { serverUrl } from "../api/http.ts";
+import { session } from "../api/session.ts";
 import { Icon } from "../controls/icon.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { snippetsFor } from "./snippets.ts";
@@ -12,8 +13,11 @@ import "./send-instructions.css";
 export function SendInstructions(): VNode {
   const { multitenancyEnabled, tenant } = useConfig();
   const [chosen, setChosen] = useState(0);
+  const needsToken = session.value !== null;
   // A query may name several tenants, but a push names exactly one.
-  const snippets = snippetsFor(serverUrl(), multitenancyEnabled ? tenant.replace(/\|.*/u, "") : "");
+  const snippets = snippetsFor(serverUrl(), multitenancyEnabled ? tenant.replace(/\|.*/u, "") : "", {
+    needsToken,
+  });
   const { code, hint } = snippets[chosen]!;
   return (
     <div class="send">
@@ -31,7 +35,15 @@ export function SendInstructions(): VNode {
       <pre tabIndex={0} data-volatile>
         {code}
       </pre>
-      <p>{hint}</p>
+      <p>
+        {needsToken && (
+          <>
+            Set <code>HEARTH_TOKEN</code> to a token with the role <code>write</code>, which an operator
+            creates with <code>hearth token new</code>.{" "}
+          </>
+        )}
+        {hint}
+      </p>
     </div>
   );
 }

@@ -8,9 +8,21 @@ export interface Snippet {
  * Returns examples of sending profiles to the server at `url`.
  *
  * @param tenant - the tenant that senders must name, or "" if multi-tenancy is off.
+ * @param needsToken - whether senders need a token. They then take it from `HEARTH_TOKEN`.
  */
-export function snippetsFor(url: string, tenant: string): Snippet[] {
+export function snippetsFor(
+  url: string,
+  tenant: string,
+  { needsToken }: { readonly needsToken: boolean },
+): Snippet[] {
   const withTenant = (text: string): string => tenant && text;
+  const withToken = (text: string): string => (needsToken ? text : "");
+  const headers = [
+    withTenant(`X-Scope-OrgID: "${tenant}"`),
+    withToken('Authorization: "Bearer ${env:HEARTH_TOKEN}"'),
+  ]
+    .filter(Boolean)
+    .join(", ");
   return [
     {
       name: "curl",
@@ -20,7 +32,7 @@ curl -o cpu.pb.gz \\
   'http://localhost:6060/debug/pprof/profile?seconds=10'
 
 # Send the profile.
-curl --data-binary @cpu.pb.gz ${withTenant(`-H "X-Scope-OrgID: ${tenant}" `)}\\
+curl --data-binary @cpu.pb.gz ${withTenant(`-H "X-Scope-OrgID: ${tenant}" `)}\\${withToken('\n  -H "Authorization: Bearer $HEARTH_TOKEN" \\')}
   '${url}/ingest?name=my-service&format=pprof'`,
     },
     {
@@ -31,7 +43,7 @@ curl --data-binary @cpu.pb.gz ${withTenant(`-H "X-Scope-OrgID: ${tenant}" `)}\\
 pyroscope.Start(pyroscope.Config{
   ApplicationName: "my-service",
   ServerAddress:   "${url}",${withTenant(`\n  TenantID:        "${tenant}",`)}
-  Tags:            map[string]string{"version": "1.0.0"},
+  Tags:            map[string]string{"version": "1.0.0"},${withToken('\n\n  BasicAuthUser:     "hearth",\n  BasicAuthPassword: os.Getenv("HEARTH_TOKEN"),')}
 })`,
     },
     {
@@ -39,7 +51,7 @@ pyroscope.Start(pyroscope.Config{
       hint: "agent.jar is io.pyroscope:agent from Maven Central. The first profiles arrive after 10 seconds.",
       code: `PYROSCOPE_APPLICATION_NAME=my-service \\
 PYROSCOPE_SERVER_ADDRESS=${url} \\${withTenant(`\nPYROSCOPE_TENANT_ID="${tenant}" \\`)}
-PYROSCOPE_LABELS=version=1.0.0 \\
+PYROSCOPE_LABELS=version=1.0.0 \\${withToken('\nPYROSCOPE_BASIC_AUTH_USER=hearth \\\nPYROSCOPE_BASIC_AUTH_PASSWORD="$HEARTH_TOKEN" \\')}
 java -javaagent:agent.jar -jar app.jar`,
     },
     {
@@ -49,7 +61,7 @@ java -javaagent:agent.jar -jar app.jar`,
 
 Pyroscope.init({
   appName: "my-service",
-  serverAddress: "${url}",${withTenant(`\n  tenantID: "${tenant}",`)}
+  serverAddress: "${url}",${withTenant(`\n  tenantID: "${tenant}",`)}${withToken('\n  basicAuthUser: "hearth",\n  basicAuthPassword: process.env.HEARTH_TOKEN,')}
   tags: { version: "1.0.0" },
   wall: { collectCpuTime: true },
 });
@@ -58,11 +70,11 @@ Pyroscope.start();`,
     {
       name: "Python",
       hint: "Install the pyroscope-io package. The first profiles arrive after 10 seconds.",
-      code: `import pyroscope
+      code: `${withToken("import os\n")}import pyroscope
 
 pyroscope.configure(
   application_name="my-service",
-  server_address="${url}",${withTenant(`\n  tenant_id="${tenant}",`)}
+  server_address="${url}",${withTenant(`\n  tenant_id="${tenant}",`)}${withToken('\n  basic_auth_username="hearth",\n  basic_auth_password=os.environ["HEARTH_TOKEN"],')}
   tags={"version": "1.0.0"},
 )`,
     },
@@ -71,7 +83,7 @@ pyroscope.configure(
       hint: "Start the Collector with --feature-gates=+service.profilesSupport.",
       code: `exporters:
   otlphttp:
-    endpoint: ${url}${withTenant(`\n    headers: { X-Scope-OrgID: "${tenant}" }`)}
+    endpoint: ${url}${headers && `\n    headers: { ${headers} }`}
 service:
   pipelines:
     profiles: { receivers: [otlp], exporters: [otlphttp] }`,

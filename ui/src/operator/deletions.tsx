@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { createClient } from "../api/client.ts";
 import { useConfig } from "../api/config.ts";
 import type { Json } from "../api/json.ts";
+import { session } from "../api/session.ts";
 import { invalidateQueries, useQuery } from "../api/use-query.ts";
 import { nowMs } from "../browser/clock.ts";
 import { Dialog } from "../controls/dialog.tsx";
@@ -70,6 +71,8 @@ export function Deletions(): VNode {
 
 function DeletionForm(): VNode {
   const [{ preview, problem }, setState] = useState<{ preview?: Preview; problem?: string }>({});
+  // The server then records who has asked.
+  const isSignedIn = Boolean(session.value?.name);
   const showProblem = (error: Error): void => setState({ problem: error.message });
   const onSubmit = (event: Event): void => {
     event.preventDefault();
@@ -85,7 +88,7 @@ function DeletionForm(): VNode {
   return (
     <>
       <form class="deletion-form" onSubmit={onSubmit}>
-        {FIELDS.map(({ label, ...input }) => (
+        {FIELDS.filter(({ name }) => name !== "requestedBy" || !isSignedIn).map(({ label, ...input }) => (
           <label key={label} class="field">
             <span>{label}</span>
             <input spellcheck={false} {...input} />
@@ -136,7 +139,7 @@ function Confirmation({
  * actual deletion covers the same period as the preview.
  */
 async function previewOf(form: FormData): Promise<Preview> {
-  const text = (name: string): string => (form.get(name) as string).trim();
+  const text = (name: string): string => (form.get(name) as string | null)?.trim() ?? "";
   const start = text("from") ? parseTime(text("from"), nowMs()) : 0;
   const end = parseTime(text("to") || "now", nowMs());
   if (!(start < end)) throw new Error("Enter times such as now-3h or 2026-03-10 14:30, with From before To.");

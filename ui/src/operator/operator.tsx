@@ -10,14 +10,19 @@ import "./operator.css";
 
 import { render, type VNode } from "preact";
 
-import { loadConfig, useConfig } from "../api/config.ts";
+import { Account, NoAccess } from "../account/account.tsx";
+import { loadConfig, may, useConfig } from "../api/config.ts";
+import { request } from "../api/http.ts";
 import type { ServedPages } from "../api/served-pages.ts";
+import { session } from "../api/session.ts";
 import { useQuery } from "../api/use-query.ts";
 import { TenantButton, TenantRequired } from "../app/tenant.tsx";
 import { startTheme, toggleTheme } from "../browser/theme.ts";
 import { IconButton } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
+import { Toasts } from "../controls/toast.tsx";
 import { ChangedSettings, Processes, useCluster } from "../server/cluster-sections.tsx";
+import { RefusedPushes } from "../server/refused-pushes.tsx";
 import { fetchServedPages, ServerNav } from "../server/server-nav.tsx";
 import { Stages } from "../server/stages.tsx";
 import { Deletions } from "./deletions.tsx";
@@ -39,10 +44,12 @@ function Header(served: ServedPages): VNode {
               </a>
             ))}
         </nav>
-        <TenantButton />
+        <TenantButton need="delete" />
+        <Account />
         <IconButton icon="sun" label="Switch the theme" onClick={toggleTheme} />
       </header>
       <ServerNav {...served} />
+      <Toasts />
     </>
   );
 }
@@ -54,7 +61,10 @@ function ClusterStatus(): VNode {
         <>
           <Stages cluster={cluster} />
           <div class="status">
-            <Processes cluster={cluster} />
+            <div>
+              <Processes cluster={cluster} />
+              <RefusedPushes cluster={cluster} />
+            </div>
             <ChangedSettings />
           </div>
         </>
@@ -66,8 +76,11 @@ function ClusterStatus(): VNode {
 function TenantDeletions(): VNode {
   const { tenant } = useConfig();
   return (
-    <Pane query={useQuery(["config"], loadConfig)}>
-      {() => (tenant ? <Deletions key={tenant} /> : <TenantRequired />)}
+    <Pane query={useQuery(["config"], () => loadConfig("delete"))}>
+      {() => {
+        if (!may("delete")) return <NoAccess need="delete" />;
+        return tenant ? <Deletions key={tenant} /> : <TenantRequired need="delete" />;
+      }}
     </Pane>
   );
 }
@@ -78,6 +91,11 @@ function mount(selector: string, content: VNode): void {
 }
 
 startTheme();
-mount("#cluster", <ClusterStatus />);
-mount("#deletions", <TenantDeletions />);
-mount("#header", <Header {...await fetchServedPages()} />);
+// The sign-in form has no header, and needs nothing but the theme.
+if (document.querySelector("#header")) {
+  const [pages, response] = await Promise.all([fetchServedPages(), request("ui/session")]);
+  session.set(await response.json());
+  mount("#cluster", <ClusterStatus />);
+  mount("#deletions", <TenantDeletions />);
+  mount("#header", <Header {...pages} />);
+}

@@ -1,13 +1,14 @@
 import { codePrefixesOf, type Owner, parseFunctionName } from "@hearth/analysis";
 import type { VNode } from "preact";
 
+import { may } from "../api/config.ts";
 import { MenuItem } from "../controls/menu.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { markCode } from "./own-code-prefixes.ts";
 
 /** Menu items that correct the owner of a function's package or file, or of all code around it. */
 export function OwnCodeItems({ name, owner }: { readonly name: string; readonly owner: Owner }): VNode[] {
-  if (owner === "standard" || owner === "runtime") return [];
+  if (owner === "standard" || owner === "runtime" || !may("edit")) return [];
   const isOwn = owner === "library";
   const mark = (prefix: string): void =>
     void markCode(prefix, isOwn).then(

@@ -1,7 +1,7 @@
 import type { SettingsService } from "@hearth/proto/settings/v1";
 
 import { createClient } from "../api/client.ts";
-import { useConfig } from "../api/config.ts";
+import { may, useConfig } from "../api/config.ts";
 import { invalidateQueries, useQuery } from "../api/use-query.ts";
 
 const SETTING_NAME = "hearth.own-code-prefixes";
@@ -13,7 +13,7 @@ const settings = createClient<typeof SettingsService>("settings.v1.SettingsServi
  * because no tenant is chosen. Local files can be analyzed without prefixes.
  */
 export function useOwnCodePrefixes(): readonly string[] | undefined {
-  return useQuery(useConfig().tenant ? ["own-code prefixes"] : undefined, fetchPrefixes).data;
+  return useQuery(useConfig().tenant && may("read") ? ["own-code prefixes"] : undefined, fetchPrefixes).data;
 }
 
 /** Adds a prefix to the tenant's own code, or takes it out, and leaves all other code as it is. */

@@ -2,6 +2,7 @@ import type { Owner, ProfileAnalysis } from "@hearth/analysis";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
+import { may } from "../api/config.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { ROOT, truncatedWeight } from "../flame/frame-tree.ts";
 import { OWNER_NAMES, OwnerSwatch } from "../flame/owner-swatch.tsx";
@@ -21,7 +22,8 @@ export function OwnerLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode 
   return (
     <div class="owners grow">
       <button
-        title="Choose which code is yours"
+        title={may("edit") ? "Choose which code is yours" : undefined}
+        disabled={!may("edit")}
         aria-haspopup="dialog"
         onPointerEnter={OwnCodeDialog.preload}
         onClick={() => setEditing(true)}

@@ -2,6 +2,7 @@ import type { ClusterService } from "@hearth/proto/hearth/v1";
 import type { VNode } from "preact";
 
 import { createClient } from "../api/client.ts";
+import { session } from "../api/session.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { Pane } from "../controls/pane.tsx";
 import { formatBytes } from "../format/numbers.ts";
@@ -63,9 +64,10 @@ export function ChangedSettings(): VNode {
 }
 
 async function fetchCluster(signal: AbortSignal): Promise<Cluster> {
-  const [processes, history] = await Promise.all([
+  const [processes, history, refused] = await Promise.all([
     client("listProcesses", {}, signal),
     client("getMetricHistory", {}, signal),
+    session.value ? client("listRefusedPushes", {}, signal) : undefined,
   ]);
-  return { ...processes, ...history };
+  return { ...processes, ...history, refused };
 }

@@ -1,10 +1,21 @@
-import type { GetMetricHistoryResponse, ListProcessesResponse, Process } from "@hearth/proto/hearth/v1";
+import type {
+  GetMetricHistoryResponse,
+  ListProcessesResponse,
+  ListRefusedPushesResponse,
+  Process,
+} from "@hearth/proto/hearth/v1";
 
 import type { Json } from "../api/json.ts";
 
-export type Cluster = Json<ListProcessesResponse> & Json<GetMetricHistoryResponse>;
+export type Cluster = Json<ListProcessesResponse> &
+  Json<GetMetricHistoryResponse> & {
+    /** Undefined without authentication. */
+    readonly refused?: Json<ListRefusedPushesResponse> | undefined;
+  };
 
 const BACKLOG_SECONDS = 15 * 60;
+/** The slowest agents push once per minute. */
+const RECENT_REFUSAL_MS = 120_000;
 
 export function isReady({ state }: Json<Process>): boolean {
   return state === "PROCESS_STATE_READY";
@@ -19,6 +30,7 @@ export function clusterProblem({
   processes = [],
   missingParts = [],
   current = {},
+  refused = {},
 }: Cluster): string | undefined {
   // A missing or unreachable process is usually the reason why others are not ready.
   if (missingParts.length > 0) return `No ${missingParts[0]} is running`;
@@ -29,5 +41,9 @@ export function clusterProblem({
   if (current.quarantinedBlocks || processes.some((each) => each.damagedBlockCount))
     return "Some blocks are damaged";
   if (current.rejectedReadsPerSecond) return "Query backends are overloaded";
-  return (current.oldestWaitingSeconds ?? 0) > BACKLOG_SECONDS ? "Compaction is falling behind" : undefined;
+  if ((current.oldestWaitingSeconds ?? 0) > BACKLOG_SECONDS) return "Compaction is falling behind";
+  const isRefusing = refused.senders?.some(
+    ({ lastTimeMs }) => Number(refused.nowMs) - Number(lastTimeMs) < RECENT_REFUSAL_MS,
+  );
+  return isRefusing ? "Some pushes are refused for their credentials" : undefined;
 }

@@ -1,4 +1,7 @@
 import type { ComponentChildren, VNode } from "preact";
+import { useState } from "preact/hooks";
+
+const INITIAL_ROWS = 15;
 
 export function Section({
   title,
@@ -32,6 +35,28 @@ export function Row({
       <div>{children}</div>
       <span data-volatile>{value}</span>
     </div>
+  );
+}
+
+/** Shows the first rows, and the others on request. */
+export function Rows({
+  rows,
+  otherwise,
+}: {
+  readonly rows: readonly VNode[];
+  readonly otherwise: string;
+}): VNode {
+  const [limit, setLimit] = useState(INITIAL_ROWS);
+  return (
+    <>
+      {rows.slice(0, limit)}
+      {rows.length === 0 && <p class="status-row quiet">{otherwise}</p>}
+      {rows.length > limit && (
+        <button class="button bare" onClick={() => setLimit(Infinity)}>
+          Show {rows.length - limit} more
+        </button>
+      )}
+    </>
   );
 }
 

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 
+import { may } from "../api/config.ts";
 import { request } from "../api/http.ts";
 import { OPERATOR_PAGES, type ServedPages } from "../api/served-pages.ts";
 
@@ -11,9 +12,11 @@ export async function fetchServedPages(): Promise<ServedPages> {
 export function ServerNav({ hasViews, operatorPaths }: ServedPages): VNode | null {
   if (operatorPaths.length === 0) return null;
   const current = location.pathname.split("/").at(-1) || "admin";
+  const hasStatus = may("monitor") || (hasViews && may("read"));
+  const home = hasStatus ? [hasViews ? "status" : "admin"] : [];
   return (
     <nav class="server-nav" aria-label="Server pages">
-      {[hasViews ? "status" : "admin", ...operatorPaths].map((path) => (
+      {[...home, ...operatorPaths].map((path) => (
         <a key={path} href={path} aria-current={path === current ? "page" : undefined}>
           {OPERATOR_PAGES[path] ?? "Status"}
         </a>

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 
+import { may } from "../api/config.ts";
 import type { ServedPages } from "../api/served-pages.ts";
 import { useQuery } from "../api/use-query.ts";
 import { arrivalsProblem } from "../arrivals/arrivals.ts";
@@ -8,6 +9,7 @@ import { Pane } from "../controls/pane.tsx";
 import { SendInstructions } from "../onboarding/send-instructions.tsx";
 import { ChangedSettings, Processes, useCluster } from "./cluster-sections.tsx";
 import { clusterProblem } from "./health.ts";
+import { RefusedPushes } from "./refused-pushes.tsx";
 import { Headline, Section } from "./section.tsx";
 import { fetchServedPages, ServerNav } from "./server-nav.tsx";
 import { Stages } from "./stages.tsx";
@@ -21,10 +23,10 @@ export function ServerView(): VNode {
 }
 
 function Status({ pages }: { readonly pages: ServedPages }): VNode {
-  const isOperator = pages.operatorPaths.length > 0;
+  const isOperator = pages.operatorPaths.length > 0 && may("monitor");
   const cluster = useCluster(isOperator);
   const feed = useArrivals();
-  const isConnecting = !feed.arrivals && !feed.problem;
+  const isConnecting = may("read") && !feed.arrivals && !feed.problem;
   const problem =
     cluster.error || feed.problem
       ? "The server’s state could not be loaded"
@@ -38,6 +40,7 @@ function Status({ pages }: { readonly pages: ServedPages }): VNode {
         <Pane query={cluster}>{(data) => <Stages cluster={data} />}</Pane>
         <div class="status">
           <div>
+            {cluster.data && <RefusedPushes cluster={cluster.data} />}
             <div aria-busy={isConnecting}>
               {feed.problem && <p class="status-section bad">{feed.problem}</p>}
               {feed.arrivals && (
@@ -53,7 +56,7 @@ function Status({ pages }: { readonly pages: ServedPages }): VNode {
           </div>
           <div>
             {cluster.data && <Processes cluster={cluster.data} />}
-            <Limits />
+            {may("read") && <Limits />}
             {isOperator && <ChangedSettings />}
           </div>
         </div>

@@ -1,19 +1,17 @@
 import type { LimitsService } from "@hearth/proto/hearth/v1";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
 
 import { linkTo } from "../address/router.ts";
 import { createClient } from "../api/client.ts";
-import { useConfig } from "../api/config.ts";
+import { may, useConfig } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { isAccepted, isRejected, type Arrival, type Arrivals } from "../arrivals/arrivals.ts";
 import { Pane } from "../controls/pane.tsx";
 import { compareNames } from "../format/names.ts";
 import { plural } from "../format/numbers.ts";
 import { formatAgo } from "../format/times.ts";
-import { Row, Section } from "./section.tsx";
+import { Row, Rows, Section } from "./section.tsx";
 
-const INITIAL_ROWS = 15;
 /**
  * Matches the label set that some error messages quote. It is cut from the message, where it would
  * bury the actual problem. The labels are listed under "Sender and labels" instead.
@@ -81,6 +79,12 @@ export function LastArrivals({ services = [], arrivals = [], profilesPerMinute, 
         rows={rows}
         otherwise="Nothing has arrived since the server started. Check your agent’s address and tenant."
       />
+      {!may("monitor") && (
+        <p class="status-row quiet">
+          If a service is missing, its agent may lack a valid token, which some SDKs do not report. Only
+          operators can see such pushes.
+        </p>
+      )}
     </Section>
   );
 }
@@ -99,21 +103,6 @@ export function Limits(): VNode {
         }
       </Pane>
     </Section>
-  );
-}
-
-function Rows({ rows, otherwise }: { readonly rows: readonly VNode[]; readonly otherwise: string }): VNode {
-  const [limit, setLimit] = useState(INITIAL_ROWS);
-  return (
-    <>
-      {rows.slice(0, limit)}
-      {rows.length === 0 && <p class="status-row quiet">{otherwise}</p>}
-      {rows.length > limit && (
-        <button class="button bare" onClick={() => setLimit(Infinity)}>
-          Show {rows.length - limit} more
-        </button>
-      )}
-    </>
   );
 }
 

@@ -39,6 +39,7 @@ export const RELEASE_ALL = "all";
 export function renderCompactionPage(
   report: GetCompactionReportResponse,
   quarantined: readonly BlockMeta[] = [],
+  { hasForms } = { hasForms: true },
 ): string {
   const metas = new Map(quarantined.map((meta) => [meta.id, meta]));
   const nowMs = Number(report.logTimeMs);
@@ -64,9 +65,12 @@ ${list(
   report.quarantinedCount,
   "No blocks are quarantined.",
   QUARANTINE_HEADINGS,
-  report.quarantined.map((one) => quarantineCells(one, nowMs, metas.get(one.block?.block ?? ""))),
+  report.quarantined.map((one) => [
+    ...quarantineCells(one, nowMs, metas.get(one.block?.block ?? "")),
+    `<td>${hasForms ? quarantineForms(one.block?.block ?? "") : ""}</td>`,
+  ]),
 )}
-${report.quarantinedCount > 1 ? releaseForm(RELEASE_ALL, `Release all ${report.quarantinedCount}`) : ""}</section>
+${hasForms && report.quarantinedCount > 1 ? releaseForm(RELEASE_ALL, `Release all ${report.quarantinedCount}`) : ""}</section>
 <section><h2>Retention</h2>
 <p>The blocks stored now expire one after another between the two times shown. Downsampling sums up the profiles of each series per 5 minutes or per hour, once their day is as old as shown.</p>
 ${list(report.tenantCount, "No data is stored.", TENANT_HEADINGS, report.tenants.map(tenantCells))}</section>`;
@@ -185,8 +189,11 @@ function quarantineCells(
     number(meta ? timeText(Number(meta.minTimeMs)) : ""),
     number(meta ? timeText(Number(meta.maxTimeMs)) : ""),
     number(meta ? bytesText(Number(meta.sizeBytes)) : ""),
-    `<td>${releaseForm(id, "Release")}${giveUpForm(id)}</td>`,
   ];
+}
+
+function quarantineForms(id: string): string {
+  return releaseForm(id, "Release") + giveUpForm(id);
 }
 
 const TENANT_HEADINGS = [

@@ -10,6 +10,7 @@ import {
   ReleaseBlocksResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, inProcessTransport } from "@hearth/rpc";
+import { identifyCaller } from "@hearth/server";
 import { fastify, type FastifyInstance } from "fastify";
 
 import { registerCompactionRoutes } from "./compaction-routes.ts";
@@ -38,6 +39,7 @@ describe("the routes of the compaction page", () => {
       },
     });
     app = fastify();
+    app.addHook("onRequest", async ({ raw }) => void identifyCaller(raw, { multitenancyEnabled: false }));
     const index = implement(IndexService, {
       getBlocks: async ({ ids }) =>
         create(GetBlocksResponseSchema, {

@@ -11,7 +11,15 @@ import type { Routes } from "@hearth/server";
 import { needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { acceptForms, formOf, refuse, sendJson, sendPage, wantsJson } from "../html/page-responses.ts";
+import {
+  acceptForms,
+  formOf,
+  mayOperate,
+  refuse,
+  sendJson,
+  sendPage,
+  wantsJson,
+} from "../html/page-responses.ts";
 import { GIVE_UP } from "../damage-page/give-up-form.ts";
 import { RELEASE_ALL, renderCompactionPage } from "./compaction-page.ts";
 
@@ -52,7 +60,7 @@ export async function registerCompactionRoutes(
         if (wantsJson(request)) return sendJson(reply, toJson(GetCompactionReportResponseSchema, report));
         const ids = report.quarantined.flatMap(({ block }) => (block ? [block.block] : []));
         const { blocks } = await index.getBlocks({ ids }, { timeoutMs: TIMEOUT_MS });
-        return sendPage(reply, renderCompactionPage(report, blocks));
+        return sendPage(reply, renderCompactionPage(report, blocks, { hasForms: mayOperate(request) }));
       }),
     );
     scope.post("/compaction", needs("operate"), (request, reply) => {

@@ -55,9 +55,12 @@ export function damageReport({ meta, isMissing, reason, firstMetMs, lastMetMs }:
  * Renders the `/damaged-blocks` page. It lists the blocks that queries could not read, shows which
  * tenants and services are affected, and explains how to recover.
  */
-export function renderDamagedBlocks(reports: readonly DamageReport[]): string {
+export function renderDamagedBlocks(
+  reports: readonly DamageReport[],
+  { hasForms }: { readonly hasForms: boolean },
+): string {
   const body = `<section><h2>Blocks that queries could not read</h2>
-${reports.length === 0 ? '<p class="facts">Queries found no damaged blocks in the last hour.</p>' : table(reports)}</section>
+${reports.length === 0 ? '<p class="facts">Queries found no damaged blocks in the last hour.</p>' : table(reports, hasForms)}</section>
 <section><h2>How to recover</h2>
 <p>Queries leave out what they cannot read and say so in the response header <code>X-Hearth-Warning</code>. Nothing is deleted automatically.</p>
 <ul>
@@ -74,20 +77,20 @@ export function ownersText(owners: DamageReport["holds"]): string {
 
 const HEADINGS = ["Block", "Problem", "Services", "From", "Until", "Bytes", "Last seen", "Actions"];
 
-function table(reports: readonly DamageReport[]): string {
+function table(reports: readonly DamageReport[], hasForms: boolean): string {
   const head = HEADINGS.map((title) => `<th scope="col">${title}</th>`).join("");
   return `<div class="wide" tabindex="0"><table><thead><tr>${head}</tr></thead>
 <tbody>
-${reports.map(row).join("\n")}
+${reports.map((report) => row(report, hasForms)).join("\n")}
 </tbody></table></div>`;
 }
 
-function row({ block, object, problem, reason, holds, ...facts }: DamageReport): string {
+function row({ block, object, problem, reason, holds, ...facts }: DamageReport, hasForms: boolean): string {
   const numbers = [
     timeText(facts.fromMs),
     timeText(facts.untilMs),
     bytesText(facts.sizeBytes),
     timeText(facts.lastMetMs),
   ];
-  return `<tr><th scope="row">${escapeHtml(block)}<br><code>${escapeHtml(object)}</code></th><td>${problem}: ${escapeHtml(reason)}</td><td>${escapeHtml(ownersText(holds))}</td>${numbers.map((text) => `<td class="number">${text}</td>`).join("")}<td>${giveUpForm(block)}</td></tr>`;
+  return `<tr><th scope="row">${escapeHtml(block)}<br><code>${escapeHtml(object)}</code></th><td>${problem}: ${escapeHtml(reason)}</td><td>${escapeHtml(ownersText(holds))}</td>${numbers.map((text) => `<td class="number">${text}</td>`).join("")}<td>${hasForms ? giveUpForm(block) : ""}</td></tr>`;
 }

@@ -1,6 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
+import { identifyCaller } from "@hearth/server";
 import { fastify } from "fastify";
 
 import type { DamagedBlock } from "./damaged-blocks-page.ts";
@@ -29,6 +30,7 @@ const damaged: DamagedBlock = {
 
 async function fetchPage(blocks: readonly DamagedBlock[], accept: string) {
   await using app = fastify();
+  app.addHook("onRequest", async ({ raw }) => void identifyCaller(raw, { multitenancyEnabled: false }));
   registerDamagedBlocksRoute(app, () => blocks);
   return await app.inject({ url: "/damaged-blocks", headers: { accept } });
 }

@@ -1,7 +1,7 @@
 import { needs } from "@hearth/server";
 import type { FastifyInstance } from "fastify";
 
-import { sendJson, sendPage, wantsJson } from "../html/page-responses.ts";
+import { mayOperate, sendJson, sendPage, wantsJson } from "../html/page-responses.ts";
 import { type DamagedBlock, damageReport, renderDamagedBlocks } from "./damaged-blocks-page.ts";
 
 /**
@@ -14,6 +14,6 @@ export function registerDamagedBlocksRoute(app: FastifyInstance, list: () => rea
     const reports = list().map(damageReport);
     return wantsJson(request)
       ? sendJson(reply, { blocks: reports })
-      : sendPage(reply, renderDamagedBlocks(reports));
+      : sendPage(reply, renderDamagedBlocks(reports, { hasForms: mayOperate(request) }));
   });
 }

@@ -7,31 +7,37 @@ export interface PageContent {
   readonly body: string;
   /** The component that the UI's script renders below the body. */
   readonly component?: "cluster" | "deletions";
+  /** The relative link to the top level, for a page that is served further down. */
+  readonly root?: string;
 }
 
-/**
- * Renders a complete operator page. Its links are relative, so it must be served at the top level.
- */
-export function renderPage({ title, body, component }: PageContent): string {
+/** Renders a complete operator page. Its links are relative to the top level. */
+export function renderPage({ body, component, ...page }: PageContent): string {
+  const framed = `<div id="header"></div>
+<main class="page">
+<h1>${escapeHtml(page.title)}</h1>
+<div class="document">
+${body}
+</div>
+${component ? `<div id="${component}"></div>` : ""}
+</main>`;
+  return renderDocument({ ...page, body: framed });
+}
+
+/** Renders a page that has the UI's styles, but no header. */
+export function renderDocument({ title, body, root }: Omit<PageContent, "component">): string {
   return `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escapeHtml(title)} – Hearth</title>
+${root ? `<base href="${root}">\n` : ""}<title>${escapeHtml(title)} – Hearth</title>
 <link rel="icon" href="ui/icon.svg">
 <link rel="stylesheet" href="ui/operator.css">
 <script type="module" src="ui/operator.js"></script>
 </head>
 <body>
-<div id="header"></div>
-<main class="page">
-<h1>${escapeHtml(title)}</h1>
-<div class="document">
 ${body}
-</div>
-${component ? `<div id="${component}"></div>` : ""}
-</main>
 </body>
 </html>
 `;

@@ -1,6 +1,6 @@
 import type { Code } from "@hearth/errors";
 import { httpStatusOf } from "@hearth/rpc";
-import { readBody, sendPlainError } from "@hearth/server";
+import { callerOf, readBody, sendPlainError } from "@hearth/server";
 import { CONTENT_SECURITY_POLICY } from "@hearth/ui";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
@@ -48,6 +48,11 @@ export function sendJson(reply: FastifyReply, value: unknown): FastifyReply {
 
 export function wantsJson({ headers }: FastifyRequest): boolean {
   return (headers.accept ?? "").includes("application/json");
+}
+
+/** Returns whether a page should have the forms that change the cluster. */
+export function mayOperate({ raw }: FastifyRequest): boolean {
+  return callerOf(raw).may("operate");
 }
 
 export interface PageRefusal {

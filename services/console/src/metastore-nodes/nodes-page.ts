@@ -7,11 +7,13 @@ const HEADINGS = ["Server", "State", "Term", "Leader", "Commit", "Applied", "Las
 
 /**
  * Renders the `/metastore-nodes` page, which shows the state of each node and provides forms for
- * changing the Raft group.
+ * changing the Raft group to those who may.
  */
-export function renderNodesPage(view: GroupView): string {
-  const rows = view.nodes.map((node) => nodeRow(node, view)).join("\n");
-  const missing = view.missing.map((serverId) => missingRow(serverId, view)).join("\n");
+export function renderNodesPage(view: GroupView, { hasForms } = { hasForms: true }): string {
+  const rows = view.nodes.map((node) => nodeRow(node, hasForms ? actions(node, view) : "")).join("\n");
+  const missing = view.missing
+    .map((serverId) => missingRow(serverId, hasForms ? removal(serverId, view) : ""))
+    .join("\n");
   const head = HEADINGS.map((heading) => `<th scope="col">${heading}</th>`).join("");
   const body = `${summary(view)}
 ${warnings(view)
@@ -24,13 +26,17 @@ ${rows}
 ${missing}
 </tbody></table></div></section>
 ${silentList(view)}
-<section><h2>Add a node</h2>
-<p>A new node first copies the log, and becomes a voter once it has caught up. A node that starts with an empty disk and knows its peers joins without being added here.</p>
-<form method="post">${termField(view)}<input name="add" required placeholder="host:port or host:port/incarnation" aria-label="Server id"><button>Add</button></form></section>
+${hasForms ? addSection(view) : ""}
 <section><h2>Details</h2>
 ${view.nodes.map(details).join("\n")}</section>
-<p class="facts"><a href="metastore-client-test">Test a read</a></p>`;
+<p class="facts">${hasForms ? '<a href="metastore-client-test">Test a read</a>' : "Changing the group needs the role operate."}</p>`;
   return renderPage({ title: "Metastore nodes", body });
+}
+
+function addSection(view: GroupView): string {
+  return `<section><h2>Add a node</h2>
+<p>A new node first copies the log, and becomes a voter once it has caught up. A node that starts with an empty disk and knows its peers joins without being added here.</p>
+<form method="post">${termField(view)}<input name="add" required placeholder="host:port or host:port/incarnation" aria-label="Server id"><button>Add</button></form></section>`;
 }
 
 function summary({ leader, term, nodes, missing }: GroupView): string {
@@ -59,7 +65,7 @@ function warnings({ leader, term, nodes, missing }: GroupView): string[] {
   ];
 }
 
-function nodeRow(node: ListedNode, view: GroupView): string {
+function nodeRow(node: ListedNode, forms: string): string {
   const isBad = node.state !== "Leader" && node.state !== "Follower";
   const suffrage =
     node.suffrage === "Voter" ? "" : `<br><span class="facts">${suffrageText(node.suffrage)}</span>`;
@@ -70,15 +76,14 @@ function nodeRow(node: ListedNode, view: GroupView): string {
     `<td>${node.leaderId === "" ? "unknown" : escapeHtml(node.leaderId)}</td>`,
     ...[node.commitIndex, node.appliedIndex, node.lastIndex].map(number),
     `<td>${escapeHtml([node.version, node.revision].filter((part) => part !== "").join(" "))}</td>`,
-    `<td>${actions(node, view)}</td>`,
+    `<td>${forms}</td>`,
   ];
   return `<tr>${cells.join("")}</tr>`;
 }
 
 /** Renders the table row for a group member that did not respond. */
-function missingRow(serverId: string, view: GroupView): string {
-  const remove = form(view, button("remove", serverId, "Remove"));
-  return `<tr><th scope="row">${escapeHtml(serverId)}</th><td><span class="dot bad">no answer</span></td><td colspan="6"></td><td>${folded("Remove …", remove)}</td></tr>`;
+function missingRow(serverId: string, forms: string): string {
+  return `<tr><th scope="row">${escapeHtml(serverId)}</th><td><span class="dot bad">no answer</span></td><td colspan="6"></td><td>${forms}</td></tr>`;
 }
 
 function suffrageText(suffrage: string): string {
@@ -93,12 +98,12 @@ function actions({ serverId, suffrage }: ListedNode, view: GroupView): string {
     return others.length === 0 ? "" : form(view, button("demote", serverId, "Step down"));
   }
   const promote = suffrage === "Voter" ? form(view, button("promote", serverId, "Make leader")) : "";
-  return promote + folded("Remove …", form(view, button("remove", serverId, "Remove")));
+  return promote + removal(serverId, view);
 }
 
-/** Wraps a form in a collapsed section, so that a single stray click cannot remove a node. */
-function folded(title: string, form: string): string {
-  return `<details><summary>${title}</summary>${form}</details>`;
+/** The form is in a collapsed section, so that a single stray click cannot remove a node. */
+function removal(serverId: string, view: GroupView): string {
+  return `<details><summary>Remove …</summary>${form(view, button("remove", serverId, "Remove"))}</details>`;
 }
 
 function form(view: GroupView, inner: string): string {

@@ -10,7 +10,15 @@ import { renderClientTestPage, type ReadOutcome } from "./client-test-page.ts";
 import { groupView, type GroupView } from "./group-view.ts";
 import { parseAction, type NodeAction } from "./node-action.ts";
 import { renderNodesPage } from "./nodes-page.ts";
-import { acceptForms, formOf, refuse, sendJson, sendPage, wantsJson } from "../html/page-responses.ts";
+import {
+  acceptForms,
+  formOf,
+  mayOperate,
+  refuse,
+  sendJson,
+  sendPage,
+  wantsJson,
+} from "../html/page-responses.ts";
 
 export interface NodesRoutesDeps {
   readonly nodes: MetastoreNodes;
@@ -33,7 +41,9 @@ export async function registerNodesRoutes(app: FastifyInstance, deps: NodesRoute
     acceptForms(scope);
     scope.get("/metastore-nodes", needs("monitor"), async (request, reply) => {
       const view = await fetchGroup(deps);
-      return wantsJson(request) ? sendJson(reply, view) : sendPage(reply, renderNodesPage(view));
+      return wantsJson(request)
+        ? sendJson(reply, view)
+        : sendPage(reply, renderNodesPage(view, { hasForms: mayOperate(request) }));
     });
     scope.post("/metastore-nodes", needs("operate"), (request, reply) => answerAction(deps, request, reply));
     scope.get("/metastore-client-test", needs("operate"), (_, reply) =>

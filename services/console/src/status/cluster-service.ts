@@ -5,6 +5,7 @@ import { implement, toConnectError, type ServiceRegistration } from "@hearth/rpc
 import type { Clock } from "@hearth/runtime";
 import { mergeHistories } from "./metric-history.ts";
 import { listProcesses, type FailedCall, type PartName, type Survey } from "./process-list.ts";
+import { mergeRefusedSenders } from "./refused-senders.ts";
 
 /** A process that can be asked to describe itself. */
 export interface KnownProcess {
@@ -48,6 +49,11 @@ export function clusterService(deps: ClusterDeps, closing: AbortSignal): Service
           responses.flatMap(({ history }) => history ?? []),
           startMs,
         );
+      },
+      async listRefusedPushes() {
+        const { responses } = await surveyor.survey();
+        const senders = mergeRefusedSenders(responses.flatMap(({ refusedSenders }) => refusedSenders));
+        return { senders, nowMs: BigInt(Math.floor(deps.clock.nowMs())) };
       },
       listChangedSettings: () => ({ settings: deps.changedSettings() }),
     },

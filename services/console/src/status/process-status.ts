@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { create } from "@bufbuild/protobuf";
+import type { RefusedSender } from "@hearth/auth";
 import { thisBuild } from "@hearth/config";
 import { ProcessService } from "@hearth/proto/hearth/process/v1";
 import { ProcessSchema, ProcessState, type Process } from "@hearth/proto/hearth/v1";
@@ -17,6 +18,8 @@ const MAX_PROBLEM_LENGTH = 1000;
 export interface ProcessStatusDeps {
   readonly runs: (part: PartName) => boolean;
   readonly readiness: Pick<Readiness, "evaluate">;
+  /** Lists the senders whose pushes this process has refused because of their credentials. */
+  readonly refusedSenders: () => readonly RefusedSender[];
   /** Connects to all metastore nodes. It is called only if this process sends heartbeats. */
   readonly openMetastores: () => Promise<HeartbeatDeps["metastore"]>;
   readonly clock: Clock;
@@ -53,7 +56,14 @@ export class ProcessStatus implements AsyncDisposable {
         const reading = await this.#history.measure();
         const history = this.#history.upTo(reading);
         const process = await this.#describe("all", reading);
-        return { id: this.#id, process, history, heartbeats: this.#heartbeats.read() };
+        const refusedSenders = this.#deps
+          .refusedSenders()
+          .map(({ count, lastUnixMs, ...sender }) => ({
+            ...sender,
+            count: BigInt(count),
+            lastTimeMs: BigInt(Math.floor(lastUnixMs)),
+          }));
+        return { id: this.#id, process, history, heartbeats: this.#heartbeats.read(), refusedSenders };
       },
       heartbeat: (request) => this.#heartbeats.record(request),
     });

@@ -1,31 +1,47 @@
 import type { Routes } from "@hearth/server";
 import { BundleLoader } from "@hearth/ui";
+import type { FastifyInstance } from "fastify";
 
+import { explainRefusedVisits } from "../sign-in/refused-visits.ts";
+import { SignIn, type SignInDeps } from "../sign-in/sign-in.ts";
+import { registerSignInRoutes } from "../sign-in/sign-in-routes.ts";
 import { registerAdminHome } from "./operator-routes.ts";
 import { registerUiRoutes, registerUiSupport, type UiOptions } from "./ui-routes.ts";
 
-export interface UiDeps extends Omit<UiOptions, "loader"> {
+export interface UiDeps extends Omit<UiOptions, "loader" | "signIn"> {
+  /** Undefined without `-auth.file`. */
+  readonly signIn: SignInDeps | undefined;
   /** Whether this process serves the APIs that the views need, which a query frontend does. */
   readonly hasViews: boolean;
   /** Whether operator pages are served only on the admin port. */
   readonly isAdminExclusive: boolean;
 }
 
-/** Returns the UI's routes for the public port and for the admin port of any process. */
+/**
+ * Returns the UI's routes for the public port and for the admin port of any process. Add them
+ * first, because they also lead browsers from the other routes to the sign-in form.
+ */
 export function uiRoutes({
   hasViews,
   isAdminExclusive,
   ...deps
 }: UiDeps): Record<"public" | "admin", Routes> {
-  const options = { ...deps, loader: new BundleLoader() };
+  const loader = new BundleLoader();
+  const registerShared = async (app: FastifyInstance, port: "public" | "admin"): Promise<UiOptions> => {
+    const options = { ...deps, loader, signIn: deps.signIn && new SignIn(deps.signIn, port) };
+    if (options.signIn) explainRefusedVisits(app);
+    registerUiSupport(app, options);
+    await registerSignInRoutes(app, options);
+    return options;
+  };
   return {
-    public(app) {
-      registerUiSupport(app, options);
+    async public(app) {
+      const options = await registerShared(app, "public");
       if (hasViews) registerUiRoutes(app, options);
       if (!isAdminExclusive) registerAdminHome(app, { paths: ["/admin"], hasCluster: hasViews });
     },
-    admin(app) {
-      registerUiSupport(app, options);
+    async admin(app) {
+      await registerShared(app, "admin");
       registerAdminHome(app, { paths: ["/", "/admin"], hasCluster: hasViews });
     },
   };

@@ -20,11 +20,12 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { escapeHtml } from "../html/escape-html.ts";
 import { sendJson } from "../html/page-responses.ts";
+import { mustSignIn, redirectToSignIn } from "../sign-in/refused-visits.ts";
+import { sessionOf, type SessionOptions } from "../sign-in/sign-in-routes.ts";
 
-export interface UiOptions {
+export interface UiOptions extends SessionOptions {
   readonly loader: BundleLoader;
   readonly limits: LimitsSource;
-  readonly multitenancyEnabled: boolean;
   /** The path prefix that a reverse proxy removes from requests, if it is configured. */
   readonly baseUrl: string;
 }
@@ -51,14 +52,18 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
     app.get(`/${path}`, needs("none"), async (request, reply) => {
       const withSlash = path === "" ? redirectToSlash(request.url) : undefined;
       if (withSlash !== undefined) return reply.redirect(withSlash);
+      if (mustSignIn(request, "read")) return redirectToSignIn(reply);
       const { manifest } = await options.loader.latest();
       const config = escapeHtml(pageConfig(request, options));
+      const session = escapeHtml(JSON.stringify(sessionOf(request, options)) ?? "");
       return reply
         .type("text/html; charset=utf-8")
         .header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
         .header("Referrer-Policy", "same-origin")
         .header("X-Content-Type-Options", "nosniff")
-        .send(renderUiPage(manifest, { view: viewAt(path), baseHref: escapeHtml(baseHref), config }));
+        .send(
+          renderUiPage(manifest, { view: viewAt(path), baseHref: escapeHtml(baseHref), config, session }),
+        );
     });
   }
 }
@@ -76,11 +81,16 @@ export function registerUiSupport(app: FastifyInstance, options: UiOptions): voi
     app.get(`/ui/${name}`, needs("none"), async (_, reply) =>
       reply.redirect(`../${ASSET_PATH}/${(await loader.latest()).manifest[key]}`),
     );
-  const isServed = (path: string): boolean => app.hasRoute({ method: "GET", url: `${app.prefix}/${path}` });
-  app.get("/ui/pages", needs("none"), (_, reply) => {
+  const roleOf = (path: string) =>
+    app.declaredRoutes.find((route) => route.method === "GET" && route.path === `/${path}`)?.role;
+  app.get("/ui/pages", needs("none"), ({ raw }, reply) => {
+    const mayOpen = (path: string): boolean => {
+      const role = roleOf(path);
+      return role !== undefined && callerOf(raw).may(role);
+    };
     const pages: ServedPages = {
-      hasViews: isServed(VIEW_PATHS.status),
-      operatorPaths: Object.keys(OPERATOR_PAGES).filter(isServed),
+      hasViews: mayOpen(VIEW_PATHS.status),
+      operatorPaths: Object.keys(OPERATOR_PAGES).filter(mayOpen),
     };
     return sendJson(reply, pages);
   });

@@ -1,5 +1,12 @@
 import { changedSettings } from "@hearth/config";
-import { ConsoleService, metastorePages, ProcessStatus, uiRoutes, type ConsoleDeps } from "@hearth/console";
+import {
+  ConsoleService,
+  metastorePages,
+  openSignIn,
+  ProcessStatus,
+  uiRoutes,
+  type ConsoleDeps,
+} from "@hearth/console";
 import { arrivalsService } from "@hearth/distributor";
 import type { Readiness, Routes } from "@hearth/server";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
@@ -49,6 +56,7 @@ export function processStatus(
   return new ProcessStatus({
     ...context.shared,
     readiness,
+    refusedSenders: () => context.auth?.refusedPushes.list() ?? [],
     runs: (part) => context.runs(part),
     openMetastores: () => context.openPool(context.settings.addresses.metastore),
     logger: context.logger,
@@ -56,9 +64,19 @@ export function processStatus(
 }
 
 /** Returns the UI's routes. Every process has some, because operator pages need its assets. */
-export function processUi(context: ProcessContext, limits: LimitsSource): Record<"public" | "admin", Routes> {
-  const { adminServer, process, server } = context.settings;
+export async function processUi(
+  context: ProcessContext,
+  limits: LimitsSource,
+): Promise<Record<"public" | "admin", Routes>> {
+  const { adminServer, auth, oidc, process, server } = context.settings;
+  const isAlone = process.target.includes("all") && !context.metastoreHasPeers;
   return uiRoutes({
+    signIn: await openSignIn(oidc, {
+      ...context.shared,
+      auth: context.auth,
+      lacksSharedSecret: !isAlone && auth.secretFile === "",
+      logger: context.logger,
+    }),
     limits,
     multitenancyEnabled: process.multitenancyEnabled,
     baseUrl: server.baseUrl,

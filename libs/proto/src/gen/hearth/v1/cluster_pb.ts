@@ -10,7 +10,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/cluster.proto.
  */
 export const file_hearth_v1_cluster: GenFile = /*@__PURE__*/
-  fileDesc("ChdoZWFydGgvdjEvY2x1c3Rlci5wcm90bxIJaGVhcnRoLnYxIhYKFExpc3RQcm9jZXNzZXNSZXF1ZXN0ImQKFUxpc3RQcm9jZXNzZXNSZXNwb25zZRIlCglwcm9jZXNzZXMYASADKAsyEi5oZWFydGgudjEuUHJvY2VzcxIVCg1taXNzaW5nX3BhcnRzGAIgAygJEg0KBW5vdGVzGAMgAygJItMBCgdQcm9jZXNzEgwKBG5hbWUYASABKAkSDQoFcGFydHMYAiADKAkSJgoFc3RhdGUYAyABKA4yFy5oZWFydGgudjEuUHJvY2Vzc1N0YXRlEg8KB3Byb2JsZW0YBCABKAkSDwoHdmVyc2lvbhgFIAEoCRIRCgl1cHRpbWVfbXMYBiABKAMSFAoMbWVtb3J5X2J5dGVzGAcgASgDEhsKE2lzX21ldGFzdG9yZV9sZWFkZXIYCCABKAgSGwoTZGFtYWdlZF9ibG9ja19jb3VudBgJIAEoDSIZChdHZXRNZXRyaWNIaXN0b3J5UmVxdWVzdCJ8ChhHZXRNZXRyaWNIaXN0b3J5UmVzcG9uc2USJgoGcG9pbnRzGAEgAygLMhYuaGVhcnRoLnYxLk1ldHJpY1BvaW50Eg8KB3N0ZXBfbXMYAiABKAMSJwoHY3VycmVudBgDIAEoCzIWLmhlYXJ0aC52MS5NZXRyaWNQb2ludCKcAwoLTWV0cmljUG9pbnQSDwoHdGltZV9tcxgBIAEoAxIkChxhY2NlcHRlZF9wcm9maWxlc19wZXJfc2Vjb25kGAIgASgBEiQKHHJlamVjdGVkX3Byb2ZpbGVzX3Blcl9zZWNvbmQYAyABKAESIQoZcmVjZWl2ZWRfYnl0ZXNfcGVyX3NlY29uZBgEIAEoARIZChF3cml0ZXNfcGVyX3NlY29uZBgFIAEoARIgChh3cml0ZV9zZWNvbmRzX3Blcl9zZWNvbmQYBiABKAESFgoOYnVmZmVyZWRfYnl0ZXMYByABKAESGAoQd2FpdGluZ19zZWdtZW50cxgIIAEoARIeChZvbGRlc3Rfd2FpdGluZ19zZWNvbmRzGAkgASgBEg4KBmJsb2NrcxgKIAEoARIaChJxdWFyYW50aW5lZF9ibG9ja3MYCyABKAESGAoQcmVhZHNfcGVyX3NlY29uZBgMIAEoARIhChlyZWplY3RlZF9yZWFkc19wZXJfc2Vjb25kGA0gASgBEhUKDXJ1bm5pbmdfcmVhZHMYDiABKAEiHAoaTGlzdENoYW5nZWRTZXR0aW5nc1JlcXVlc3QiSgobTGlzdENoYW5nZWRTZXR0aW5nc1Jlc3BvbnNlEisKCHNldHRpbmdzGAEgAygLMhkuaGVhcnRoLnYxLkNoYW5nZWRTZXR0aW5nIi0KDkNoYW5nZWRTZXR0aW5nEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkqggEKDFByb2Nlc3NTdGF0ZRIdChlQUk9DRVNTX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTUFJPQ0VTU19TVEFURV9SRUFEWRABEhsKF1BST0NFU1NfU1RBVEVfTk9UX1JFQURZEAISHQoZUFJPQ0VTU19TVEFURV9VTlJFQUNIQUJMRRADMrYCCg5DbHVzdGVyU2VydmljZRJXCg1MaXN0UHJvY2Vzc2VzEh8uaGVhcnRoLnYxLkxpc3RQcm9jZXNzZXNSZXF1ZXN0GiAuaGVhcnRoLnYxLkxpc3RQcm9jZXNzZXNSZXNwb25zZSIDkAIBEmAKEEdldE1ldHJpY0hpc3RvcnkSIi5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlcXVlc3QaIy5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlc3BvbnNlIgOQAgESaQoTTGlzdENoYW5nZWRTZXR0aW5ncxIlLmhlYXJ0aC52MS5MaXN0Q2hhbmdlZFNldHRpbmdzUmVxdWVzdBomLmhlYXJ0aC52MS5MaXN0Q2hhbmdlZFNldHRpbmdzUmVzcG9uc2UiA5ACAWIGcHJvdG8z");
+  fileDesc("ChdoZWFydGgvdjEvY2x1c3Rlci5wcm90bxIJaGVhcnRoLnYxIhYKFExpc3RQcm9jZXNzZXNSZXF1ZXN0ImQKFUxpc3RQcm9jZXNzZXNSZXNwb25zZRIlCglwcm9jZXNzZXMYASADKAsyEi5oZWFydGgudjEuUHJvY2VzcxIVCg1taXNzaW5nX3BhcnRzGAIgAygJEg0KBW5vdGVzGAMgAygJItMBCgdQcm9jZXNzEgwKBG5hbWUYASABKAkSDQoFcGFydHMYAiADKAkSJgoFc3RhdGUYAyABKA4yFy5oZWFydGgudjEuUHJvY2Vzc1N0YXRlEg8KB3Byb2JsZW0YBCABKAkSDwoHdmVyc2lvbhgFIAEoCRIRCgl1cHRpbWVfbXMYBiABKAMSFAoMbWVtb3J5X2J5dGVzGAcgASgDEhsKE2lzX21ldGFzdG9yZV9sZWFkZXIYCCABKAgSGwoTZGFtYWdlZF9ibG9ja19jb3VudBgJIAEoDSIZChdHZXRNZXRyaWNIaXN0b3J5UmVxdWVzdCJ8ChhHZXRNZXRyaWNIaXN0b3J5UmVzcG9uc2USJgoGcG9pbnRzGAEgAygLMhYuaGVhcnRoLnYxLk1ldHJpY1BvaW50Eg8KB3N0ZXBfbXMYAiABKAMSJwoHY3VycmVudBgDIAEoCzIWLmhlYXJ0aC52MS5NZXRyaWNQb2ludCKcAwoLTWV0cmljUG9pbnQSDwoHdGltZV9tcxgBIAEoAxIkChxhY2NlcHRlZF9wcm9maWxlc19wZXJfc2Vjb25kGAIgASgBEiQKHHJlamVjdGVkX3Byb2ZpbGVzX3Blcl9zZWNvbmQYAyABKAESIQoZcmVjZWl2ZWRfYnl0ZXNfcGVyX3NlY29uZBgEIAEoARIZChF3cml0ZXNfcGVyX3NlY29uZBgFIAEoARIgChh3cml0ZV9zZWNvbmRzX3Blcl9zZWNvbmQYBiABKAESFgoOYnVmZmVyZWRfYnl0ZXMYByABKAESGAoQd2FpdGluZ19zZWdtZW50cxgIIAEoARIeChZvbGRlc3Rfd2FpdGluZ19zZWNvbmRzGAkgASgBEg4KBmJsb2NrcxgKIAEoARIaChJxdWFyYW50aW5lZF9ibG9ja3MYCyABKAESGAoQcmVhZHNfcGVyX3NlY29uZBgMIAEoARIhChlyZWplY3RlZF9yZWFkc19wZXJfc2Vjb25kGA0gASgBEhUKDXJ1bm5pbmdfcmVhZHMYDiABKAEiGgoYTGlzdFJlZnVzZWRQdXNoZXNSZXF1ZXN0IlYKGUxpc3RSZWZ1c2VkUHVzaGVzUmVzcG9uc2USKQoHc2VuZGVycxgBIAMoCzIYLmhlYXJ0aC52MS5SZWZ1c2VkU2VuZGVyEg4KBm5vd19tcxgCIAEoAyJ9Cg1SZWZ1c2VkU2VuZGVyEg4KBnJlYXNvbhgBIAEoCRISCgp0b2tlbl9uYW1lGAIgASgJEg8KB2FkZHJlc3MYAyABKAkSEgoKdXNlcl9hZ2VudBgEIAEoCRINCgVjb3VudBgFIAEoAxIUCgxsYXN0X3RpbWVfbXMYBiABKAMiHAoaTGlzdENoYW5nZWRTZXR0aW5nc1JlcXVlc3QiSgobTGlzdENoYW5nZWRTZXR0aW5nc1Jlc3BvbnNlEisKCHNldHRpbmdzGAEgAygLMhkuaGVhcnRoLnYxLkNoYW5nZWRTZXR0aW5nIi0KDkNoYW5nZWRTZXR0aW5nEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkqggEKDFByb2Nlc3NTdGF0ZRIdChlQUk9DRVNTX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTUFJPQ0VTU19TVEFURV9SRUFEWRABEhsKF1BST0NFU1NfU1RBVEVfTk9UX1JFQURZEAISHQoZUFJPQ0VTU19TVEFURV9VTlJFQUNIQUJMRRADMpsDCg5DbHVzdGVyU2VydmljZRJXCg1MaXN0UHJvY2Vzc2VzEh8uaGVhcnRoLnYxLkxpc3RQcm9jZXNzZXNSZXF1ZXN0GiAuaGVhcnRoLnYxLkxpc3RQcm9jZXNzZXNSZXNwb25zZSIDkAIBEmAKEEdldE1ldHJpY0hpc3RvcnkSIi5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlcXVlc3QaIy5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlc3BvbnNlIgOQAgESYwoRTGlzdFJlZnVzZWRQdXNoZXMSIy5oZWFydGgudjEuTGlzdFJlZnVzZWRQdXNoZXNSZXF1ZXN0GiQuaGVhcnRoLnYxLkxpc3RSZWZ1c2VkUHVzaGVzUmVzcG9uc2UiA5ACARJpChNMaXN0Q2hhbmdlZFNldHRpbmdzEiUuaGVhcnRoLnYxLkxpc3RDaGFuZ2VkU2V0dGluZ3NSZXF1ZXN0GiYuaGVhcnRoLnYxLkxpc3RDaGFuZ2VkU2V0dGluZ3NSZXNwb25zZSIDkAIBYgZwcm90bzM");
 
 /**
  * @generated from message hearth.v1.ListProcessesRequest
@@ -268,6 +268,96 @@ export const MetricPointSchema: GenMessage<MetricPoint> = /*@__PURE__*/
   messageDesc(file_hearth_v1_cluster, 5);
 
 /**
+ * @generated from message hearth.v1.ListRefusedPushesRequest
+ */
+export type ListRefusedPushesRequest = Message<"hearth.v1.ListRefusedPushesRequest"> & {
+};
+
+/**
+ * Describes the message hearth.v1.ListRefusedPushesRequest.
+ * Use `create(ListRefusedPushesRequestSchema)` to create a new message.
+ */
+export const ListRefusedPushesRequestSchema: GenMessage<ListRefusedPushesRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_cluster, 6);
+
+/**
+ * @generated from message hearth.v1.ListRefusedPushesResponse
+ */
+export type ListRefusedPushesResponse = Message<"hearth.v1.ListRefusedPushesResponse"> & {
+  /**
+   * The 100 senders that were refused last, the most recent one first.
+   *
+   * @generated from field: repeated hearth.v1.RefusedSender senders = 1;
+   */
+  senders: RefusedSender[];
+
+  /**
+   * The server's time, in milliseconds since the Unix epoch.
+   *
+   * @generated from field: int64 now_ms = 2;
+   */
+  nowMs: bigint;
+};
+
+/**
+ * Describes the message hearth.v1.ListRefusedPushesResponse.
+ * Use `create(ListRefusedPushesResponseSchema)` to create a new message.
+ */
+export const ListRefusedPushesResponseSchema: GenMessage<ListRefusedPushesResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_cluster, 7);
+
+/**
+ * The pushes that were refused for one reason, from one sender and with one token.
+ *
+ * @generated from message hearth.v1.RefusedSender
+ */
+export type RefusedSender = Message<"hearth.v1.RefusedSender"> & {
+  /**
+   * `no_credentials`, `invalid_token`, `expired_token`, `invalid_session`, `wrong_tenant` or
+   * `missing_role`.
+   *
+   * @generated from field: string reason = 1;
+   */
+  reason: string;
+
+  /**
+   * Empty if the token is unknown.
+   *
+   * @generated from field: string token_name = 2;
+   */
+  tokenName: string;
+
+  /**
+   * @generated from field: string address = 3;
+   */
+  address: string;
+
+  /**
+   * @generated from field: string user_agent = 4;
+   */
+  userAgent: string;
+
+  /**
+   * @generated from field: int64 count = 5;
+   */
+  count: bigint;
+
+  /**
+   * The time of the last refusal, in milliseconds since the Unix epoch.
+   *
+   * @generated from field: int64 last_time_ms = 6;
+   */
+  lastTimeMs: bigint;
+};
+
+/**
+ * Describes the message hearth.v1.RefusedSender.
+ * Use `create(RefusedSenderSchema)` to create a new message.
+ */
+export const RefusedSenderSchema: GenMessage<RefusedSender> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_cluster, 8);
+
+/**
  * @generated from message hearth.v1.ListChangedSettingsRequest
  */
 export type ListChangedSettingsRequest = Message<"hearth.v1.ListChangedSettingsRequest"> & {
@@ -278,7 +368,7 @@ export type ListChangedSettingsRequest = Message<"hearth.v1.ListChangedSettingsR
  * Use `create(ListChangedSettingsRequestSchema)` to create a new message.
  */
 export const ListChangedSettingsRequestSchema: GenMessage<ListChangedSettingsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_cluster, 6);
+  messageDesc(file_hearth_v1_cluster, 9);
 
 /**
  * @generated from message hearth.v1.ListChangedSettingsResponse
@@ -295,7 +385,7 @@ export type ListChangedSettingsResponse = Message<"hearth.v1.ListChangedSettings
  * Use `create(ListChangedSettingsResponseSchema)` to create a new message.
  */
 export const ListChangedSettingsResponseSchema: GenMessage<ListChangedSettingsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_cluster, 7);
+  messageDesc(file_hearth_v1_cluster, 10);
 
 /**
  * @generated from message hearth.v1.ChangedSetting
@@ -321,7 +411,7 @@ export type ChangedSetting = Message<"hearth.v1.ChangedSetting"> & {
  * Use `create(ChangedSettingSchema)` to create a new message.
  */
 export const ChangedSettingSchema: GenMessage<ChangedSetting> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_cluster, 8);
+  messageDesc(file_hearth_v1_cluster, 11);
 
 /**
  * @generated from enum hearth.v1.ProcessState
@@ -385,6 +475,17 @@ export const ClusterService: GenService<{
     methodKind: "unary";
     input: typeof GetMetricHistoryRequestSchema;
     output: typeof GetMetricHistoryResponseSchema;
+  },
+  /**
+   * Lists who was refused a push in the past hour because of their credentials, at any reachable
+   * distributor.
+   *
+   * @generated from rpc hearth.v1.ClusterService.ListRefusedPushes
+   */
+  listRefusedPushes: {
+    methodKind: "unary";
+    input: typeof ListRefusedPushesRequestSchema;
+    output: typeof ListRefusedPushesResponseSchema;
   },
   /**
    * Lists the settings of the responding process that differ from their defaults.

@@ -4,7 +4,7 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
-import type { GetMetricHistoryResponse, Process } from "../../v1/cluster_pb.ts";
+import type { GetMetricHistoryResponse, Process, RefusedSender } from "../../v1/cluster_pb.ts";
 import { file_hearth_v1_cluster } from "../../v1/cluster_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/process/v1/process.proto.
  */
 export const file_hearth_process_v1_process: GenFile = /*@__PURE__*/
-  fileDesc("Ch9oZWFydGgvcHJvY2Vzcy92MS9wcm9jZXNzLnByb3RvEhFoZWFydGgucHJvY2Vzcy52MSIRCg9EZXNjcmliZVJlcXVlc3QirwEKEERlc2NyaWJlUmVzcG9uc2USCgoCaWQYASABKAkSIwoHcHJvY2VzcxgCIAEoCzISLmhlYXJ0aC52MS5Qcm9jZXNzEjQKB2hpc3RvcnkYAyABKAsyIy5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlc3BvbnNlEjQKCmhlYXJ0YmVhdHMYBCADKAsyIC5oZWFydGgucHJvY2Vzcy52MS5MYXN0SGVhcnRiZWF0IlkKDUxhc3RIZWFydGJlYXQSIwoHcHJvY2VzcxgBIAEoCzISLmhlYXJ0aC52MS5Qcm9jZXNzEg4KBmFnZV9tcxgCIAEoDRITCgtpc19zdG9wcGluZxgDIAEoCCJMChBIZWFydGJlYXRSZXF1ZXN0EiMKB3Byb2Nlc3MYASABKAsyEi5oZWFydGgudjEuUHJvY2VzcxITCgtpc19zdG9wcGluZxgCIAEoCCInChFIZWFydGJlYXRSZXNwb25zZRISCgppc193YXRjaGVkGAEgASgIMsQBCg5Qcm9jZXNzU2VydmljZRJYCghEZXNjcmliZRIiLmhlYXJ0aC5wcm9jZXNzLnYxLkRlc2NyaWJlUmVxdWVzdBojLmhlYXJ0aC5wcm9jZXNzLnYxLkRlc2NyaWJlUmVzcG9uc2UiA5ACARJYCglIZWFydGJlYXQSIy5oZWFydGgucHJvY2Vzcy52MS5IZWFydGJlYXRSZXF1ZXN0GiQuaGVhcnRoLnByb2Nlc3MudjEuSGVhcnRiZWF0UmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_v1_cluster]);
+  fileDesc("Ch9oZWFydGgvcHJvY2Vzcy92MS9wcm9jZXNzLnByb3RvEhFoZWFydGgucHJvY2Vzcy52MSIRCg9EZXNjcmliZVJlcXVlc3Qi4gEKEERlc2NyaWJlUmVzcG9uc2USCgoCaWQYASABKAkSIwoHcHJvY2VzcxgCIAEoCzISLmhlYXJ0aC52MS5Qcm9jZXNzEjQKB2hpc3RvcnkYAyABKAsyIy5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlc3BvbnNlEjQKCmhlYXJ0YmVhdHMYBCADKAsyIC5oZWFydGgucHJvY2Vzcy52MS5MYXN0SGVhcnRiZWF0EjEKD3JlZnVzZWRfc2VuZGVycxgFIAMoCzIYLmhlYXJ0aC52MS5SZWZ1c2VkU2VuZGVyIlkKDUxhc3RIZWFydGJlYXQSIwoHcHJvY2VzcxgBIAEoCzISLmhlYXJ0aC52MS5Qcm9jZXNzEg4KBmFnZV9tcxgCIAEoDRITCgtpc19zdG9wcGluZxgDIAEoCCJMChBIZWFydGJlYXRSZXF1ZXN0EiMKB3Byb2Nlc3MYASABKAsyEi5oZWFydGgudjEuUHJvY2VzcxITCgtpc19zdG9wcGluZxgCIAEoCCInChFIZWFydGJlYXRSZXNwb25zZRISCgppc193YXRjaGVkGAEgASgIMsQBCg5Qcm9jZXNzU2VydmljZRJYCghEZXNjcmliZRIiLmhlYXJ0aC5wcm9jZXNzLnYxLkRlc2NyaWJlUmVxdWVzdBojLmhlYXJ0aC5wcm9jZXNzLnYxLkRlc2NyaWJlUmVzcG9uc2UiA5ACARJYCglIZWFydGJlYXQSIy5oZWFydGgucHJvY2Vzcy52MS5IZWFydGJlYXRSZXF1ZXN0GiQuaGVhcnRoLnByb2Nlc3MudjEuSGVhcnRiZWF0UmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_v1_cluster]);
 
 /**
  * @generated from message hearth.process.v1.DescribeRequest
@@ -54,6 +54,11 @@ export type DescribeResponse = Message<"hearth.process.v1.DescribeResponse"> & {
    * @generated from field: repeated hearth.process.v1.LastHeartbeat heartbeats = 4;
    */
   heartbeats: LastHeartbeat[];
+
+  /**
+   * @generated from field: repeated hearth.v1.RefusedSender refused_senders = 5;
+   */
+  refusedSenders: RefusedSender[];
 };
 
 /**

@@ -1,0 +1,106 @@
+import { type Auth, seal, unseal } from "@hearth/auth";
+import { ReloadingFile } from "@hearth/config";
+import type { Clock, Random } from "@hearth/runtime";
+import { authorityOf } from "@hearth/tenancy";
+import { parseCookie } from "cookie";
+import type { FastifyReply, FastifyRequest } from "fastify";
+
+import { MAX_COOKIE_VALUE_BYTES, setCookie } from "./cookies.ts";
+import type { Challenge, OidcProvider, OidcUser } from "./oidc-provider.ts";
+import type { OidcSettings } from "./oidc-settings.ts";
+import { queryOf } from "./return-path.ts";
+
+const TRIP_COOKIE = "hearth_sign_in";
+const TRIP_MS = 10 * 60_000;
+
+/** A visit to the provider. The browser keeps it in a cookie, so any frontend can finish it. */
+export interface Trip extends Challenge {
+  readonly returnPath: string;
+  readonly expiresUnixMs: number;
+}
+
+export interface OidcDeps {
+  readonly auth: Auth;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** Sends browsers to the OpenID Connect provider, and recognizes them when they come back. */
+export class OidcSignIn {
+  readonly settings: OidcSettings;
+  readonly #deps: OidcDeps;
+  readonly #secretFile: ReloadingFile<string> | undefined;
+  #provider: Promise<OidcProvider> | undefined;
+
+  /**
+   * Does not contact the provider, so that a provider that is down cannot stop the server.
+   *
+   * @throws {FailedPreconditionError} if the file with the client secret cannot be read.
+   */
+  static async open(settings: OidcSettings, deps: OidcDeps): Promise<OidcSignIn> {
+    const path = settings.clientSecretFile;
+    const flag = "-auth.oidc.client-secret-file";
+    const file = path ? await ReloadingFile.open({ flag, path, parse: (text) => text.trim() }) : undefined;
+    return new OidcSignIn(settings, file, deps);
+  }
+
+  private constructor(settings: OidcSettings, secretFile: ReloadingFile<string> | undefined, deps: OidcDeps) {
+    this.settings = settings;
+    this.#secretFile = secretFile;
+    this.#deps = deps;
+  }
+
+  /** Returns the configured redirect URL that has the host of the request, if there is one. */
+  redirectUrlAt({ headers }: FastifyRequest): string | undefined {
+    const host = String(headers["x-forwarded-host"] ?? authorityOf(headers)).toLowerCase();
+    return this.settings.redirectUrls.find((url) => new URL(url).host === host);
+  }
+
+  /** Returns the provider's address to redirect to. It throws if the provider is unavailable. */
+  async depart(reply: FastifyReply, place: Pick<Trip, "redirectUrl" | "returnPath">): Promise<string> {
+    const { auth, clock, random } = this.#deps;
+    const { url, challenge } = await (await this.#load()).begin(place.redirectUrl);
+    const sealWith = (returnPath: string): string => {
+      const trip: Trip = { ...challenge, returnPath, expiresUnixMs: clock.nowMs() + TRIP_MS };
+      return seal(trip, auth.secrets.current.keysFor("sign-in cookie")[0]!, random).toString("base64url");
+    };
+    const sealed = sealWith(place.returnPath);
+    setCookie(reply, {
+      name: TRIP_COOKIE,
+      // A link that does not fit into a cookie leads to the start page.
+      value: sealed.length <= MAX_COOKIE_VALUE_BYTES ? sealed : sealWith(""),
+      lifetimeMs: TRIP_MS,
+      isSecure: place.redirectUrl.startsWith("https:"),
+    });
+    return url;
+  }
+
+  /** Ends and returns the trip that a callback belongs to, if this browser has begun it. */
+  takeTrip(reply: FastifyReply): Trip | undefined {
+    const { auth, clock } = this.#deps;
+    const { request } = reply;
+    const sealed = Buffer.from(parseCookie(request.headers.cookie ?? "")[TRIP_COOKIE] ?? "", "base64url");
+    const trip = unseal(sealed, auth.secrets.current.keysFor("sign-in cookie")) as Trip | undefined;
+    if (!trip || trip.expiresUnixMs <= clock.nowMs() || trip.state !== queryOf(request).get("state"))
+      return undefined;
+    setCookie(reply, { name: TRIP_COOKIE, value: "", lifetimeMs: 0 });
+    return trip;
+  }
+
+  /** Asks the provider who has signed in. It throws if the provider does not confirm anybody. */
+  async userAfter(trip: Trip, request: FastifyRequest): Promise<OidcUser> {
+    return (await this.#load()).finish(queryOf(request), trip);
+  }
+
+  #load(): Promise<OidcProvider> {
+    this.#provider ??= import("./oidc-provider.ts").then(
+      ({ OidcProvider }) => new OidcProvider(this.settings, () => this.#clientSecret()),
+    );
+    return this.#provider;
+  }
+
+  async #clientSecret(): Promise<string> {
+    await this.#secretFile?.reload();
+    return this.#secretFile?.current ?? this.settings.clientSecret;
+  }
+}

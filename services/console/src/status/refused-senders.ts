@@ -1,0 +1,14 @@
+import type { RefusedSender } from "@hearth/proto/hearth/v1";
+
+const MAX_SENDERS = 100;
+
+/** Adds up what several distributors have seen of each sender. The most recent ones come first. */
+export function mergeRefusedSenders(senders: readonly RefusedSender[]): RefusedSender[] {
+  const newestFirst = senders.toSorted((a, b) => Number(b.lastTimeMs - a.lastTimeMs));
+  const groups = Map.groupBy(newestFirst, ({ reason, tokenName, address, userAgent }) =>
+    JSON.stringify([reason, tokenName, address, userAgent]),
+  );
+  return [...groups.values()]
+    .slice(0, MAX_SENDERS)
+    .map((group) => group.reduce((newest, older) => ({ ...newest, count: newest.count + older.count })));
+}

@@ -1,8 +1,11 @@
 import type { VNode } from "preact";
 
+import { onDemand } from "../controls/on-demand.tsx";
 import { plural } from "../format/numbers.ts";
 import type { ServiceInfo, ServiceRow } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
+
+const NamingAdvice = onDemand(async () => (await import("./naming-advice.tsx")).NamingAdvice);
 
 interface NoteProps {
   readonly services: readonly ServiceInfo[];
@@ -48,14 +51,5 @@ export function UnversionedServices({ rows }: { readonly rows: readonly ServiceR
 
 export function UnnamedServiceHint({ services }: NoteProps): VNode | null {
   const unnamed = services.find(({ serviceName }) => serviceName.startsWith("unknown_service"));
-  if (!unnamed) return null;
-  return (
-    <p class="services-note">
-      Some profiles arrive without a service name and appear as <code>{unnamed.serviceName}</code>. To name
-      them, set <code>OTEL_SERVICE_NAME</code> for the profiled process, or set the resource attribute{" "}
-      <code>service.name</code>. On Kubernetes, add the <code>k8sattributes</code> processor to your
-      OpenTelemetry Collector. For the Java agent in OTLP mode, append <code>?name=my-service</code> to its
-      server address. Other senders set the <code>service_name</code> label.
-    </p>
-  );
+  return unnamed ? <NamingAdvice name={unnamed.serviceName} /> : null;
 }

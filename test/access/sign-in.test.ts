@@ -28,7 +28,9 @@ const FILE: TestAuthFile = {
     watcher: { tenants: "all", roles: ["monitor"] },
     old: { tenants: ["shop"], roles: ["read"], expires: "1970-01-01" },
   },
-  groups: Object.fromEntries(["devs", ...TEAMS].map((name) => [name, { tenants: ["shop"], roles: ["read"] }])),
+  groups: Object.fromEntries(
+    ["devs", ...TEAMS].map((name) => [name, { tenants: ["shop"], roles: ["read"] }]),
+  ),
 };
 
 const resources = new AsyncDisposableStack();
@@ -66,7 +68,12 @@ async function listen(port: "public" | "admin", pathPrefix: string): Promise<str
     hasViews: true,
     isAdminExclusive: false,
   });
-  const limits = { limits: defaultLimits, readMaxBytes: 1 << 20, maxCallMs: 5000, gracefulShutdownTimeoutMs: 0 };
+  const limits = {
+    limits: defaultLimits,
+    readMaxBytes: 1 << 20,
+    maxCallMs: 5000,
+    gracefulShutdownTimeoutMs: 0,
+  };
   const server = createServer(
     { host: "127.0.0.1", port: 0, pathPrefix, ...limits },
     {
@@ -93,7 +100,11 @@ class Visitor {
   async send(path: string, init: { method?: string; body?: URLSearchParams; headers?: object } = {}) {
     const cookie = [...this.cookies].map((pair) => pair.join("=")).join("; ");
     const target = new URL(path.replace(PUBLIC_URL, url), url);
-    const response = await fetch(target, { ...init, headers: { cookie, ...init.headers }, redirect: "manual" });
+    const response = await fetch(target, {
+      ...init,
+      headers: { cookie, ...init.headers },
+      redirect: "manual",
+    });
     const setCookies = response.headers.getSetCookie();
     for (const [, name, value] of setCookies.map((line) => /^(.*?)=([^;]*)/u.exec(line)!))
       if (value) this.cookies.set(name!, value);
@@ -126,7 +137,9 @@ function lastAudit(): string {
 describe("a token", () => {
   it("is exchanged for a cookie that lasts 12 hours and does not contain it", async () => {
     const visitor = new Visitor();
-    const { location, setCookies } = await visitor.signIn("reader", { query: "?return=service%3Fservice%3Dcart" });
+    const { location, setCookies } = await visitor.signIn("reader", {
+      query: "?return=service%3Fservice%3Dcart",
+    });
     expect(location).toBe(`${url}service?service=cart`);
     expect(setCookies).toEqual([
       expect.stringMatching(/^hearth_session=[\w-]+; Max-Age=43200; HttpOnly; SameSite=Lax$/u),
@@ -248,7 +261,9 @@ describe("OIDC", () => {
     const visitor = new Visitor();
     const { location, setCookies } = await visitor.send(await visitor.callbackFor("ann", "?return=status"));
     expect(location).toBe(`${url}status`);
-    expect(setCookies.at(-1)).toMatch(/^hearth_session=[\w-]{1,300}; Max-Age=3600; HttpOnly; Secure; SameSite=Lax$/u);
+    expect(setCookies.at(-1)).toMatch(
+      /^hearth_session=[\w-]{1,300}; Max-Age=3600; HttpOnly; Secure; SameSite=Lax$/u,
+    );
     expect(lastAudit()).toMatch(/user:ann@example.com.*sign in.*subject=ann groups=devs.*success/u);
     expect(await visitor.session()).toMatchObject({ type: "user", name: "ann@example.com", tenant: "shop" });
     await clock.advance(HOUR_MS);
@@ -280,7 +295,9 @@ describe("OIDC", () => {
     const own = new URL(await victim.callbackFor("bob"));
     const foreign = new URL(await new Visitor().callbackFor("ann"));
     own.searchParams.set("code", foreign.searchParams.get("code")!);
-    expect([(await victim.send(foreign.href)).status, (await victim.send(own.href)).status]).toEqual([400, 401]);
+    expect([(await victim.send(foreign.href)).status, (await victim.send(own.href)).status]).toEqual([
+      400, 401,
+    ]);
   });
 
   it("refuses an ID token with another nonce", async () => {
@@ -324,6 +341,8 @@ describe("the start", () => {
     [{ redirectUrls: [] }, "redirect-url"],
     [{ redirectUrls: [PUBLIC_URL] }, "redirect-url"],
   ])("refuses the settings %j", (change, flag) => {
-    expect(oidcSettings.check({ ...settings, ...change })).toEqual([expect.stringContaining(`-auth.oidc.${flag} `)]);
+    expect(oidcSettings.check({ ...settings, ...change })).toEqual([
+      expect.stringContaining(`-auth.oidc.${flag} `),
+    ]);
   });
 });

@@ -31,7 +31,9 @@ export async function startIdentityProvider(
     clients: [{ client_id: CLIENT.id, client_secret: CLIENT.secret, redirect_uris: [...redirectUrls] }],
     claims: { email: ["email"], profile: ["groups"] },
     cookies: { keys: ["a key for tests"] },
-    jwks: { keys: [generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" })] },
+    jwks: {
+      keys: [generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" })],
+    },
     features: { devInteractions: { enabled: false } },
     pkce: { required: () => true },
     ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
@@ -46,7 +48,9 @@ export async function startIdentityProvider(
     const accountId = new URL(request.url!, issuerUrl).searchParams.get("user");
     if (accountId === null) {
       const links = Object.keys(groupsByUser).map((user) => `<a href="?user=${user}">${user}</a>`);
-      response.setHeader("content-type", "text/html").end(`<link rel="icon" href="data:,">${links.join(" ")}`);
+      response
+        .setHeader("content-type", "text/html")
+        .end(`<link rel="icon" href="data:,">${links.join(" ")}`);
       return;
     }
     const grant = new provider.Grant({ accountId, clientId: CLIENT.id });

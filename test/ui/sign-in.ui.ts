@@ -34,7 +34,10 @@ const FILE = {
     watcher: { tenants: "all", roles: ["monitor"] },
     janitor: { tenants: ["shop"], roles: ["delete"] },
   },
-  groups: { devs: { tenants: ["shop"], roles: ["read", "edit"] }, guests: { tenants: ["ads"], roles: ["read"] } },
+  groups: {
+    devs: { tenants: ["shop"], roles: ["read", "edit"] },
+    guests: { tenants: ["ads"], roles: ["read"] },
+  },
 } satisfies TestAuthFile;
 
 const resources = new AsyncDisposableStack();
@@ -62,7 +65,9 @@ beforeAll(async () => {
   const proxy = resources.use(await startProxy(`http://127.0.0.1:${http}`, { prefix: "/tools" }));
   server = { url: `${proxy.url}/hearth` };
   const redirectUrl = `${server.url}/oidc-callback`;
-  const provider = resources.use(await startIdentityProvider([redirectUrl], { ann: ["devs", "guests"], bob: ["sales"] }));
+  const provider = resources.use(
+    await startIdentityProvider([redirectUrl], { ann: ["devs", "guests"], bob: ["sales"] }),
+  );
   writeAuthFile(FILE);
   const started = await ServerProcess.start({
     dir: folder.path,
@@ -216,7 +221,9 @@ browserTest("another site can neither use, replace nor end a session", async (ui
   const form = (path: string) =>
     `<form method="post" action="${server.url}/${path}"><button name="token" value="${testToken("reader")}">${path}</button></form>`;
   const paths = ["ingest?name=evil", "sign-in", "sign-out"];
-  const evil = createServer((_, response) => response.setHeader("content-type", "text/html").end(paths.map(form).join("")));
+  const evil = createServer((_, response) =>
+    response.setHeader("content-type", "text/html").end(paths.map(form).join("")),
+  );
   await once(evil.listen(0, "127.0.0.1"), "listening");
   resources.defer(() => evil.close().closeAllConnections());
   ui.allowErrors(/status of 40[34]|third-party request/u);
@@ -228,7 +235,10 @@ browserTest("another site can neither use, replace nor end a session", async (ui
   for (const host of ["127.0.0.1", "localhost"]) {
     for (const path of paths) {
       await page.goto(`http://${host}:${(evil.address() as AddressInfo).port}`);
-      const [response] = await Promise.all([page.waitForResponse(`${server.url}/${path}`), choose(page, path)]);
+      const [response] = await Promise.all([
+        page.waitForResponse(`${server.url}/${path}`),
+        choose(page, path),
+      ]);
       expect([host, path, response.status()]).toEqual([host, path, 403]);
       await page.waitForURL(response.url());
     }

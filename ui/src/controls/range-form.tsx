@@ -2,7 +2,13 @@ import type { VNode } from "preact";
 import { useId, useState } from "preact/hooks";
 
 import { useConfig } from "../api/config.ts";
-import { editableTime, portableTime, rangeProblem, type RangeProblem, type RangeText } from "../time/time-range.ts";
+import {
+  editableTime,
+  portableTime,
+  rangeProblem,
+  type RangeProblem,
+  type RangeText,
+} from "../time/time-range.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { useCloseMenu } from "./menu.tsx";
 

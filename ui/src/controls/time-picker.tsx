@@ -1,10 +1,7 @@
 import type { VNode } from "preact";
 
 import { useConfig } from "../api/config.ts";
-import {
-  describeRange,
-  presetRanges,
-} from "../time/time-range.ts";
+import { describeRange, presetRanges } from "../time/time-range.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { Icon } from "./icon.tsx";
 import { MenuButton, MenuItem } from "./menu.tsx";

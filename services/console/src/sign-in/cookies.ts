@@ -35,7 +35,7 @@ export function setCookie(reply: FastifyReply, { lifetimeMs, isSecure, ...cookie
 function usesHttps({ raw, headers }: FastifyRequest): boolean {
   return (
     (raw.socket as Partial<TLSSocket>).encrypted === true ||
-    /^https:/u.test(headers.origin ?? "") ||
+    (headers.origin ?? "").startsWith("https:") ||
     /^https/iu.test(String(headers["x-forwarded-proto"])) ||
     /proto="?https/iu.test(headers.forwarded ?? "")
   );

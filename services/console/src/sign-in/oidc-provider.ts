@@ -35,7 +35,7 @@ export class OidcProvider {
     this.#clientSecret = clientSecret;
   }
 
-  /** Returns the provider's page for signing in, and what the browser must keep until it returns. */
+  /** Returns the provider's login page, and what the browser must keep until it returns. */
   async begin(redirectUrl: string): Promise<{ url: string; challenge: Challenge }> {
     const challenge = {
       state: client.randomState(),

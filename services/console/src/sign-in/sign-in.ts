@@ -72,7 +72,7 @@ export class SignIn {
   /** Returns where the provider should send this browser back to, or undefined to offer no OIDC. */
   redirectUrlFor(request: FastifyRequest): string | undefined {
     const { oidc } = this.#deps;
-    // The first URL is the usual address of the port for clients, so it is no use on the admin port.
+    // The first URL leads to the port for clients, so it is of no use on the admin port.
     return oidc?.redirectUrlAt(request) ?? (this.#isAdminPort ? undefined : oidc?.settings.redirectUrls[0]);
   }
 
@@ -182,7 +182,7 @@ function returnPathOf({ request }: FastifyReply): string {
   return localPath(queryOf(request).get("return"));
 }
 
-/** Describes an error of the OIDC library. Its other fields may hold tokens, so they are left out. */
+/** Describes an error of the OIDC library. We leave out the fields that may hold tokens. */
 function describe(error: unknown): string {
   const { message, cause, error: code, error_description: detail } = error as Record<string, unknown>;
   const parts = [message, cause instanceof Error && cause.message, code, detail];

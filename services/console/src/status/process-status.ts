@@ -56,13 +56,11 @@ export class ProcessStatus implements AsyncDisposable {
         const reading = await this.#history.measure();
         const history = this.#history.upTo(reading);
         const process = await this.#describe("all", reading);
-        const refusedSenders = this.#deps
-          .refusedSenders()
-          .map(({ count, lastUnixMs, ...sender }) => ({
-            ...sender,
-            count: BigInt(count),
-            lastTimeMs: BigInt(Math.floor(lastUnixMs)),
-          }));
+        const refusedSenders = this.#deps.refusedSenders().map(({ count, lastUnixMs, ...sender }) => ({
+          ...sender,
+          count: BigInt(count),
+          lastTimeMs: BigInt(Math.floor(lastUnixMs)),
+        }));
         return { id: this.#id, process, history, heartbeats: this.#heartbeats.read(), refusedSenders };
       },
       heartbeat: (request) => this.#heartbeats.record(request),

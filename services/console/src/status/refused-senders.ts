@@ -10,5 +10,5 @@ export function mergeRefusedSenders(senders: readonly RefusedSender[]): RefusedS
   );
   return [...groups.values()]
     .slice(0, MAX_SENDERS)
-    .map((group) => group.reduce((newest, older) => ({ ...newest, count: newest.count + older.count })));
+    .map((group) => ({ ...group[0]!, count: group.reduce((sum, { count }) => sum + count, 0n) }));
 }

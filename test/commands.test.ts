@@ -7,6 +7,8 @@ import { buildCatalog, sourceSettings } from "@hearth/config";
 
 import { COMMANDS } from "../cli/src/command-table.ts";
 import { DELETE_HELP } from "../cli/src/commands/delete-profiles/delete-arguments.ts";
+import { NEW_TOKEN_HELP } from "../cli/src/commands/token/new-token.ts";
+import { REVOKE_TOKEN_HELP } from "../cli/src/commands/token/revoke-token.ts";
 import { commandSchemas } from "../cli/src/settings/command-settings.ts";
 import { rebuildSchemas } from "../cli/src/commands/rebuild-index.ts";
 import { recoverSchemas } from "../cli/src/commands/recover-metastore.ts";
@@ -49,9 +51,12 @@ describe("the manuals", () => {
   const flagsOf = (schemas: Parameters<typeof buildCatalog>[0]) => [
     ...buildCatalog({ source: sourceSettings, ...schemas }).byFlag.keys(),
   ];
+  const flagsIn = (help: string) => [...help.matchAll(/^ {2}--([\w-]+)/gmu)].map(([, flag]) => flag!);
   const known: Record<string, readonly string[]> = {
     "storage check": flagsOf(commandSchemas),
-    "delete-profiles": [...DELETE_HELP.matchAll(/^ {2}--([\w-]+)/gmu)].map(([, flag]) => flag!),
+    "delete-profiles": flagsIn(DELETE_HELP),
+    "token new": [...flagsIn(NEW_TOKEN_HELP), "auth.file", "config.file"],
+    "token revoke": [...flagsIn(REVOKE_TOKEN_HELP), "auth.file", "config.file"],
     "rebuild-index": flagsOf(rebuildSchemas),
     "recover-metastore": flagsOf(recoverSchemas),
   };

@@ -16,6 +16,9 @@ export const SERVER: CommandRow = { summary: "run the server", load: () => impor
 
 /** All commands, in the order of the help. Those that the server's messages name must be here. */
 export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
+  "token new": { summary: "create a token for clients", load: () => import("./commands/token/new-token.ts") },
+  "token list": { summary: "list the tokens", load: () => import("./commands/token/list-tokens.ts") },
+  "token revoke": { summary: "remove a token", load: () => import("./commands/token/revoke-token.ts") },
   "storage check": {
     summary: "check access to the bucket",
     load: () => import("./commands/storage-check.ts"),

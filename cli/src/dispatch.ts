@@ -23,7 +23,7 @@ export async function dispatch(
   table: CommandTable = COMMANDS,
 ): Promise<number> {
   ignoreOutputErrors(host);
-  const commandsText = (): string => listCommands(table);
+  const commandsText = (): string => listCommands({ "[flags]": SERVER, ...table });
   if (argv[0] === "help" && namesNoCommand(argv.slice(1))) {
     host.stdout.write(`${commandsText()}For the flags of the server, run: ${programName()} -help\n`);
     return 0;
@@ -31,8 +31,15 @@ export async function dispatch(
   const words = argv[0] === "help" ? [...argv.slice(1), "--help"] : argv;
   const call = findCall(words, table);
   if (!call) {
+    const group = Object.entries(table).filter(([name]) => name.startsWith(`${words[0]} `));
+    if (group.length > 1 && namesNoCommand(words.slice(1))) {
+      host.stdout.write(listCommands(Object.fromEntries(group)));
+      return words.some((word) => /^--?h(?:elp)?$/u.test(word)) ? 0 : 2;
+    }
     const names = Object.keys(table).join(", ");
-    host.stderr.write(`hearth: unknown command "${words[0]}"; the commands are: ${names}\n`);
+    host.stderr.write(
+      `hearth: unknown command "${words.slice(0, group.length > 1 ? 2 : 1).join(" ")}"; the commands are: ${names}\n`,
+    );
     return 2;
   }
   try {
@@ -60,7 +67,7 @@ function namesNoCommand([first]: readonly string[]): boolean {
 
 function listCommands(table: CommandTable): string {
   const program = programName();
-  const lines = Object.entries({ "[flags]": SERVER, ...table }).map(
+  const lines = Object.entries(table).map(
     ([name, { summary }]) => `  ${program} ${name.padEnd(20)} ${summary}\n`,
   );
   return `Usage of hearth:\n${lines.join("")}\nEach command has its own -help.\n`;

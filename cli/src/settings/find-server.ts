@@ -80,6 +80,12 @@ export function commandSettings<S extends CommandSchemas>(
   return settingsOf(schemas, { argv: flags, env: host.env, readFile: () => server.configText });
 }
 
+/** Returns the settings of a running server, without changing this process. */
+export function settingsOfServer(server: RunningServer): AllSettings<CommandSchemas> {
+  const { flags: argv, environment: env, configText } = server;
+  return settingsOf(commandSchemas, { argv, env, readFile: () => configText });
+}
+
 function readWish<S extends CommandSchemas>(
   schemas: S,
   argv: readonly string[],

@@ -7,7 +7,7 @@ export const authSettings = defineSettings("Authentication", {
     flag: "auth.file",
     default: "",
     common: true,
-    doc: "YAML file with tokens and their roles, as written by `hearth token new`. Setting it turns authentication on.",
+    doc: "YAML file with tokens and their roles, as the command `token new` writes it. Setting it turns authentication on.",
   }),
   secretFile: setting.string({
     flag: "auth.secret-file",

@@ -3,7 +3,14 @@ import { delimiter, dirname, join, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The commands that messages may recommend. The compiler checks that `cli/` has them all. */
-export type RecommendedCommand = "storage check" | "delete-profiles" | "rebuild-index" | "recover-metastore";
+export type RecommendedCommand =
+  | "token new"
+  | "token list"
+  | "token revoke"
+  | "storage check"
+  | "delete-profiles"
+  | "rebuild-index"
+  | "recover-metastore";
 
 /** Describes how this process was started. */
 export interface Launch {

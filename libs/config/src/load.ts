@@ -143,7 +143,8 @@ class Loader {
     for (const [name, text] of Object.entries(env)) {
       if (text === undefined) continue;
       if (name.startsWith("PYROSCOPE_")) this.#suggestOwnVariable(name);
-      if (!name.startsWith("HEARTH_")) continue;
+      // `HEARTH_TOKEN` is for commands that call a server.
+      if (!name.startsWith("HEARTH_") || name === "HEARTH_TOKEN") continue;
       const entry = this.#catalog.byEnvironment.get(name);
       if (entry !== undefined) this.#parse(entry, text, { where: name, rank: RANK.environment });
       else if (!isServiceLink(name, text)) this.#unknown(name, this.#catalog.byEnvironment.keys());

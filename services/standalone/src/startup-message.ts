@@ -1,5 +1,5 @@
 import { isIPv6 } from "node:net";
-import { programName, shellWord } from "@hearth/config";
+import { commandLine, programName, shellWord } from "@hearth/config";
 import { bucketLocation } from "@hearth/object-store";
 import type { HearthSettings } from "./settings.ts";
 
@@ -34,7 +34,7 @@ export function startupMessage(
     `Hearth ${version} listens on ${address}`,
     `  data   profiles in ${storage.backend === "filesystem" ? storage.filesystemDir : bucketLocation(storage)}, index in ${metastore.raftDir}`,
     ...(hasAuth
-      ? [`  token  ${programName()} token new my-name ${rights} --file ${shellWord(auth.file)}`]
+      ? [`  token  ${commandLine("token new", "my-name", rights, "--file", shellWord(auth.file))}`]
       : []),
     `  send   curl${headers} --data-binary @cpu.pb.gz '${address}/ingest?name=my-service&format=pprof'`,
     `  view   ${address}/ in a browser, or in Grafana as a data source of type Grafana Pyroscope`,

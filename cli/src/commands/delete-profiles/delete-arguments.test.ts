@@ -9,6 +9,7 @@ describe("arguments of delete-profiles", () => {
     expect(read(...TASK)).toEqual({
       type: "run",
       server: { url: undefined, pid: undefined, tenant: "" },
+      credentials: {},
       task: {
         type: "delete",
         selector: "{}",

@@ -22,13 +22,26 @@ export type DeleteTask =
 export type DeleteArguments =
   | { readonly type: "help" }
   | { readonly type: "wrong"; readonly problem: string }
-  | { readonly type: "run"; readonly server: WantedServer; readonly task: DeleteTask };
+  | {
+      readonly type: "run";
+      readonly server: WantedServer;
+      readonly credentials: Credentials;
+      readonly task: DeleteTask;
+    };
 
 /** Without a URL, the command looks for the server on this machine. */
 export interface WantedServer {
   readonly url: string | undefined;
   readonly pid: string | undefined;
   readonly tenant: string;
+}
+
+export interface Credentials {
+  readonly token?: string | undefined;
+  readonly tokenFile?: string | undefined;
+  readonly caFile?: string | undefined;
+  readonly certFile?: string | undefined;
+  readonly keyFile?: string | undefined;
 }
 
 export const DEFAULT_URL = "http://localhost:4040";
@@ -46,7 +59,13 @@ the bucket some time later (docs/delete-profiles.md). This cannot be undone.
   --url URL            address of the server or its query frontend (default: the server that runs on this machine,
                        or else ${DEFAULT_URL})
   --server-pid PID     process ID of that server, if several run on this machine
-  --tenant TENANT      tenant, sent as X-Scope-OrgID (default: none, for servers without multi-tenancy)
+  --tenant TENANT      tenant, sent as X-Scope-OrgID (default: the token's only tenant, or none)
+  --token TOKEN        token with the role delete, for servers with -auth.file (default: HEARTH_TOKEN, which other
+                       users of this machine cannot see)
+  --token-file FILE    file that contains the token
+  --ca-file FILE       certificate authority of an https server, if Node does not know it
+  --cert-file FILE     client certificate, for servers that require one
+  --key-file FILE      private key of the client certificate
   --selector SELECTOR  series to delete: those that satisfy all matchers. {} selects all series
   --start TIME         start of the range, inclusive: RFC 3339 or Unix milliseconds (default: the oldest profile)
   --end TIME           end of the range, exclusive (default and maximum: now)
@@ -75,6 +94,11 @@ export function readDeleteArguments(argv: readonly string[], user: string): Dele
         url: { type: "string" },
         "server-pid": { type: "string" },
         tenant: { type: "string", default: "" },
+        token: { type: "string" },
+        "token-file": { type: "string" },
+        "ca-file": { type: "string" },
+        "cert-file": { type: "string" },
+        "key-file": { type: "string" },
         selector: { type: "string" },
         start: { type: "string", default: "0" },
         end: { type: "string", default: "0" },
@@ -92,7 +116,19 @@ export function readDeleteArguments(argv: readonly string[], user: string): Dele
   if (values.url !== undefined && !URL.canParse(values.url))
     return wrong(`--url is not a valid URL: ${values.url}`);
   const server = { url: values.url, pid: values["server-pid"], tenant: values.tenant };
-  if (values.list) return { type: "run", server, task: { type: "list" } };
+  const {
+    token,
+    "token-file": tokenFile,
+    "ca-file": caFile,
+    "cert-file": certFile,
+    "key-file": keyFile,
+  } = values;
+  if (token !== undefined && tokenFile !== undefined)
+    return wrong("give only one of --token and --token-file");
+  if ((certFile === undefined) !== (keyFile === undefined))
+    return wrong("--cert-file and --key-file must be given together");
+  const credentials = { token, tokenFile, caFile, certFile, keyFile };
+  if (values.list) return { type: "run", server, credentials, task: { type: "list" } };
   if (values.selector === undefined) return wrong("--selector is required; {} selects everything");
   if (values.reason === "" && !values["dry-run"])
     return wrong("--reason is required: it is recorded for audits");
@@ -103,7 +139,12 @@ export function readDeleteArguments(argv: readonly string[], user: string): Dele
   if (endMs === undefined) return wrong(`--end is neither RFC 3339 nor Unix milliseconds: ${values.end}`);
   const { selector, reason, by: requestedBy, "dry-run": isDryRun, wait: waits } = values;
   const range = { selector, startMs, endMs };
-  return { type: "run", server, task: { type: "delete", ...range, reason, requestedBy, isDryRun, waits } };
+  return {
+    type: "run",
+    server,
+    credentials,
+    task: { type: "delete", ...range, reason, requestedBy, isDryRun, waits },
+  };
 }
 
 function wrong(problem: string): DeleteArguments {

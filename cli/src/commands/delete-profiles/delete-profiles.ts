@@ -1,7 +1,10 @@
 import { userInfo } from "node:os";
+import { resolve } from "node:path";
 import { FailedPreconditionError } from "@hearth/errors";
 import { systemClock, systemRandom } from "@hearth/runtime";
+import { Agent, fetch } from "undici";
 import { stopSignal, UsageError, type Invocation } from "../../command.ts";
+import { readToken, tlsOptions } from "./connection.ts";
 import { DEFAULT_URL, DELETE_HELP, readDeleteArguments } from "./delete-arguments.ts";
 import { DeletionApi } from "./deletion-api.ts";
 import { runDelete } from "./run-delete.ts";
@@ -16,15 +19,24 @@ export async function run({ argv, host }: Invocation): Promise<number> {
   if (parsed.type === "wrong") throw new UsageError(parsed.problem);
   const stop = stopSignal(host);
   const { url, pid, tenant } = parsed.server;
-  const api = new DeletionApi({ url: url ?? (await findUrl(pid, host)), tenant }, fetch);
+  const token = readToken(parsed.credentials, host.env);
+  const found = url === undefined ? await findAddress(pid, host) : { url };
+  const dispatcher = new Agent({ connect: tlsOptions(parsed.credentials, found.certPath) });
+  await using _ = { [Symbol.asyncDispose]: () => dispatcher.destroy() };
+  const api = new DeletionApi({ url: found.url, tenant, token }, (address, request) =>
+    fetch(address, { ...request, dispatcher }),
+  );
   const deps = { api, clock: systemClock, random: systemRandom, out: host.stdout };
   return await runDelete(parsed.task, deps, stop);
 }
 
-async function findUrl(pid: string | undefined, host: NodeJS.Process): Promise<string> {
+async function findAddress(
+  pid: string | undefined,
+  host: NodeJS.Process,
+): Promise<{ url: string; certPath?: string }> {
   // These modules load the settings of every service, which a command with --url does not need.
   const { commandSchemas: schemas } = await import("../../settings/command-settings.ts");
-  const { findServer } = await import("../../settings/find-server.ts");
+  const { findServer, settingsOfServer } = await import("../../settings/find-server.ts");
   const argv = pid === undefined ? [] : [`-server-pid=${pid}`];
   const { server } = await findServer({ schemas, argv }, host, ({ deletionUrl }) => deletionUrl !== "");
   if (server?.deletionUrl === "") {
@@ -32,5 +44,7 @@ async function findUrl(pid: string | undefined, host: NodeJS.Process): Promise<s
       `this server has not started yet or runs no query frontend; run the command beside a query frontend: pid=${server.pid}`,
     );
   }
-  return server?.deletionUrl ?? DEFAULT_URL;
+  if (!server?.deletionUrl.startsWith("https:")) return { url: server?.deletionUrl ?? DEFAULT_URL };
+  const { certPath } = settingsOfServer(server).httpTls;
+  return { url: server.deletionUrl, certPath: resolve(server.workingDirectory, certPath) };
 }

@@ -6,6 +6,7 @@ import {
   type MessageShape,
   create,
 } from "@bufbuild/protobuf";
+import { commandLine } from "@hearth/config/command-line";
 import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {
   DeleteProfilesRequestSchema,
@@ -24,7 +25,15 @@ export interface ServerAddress {
   readonly url: string;
   /** The tenant ID, or an empty string if multi-tenancy is disabled. */
   readonly tenant: string;
+  /** The token, or an empty string for a server without authentication. */
+  readonly token: string;
 }
+
+type Answer = Pick<Response, "ok" | "status" | "text">;
+type Fetch = (
+  address: string,
+  request: { method: string; headers: Record<string, string>; body: string; signal: AbortSignal },
+) => Promise<Answer>;
 
 /**
  * An HTTP client for the server's deletion API. A failed call throws {@link UnavailableError} if a
@@ -33,9 +42,9 @@ export interface ServerAddress {
  */
 export class DeletionApi {
   readonly #server: ServerAddress;
-  readonly #fetch: typeof fetch;
+  readonly #fetch: Fetch;
 
-  constructor(server: ServerAddress, fetchImplementation: typeof fetch) {
+  constructor(server: ServerAddress, fetchImplementation: Fetch) {
     this.#server = server;
     this.#fetch = fetchImplementation;
   }
@@ -64,33 +73,46 @@ export class DeletionApi {
     request: MessageInitShape<Q>,
     signal: AbortSignal,
   ): Promise<MessageShape<R>> {
-    const { url, tenant } = this.#server;
+    const { url, tenant, token } = this.#server;
     const address = `${url.replace(/\/+$/u, "")}/${ProfileDeletionService.typeName}/${method}`;
     const headers = {
       "content-type": "application/json",
       ...(tenant !== "" && { [TENANT_HEADER]: tenant }),
+      ...(token !== "" && { authorization: `Bearer ${token}` }),
     };
     const body = JSON.stringify(toJson(schemas.request, create(schemas.request, request)));
-    let response: Response;
+    let response: Answer;
     let text: string;
     try {
       response = await this.#fetch(address, { method: "POST", headers, body, signal });
       text = await response.text();
     } catch (error) {
       if (signal.aborted) throw signal.reason;
-      throw new UnavailableError(`cannot reach the server; check --url: url=${address}`, { cause: error });
+      const { code = "" } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
+      const advice = /CERT|SIGNATURE|SSL|TLS/u.test(code)
+        ? `TLS failed with ${code}; check --url, --ca-file and --cert-file`
+        : "check --url";
+      throw new UnavailableError(`cannot reach the server; ${advice}: url=${address}`, { cause: error });
     }
     if (!response.ok) {
       const message = messageOf(text) ?? `HTTP status ${response.status}: ${text}`;
       throw hasTemporaryStatus(response)
         ? new UnavailableError(message)
-        : new FailedPreconditionError(message);
+        : new FailedPreconditionError(message + adviceFor(response.status, message));
     }
     return fromJson(schemas.response, JSON.parse(text), { ignoreUnknownFields: true });
   }
 }
 
-function hasTemporaryStatus({ status }: Response): boolean {
+/** These statuses also have causes that no token would cure, such as a missing tenant. */
+function adviceFor(status: number, message: string): string {
+  if (!/\b(?:token|role)\b/u.test(message)) return "";
+  if (status === 401) return "; give a valid token in HEARTH_TOKEN, --token-file or --token";
+  if (status !== 403) return "";
+  return `; check --tenant, or create a token with: ${commandLine("token new", "NAME --tenants TENANT --roles delete")}`;
+}
+
+function hasTemporaryStatus({ status }: Answer): boolean {
   return status >= 500 || status === 408 || status === 429;
 }
 

@@ -137,6 +137,12 @@ export function parseAuthFile(fileName: string, text: string): AuthFile {
   );
 }
 
+/** Returns what is wrong with a token's entry, before it is added to a file. */
+export function entryProblems(entry: unknown): string[] {
+  const issues = token.safeParse(entry).error?.issues ?? [];
+  return issues.map((issue) => (issue.path.length === 0 ? `the token ${issue.message}` : describe(issue)));
+}
+
 function authFileOf(data: z.output<typeof schema>): AuthFile {
   const tokens = (data.tokens ?? []).map(({ name, sha256, expires, ...own }) => ({
     name,

@@ -34,9 +34,11 @@ it(
   async () => {
     const overrides = join(folder.path, "overrides.yaml");
     writeFileSync(overrides, "overrides: {}");
+    const tokens = join(folder.path, "auth.yaml");
+    writeFileSync(tokens, "anonymous: { tenants: all, roles: [monitor] }");
     await using server = await ServerProcess.start({
       dir: folder.path,
-      flags: [`-runtime-config.file=${overrides}`],
+      flags: [`-runtime-config.file=${overrides}`, `-auth.file=${tokens}`],
     });
     const page = await (await fetch(`${server.url}/metrics`)).text();
     const exported = new Set(

@@ -4,6 +4,10 @@ healthy:
   objstore_bucket_operation_failures_total{}: "0+1x30"
   objstore_bucket_operations_total{}: "0+60x30"
   process_start_time_seconds{}: "1x9 2x9 3x10"
+  pyroscope_auth_last_reload_successful{file="tokens"}: "1x30"
+  pyroscope_auth_refusals_total{role="read"}: "0+60x30"
+  pyroscope_auth_refusals_total{role="write"}: "0x24 9x5"
+  pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "1300000x30"
   pyroscope_discarded_bytes_total{reason="rate_limited"}: "1x30"
   pyroscope_metastore_backup_enabled{}: "1x30"
   pyroscope_metastore_backup_last_success_timestamp_seconds{}: "0+60x30"
@@ -28,6 +32,8 @@ healthy:
   pyroscope_runtime_config_last_reload_successful{}: "1x30"
   pyroscope_segment_writer_refused_pushes_total{}: "1x30"
   pyroscope_segment_writer_store_metadata_dlq{}: "1x30"
+  pyroscope_tls_certificate_expiry_timestamp_seconds{certificate="http"}: "700000x30"
+  pyroscope_tls_last_reload_successful{certificate="http"}: "1x28 0x1"
   up{}: "1x30"
 healthy, without backups:
   pyroscope_metastore_backup_enabled{}: "0x30"
@@ -54,6 +60,18 @@ HearthTenantThrottled:
   pyroscope_discarded_bytes_total{reason="rate_limited"}: "0+60x30"
 HearthOverridesInvalid:
   pyroscope_runtime_config_last_reload_successful{}: "0x30"
+HearthPushesRefused:
+  pyroscope_auth_refusals_total{role="write"}: "0+1x30"
+HearthTokenExpiring, soon:
+  pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "1200000x30"
+HearthTokenExpiring, already:
+  pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "60x30"
+HearthAuthFileInvalid:
+  pyroscope_auth_last_reload_successful{file="tokens"}: "0x30"
+HearthCertificateExpiring:
+  pyroscope_tls_certificate_expiry_timestamp_seconds{certificate="raft"}: "600000x30"
+HearthCertificateInvalid:
+  pyroscope_tls_last_reload_successful{certificate="http"}: "0x30"
 HearthBucketFailing:
   objstore_bucket_operation_failures_total{}: "0+9x30"
 HearthBucketNotOwned:

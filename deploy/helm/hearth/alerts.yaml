@@ -87,6 +87,46 @@ groups:
         annotations:
           summary: "The limits per tenant cannot be loaded."
           runbook_url: docs/alerts.md#hearthoverridesinvalid
+      - alert: HearthPushesRefused
+        expr: |
+          sum by (namespace, job, reason) (rate(pyroscope_auth_refusals_total{job=~".*hearth.*", role="write"}[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Pushes are refused as {{ $labels.reason }}."
+          runbook_url: docs/alerts.md#hearthpushesrefused
+      - alert: HearthTokenExpiring
+        expr: |
+          min by (namespace, job, token) (pyroscope_auth_token_expiry_timestamp_seconds{job=~".*hearth.*"}) - time() < 14 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The token {{ $labels.token }} expires within 14 days, or has expired."
+          runbook_url: docs/alerts.md#hearthtokenexpiring
+      - alert: HearthAuthFileInvalid
+        expr: |
+          min by (namespace, job, file) (pyroscope_auth_last_reload_successful{job=~".*hearth.*"}) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The file with the {{ $labels.file }} cannot be loaded, so changes to it have no effect."
+          runbook_url: docs/alerts.md#hearthauthfileinvalid
+      - alert: HearthCertificateExpiring
+        expr: |
+          min by (namespace, job, certificate) (pyroscope_tls_certificate_expiry_timestamp_seconds{job=~".*hearth.*"}) - time() < 7 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate expires within 7 days, or has expired."
+          runbook_url: docs/alerts.md#hearthcertificateexpiring
+      - alert: HearthCertificateInvalid
+        expr: |
+          min by (namespace, job) (pyroscope_tls_last_reload_successful{job=~".*hearth.*"}) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The files for TLS cannot be loaded, so the previous certificate stays in use."
+          runbook_url: docs/alerts.md#hearthcertificateinvalid
       - alert: HearthBucketFailing
         expr: |
           sum by (namespace, job, operation) (rate(objstore_bucket_operation_failures_total{job=~".*hearth.*"}[5m]))

@@ -472,6 +472,54 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: HearthPushesRefused
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpushesrefused
+        summary: Pushes are refused as {{ $labels.reason }}.
+      expr: |
+        sum by (namespace, job, reason) (rate(pyroscope_auth_refusals_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", role="write"}[5m])) > 0
+      for: 15m
+      labels:
+        severity: warning
+    - alert: HearthTokenExpiring
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthtokenexpiring
+        summary: The token {{ $labels.token }} expires within 14 days, or has expired.
+      expr: |
+        min by (namespace, job, token) (pyroscope_auth_token_expiry_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) - time() < 14 * 86400
+      for: 5m
+      labels:
+        severity: warning
+    - alert: HearthAuthFileInvalid
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthauthfileinvalid
+        summary: The file with the {{ $labels.file }} cannot be loaded, so changes to
+          it have no effect.
+      expr: |
+        min by (namespace, job, file) (pyroscope_auth_last_reload_successful{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
+      for: 5m
+      labels:
+        severity: warning
+    - alert: HearthCertificateExpiring
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthcertificateexpiring
+        summary: The {{ $labels.certificate }} certificate expires within 7 days, or
+          has expired.
+      expr: |
+        min by (namespace, job, certificate) (pyroscope_tls_certificate_expiry_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) - time() < 7 * 86400
+      for: 5m
+      labels:
+        severity: warning
+    - alert: HearthCertificateInvalid
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthcertificateinvalid
+        summary: The files for TLS cannot be loaded, so the previous certificate stays
+          in use.
+      expr: |
+        min by (namespace, job) (pyroscope_tls_last_reload_successful{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
+      for: 5m
+      labels:
+        severity: warning
     - alert: HearthBucketFailing
       annotations:
         runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbucketfailing

@@ -9,6 +9,7 @@ receivers:
 exporters:
   otlp:
     endpoint: ${env:HEARTH_ENDPOINT:-localhost:4040}
+    # For a server with TLS or tokens, use the settings that `hearth token new --url …` prints.
     tls: { insecure: true }
     # Hearth reads the tenant only if multi-tenancy is enabled.
     headers: { X-Scope-OrgID: "${env:HEARTH_TENANT:-anonymous}" }

@@ -26,6 +26,9 @@ func main() {
 	profiler, err := pyroscope.Start(pyroscope.Config{
 		ApplicationName: "shop-go",
 		ServerAddress:   cmp.Or(os.Getenv("PYROSCOPE_SERVER_ADDRESS"), "http://localhost:4040"),
+		// A server with authentication needs a token as the password, and any user name.
+		BasicAuthUser:     os.Getenv("PYROSCOPE_BASIC_AUTH_USER"),
+		BasicAuthPassword: os.Getenv("PYROSCOPE_BASIC_AUTH_PASSWORD"),
 		// Hearth recognizes releases by this label.
 		Tags: map[string]string{"version": version},
 	})

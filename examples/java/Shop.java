@@ -30,6 +30,9 @@ public class Shop {
         new Config.Builder()
             .setApplicationName("shop-java")
             .setServerAddress(env("PYROSCOPE_SERVER_ADDRESS", "http://localhost:4040"))
+            // A server with authentication needs a token as the password, and any user name.
+            .setBasicAuthUser(env("PYROSCOPE_BASIC_AUTH_USER", ""))
+            .setBasicAuthPassword(env("PYROSCOPE_BASIC_AUTH_PASSWORD", ""))
             // Hearth recognizes releases by this label.
             .setLabels(Map.of("version", VERSION))
             // Only this format can carry allocations, and labels that change at run time.

@@ -15,6 +15,9 @@ const prices = new Map(catalog.map(({ name, cents }) => [name, cents]));
 Pyroscope.init({
   appName: "shop-node",
   serverAddress: process.env.PYROSCOPE_SERVER_ADDRESS ?? "http://localhost:4040",
+  // A server with authentication needs a token as the password, and any user name.
+  basicAuthUser: process.env.PYROSCOPE_BASIC_AUTH_USER,
+  basicAuthPassword: process.env.PYROSCOPE_BASIC_AUTH_PASSWORD,
   // Hearth recognizes releases by this label.
   tags: { version },
   // By default, the SDK measures no CPU time, and uploads only once a minute.

@@ -16,6 +16,9 @@ def main():
     pyroscope.configure(
         application_name="shop-python",
         server_address=os.environ.get("PYROSCOPE_SERVER_ADDRESS", "http://localhost:4040"),
+        # A server with authentication needs a token as the password, and any user name.
+        basic_auth_username=os.environ.get("PYROSCOPE_BASIC_AUTH_USER", ""),
+        basic_auth_password=os.environ.get("PYROSCOPE_BASIC_AUTH_PASSWORD", ""),
         # Hearth recognizes releases by this label.
         tags={"version": VERSION},
     )

@@ -1,5 +1,9 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
 import { describe, expect, it } from "@jest/globals";
 
+import { clientSettings } from "../../cli/src/commands/token/client-settings.ts";
 import { judge, type Expectation } from "./expectation.ts";
 import { javaSnippet } from "./readme-snippet.ts";
 import { selectSenders } from "./senders.ts";
@@ -57,6 +61,26 @@ describe("senders", () => {
       installation: { sourceDir: expect.stringMatching(`/examples/${name}$`) },
       expectations: expect.arrayContaining([expect.objectContaining({ labels: { version: "1.1.0" } })]),
     });
+  });
+
+  it.each([
+    { sdk: "Go", program: "../../examples/go/main.go" },
+    { sdk: "Node.js", program: "../../examples/node/shop.js" },
+    { sdk: "Python", program: "../../examples/python/shop.py" },
+    { sdk: "Ruby", program: "programs/ruby/main.rb" },
+    { sdk: "Rust", program: "programs/rust/src/main.rs" },
+  ])("use the options that `token new` prints for $sdk", ({ sdk, program }) => {
+    const settings = clientSettings({
+      url: "http://a",
+      token: "t",
+      tenant: undefined,
+      roles: new Set(["write"]),
+    });
+    const options =
+      settings.find(({ title }) => title.startsWith(sdk))?.text.match(/^[\w.]*basic\w+/gimu) ?? [];
+    const source = readFileSync(join(import.meta.dirname, program), "utf8");
+    expect(options).not.toHaveLength(0);
+    expect(options.filter((option) => !source.includes(option))).toEqual([]);
   });
 
   it("include the README's Java snippet, redirected to the test's server", () => {

@@ -4,6 +4,7 @@ import type { Expectation } from "./expectation.ts";
 /** The server, the service and the time range to query. */
 export interface Scope {
   readonly url: string;
+  readonly token: string;
   readonly service: string;
   readonly startUnixMs: number;
   readonly endUnixMs: number;
@@ -58,7 +59,7 @@ function selectorOf(labels: Readonly<Record<string, string>>): string {
 async function query(scope: Scope, method: string, request: object, signal: AbortSignal): Promise<unknown> {
   const response = await fetch(`${scope.url}/querier.v1.QuerierService/${method}`, {
     method: "POST",
-    headers: { "content-type": "application/json" },
+    headers: { "content-type": "application/json", authorization: `Bearer ${scope.token}` },
     body: JSON.stringify({ ...request, start: scope.startUnixMs, end: scope.endUnixMs }),
     signal,
   });

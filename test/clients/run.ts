@@ -1,10 +1,16 @@
+import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
+import { setDefaultCACertificates } from "node:tls";
 import { parseArgs } from "node:util";
 
+import { freePorts } from "@hearth/testing";
+
 import { print } from "../cluster/print.ts";
+import { CA_PATH, TLS_FLAGS } from "../support/certificates.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { createToken, senderEnvironment } from "./access.ts";
 import { selectSenders, SENDERS, type Sender } from "./senders.ts";
 import { lastLines } from "./shell.ts";
 import { isSuccess, summarize, type Outcome } from "./summary.ts";
@@ -16,12 +22,14 @@ const DEFAULT_CACHE_DIR = join(
   "clients",
 );
 
-const HELP = `Usage: npm run suite -- clients [--only NAME,...] [--cache DIR]
+const HELP = `Usage: npm run suite -- clients [--only NAME,...] [--no-tls] [--cache DIR]
 
 Installs real profilers and SDKs, runs a small program with each of them against
-a new server, and checks that a query finds the program's hot function.
+a new server, and checks that a query finds the program's hot function. The
+server requires tokens and TLS.
 
   --only NAME,...  run only these senders; "java" selects all "java-..." senders
+  --no-tls         use plain HTTP
   --cache DIR      where to install them (default: ${DEFAULT_CACHE_DIR})
   --help           show this text
 
@@ -34,6 +42,7 @@ ${SENDERS.map(({ name }) => `  ${name}`).join("\n")}`;
 interface Options {
   readonly senders: readonly Sender[];
   readonly requiresAll: boolean;
+  readonly hasTls: boolean;
   readonly cacheDir: string;
   readonly wantsHelp: boolean;
 }
@@ -42,6 +51,7 @@ function parseOptions(): Options {
   const { values } = parseArgs({
     options: {
       only: { type: "string", multiple: true },
+      "no-tls": { type: "boolean", default: false },
       cache: { type: "string", default: DEFAULT_CACHE_DIR },
       help: { type: "boolean", short: "h", default: false },
     },
@@ -49,22 +59,36 @@ function parseOptions(): Options {
   return {
     senders: values.only ? selectSenders(values.only.flatMap((list) => list.split(","))) : SENDERS,
     requiresAll: values.only !== undefined,
+    hasTls: !values["no-tls"],
     cacheDir: resolve(values.cache),
     wantsHelp: values.help,
   };
 }
 
-async function trySenders({ senders, cacheDir }: Options, signal: AbortSignal): Promise<Outcome[]> {
+async function trySenders({ senders, hasTls, cacheDir }: Options, signal: AbortSignal): Promise<Outcome[]> {
   using cleanup = new DisposableStack();
   const folder = temporaryFolder("clients");
   cleanup.defer(() => folder.remove());
   print(`Senders are installed in ${cacheDir}. The first run takes several minutes.`);
-  await using server = await ServerProcess.start({ dir: folder.path });
+  const dir = folder.path;
+  const [http = 0, rpc = 0] = await freePorts(2);
+  const url = `${hasTls ? "https" : "http"}://127.0.0.1:${http}`;
+  const printed = await createToken(dir, `senders --tenants shop --roles write --url ${url}`, signal);
+  const readToken = (await createToken(dir, "checks --tenants shop --roles read --quiet", signal)).trim();
+  const context = { url, readToken, cacheDir, env: senderEnvironment(printed, dir) };
+  setDefaultCACertificates([readFileSync(CA_PATH)]);
+  const flags = [
+    `-auth.file=${join(dir, "auth.yaml")}`,
+    "-auth.multitenancy-enabled=true",
+    ...(hasTls ? TLS_FLAGS : []),
+  ];
+  await using server = await ServerProcess.start({ dir, flags, ports: { http, rpc } });
+  print(`The server at ${url} requires a token.`);
   const outcomes: Outcome[] = [];
   for (const [index, sender] of senders.entries()) {
     const onProgress = (step: string): void =>
       print(`[${index + 1}/${senders.length}] ${sender.name}: ${step}`);
-    const outcome = await trySender(sender, { server, cacheDir, onProgress }, signal);
+    const outcome = await trySender(sender, { ...context, onProgress }, signal);
     onProgress(`${outcome.status}: ${outcome.message.replaceAll("\n", "\n    ")}`);
     outcomes.push(outcome);
   }

@@ -11,7 +11,7 @@ export interface RunnableSender {
   readonly name: string;
   readonly service?: string;
   readonly installation: Installation;
-  /** Shell commands that send profiles of `$SERVICE` to `$SERVER_URL`. */
+  /** Shell commands that send profiles of `$SERVICE` to `$SERVER_URL`; see access.ts. */
   readonly commands: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly expectations: readonly Expectation[];
@@ -206,9 +206,23 @@ export const SENDERS: readonly Sender[] = [
   ...["grpc", "http"].map((protocol) => ({
     name: `collector-${protocol}`,
     installation: COLLECTOR,
-    commands: [`EXPORTER=otlp_${protocol} sh -e collector/run.sh`],
+    commands: [`EXPORTER=${protocol === "grpc" ? "otlp" : "otlphttp"} sh -e collector/run.sh`],
     expectations: [GO_CPU],
   })),
+  {
+    name: "curl",
+    service: "my-service",
+    installation: { ...OTLP, name: "curl", tools: ["go", "curl"] },
+    commands: ["./program file", 'sh "$PRINTED/curl-upload.sh"'],
+    expectations: [{ ...GO_CPU, labels: {} }],
+  },
+  {
+    name: "profilecli",
+    service: "profilecli-upload",
+    installation: { ...OTLP, name: "profilecli", tools: ["go", "profilecli"] },
+    commands: ["./program file", 'sh "$PRINTED/profilecli-upload.sh"'],
+    expectations: [{ ...GO_CPU, labels: {} }],
+  },
 ];
 
 /**
@@ -238,7 +252,7 @@ function example(language: string, tools: string[], expectations: Expectation[])
     name,
     service: `shop-${language}`,
     installation: { name, sourceDir, tools, download: [download] },
-    commands: [`export PYROSCOPE_SERVER_ADDRESS="$SERVER_URL"; ${run}`],
+    commands: [run],
     env: { APP_VERSION: EXAMPLE_LABELS.version, ORDERS: String(EXAMPLE_ORDERS) },
     expectations,
   };
@@ -260,7 +274,12 @@ function cpu(path: RegExp, overrides: Partial<Expectation> = {}): Expectation {
 /** Runs a command that writes the file `recording`, and uploads the file as a person would. */
 function uploaded(format: "jfr" | "folded" | "speedscope", record: string): string[] {
   const url = `$SERVER_URL/ingest?name=$SERVICE{region=eu}&format=${format}`;
-  return ["rm -f recording", record, `curl -gsS --fail-with-body --data-binary @recording "${url}"`];
+  const login = "$PYROSCOPE_BASIC_AUTH_USER:$PYROSCOPE_BASIC_AUTH_PASSWORD";
+  return [
+    "rm -f recording",
+    record,
+    `curl -gsS --fail-with-body -u "${login}" --data-binary @recording "${url}"`,
+  ];
 }
 
 function asyncProfiler(options: string): string {

@@ -1,6 +1,6 @@
 import { systemClock } from "@hearth/runtime";
 
-import type { ServerProcess } from "../support/server-process.ts";
+import { JAVA_TRUST } from "./access.ts";
 import { judge } from "./expectation.ts";
 import { install, NotInstallableError } from "./installation.ts";
 import { fetchFlameRows, fetchSeries } from "./queries.ts";
@@ -13,7 +13,11 @@ const RUN_TIMEOUT_MS = 180_000;
 const MARGIN_MS = 30_000;
 
 export interface TrialContext {
-  readonly server: ServerProcess;
+  readonly url: string;
+  /** The variables that give a sender its token and the certificate authority. */
+  readonly env: Readonly<Record<string, string>>;
+  /** A token for the queries, which the senders' token may not run. */
+  readonly readToken: string;
   readonly cacheDir: string;
   readonly onProgress: (step: string) => void;
 }
@@ -31,7 +35,7 @@ export async function trySender(
     context.onProgress("installing");
     const dir = await install(sender.installation, context.cacheDir, signal);
     context.onProgress("running");
-    return await runAndQuery(sender, dir, context.server, signal);
+    return await runAndQuery(sender, dir, context, signal);
   } catch (error) {
     signal.throwIfAborted();
     const status = error instanceof NotInstallableError ? "not installed" : "failed";
@@ -42,19 +46,24 @@ export async function trySender(
 async function runAndQuery(
   sender: RunnableSender,
   dir: string,
-  server: ServerProcess,
+  { url, readToken, ...context }: TrialContext,
   signal: AbortSignal,
 ): Promise<Outcome> {
   const { name, service = name } = sender;
   const startUnixMs = systemClock.nowMs();
-  const env = { ...sender.env, SERVER_URL: server.url, SERVICE: service };
+  const env = { ...context.env, ...sender.env, SERVER_URL: url, SERVICE: service };
+  if (sender.installation.tools.includes("java")) {
+    await runCommands(JAVA_TRUST.commands, { dir, env, timeoutMs: RUN_TIMEOUT_MS }, signal);
+    Object.assign(env, JAVA_TRUST.env);
+  }
   const output = await runCommands(sender.commands, { dir, env, timeoutMs: RUN_TIMEOUT_MS }, signal);
   const endUnixMs = systemClock.nowMs();
   const run = { output, elapsedMs: endUnixMs - startUnixMs };
 
   // There is no need to poll: a profile can be queried as soon as it is acknowledged.
   const scope = {
-    url: server.url,
+    url,
+    token: readToken,
     service,
     startUnixMs: startUnixMs - MARGIN_MS,
     endUnixMs: endUnixMs + MARGIN_MS,

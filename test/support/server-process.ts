@@ -1,6 +1,8 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { get as getOverTls } from "node:https";
 import { join } from "node:path";
 
 import { cleanEnvironment } from "./clean-environment.ts";
@@ -82,7 +84,7 @@ export class ServerDidNotStartError extends Error {
 export class ServerProcess implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #options: ServerOptions;
-  /** The base URL that clients use to reach this server: `http://127.0.0.1:<port>`. */
+  /** The base URL that clients use to reach this server: `http(s)://127.0.0.1:<port>`. */
   readonly url: string;
   /** The `host:port` address at which other Hearth processes can call this server. */
   readonly rpcAddress: string;
@@ -115,7 +117,8 @@ export class ServerProcess implements AsyncDisposable {
 
   private constructor(options: ServerOptions, ports: { http: number; rpc: number }) {
     this.#options = options;
-    this.url = `http://127.0.0.1:${ports.http}`;
+    const hasTls = options.flags?.some((flag) => flag.startsWith("-server.http-tls-cert-path="));
+    this.url = `${hasTls ? "https" : "http"}://127.0.0.1:${ports.http}`;
     this.rpcAddress = `127.0.0.1:${ports.rpc}`;
     const flags = [...ownFlags(options.dir, ports), ...(options.flags ?? [])];
     const { program } = options;
@@ -199,8 +202,10 @@ export class ServerProcess implements AsyncDisposable {
  */
 async function readyStatus(url: string): Promise<number | undefined> {
   try {
-    const { status } = await fetch(`${url}/ready`);
-    return status;
+    if (url.startsWith("http:")) return (await fetch(`${url}/ready`)).status;
+    const request = getOverTls(`${url}/ready`, { rejectUnauthorized: false, agent: false });
+    const [response] = (await once(request, "response")) as [IncomingMessage];
+    return response.resume().statusCode;
   } catch {
     return undefined;
   }

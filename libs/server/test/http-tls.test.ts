@@ -184,9 +184,7 @@ describe("reloading", () => {
     await tls.reload();
     await tls.reload();
     expect(await isServed(server.port)).toBe(true);
-    expect(String((await registry.expose()).body)).toContain(
-      'tls_last_reload_successful{certificate="http"} 0',
-    );
+    expect((await registry.expose()).body).toContain('tls_last_reload_successful{certificate="http"} 0');
 
     copyFileSync(STRANGER.keyPath, paths.keyPath);
     await tls.reload();
@@ -194,12 +192,10 @@ describe("reloading", () => {
     expect([await isServed(server.port), await isServed(server.port, trustsStranger)]).toEqual([false, true]);
     expect(reloads).toEqual([expect.stringContaining("must be a matching certificate and key"), "success"]);
     const expiry = new X509Certificate(trustsStranger.ca).validToDate.getTime() / 1000;
-    expect(String((await registry.expose()).body)).toContain(
+    expect((await registry.expose()).body).toContain(
       `expiry_timestamp_seconds{certificate="http"} ${expiry}`,
     );
-    expect(String((await registry.expose()).body)).toContain(
-      'tls_last_reload_successful{certificate="http"} 1',
-    );
+    expect((await registry.expose()).body).toContain('tls_last_reload_successful{certificate="http"} 1');
   });
 
   it("stops admitting the clients of an authority that was removed", async () => {

@@ -189,7 +189,7 @@ export class ProcessContext {
     });
   }
 
-  /** Reads the files for authentication and TLS. Call this before opening any port or connection. */
+  /** Reads the files for authentication and TLS. Call this before any port or connection opens. */
   async openAuth(): Promise<void> {
     // The audit log has a logger of its own, so that `-log.level` cannot silence it.
     const logger = createLogger(

@@ -6,7 +6,10 @@ import { fileProblem } from "@hearth/config";
 import { UsageError } from "../../command.ts";
 import type { Credentials } from "./delete-arguments.ts";
 
-type Trust = Pick<ConnectionOptions, "ca" | "cert" | "key" | "allowPartialTrustChain" | "checkServerIdentity">;
+type Trust = Pick<
+  ConnectionOptions,
+  "ca" | "cert" | "key" | "allowPartialTrustChain" | "checkServerIdentity"
+>;
 
 /** Returns the token, or an empty string if none is given. */
 export function readToken({ token, tokenFile }: Credentials, env: NodeJS.ProcessEnv): string {
@@ -21,10 +24,7 @@ export function readToken({ token, tokenFile }: Credentials, env: NodeJS.Process
  * @param ownCertPath - the certificate of the server on this machine, if that is the one to call.
  *   We then trust exactly that certificate, because it is rarely issued for `localhost`.
  */
-export function tlsOptions(
-  { caFile, certFile, keyFile }: Credentials,
-  ownCertPath?: string,
-): Trust {
+export function tlsOptions({ caFile, certFile, keyFile }: Credentials, ownCertPath?: string): Trust {
   return {
     ...(caFile === undefined ? ownCertPath && trustingOnly(ownCertPath) : { ca: read("--ca-file", caFile) }),
     ...(certFile !== undefined && { cert: read("--cert-file", certFile) }),

@@ -23,7 +23,7 @@ const TLS12_SUITES = new Map([
 /** As in Go, these are always enabled, and naming them has no effect. */
 const TLS13_SUITES = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"];
 
-const MIN_VERSIONS = ["", "VersionTLS12", "VersionTLS13"];
+const MIN_VERSIONS = new Set(["", "VersionTLS12", "VersionTLS13"]);
 const VERIFYING = ["VerifyClientCertIfGiven", "RequireAndVerifyClientCert"];
 
 /** The settings for TLS on the ports for clients and operators. They have Pyroscope's names. */
@@ -92,7 +92,7 @@ export const httpTlsSettings = defineSettings(
       if (verifies) problems.push("-server.http-tls-client-auth needs -server.http-tls-cert-path");
       return problems;
     }
-    if (!MIN_VERSIONS.includes(minVersion)) {
+    if (!MIN_VERSIONS.has(minVersion)) {
       problems.push(
         `-server.tls-min-version must be VersionTLS12 or VersionTLS13: received ${JSON.stringify(minVersion)}`,
       );

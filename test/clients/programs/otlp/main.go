@@ -1,4 +1,4 @@
-// This program profiles itself and exports the result. Its argument is "grpc" or "http".
+// This program profiles itself and exports the result. Its argument is "grpc", "http" or "file".
 package main
 
 import (
@@ -16,8 +16,10 @@ import (
 	"github.com/google/pprof/profile"
 	collector "go.opentelemetry.io/proto/otlp/collector/profiles/v1development"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/encoding/gzip"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -26,11 +28,17 @@ type (
 	exportResponse = collector.ExportProfilesServiceResponse
 )
 
+var authorization = "Bearer " + os.Getenv("PYROSCOPE_BASIC_AUTH_PASSWORD")
+
 func main() {
 	var recording bytes.Buffer
 	check(pprof.StartCPUProfile(&recording))
 	burn()
 	pprof.StopCPUProfile()
+	if os.Args[1] == "file" {
+		check(os.WriteFile("cpu.pb.gz", recording.Bytes(), 0o644))
+		return
+	}
 	recorded, err := profile.Parse(&recording)
 	check(err)
 
@@ -45,12 +53,17 @@ func main() {
 }
 
 func exportOverGRPC(url string, request *exportRequest) *exportResponse {
-	plaintext := grpc.WithTransportCredentials(insecure.NewCredentials())
-	connection, err := grpc.NewClient(strings.TrimPrefix(url, "http://"), plaintext)
+	security := insecure.NewCredentials()
+	address, isSecure := strings.CutPrefix(strings.TrimPrefix(url, "http://"), "https://")
+	if isSecure {
+		security = credentials.NewTLS(nil)
+	}
+	connection, err := grpc.NewClient(address, grpc.WithTransportCredentials(security))
 	check(err)
 	defer connection.Close()
 	client := collector.NewProfilesServiceClient(connection)
-	response, err := client.Export(context.Background(), request, grpc.UseCompressor(gzip.Name))
+	call := metadata.AppendToOutgoingContext(context.Background(), "authorization", authorization)
+	response, err := client.Export(call, request, grpc.UseCompressor(gzip.Name))
 	check(err)
 	return response
 }
@@ -58,7 +71,11 @@ func exportOverGRPC(url string, request *exportRequest) *exportResponse {
 func exportOverHTTP(url string, request *exportRequest) *exportResponse {
 	body, err := proto.Marshal(request)
 	check(err)
-	answer, err := http.Post(url+"/v1development/profiles", "application/x-protobuf", bytes.NewReader(body))
+	post, err := http.NewRequest("POST", url+"/v1development/profiles", bytes.NewReader(body))
+	check(err)
+	post.Header.Set("Content-Type", "application/x-protobuf")
+	post.Header.Set("Authorization", authorization)
+	answer, err := http.DefaultClient.Do(post)
 	check(err)
 	defer answer.Body.Close()
 	body, err = io.ReadAll(answer.Body)

@@ -19,6 +19,8 @@ end
 Pyroscope.configure do |config|
   config.application_name = ENV.fetch("SERVICE")
   config.server_address = ENV.fetch("SERVER_URL")
+  config.basic_auth_username = ENV.fetch("PYROSCOPE_BASIC_AUTH_USER")
+  config.basic_auth_password = ENV.fetch("PYROSCOPE_BASIC_AUTH_PASSWORD")
   config.tags = { "region" => "eu" }
 end
 main

@@ -1,14 +1,10 @@
+# The exporters and their token come from a second file, which `hearth token new` has printed.
 receivers:
   otlp:
     protocols:
       grpc: { transport: unix, endpoint: collector.sock }
 exporters:
-  otlp_grpc:
-    endpoint: ${env:SERVER_URL}
-    compression: zstd
-    tls: { insecure: true }
-  otlp_http:
-    endpoint: ${env:SERVER_URL}
+  otlp: { compression: zstd }
 service:
   telemetry:
     # By default, the Collector serves its own metrics on a fixed port.

@@ -1,6 +1,7 @@
 # Sends the program's profile through a Collector, which forwards it with $EXPORTER.
 rm -f collector.sock
-collector/collector --config collector/config.yaml --feature-gates=+service.profilesSupport &
+collector/collector --config collector/config.yaml --config "$PRINTED/collector.yaml" \
+  --feature-gates=+service.profilesSupport &
 collector=$!
 until [ -S collector.sock ]; do
   kill -0 $collector

@@ -5,8 +5,11 @@ use pyroscope::pyroscope::PyroscopeAgentBuilder;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let (url, service) = (env::var("SERVER_URL")?, env::var("SERVICE")?);
+    let user = env::var("PYROSCOPE_BASIC_AUTH_USER")?;
+    let token = env::var("PYROSCOPE_BASIC_AUTH_PASSWORD")?;
     let backend = pprof_backend(Default::default(), Default::default());
     let agent = PyroscopeAgentBuilder::new(url, service, 100, "pyroscope-rs", "2", backend)
+        .basic_auth(user, token)
         .tags(vec![("region", "eu")])
         .build()?
         .start()?;

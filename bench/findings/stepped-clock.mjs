@@ -1,7 +1,8 @@
-// Preloaded into the server. Each SIGUSR2 moves its wall clock ahead by the monitor's interval.
+// Preloaded into the server. Its wall clock starts CLOCK_SHIFT_MS away from the real one, and each
+// SIGUSR2 moves it ahead by CLOCK_STEP_MS.
 const realNow = Date.now;
-let shiftMs = 0;
+let shiftMs = Number(process.env["CLOCK_SHIFT_MS"]);
 Date.now = () => realNow() + shiftMs;
 process.on("SIGUSR2", () => {
-  shiftMs += 5 * 60_000;
+  shiftMs += Number(process.env["CLOCK_STEP_MS"]);
 });

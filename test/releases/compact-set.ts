@@ -30,17 +30,8 @@ export interface CompactUpload extends Omit<Clip, "request"> {
 
 export function compactClip(service: Tables & { readonly profileType: string }, upload: CompactUpload): Clip {
   const { pod, startMs, durationMs } = upload;
-  const [name = "", type = "", unit = "", periodType = "", periodUnit = ""] = service.profileType.split(":");
-  const pprof = buildPprof({
-    sampleTypes: [[type, unit]],
-    periodType: [periodType, periodUnit],
-    durationNanos: durationMs * 1e6,
-    samples: upload.samples.map(([stack, value, endpoint]) => ({
-      stack: framesOf(service, stack).map((frame) => ({ name: frame[0], file: frame[1], line: frame[2] })),
-      values: [value],
-      labels: endpoint === undefined ? {} : { endpoint },
-    })),
-  });
+  const [name = ""] = service.profileType.split(":");
+  const pprof = compactPprof(service, upload);
   return {
     pod,
     startMs,
@@ -48,6 +39,24 @@ export function compactClip(service: Tables & { readonly profileType: string }, 
     request: (timeMs, labels) =>
       pushRequest({ __name__: name, __delta__: "false", pod, ...labels }, withTime(pprof, timeMs)),
   };
+}
+
+/** Encodes an upload as a pprof profile without a time. */
+export function compactPprof(
+  service: Tables & { readonly profileType: string },
+  { durationMs, samples }: CompactUpload,
+): Uint8Array {
+  const [, type = "", unit = "", periodType = "", periodUnit = ""] = service.profileType.split(":");
+  return buildPprof({
+    sampleTypes: [[type, unit]],
+    periodType: [periodType, periodUnit],
+    durationNanos: durationMs * 1e6,
+    samples: samples.map(([stack, value, endpoint]) => ({
+      stack: framesOf(service, stack).map((frame) => ({ name: frame[0], file: frame[1], line: frame[2] })),
+      values: [value],
+      labels: endpoint === undefined ? {} : { endpoint },
+    })),
+  });
 }
 
 export function framesOf({ frames, stacks }: Tables, stack: number): Frame[] {

@@ -12,12 +12,20 @@ const RELEASE =
 /** Every folder directly inside one of these is a release, if its name has a digit. */
 const RELEASES_FOLDER = /^(?:releases?|deploy(?:ment)?s|builds|revisions)$/u;
 
+/** Working out a function's identity asks about its file several times in a row. */
+let latest = { file: "", path: "" };
+
 /**
  * Removes from a source file's path what changes between releases, although the file stays the
  * same. Dependencies and standard libraries lose the folder in which they are installed. Elsewhere,
  * `*` takes the place of versions, release folders and content hashes.
  */
 export function stablePath(file: string): string {
+  if (file !== latest.file) latest = { file, path: stabilize(file) };
+  return latest.path;
+}
+
+function stabilize(file: string): string {
   const parts = withoutInstallation(
     file
       .replaceAll("\\", "/")

@@ -79,7 +79,7 @@ export function attribute(
       "",
     ));
   };
-  const partOf = Int32Array.from(functions.nodeOf, (node) => (node === 0 ? RUNTIME : partOfNode(node)));
+  const partOf = new Int32Array(functions.nodeOf).map((node) => (node === 0 ? RUNTIME : partOfNode(node)));
   return { lines, functions, index, parts, partOf, unitCount: units.size + 1 };
 }
 

@@ -46,7 +46,8 @@ export class SharedSymbols {
    * index in this table.
    */
   merge(symbols: Symbols): Uint32Array {
-    const all = Uint32Array.from(symbols.stacktraces.parent, (_, index) => index);
+    const all = new Uint32Array(symbols.stacktraces.parent.length);
+    for (let i = 0; i < all.length; i++) all[i] = i;
     this.#view = undefined;
     return this.#builder.merge(symbols, all);
   }

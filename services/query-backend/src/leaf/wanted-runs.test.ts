@@ -63,6 +63,12 @@ describe("sections", () => {
       bytes: sizeOf("series") + bytesOf("profiles", "samples"),
     },
     {
+      name: "for all pods but one",
+      request: { matchers: [{ name: "pod", matches: (value) => value !== "a" }] },
+      requests: 1,
+      bytes: bytesOf("series", "samples"),
+    },
+    {
       name: "for unknown pods",
       request: { matchers: [labelIs("pod", "c")] },
       requests: 1,

@@ -15,8 +15,8 @@ export interface RunRequest extends Pick<LeafRequest, "matchers" | "startMs" | "
 }
 
 /**
- * Predicts which byte ranges (runs) of a block the query will read. Unless we already know that
- * every dataset has a matching series, the series sections are fetched separately. That way, we can
+ * Predicts which byte ranges (runs) of a block the query will read. Unless every dataset is likely
+ * to have a matching series, the series sections are fetched separately. That way, we can
  * skip the other sections when no series matches.
  *
  * @param isKnown - returns whether a section is already cached.
@@ -30,7 +30,9 @@ export function wantedRuns(
     const kinds = wantedKinds(dataset, request);
     return dataset.sections.filter((section) => kinds.has(section.kind) && !isKnown(dataset, section));
   });
-  if (mustMatch(request)) return runsOf(wanted);
+  // A matcher that accepts a missing label only excludes some values, so it rarely excludes all.
+  const selecting = request.matchers.filter((matcher) => !matcher.matches(""));
+  if (mustMatch({ ...request, matchers: selecting })) return runsOf(wanted);
   const isSeries = ({ kind }: Section): boolean => kind === "series";
   return [...runsOf(wanted.filter(isSeries)), ...runsOf(wanted.filter((section) => !isSeries(section)))];
 }

@@ -18,7 +18,7 @@ import {
   type DocumentName,
   type ObjectStore,
 } from "@hearth/object-store";
-import { OwnerSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
+import { nextRound, OwnerSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
 import { z } from "zod";
 
 import type { TenantDeletions } from "./tenant-deletions.ts";
@@ -32,6 +32,9 @@ export interface DocumentLimits {
 }
 
 const DEFAULT_LIMITS: DocumentLimits = { maxBytes: 2 ** 20, keptVersions: KEPT_VERSIONS };
+
+/** An update of this many entries yields between parsing, changing and encoding them. */
+const MANY_ENTRIES = 500;
 
 const CONFLICT_RETRIES: RetryPolicy = {
   attempts: 30,
@@ -89,9 +92,12 @@ export class VersionedDocument<Entry> {
   ): Promise<readonly Entry[]> {
     const attempt = async (bucket: ObjectStore): Promise<readonly Entry[]> => {
       const latest = await this.#readLatest(bucket, tenant, signal);
+      const isLarge = latest.entries.length >= MANY_ENTRIES;
+      if (isLarge) await nextRound();
       const entries = change(latest.entries);
-      if (entries !== latest.entries)
-        await this.#write(bucket, tenant, { ...latest, version: latest.version + 1, entries }, signal);
+      if (entries === latest.entries) return entries;
+      if (isLarge) await nextRound();
+      await this.#write(bucket, tenant, { ...latest, version: latest.version + 1, entries }, signal);
       return entries;
     };
     return this.#writes.run(tenant, () => this.#retrying(attempt, signal), signal);

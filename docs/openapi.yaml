@@ -5011,6 +5011,12 @@ components:
           items:
             type: string
           description: Defaults to every type of CPU time, and the live heap.
+        maxAgeMs:
+          type: integer
+          minimum: 0
+          description: Makes the call much cheaper by skipping services. A service is then reviewed once in
+            this many milliseconds, and in every call that finds other versions running or follows a
+            release within an hour. 0 reviews all services.
     hearth.v1.RefreshFindingsResponse:
       type: object
       properties:
@@ -5020,7 +5026,8 @@ components:
         pendingChecks:
           type: integer
           minimum: 0
-          description: The number of checks that are due but did not fit into this call. Call again to run them.
+          description: The number of checks and reviews that are due but did not fit into this call. Call
+            again to run them.
         failedChecks:
           type: integer
           minimum: 0

@@ -225,11 +225,28 @@ describe("findings, through two query frontends", () => {
   );
 
   it(
+    "wait for a service's turn in a scheduled refresh, unless its versions change",
+    async () => {
+      const refresh = (server: ServerProcess) =>
+        call("turns", "RefreshFindings", { maxAgeMs: 2 ** 32 - 1 }, server);
+      // The profiles reach into the future, so the service is running even in a slow test.
+      await push("turns", "shop", release(USUAL, USUAL, 35), { toMinute: 90 });
+      expect(await refresh(main)).toHaveProperty("completedChecks");
+      await push("turns", "shop", release(USUAL, SLOW, 35), { toMinute: 90, podCount: 4 });
+      expect([await refresh(second), await findings("turns")]).toEqual([{}, []]);
+      await push("turns", "shop", () => ({ version: "3", costs: SLOW }), { fromMinute: 58, toMinute: 90 });
+      await refresh(second);
+      expect(await findings("turns")).toMatchObject([{ release: { version: "2" }, endMs: 0 }]);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
     "are checked again when the setting for own code changes",
     async () => {
       await push("own", "shop", release(USUAL, { ...USUAL, "price;copy": 3000 }));
       const cause = async () => {
-        await call("own", "RefreshFindings");
+        await call("own", "RefreshFindings", { maxAgeMs: 2 ** 32 - 1 });
         return (await findings("own")).map(({ finding }) => finding.causes[0]?.functionName);
       };
       expect(await cause()).toEqual(["main.copy"]);

@@ -21,7 +21,7 @@ export type {
   Subject,
 } from "./checks/check.ts";
 export { listFindings } from "./checks/list-findings.ts";
-export { finishScan } from "./checks/scans.ts";
+export { finishScan, type ScanIntervals } from "./checks/scans.ts";
 export {
   analyzeProfile,
   type CallPairTotal,

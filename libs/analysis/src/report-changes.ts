@@ -17,11 +17,12 @@ import {
   type Subject,
 } from "./checks/check.ts";
 import { reviewService } from "./checks/review-service.ts";
+import type { ScanIntervals } from "./checks/scans.ts";
 import { isGauge as isGaugeType } from "./usage/gauge.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
 import { timelineOf, without } from "./changes/timeline.ts";
 
-export interface ChangeOptions {
+export interface ChangeOptions extends ScanIntervals {
   /**
    * The grid's last `periodSteps` steps are the current period, and the `periodSteps` steps before
    * them are the previous period. Any earlier steps serve only as history for judging changes.
@@ -34,8 +35,6 @@ export interface ChangeOptions {
   readonly profileTypeId: string;
   /** The request's matchers that narrow down a service's series, such as `region="eu"`. */
   readonly matchers: readonly string[];
-  /** How long a service's new profiles may wait until they are scanned for changes. */
-  readonly scanIntervalMs: number;
   /** The only service to report, or an empty string for all services. */
   readonly serviceName: string;
   /** The maximum number of services to report, or 0 for no limit. */
@@ -209,7 +208,7 @@ function historyOf(
     records,
   );
   const totals = findLastingChanges(without(line, spikes), versions.rollouts);
-  const review = reviewService(book, totals, options.scanIntervalMs);
+  const review = reviewService(book, totals, options);
   // Lasting changes from the previous period are included, because they explain why the two periods
   // differ. Spikes are included only from the current period.
   const events = [

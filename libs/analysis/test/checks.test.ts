@@ -314,6 +314,18 @@ describe("checks", () => {
     expect(scanned.reduce((sum, ms) => sum + ms) / MINUTE_MS / 300).toBeLessThan(2.3);
   });
 
+  it.each([
+    { version: "", minute: 400, dueCount: 1 },
+    { version: "1", minute: 400, dueCount: 0 },
+    { version: "1", minute: 480, dueCount: 1 },
+  ])("may wait longer with a scan if there are versions: %j", ({ version, minute, dueCount }) => {
+    const service = new CheckedService(phases([0, version, USUAL]));
+    service.refresh(360);
+    expect(service.review(minute, 1, { versionedScanIntervalMs: 120 * MINUTE_MS }).due).toHaveLength(
+      dueCount,
+    );
+  });
+
   it("run again when profiles arrive late", () => {
     const whole: Script = (minute, pod) =>
       (pod === 0 ? phases([0, "1", USUAL], [100, "2", USUAL]) : SLOW_RELEASE)(minute, pod);

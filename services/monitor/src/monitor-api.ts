@@ -15,6 +15,11 @@ export interface MonitorDeps extends SmallServiceDeps {
 /** Profiles may arrive this late: the Node.js SDK sends them only once a minute. */
 const MAX_DELAY_MS = 2 * 60_000;
 
+/** A service without a recent release is reviewed in one of this many refreshes. */
+const REFRESHES_PER_REVIEW = 12;
+/** Reviews are at most this far apart. Otherwise, `ListFindings` would take a service for gone. */
+const MAX_REVIEW_GAP_MS = 65 * 60_000;
+
 /** The monitor's calls to the rest of Hearth. */
 export class MonitorApi {
   readonly #settings: MonitorSettings;
@@ -54,7 +59,11 @@ export class MonitorApi {
 
   async refreshFindings(tenant: string, signal: AbortSignal): Promise<RefreshFindingsResponse> {
     const profileTypeIds = [...this.#settings.changeCheckProfileTypes];
-    const response = await this.#analysis(tenant).refreshFindings({ profileTypeIds }, { signal });
+    const intervalMs = this.#settings.changeCheckIntervalMs;
+    const maxAgeMs = Math.ceil(
+      Math.max(0, Math.min(REFRESHES_PER_REVIEW * intervalMs, MAX_REVIEW_GAP_MS - intervalMs)),
+    );
+    const response = await this.#analysis(tenant).refreshFindings({ profileTypeIds, maxAgeMs }, { signal });
     // The query frontend logs why a check failed.
     this.#deps.metrics.changeChecks.inc({ result: response.failedChecks > 0 ? "failure" : "success" });
     return response;

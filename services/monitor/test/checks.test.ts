@@ -17,6 +17,22 @@ describe("background checks", () => {
     expect(tenant.refreshMinutes).toEqual([5, 10, 15, 20]);
   });
 
+  it.each([
+    { interval: 1, maxAge: 12 },
+    { interval: 5, maxAge: 60 },
+    { interval: 45, maxAge: 20 },
+    { interval: 90, maxAge: 0 },
+  ])(
+    "give each service a turn within $maxAge minutes if they run every $interval",
+    async ({ interval, maxAge }) => {
+      await using cluster = new Cluster();
+      const tenant = cluster.add("acme");
+      cluster.start({ changeCheckIntervalMs: interval * MINUTE_MS });
+      await cluster.clock.advance((interval + 0.5) * MINUTE_MS);
+      expect(tenant.maxAgeMs).toBe(maxAge * MINUTE_MS);
+    },
+  );
+
   it("move to another monitor when their monitor stops", async () => {
     await using cluster = new Cluster();
     const tenant = cluster.add("acme");

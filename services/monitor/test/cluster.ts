@@ -38,6 +38,8 @@ export class FakeTenant {
   isDown = false;
   /** Lists when `RefreshFindings` was called, in minutes after the start. */
   readonly refreshMinutes: number[] = [];
+  /** The `maxAgeMs` of the last such call. */
+  maxAgeMs: number | undefined;
   listCount = 0;
 }
 
@@ -125,7 +127,8 @@ export class Cluster implements AsyncDisposable {
       getProfileStats: () => ({ newestProfileTime: BigInt(tenant.newestMs ?? clock.nowMs()) }),
     });
     const analysis = implement(AnalysisService, {
-      async refreshFindings() {
+      async refreshFindings({ maxAgeMs }) {
+        tenant.maxAgeMs = maxAgeMs;
         if (tenant.isDown) throw new UnavailableError("down");
         tenant.refreshMinutes.push((clock.nowMs() - START_MS) / MINUTE_MS);
         if (tenant.dueChecks === 0) return {};

@@ -2,8 +2,8 @@ import type { ServiceFinding } from "../changes/change-report.ts";
 import { findingOf, type Regression, type Subject } from "./check.ts";
 import { MINUTE_MS } from "./service-history.ts";
 
-/** A service is gone after an hour without profiles. `lastSeenMs` is up to 15 minutes early. */
-const GONE_MS = 75 * MINUTE_MS;
+/** `lastSeenMs` is up to 15 minutes early, and the monitor renews it about once an hour. */
+const GONE_MS = 100 * MINUTE_MS;
 
 /** Describes kept regressions, newest first. The regressions of a service end when it is gone. */
 export function listFindings(

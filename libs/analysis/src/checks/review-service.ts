@@ -18,7 +18,7 @@ import {
 } from "./check.ts";
 import { endOfRegression } from "./follow-regression.ts";
 import { planRelease, planStep, type Step, type TooEarly } from "./plan-comparisons.ts";
-import { planScans } from "./scans.ts";
+import { planScans, type ScanIntervals } from "./scans.ts";
 import {
   countIn,
   HOUR_MS,
@@ -59,10 +59,10 @@ const SEEN_PRECISION_MS = 15 * MINUTE_MS;
 export function reviewService(
   book: CheckBook,
   totals: readonly ChangeEvent[],
-  scanIntervalMs: number,
+  intervals: ScanIntervals,
 ): ServiceReview {
   const { history } = book;
-  const cuts = planScans(book, scanIntervalMs);
+  const cuts = planScans(book, intervals);
   const released = history.rollouts.map((rollout): Suspect => {
     const plan = planRelease(history, rollout, (version) =>
       history.isGauge ? [] : (cuts.get(version) ?? []),

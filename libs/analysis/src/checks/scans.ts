@@ -26,13 +26,21 @@ const MAX_CUTS = 16;
 /** Cuts that are closer than this are the same change. */
 const MIN_CUT_DISTANCE_MS = 15 * MINUTE_MS;
 
-/**
- * Returns the known cuts of each version, and requests the scans that are due.
- *
- * @param intervalMs - how many new profiles make a scan due, as a length of time.
- */
-export function planScans(book: CheckBook, intervalMs: number): Map<string, Cut[]> {
-  const { label, runs, endMs } = book.history;
+/** How long a service's new profiles may wait until they are scanned. */
+export interface ScanIntervals {
+  readonly scanIntervalMs: number;
+  /** A longer wait for services with a version label, whose new code shows as a release anyway. */
+  readonly versionedScanIntervalMs?: number;
+}
+
+/** Returns the known cuts of each version, and requests the scans that are due. */
+export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string, Cut[]> {
+  const { label, runs, endMs, isGauge } = book.history;
+  const { scanIntervalMs, versionedScanIntervalMs = 0 } = intervals;
+  const intervalMs = Math.max(
+    (isGauge ? GAUGE_FACTOR : 1) * scanIntervalMs,
+    label === "" ? 0 : versionedScanIntervalMs,
+  );
   const keyOf = (version: string): string => JSON.stringify(["scan", label, version]);
   const scans = book.records.filter((record) => record.type === "scan");
   const scansOf = (version: string): Scan[] => scans.filter(({ key }) => key === keyOf(version));
@@ -92,7 +100,7 @@ function planScan(
   { run, key, known, intervalMs }: { run: Run; key: string; known: readonly Scan[]; intervalMs: number },
 ): void {
   const { history } = book;
-  const factor = history.isGauge ? GAUGE_FACTOR : 1;
+  const overlapMs = (history.isGauge ? GAUGE_FACTOR : 1) * OVERLAP_MS;
   const end = Math.min(run.endMs, history.endMs);
   const start = Math.max(run.startMs, Math.min(history.endMs, history.usage.lastMs) - MAX_SCAN_MS);
   if (end - start < MIN_SCAN_MS) return;
@@ -129,9 +137,9 @@ function planScan(
   }
   // A short history is scanned again sooner, and so is the end of a run.
   const coveredMs = lengthOf({ start: last.coveredFromMs, end: last.side.end });
-  const waitMs = run.isCurrent ? Math.min(factor * intervalMs, coveredMs / 2) : END_TOLERANCE_MS;
+  const waitMs = run.isCurrent ? Math.min(intervalMs, coveredMs / 2) : END_TOLERANCE_MS;
   if (end - last.side.end >= Math.max(waitMs, history.grid.stepMs))
-    request(Math.max(start, last.side.end - factor * OVERLAP_MS), last.coveredFromMs, last.cuts);
+    request(Math.max(start, last.side.end - overlapMs), last.coveredFromMs, last.cuts);
 }
 
 /** Sorts cuts by time. Of two cuts for the same change, the one that came first is kept. */

@@ -1,10 +1,11 @@
-import type { DueCheck } from "@hearth/analysis";
+import type { DueCheck, Subject } from "@hearth/analysis";
 import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
 import { entryKey, type FindingEntry } from "@hearth/tenant-config/store";
 
 import { fetchOwnCodePrefixes } from "../analysis/own-code-prefixes.ts";
 import type { Review, ReviewTask } from "../merge/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
+import type { QueryRange } from "../request/time-range.ts";
 import {
   type CheckingFrontend,
   type CheckContext,
@@ -12,6 +13,7 @@ import {
   CHECKS_PER_TENANT,
   ownCodeHash,
 } from "./check-runner.ts";
+import type { ReviewNote } from "./review-schedule.ts";
 
 /** The result of one check can make another one due: a scan, then its step, then a recovery. */
 const MAX_ROUNDS = 6;
@@ -39,6 +41,7 @@ export class CheckSession {
   readonly #opening: Opening;
   readonly #ownCode: string;
   readonly #known = new Map<string, FindingEntry | CheckResult>();
+  readonly #newNotes: FindingEntry[] = [];
   readonly #tried = new Set<string>();
 
   /**
@@ -93,7 +96,7 @@ export class CheckSession {
   review(task: SessionTask): Promise<Review> {
     const { serviceName: only } = task.options;
     const entries = [...this.#known.values()].filter(
-      ({ serviceName }) => only === "" || serviceName === only,
+      (entry) => (only === "" || entry.serviceName === only) && !isNote(entry),
     );
     for (const entry of entries)
       if ("warning" in entry && entry.warning) this.#call.warnings.add(entry.warning);
@@ -110,11 +113,12 @@ export class CheckSession {
     using limit = deadline(budget.timeMs, this.#frontend.clock, this.#call.signal);
     let review = first;
     for (let round = 0; round < MAX_ROUNDS && !limit.signal.aborted; round++) {
-      const before = this.completedCount;
       const queue = review.due.filter((due) => budget.retriesFailed || !this.hasFailed(due)).values();
-      await Promise.all(Array.from({ length: CHECKS_PER_TENANT }, () => this.#work(queue, limit.signal)));
+      const counts = await Promise.all(
+        Array.from({ length: CHECKS_PER_TENANT }, () => this.#work(queue, limit.signal)),
+      );
       throwIfAborted(this.#call.signal);
-      if (this.completedCount === before) break;
+      if (counts.every((count) => count === 0)) break;
       review = await this.review(task);
     }
     if (review.due.some((due) => this.hasFailed(due)))
@@ -128,14 +132,32 @@ export class CheckSession {
     return this.#frontend.checks.hasFailedRecently(this.#frontend, this.#opening.context, due);
   }
 
-  /** Stores the new results, and replaces the regressions of the given services. */
+  noteOn(subject: Subject): ReviewNote | undefined {
+    const entry = this.#known.get(entryKey(noteKeyOf(subject)));
+    return entry && (JSON.parse(entry.json) as ReviewNote);
+  }
+
+  /** Adds a note on the review of the profiles in `range`. */
+  addNote(subject: Subject, range: QueryRange, note: ReviewNote): void {
+    this.#newNotes.push({
+      ...noteKeyOf(subject),
+      ...range,
+      isRegression: false,
+      lastDeletion: this.#opening.context.lastDeletion,
+      createdMs: this.#frontend.clock.nowMs(),
+      ownCode: this.#ownCode,
+      json: JSON.stringify(note),
+    });
+  }
+
+  /** Stores the new results and notes, and replaces the regressions of the given services. */
   async save(regressions: Review["regressions"] = []): Promise<void> {
     const { context, stored } = this.#opening;
     if (!stored) return;
     const results = [...this.#known.values()]
       .filter((entry) => "isStorable" in entry)
       .filter(({ isStorable }) => isStorable);
-    const put: FindingEntry[] = [...results];
+    const put: FindingEntry[] = [...results, ...this.#newNotes];
     const remove: FindingEntry[] = [];
     const byService = Map.groupBy(
       stored.filter(({ isRegression }) => isRegression),
@@ -157,10 +179,14 @@ export class CheckSession {
     checks.drop(context, results);
   }
 
-  /** Takes checks from a queue that several workers share. A failed check simply stays due. */
-  async #work(queue: Iterable<DueCheck>, signal: AbortSignal): Promise<void> {
+  /**
+   * Takes checks from a queue that several workers share, and returns how many it completed. A
+   * failed check simply stays due.
+   */
+  async #work(queue: Iterable<DueCheck>, signal: AbortSignal): Promise<number> {
+    let count = 0;
     for (const due of queue) {
-      if (signal.aborted) return;
+      if (signal.aborted) break;
       const key = JSON.stringify([due.serviceName, due.profileTypeId, due.check]);
       if (this.#tried.has(key)) continue;
       this.#tried.add(key);
@@ -168,7 +194,18 @@ export class CheckSession {
       const result = await untilAborted(running, signal).catch(() => undefined);
       if (!result) continue;
       this.#known.set(entryKey(result), result);
-      this.completedCount++;
+      count++;
     }
+    this.completedCount += count;
+    return count;
   }
+}
+
+/** A note's entry has no profile type, because a review may cover several. */
+function noteKeyOf({ serviceName, profileTypeId }: Subject): Subject & { readonly id: string } {
+  return { serviceName, profileTypeId: "", id: `review ${profileTypeId}` };
+}
+
+function isNote({ profileTypeId }: FindingEntry): boolean {
+  return profileTypeId === "";
 }

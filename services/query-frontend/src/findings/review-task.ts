@@ -1,3 +1,4 @@
+import type { ScanIntervals } from "@hearth/analysis";
 import { type TimeGrid, VERSION_LABELS } from "@hearth/analysis/usage";
 import { formatProfileType, isClassicLabelName } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
@@ -22,7 +23,7 @@ export interface ChangesRequest extends Partial<Omit<ListChangesRequest, "$typeN
 
 export interface ReviewPlan {
   readonly query: UsageQuery;
-  readonly options: Omit<ReviewTask["options"], "scanIntervalMs">;
+  readonly options: Omit<ReviewTask["options"], keyof ScanIntervals>;
 }
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
@@ -79,6 +80,15 @@ export function planReview(frontend: QueryFrontend, request: ChangesRequest, cal
       includePoints,
       maxServices,
     },
+  };
+}
+
+/** Restricts a plan to one service, whose totals are then judged without those of the fleet. */
+export function narrowToService({ query, options }: ReviewPlan, serviceName: string): ReviewPlan {
+  const matcher = { name: SERVICE_NAME_LABEL, type: MatchType.EQUAL, value: serviceName };
+  return {
+    query: { ...query, matchers: [...query.matchers, matcher] },
+    options: { ...options, serviceName },
   };
 }
 

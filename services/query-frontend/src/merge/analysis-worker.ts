@@ -3,7 +3,7 @@ import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { finishCheck, review } from "./findings-answers.ts";
+import { finishCheck, hashVersions, review } from "./findings-answers.ts";
 import type { ReviewTask } from "./findings-task.ts";
 
 interface AnalysisCall {
@@ -24,5 +24,7 @@ export const reviewChanges = workerTask(({ task, maxBytes }: { task: ReviewTask;
   const result = review(task, new ResponseLimit(maxBytes));
   return transferring(result, [result.answer.buffer]);
 });
+
+export const versions = workerTask(hashVersions);
 
 export const check = workerTask(finishCheck);

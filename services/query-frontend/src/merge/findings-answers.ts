@@ -1,3 +1,5 @@
+import { createHash } from "node:crypto";
+import { fromBinary } from "@bufbuild/protobuf";
 import {
   type CheckRecord,
   compareProfiles,
@@ -7,14 +9,18 @@ import {
   reportChanges,
   type Subject,
 } from "@hearth/analysis";
+import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
+import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import { encodeResult } from "./analysis-answers.ts";
 import { decodeCells } from "./decode-cells.ts";
 import { decodeComparison } from "./decode-comparison.ts";
 import { decodeUsage } from "./decode-usage.ts";
 import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
+import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
+import { labelsOf } from "./labels/label-sets.ts";
 
 /** Limits the message to the main thread. No call has the time to run more checks than this. */
 const MAX_DUE_CHECKS = 1000;
@@ -41,11 +47,29 @@ export function review({ usage, options, known, ownCode, format }: ReviewTask, l
     due: due.slice(0, MAX_DUE_CHECKS),
     dueCount: due.length,
     serviceCount: new Set(regressions.map(({ serviceName }) => serviceName)).size,
+    latestReleaseMs: report.services
+      .flatMap(({ releases }) => releases)
+      .reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
     regressions: changed.map(({ records, ...subject }) => ({
       ...subject,
       records: records.map((record) => encodeRecord(subject, record)),
     })),
   };
+}
+
+/** Returns a hash of each service's label sets, which holds for any order and any repeats. */
+export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
+  const sets = reports.flatMap((report) => fromBinary(SeriesReportSchema, report).labelSets).map(labelsOf);
+  const byService = Map.groupBy(
+    sets,
+    (labels) => labels.find(({ name }) => name === SERVICE_NAME_LABEL)?.value ?? "",
+  );
+  return new Map(
+    Array.from(byService, ([serviceName, own]) => {
+      const texts = [...new Set(own.map((labels) => JSON.stringify(labels)))].sort();
+      return [serviceName, createHash("sha256").update(texts.join()).digest("base64url").slice(0, 12)];
+    }),
+  );
 }
 
 export function finishCheck(task: CheckTask): EncodedRecord {

@@ -25,6 +25,8 @@ export interface Review {
   readonly due: readonly DueCheck[];
   readonly dueCount: number;
   readonly serviceCount: number;
+  /** The time of the latest release of any reported service, or 0. */
+  readonly latestReleaseMs: number;
   readonly regressions: readonly (Subject & { readonly records: readonly EncodedRecord[] })[];
 }
 

@@ -10,6 +10,7 @@ import type { QueryFrontendMetrics } from "../metrics.ts";
 import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
+import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
 
@@ -121,6 +122,13 @@ export class Merger implements AsyncDisposable {
     const input = { task, maxBytes: this.#settings.maxResponseBytes };
     return this.#analyze(task.usage.reports, call, (signal, share) =>
       this.#analysisPool.run("reviewChanges", input, [], signal, share),
+    );
+  }
+
+  /** Sums up the versions of each service in a hash. */
+  versions(reports: EncodedLabelSets, call: MergeCall): Promise<Map<string, string>> {
+    return this.#analyze(reports, call, (signal, share) =>
+      this.#analysisPool.run("versions", reports, ownBuffers(reports), signal, share),
     );
   }
 

@@ -1,3 +1,4 @@
+import type { ScanIntervals } from "@hearth/analysis";
 import {
   type ListChangesRequest,
   type ListChangesResponse,
@@ -16,9 +17,9 @@ const MINUTE_MS = 60_000;
 
 /** A query about this many services waits for all of their checks. */
 const MAX_FOCUSED_SERVICES = 3;
-const FOCUSED_SCAN_INTERVAL_MS = 5 * MINUTE_MS;
-/** This is longer than the interval of `RefreshFindings`, so the background usually comes first. */
-const FLEET_SCAN_INTERVAL_MS = 45 * MINUTE_MS;
+const FOCUSED_SCANS = { scanIntervalMs: 5 * MINUTE_MS };
+/** These are longer than the waits in the background, so that it usually comes first. */
+const FLEET_SCANS = { scanIntervalMs: 65 * MINUTE_MS, versionedScanIntervalMs: 275 * MINUTE_MS };
 
 export function listChanges(
   frontend: CheckingFrontend,
@@ -43,8 +44,8 @@ export async function encodeChanges(
     fetchUsage(frontend, query, call),
     CheckSession.open(frontend, options.matchers, call),
   ]);
-  const taskOf = (scanIntervalMs: number) => ({ usage, options: { ...options, scanIntervalMs }, format });
-  const [focused, fleet] = [taskOf(FOCUSED_SCAN_INTERVAL_MS), taskOf(FLEET_SCAN_INTERVAL_MS)];
+  const taskOf = (scans: ScanIntervals) => ({ usage, options: { ...options, ...scans }, format });
+  const [focused, fleet] = [taskOf(FOCUSED_SCANS), taskOf(FLEET_SCANS)];
   const isNamed = options.serviceName !== "";
   const first = await session.review(isNamed ? focused : fleet);
   if (request.skipChecks) return first.answer;

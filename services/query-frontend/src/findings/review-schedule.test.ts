@@ -1,0 +1,63 @@
+import { describe, expect, it } from "@jest/globals";
+
+import { planReviews, type ReviewNote } from "./review-schedule.ts";
+
+const MINUTE_MS = 60_000;
+const START_MS = 1_772_445_600_000;
+
+/** Refreshes every five minutes, and returns the minutes at which the service is reviewed. */
+function reviewMinutes(
+  serviceName: string,
+  {
+    minutes,
+    maxAgeMs,
+    releaseMinute = Infinity,
+  }: { minutes: number; maxAgeMs: number; releaseMinute?: number },
+): number[] {
+  const reviewed = [];
+  let note: ReviewNote | undefined;
+  for (let minute = 0; minute <= minutes; minute += 5) {
+    const nowMs = START_MS + minute * MINUTE_MS;
+    const [versions, releaseMs] =
+      minute < releaseMinute ? ["1", 0] : ["2", START_MS + releaseMinute * MINUTE_MS];
+    if (planReviews([{ serviceName, versions, note }], { nowMs, maxAgeMs }).length === 0) continue;
+    note = { reviewedMs: nowMs, versions, releaseMs };
+    reviewed.push(minute);
+  }
+  return reviewed;
+}
+
+describe("planReviews", () => {
+  it("reviews steady services at once, and then once per period, at different times", () => {
+    const firstTurns = Array.from({ length: 100 }, (_, i) => {
+      const [first, turn = 0, ...later] = reviewMinutes(`service-${i}`, {
+        minutes: 180,
+        maxAgeMs: 60 * MINUTE_MS,
+      });
+      expect([first, ...later]).toEqual([0, turn + 60, turn + 120]);
+      return turn;
+    });
+    expect(new Set(firstTurns).size).toBe(12);
+  });
+
+  it("reviews a release in the next refresh, and whenever its comparison has grown", () => {
+    const minutes = reviewMinutes("shop", { minutes: 600, maxAgeMs: 2 ** 50, releaseMinute: 99 });
+    expect(minutes).toEqual([0, 100, 110, 115, 125, 145, 165, 225, 345]);
+  });
+
+  it("puts news before turns, and long waits before short ones", () => {
+    const service = (serviceName: string, versions: string, waitedMinutes: number) => ({
+      serviceName,
+      versions,
+      note: { reviewedMs: START_MS - waitedMinutes * MINUTE_MS, versions: "1", releaseMs: 0 },
+    });
+    const services = [
+      service("short", "1", 61),
+      service("long", "1", 90),
+      service("news", "2", 0),
+      service("fresh", "1", 0),
+    ];
+    const planned = planReviews(services, { nowMs: START_MS, maxAgeMs: 60 * MINUTE_MS });
+    expect(planned.map(({ serviceName }) => serviceName)).toEqual(["news", "long", "short"]);
+  });
+});

@@ -1,0 +1,86 @@
+/*
+ * Reviewing a service reads six hours of its totals, which is too costly to do for a whole fleet
+ * every few minutes. A refresh therefore reads only the versions of the latest profiles, and
+ * reviews the services that have news or whose turn it is. A note of each review is stored with the
+ * findings, so that all query frontends follow one schedule. Whatever invalidates a service's
+ * checks, such as a deletion, takes the note with them.
+ */
+import { crc32 } from "node:zlib";
+import { VERSION_LABELS } from "@hearth/analysis/usage";
+
+import { LABEL_SECTIONS } from "../execute/planned-blocks.ts";
+import { fetchSeries, type LabelScope } from "../fetch/label-queries.ts";
+import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
+
+export interface ReviewNote {
+  readonly reviewedMs: number;
+  /**
+   * A hash of the versions that were running. If the service had no recent profiles, this is the
+   * time of its last one, so that profiles that arrive with a long delay are news too.
+   */
+  readonly versions: string;
+  /** The time of the service's latest release, or 0. */
+  readonly releaseMs: number;
+}
+
+export interface ScheduledService {
+  readonly serviceName: string;
+  /** Like {@link ReviewNote.versions}, for the present. */
+  readonly versions: string;
+  readonly note: ReviewNote | undefined;
+}
+
+const MINUTE_MS = 60_000;
+/** By the time that a version has been silent for this long, a review takes it for stopped. */
+const RUNNING_MS = 5 * MINUTE_MS;
+/**
+ * A release is reviewed when it reaches these ages, at which its comparison is repeated. They allow
+ * for the delay of uploads, and the first verdict gets several tries.
+ */
+const RELEASE_AGES_MS = [10, 12, 15, 22, 42, 62, 122, 242].map((minutes) => minutes * MINUTE_MS);
+
+/** Returns the services to review now. Those with news come first, and then the longest overdue. */
+export function planReviews(
+  services: readonly ScheduledService[],
+  { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },
+): ScheduledService[] {
+  const hasNews = ({ versions, note }: ScheduledService): boolean =>
+    note !== undefined &&
+    (versions !== note.versions ||
+      RELEASE_AGES_MS.some(
+        (ageMs) => note.reviewedMs < note.releaseMs + ageMs && note.releaseMs + ageMs <= nowMs,
+      ));
+  const hasTurn = ({ serviceName, note }: ScheduledService): boolean => {
+    // Each service has its own phase, so that the turns are spread over the refreshes.
+    const turnAt = (timeMs: number): number => Math.floor(timeMs / maxAgeMs + crc32(serviceName) / 2 ** 32);
+    return note === undefined || turnAt(nowMs) !== turnAt(note.reviewedMs);
+  };
+  const reviewedMs = ({ note }: ScheduledService): number => note?.reviewedMs ?? 0;
+  return services
+    .filter((service) => hasNews(service) || hasTurn(service))
+    .sort((a, b) => Number(hasNews(b)) - Number(hasNews(a)) || reviewedMs(a) - reviewedMs(b));
+}
+
+/** Returns {@link ScheduledService.versions} for each service that has profiles in the scope. */
+export async function fetchRunningVersions(
+  frontend: QueryFrontend,
+  { range, matchers }: LabelScope,
+  call: QueryCall,
+): Promise<Map<string, string>> {
+  const scope = { tenants: call.tenants, range, matchers, sections: LABEL_SECTIONS };
+  const { leaves } = await frontend.executor.plan(scope, call);
+  const lastSeenMs = new Map<string, number>();
+  for (const { meta } of new Set(leaves.flatMap(({ blocks }) => blocks))) {
+    for (const { name, maxTimeMs } of meta.datasets) {
+      const serviceName = meta.stringTable[name] ?? "";
+      lastSeenMs.set(serviceName, Math.max(lastSeenMs.get(serviceName) ?? 0, Number(maxTimeMs)));
+    }
+  }
+  if (lastSeenMs.size === 0) return new Map();
+  const latest = { ...range, startMs: Math.max(range.startMs, range.endMs - RUNNING_MS) };
+  const labelNames = [SERVICE_NAME_LABEL, ...VERSION_LABELS];
+  const reports = await fetchSeries(frontend, { range: latest, matchers, labelNames }, call);
+  const running = await frontend.merger.versions(reports, call);
+  return new Map(Array.from(lastSeenMs, ([name, timeMs]) => [name, running.get(name) ?? String(timeMs)]));
+}

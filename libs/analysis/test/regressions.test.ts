@@ -371,7 +371,9 @@ describe("leaks", () => {
     for (const seed of SEEDS) {
       expect(heapFinding(() => STEADY, b, seed)).toMatchObject({
         verdict: "leak",
-        summary: expect.stringMatching(/^Memory held by `main\.remember` has kept growing since 1\.5\.0/u),
+        summary: expect.stringMatching(
+          /^Memory held by `main\.remember` has kept growing since 1\.5\.0\. .* about [1-9]/u,
+        ),
         causes: [{ functionName: "main.remember", line: 31 }],
       });
     }

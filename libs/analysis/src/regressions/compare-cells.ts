@@ -71,10 +71,11 @@ export function findingOf(measurement: Measurement, sides: ComparedCells, option
     loadChange: tests.unchanged.load / steadyLoad - 1,
     isSideBySide,
   };
+  const leak = sides.isGauge ? findLeak(attribution, sides) : undefined;
   const finding = sides.isGauge
-    ? { ...measured, ...leakVerdict(findLeak(attribution, sides), options.totalChange) }
+    ? { ...measured, ...leakVerdict(leak?.cause, options.totalChange) }
     : { ...measured, ...describe(measurement, judge(measurement, options.totalChange)) };
-  return { ...finding, summary: summarize(finding, { ...options, isGauge: sides.isGauge }) };
+  return { ...finding, summary: summarize(finding, { ...options, isGauge: sides.isGauge }, leak?.oldHeap) };
 }
 
 /** Without a leak, the change of a gauge is simply that of its level. */

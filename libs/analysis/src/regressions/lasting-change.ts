@@ -119,8 +119,8 @@ function findGrowth(
     if (timeMs === undefined || bucketsMs.at(-1)! - timeMs < MIN_LEAK_MS) break;
     const leak = findLeak(attribution, split(cells, timeMs, timeMs));
     if (!leak) continue;
-    const finding = { ...NOTHING_MEASURED, ...leakVerdict(leak, 0) };
-    const summary = summarize(finding, { ...options, totalChange: 0 });
+    const finding = { ...NOTHING_MEASURED, ...leakVerdict(leak.cause, 0) };
+    const summary = summarize(finding, { ...options, totalChange: 0 }, leak.oldHeap);
     return { timeMs, beforeEndMs: timeMs, afterStartMs: timeMs, finding: { ...finding, summary } };
   }
   return undefined;

@@ -22,12 +22,18 @@ const MIN_STEP = 0.1;
 /** With fewer time buckets, a quarter has no floor to speak of. */
 const MIN_BUCKETS = 8;
 
+export interface Leak {
+  readonly cause: FindingCause;
+  /** The old median heap of an instance. The cause's change is a fraction of it. */
+  readonly oldHeap: number;
+}
+
 /**
  * Finds a function whose live memory keeps growing in B, and did not in A. If A is empty, the
  * growth is measured against the start of B. The interval is the range of the growth among the
  * instances.
  */
-export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>): FindingCause | undefined {
+export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>): Leak | undefined {
   const { lines, functions, index } = attribution;
   const rows = mapSides(cells, rowsOf);
   const self = mapSides(cells, (side, key) => {
@@ -56,7 +62,7 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
   if (!leak) return undefined;
   const unit = grownUnitBelow(attribution, self, leak.name);
   const name = functions.names[leak.name]!;
-  return {
+  const cause = {
     ...(unit === RUNTIME
       ? { functionName: name, callee: "", file: "", line: 0 }
       : locateChange(attribution, self, unit)),
@@ -64,6 +70,7 @@ export function findLeak(attribution: Attribution, cells: Sides<readonly Cell[]>
     changeLow: Math.min(...leak.growths),
     changeHigh: Math.max(...leak.growths),
   };
+  return { cause, oldHeap };
 }
 
 /** Cells of one row hold parts of the same profiles. */

@@ -10,8 +10,14 @@ export interface Subject {
   readonly totalChange: number;
 }
 
-/** Puts a finding into words. Every client shows these sentences, so that they all agree. */
-export function summarize(finding: Omit<Finding, "summary">, subject: Subject): string {
+const BYTE_UNITS = ["B", "kB", "MB", "GB", "TB"];
+
+/**
+ * Puts a finding into words. Every client shows these sentences, so that they all agree.
+ *
+ * @param oldHeap - for a leak, what an instance held before it, in the profile's unit.
+ */
+export function summarize(finding: Omit<Finding, "summary">, subject: Subject, oldHeap = 0): string {
   const { verdict, change, causes, relatedName } = finding;
   const resource = resourceOf(subject.profileTypeId);
   const first = `\`${causes[0]?.functionName}\``;
@@ -19,7 +25,12 @@ export function summarize(finding: Omit<Finding, "summary">, subject: Subject): 
     const held =
       resource === "memory" ? `Memory held by ${first}` : `The number of ${resource} under ${first}`;
     const since = subject.version ? ` since ${subject.version}` : "";
-    return `${held} has kept growing${since}, by ${percent(change)} of the earlier total so far.`;
+    // The growth may be that of a caller of the named function, so it gets a sentence of its own.
+    const amount = resource === "memory" ? bytes : count;
+    return (
+      `${held} has kept growing${since}. So far, the leak has added about ${amount(change * oldHeap)} ` +
+      `per instance, or ${percent(change)} of the earlier ${amount(oldHeap)}.`
+    );
   }
   if (subject.isGauge) {
     const level = Math.abs(subject.totalChange) < 0.05 ? "" : ` The total ${moved(subject.totalChange)}.`;
@@ -70,6 +81,19 @@ function resourceOf(profileTypeId: string): string {
 
 function moved(change: number): string {
   return `${change > 0 ? "rose" : "fell"} by ${percent(change)}`;
+}
+
+function bytes(size: number): string {
+  const rounded = Number(size.toPrecision(2));
+  const power = Math.max(
+    0,
+    BYTE_UNITS.findLastIndex((_, i) => rounded >= 1000 ** i),
+  );
+  return `${rounded / 1000 ** power} ${BYTE_UNITS[power]}`;
+}
+
+function count(size: number): string {
+  return Math.round(size).toLocaleString("en");
 }
 
 function percent(fraction: number): string {

@@ -1,0 +1,21 @@
+import { expect, it } from "@jest/globals";
+
+import { NOTHING_MEASURED } from "./compare-cells.ts";
+import { summarize } from "./summary.ts";
+
+const HEAP = "memory:inuse_space:bytes:space:bytes";
+const GOROUTINES = "goroutine:goroutine:count:goroutine:count";
+
+it.each([
+  { profileTypeId: HEAP, oldHeap: 9_740_000, gained: "44 MB", before: "9.7 MB" },
+  { profileTypeId: HEAP, oldHeap: 999_900_000, gained: "4.5 GB", before: "1 GB" },
+  { profileTypeId: HEAP, oldHeap: 100, gained: "450 B", before: "100 B" },
+  { profileTypeId: GOROUTINES, oldHeap: 300.2, gained: "1,351", before: "300" },
+])("a leak of $gained is told in its own unit", ({ profileTypeId, oldHeap, gained, before }) => {
+  const estimate = { change: 4.5, changeLow: 4.5, changeHigh: 4.5 };
+  const causes = [{ ...estimate, functionName: "remember", callee: "", file: "", line: 0 }];
+  const finding = { ...NOTHING_MEASURED, ...estimate, verdict: "leak", causes } as const;
+  expect(summarize(finding, { profileTypeId, isGauge: true, totalChange: 0 }, oldHeap)).toContain(
+    `added about ${gained} per instance, or 450% of the earlier ${before}.`,
+  );
+});

@@ -67,6 +67,11 @@ browserTest("a period in which a release arrived leads to the comparison of rele
   await settle(page);
   expect(await verdict(page)).toMatch(/2\.14\.0 needs about \d\d% more CPU/u);
   expect(await page.locator(".findings").innerText()).not.toContain("mixes");
+
+  // This region never got the release.
+  await page.goto('compare?service=checkout&a=region="eu-west-1"&b=region="ap-south-1"');
+  await settle(page);
+  expect(await page.innerText(".caveat")).toMatch(/^A mixes two releases/u);
 });
 
 browserTest("the Compare button of a service with an event compares that event", async (ui) => {

@@ -9,11 +9,14 @@ import { accessibilityFindings, browserTest, saveScreenshot } from "./harness/in
 import { screenshotPath } from "./harness/screenshots.ts";
 import { choose } from "./page-actions.ts";
 
-async function exported(page: Page, item: string): Promise<Buffer<ArrayBuffer>> {
+async function exported(page: Page, item: string, group?: RegExp): Promise<Buffer<ArrayBuffer>> {
   await choose(page, "Export");
   const [download] = await Promise.all([
     page.waitForEvent("download"),
-    page.getByRole("menuitem", { name: item }).first().click(),
+    (group ? page.getByRole("group", { name: group }) : page)
+      .getByRole("menuitem", { name: item })
+      .first()
+      .click(),
   ]);
   return readFileSync(await download.path());
 }
@@ -48,6 +51,8 @@ browserTest("all exports of a selection have the same total, whatever the node l
 browserTest("the other views export their tables and profiles", async (ui) => {
   const page = await ui.open("");
   expect(String(await exported(page, "CSV"))).toMatch(/^service,level.*\r\npayments,\d.*\r\ncheckout,\d/u);
+  // Node.js has a profile type of its own for CPU time.
+  expect(String(await exported(page, "Collapsed stacks", /^storefront/u))).toContain("node_modules");
 
   await choose(page, /2.14.0 needs/u);
   expect(String(await exported(page, "CSV"))).toMatch(

@@ -43,7 +43,8 @@ browserTest("one click leads from the start page to the responsible line, also o
   const page = await ui.open("", { size: "phone" });
   await choose(page, "rule.go:132");
   const line = page.getByRole("group", { name: "Lines" }).getByRole("row", { name: /rule\.go:132/u });
-  expect(await line.innerText()).toContain("regexp.MustCompile");
+  expect(await line.innerText()).toMatch(/regexp\.MustCompile.*causes the regression · new in this version/u);
+  expect(await page.textContent(".list-caption")).toContain("Covers 2 versions together");
   const { y, height } = (await line.boundingBox())!;
   expect(y + height).toBeLessThan(page.viewportSize()!.height);
 });
@@ -52,7 +53,7 @@ browserTest("a release that arrives together with more load is not blamed", asyn
   const page = await ui.open("");
   const row = await page.innerText("tr:has-text('storefront')");
   expect(row).toContain("evenly across the code");
-  expect(row).not.toContain("12.4.0");
+  expect(row).toContain("12.4.0 arrived at about the same time, but nothing points to it");
   await choose(page, "storefront");
   expect(await page.innerText(".change-notice")).toContain(
     "12.4.0 arrived at about the same time, but nothing",
@@ -69,7 +70,12 @@ browserTest("every verdict is shown for its release, and regressions come first"
     "leak",
     "slower",
   ]);
-  expect(await page.innerText("tbody tr")).toMatch(/Memory held by remember.*remember\.js:42/su);
+  expect(await page.innerText("tbody tr")).toMatch(
+    /Memory held by remember.*remember\.js:42.*first line.* \d+ MB/su,
+  );
+  expect(await page.innerText("tr:has-text('unchanged')")).toMatch(
+    /2 arrived at .*No function clearly changed/u,
+  );
   expect(await accessibilityFindings(page)).toEqual([]);
 
   const expected = {

@@ -76,7 +76,7 @@ browserTest("each version has its own lines, beside its own source", async (ui) 
       theme: size === "wide" ? "light" : "dark",
     });
     expect((await costlyRows(page))[0]).toMatch(
-      /^75\.0% (?:25\.0% )?40 größe\(40\) \/\/ <b>new<\/b> calls regexp\.Compile$/u,
+      /^75\.0% (?:25\.0% )?40 größe\(40\) \/\/ <b>new<\/b> calls regexp\.Compile 50\.0%$/u,
     );
     expect(await page.innerText(".listing [aria-current] th")).toBe("40");
     expect(await page.getAttribute(".listing thead a", "href")).toBe(
@@ -99,7 +99,7 @@ browserTest("a private repository shows the table until the user signs in", asyn
     priceAt(10),
   );
   const page = await ui.open(PRICE, { server });
-  expect(await costlyRows(page)).toEqual(["75.0% 25.0% price.go:10 calls regexp.Compile"]);
+  expect(await costlyRows(page)).toEqual(["75.0% 25.0% price.go:10 calls regexp.Compile 50.0%"]);
   await saveScreenshot(page, "lines-private");
 
   // A code from a sign-in that this tab did not start is ignored.

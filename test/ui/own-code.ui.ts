@@ -51,7 +51,9 @@ browserTest("the guess of own code is shown, and each correction keeps the rest 
   const page = await ui.open("service?service=app", { server });
   expect(await legend(page)).toMatch(/Your code\s+40.0%\s+com.acme./u);
   expect(await page.locator(".function-rows").innerText()).not.toContain("Filter");
-  expect(await page.locator(".list-caption").innerText()).toContain("20.0% runs outside your code");
+  expect(await page.locator(".list-caption").innerText()).toContain(
+    "uses 40.0% itself, and 80.0% with its calls",
+  );
 
   await choose(page, /Your code 40.0%/u);
   await page.getByRole("dialog").waitFor();

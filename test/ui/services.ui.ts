@@ -48,7 +48,7 @@ browserTest("the changed service stays first while all others decline in the eve
   const page = await ui.open("", { server });
   await saveScreenshot(page, "services-evening");
   expect(await page.innerText(".page-head")).toMatch(/Most services use \d+% less/u);
-  expect(await page.locator("tr:has(.column-event a) .column-name a").allInnerTexts()).toEqual([
+  expect(await page.locator("tr:has(.event) .column-name a").allInnerTexts()).toEqual([
     "checkout",
     "storefront",
     "search",
@@ -59,8 +59,7 @@ browserTest("the changed service stays first while all others decline in the eve
 
 browserTest("the longest range works, and says that there is no earlier data", async (ui) => {
   const page = await ui.open("?from=now-24h");
-  expect(await page.innerText(".page-head")).toContain("No earlier data to compare with");
-  expect(await page.innerText("tr:has-text('checkout')")).toContain("2.14.0 needs");
+  expect(await page.innerText("tr:has-text('checkout')")).toMatch(/no earlier data.*2\.14\.0 needs/su);
 });
 
 browserTest("searching opens a service with Enter, or points to the Server view", async (ui) => {

@@ -1,7 +1,7 @@
 import type { ChangeEvent, ChangeReport, Comparison, Finding, ServiceChanges } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
-import { describeEvent, sidesOfEvent, sidesOfRelease } from "../src/changes/events.ts";
+import { describeEvent, sidesOfEvent, sidesOfRelease, untoldRelease } from "../src/changes/events.ts";
 import { locationOf, shortVersion, statementOf, verdictLabel } from "../src/changes/verdicts.ts";
 import { changedCalls } from "../src/compare/changed-calls.ts";
 import { CPU_TYPE_ID, isEquivalentType, profileType } from "../src/format/profile-types.ts";
@@ -85,6 +85,19 @@ describe("events", () => {
       ato: at(12),
     });
   });
+});
+
+it.each<[string, boolean, Partial<ServiceChanges>, ChangeEvent?]>([
+  ["without an event", true, {}],
+  ["after an event", true, { events: [{ ...STEP, timeMs: at(11) }] }],
+  ["before an event", false, { events: [{ ...STEP, timeMs: at(13) }] }],
+  ["before the range", false, { releases: [{ ...RELEASE, timeMs: at(9) }] }],
+  ["that is blamed", false, { events: [RELEASED] }],
+  ["that came with more load", false, { events: [{ ...STEP, coincidingRelease: RELEASE }] }],
+  ["that leaks", false, { events: [] }, RELEASED],
+])("a release %s gets a note of its own: %s", (...[, want, changes, leak]) => {
+  const range = { fromMs: at(10), toMs: at(14) };
+  expect(untoldRelease({ releases: [RELEASE], ...changes }, leak, range)).toBe(want ? RELEASE : undefined);
 });
 
 describe("findings", () => {
@@ -201,7 +214,7 @@ describe("the list of services", () => {
   });
 
   it("compares only services that have earlier data", () => {
-    expect(summarizeChange(overviewOf({ a: {} }), CPU, "3 h")).toBe("No earlier data to compare with");
+    expect(summarizeChange(overviewOf({ a: {} }), CPU, "3 h")).toBe("");
     expect(summarizeChange(overviewOf({ a: {}, b: { previousLevel: 3e9 } }), CPU, "3 h")).toBe(
       "2.00 cores less than in the previous 3 h, not counting 1 service without earlier data",
     );

@@ -4,10 +4,12 @@ import fc from "fast-check";
 import { formatAddress, parseAddress, type Address, type Params } from "../src/address/address.ts";
 import { translatePyroscopeLink } from "../src/address/pyroscope-links.ts";
 import { translateSpanLink } from "../src/address/span-links.ts";
+import { hasOnlyFirstLine } from "../src/changes/verdicts.ts";
 import { formatMoney } from "../src/functions/amounts.ts";
 import { combineRankings } from "../src/functions/combine-rankings.ts";
 import { levelsOn, meanWithin, topSeries } from "../src/history/history.ts";
-import { groupByFile, hasOnlyFirstLine, listRows } from "../src/lines/listing.ts";
+import { causesIn, listCallees, type JudgedEvent } from "../src/lines/callees.ts";
+import { groupByFile, listRows } from "../src/lines/listing.ts";
 import { distinguishingLabel, spanParts } from "../src/samples/listed-profiles.ts";
 import { parseSpanId, withPastedId } from "../src/selection/sample-ids.ts";
 import { describeSelection, selectionFields } from "../src/selection/selection.ts";
@@ -220,6 +222,43 @@ describe("the listing of lines", () => {
     ["node:internal/timers:listOnTimeout", true],
   ])("of %s has only its first line: %s", (name, want) => {
     expect(hasOnlyFirstLine(name)).toBe(want);
+  });
+});
+
+describe("the calls of a line", () => {
+  const cause = { functionName: "validate", callee: "compile", line: 9 };
+  const eventOf = (verdict: string, version?: string): JudgedEvent =>
+    ({ finding: { verdict, causes: [cause] }, release: version && { version } }) as unknown as JudgedEvent;
+  const version = { version: "2", profileTotal: 10_000 };
+  const callees = Object.entries({ parse: 1700, compile: 1500, rare: 20, stray: 2 }).map(([name, total]) => ({
+    name,
+    total,
+  }));
+
+  it.each([
+    { name: "its own release", event: eventOf("slower", "2"), line: 9, want: ["compile", true] },
+    { name: "a change without a release", event: eventOf("slower"), line: 9, want: ["compile", true] },
+    { name: "another release", event: eventOf("slower", "1"), line: 9, want: ["parse", false] },
+    { name: "a gain", event: eventOf("faster", "2"), line: 9, want: ["parse", false] },
+    { name: "another line", event: eventOf("slower", "2"), line: 10, want: ["parse", false] },
+  ])("start with $want.0 if the finding is about $name", ({ event, line, want }) => {
+    const causes = causesIn([event], "validate", version);
+    const [first] = listCallees({ line, total: 3300, callees }, { version, previous: undefined, causes });
+    expect([first?.name, first?.isCause]).toEqual(want);
+  });
+
+  it("are new only if they are large, and the previous version had them on no line", () => {
+    const previous = { lines: [{ line: 4, callees: [{ name: "parse" }] }] };
+    const listed = listCallees({ line: 9, total: 3300, callees }, { version, previous, causes: [] });
+    expect(listed.filter(({ isNew }) => isNew).map(({ name }) => name)).toEqual(["compile"]);
+  });
+
+  it.each([
+    { total: 210, want: 0 },
+    { total: 3, want: 1 },
+  ])("have $want tiny call if the line has $total samples", ({ total, want }) => {
+    const cost = { total, callees: callees.slice(-1) };
+    expect(listCallees(cost, { version, previous: undefined, causes: [] })).toHaveLength(want);
   });
 });
 

@@ -5,8 +5,15 @@ import { linePath } from "../src/chart/paths.ts";
 import { dropIncompleteSteps, limitSeries, limitVersions, spreadSparse, stack } from "../src/chart/series.ts";
 import { describeFactor, scalingOf } from "../src/compare/scaling.ts";
 import { blend } from "../src/flame/colors.ts";
-import { compareNames, languageOf } from "../src/format/names.ts";
-import { formatBytes, formatChange, formatCount, formatNumber, plural } from "../src/format/numbers.ts";
+import { compareNames, languageOf, summarizePrefixes } from "../src/format/names.ts";
+import {
+  formatBytes,
+  formatChange,
+  formatCount,
+  formatNumber,
+  formatSigned,
+  plural,
+} from "../src/format/numbers.ts";
 import { CPU_TYPE_ID, fallbackType, profileType } from "../src/format/profile-types.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
@@ -112,7 +119,20 @@ describe("the amounts in a comparison", () => {
 
   it("have no sign if they round to zero", () => {
     expect([formatChange(-0.0001), formatChange(-0.001)]).toEqual(["0.0%", "−0.1%"]);
+    expect([1e-5, -1e-5, 1e-3].map((value) => formatSigned(value, formatNumber))).toEqual([
+      "0",
+      "0",
+      "+0.0010",
+    ]);
   });
+});
+
+it.each([
+  [["github.com/acme/orders/internal/", "main."], "acme/orders/internal/, main."],
+  [["com.acme.", "./lib/", "/app/"], "com.acme., ./lib/ and 1 more"],
+  [["acme.dev/"], "acme.dev/"],
+])("shortens the prefixes %j to %j", (prefixes, want) => {
+  expect(summarizePrefixes(prefixes)).toBe(want);
 });
 
 it("sorts names without regard to case, and numbers by value", () => {

@@ -1,4 +1,4 @@
-import type { ChangeEvent, Release } from "@hearth/analysis";
+import type { ChangeEvent, Release, ServiceChanges } from "@hearth/analysis";
 
 import type { Params } from "../address/address.ts";
 import { formatChange } from "../format/numbers.ts";
@@ -7,7 +7,7 @@ import { formatRange, formatTime } from "../format/times.ts";
 import { equals, formatFilters } from "../selection/filters.ts";
 import { splitSelector } from "../selection/selection.ts";
 import type { TimeRange } from "../time/time-range.ts";
-import { statementOf, toneOf, type Statement } from "./verdicts.ts";
+import { shortVersion, statementOf, toneOf, type Statement } from "./verdicts.ts";
 
 export interface EventText extends Statement {
   /** For example "Since 14:30". */
@@ -35,6 +35,29 @@ export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: numb
     return { ...statementOf(finding), time };
   const headline = `${formatChange(totalChange)} ${typeNoun(type)} ${type.isGauge ? "per instance" : "in total"}`;
   return { headline, detail: finding?.summary ?? "", time };
+}
+
+/** Says what is known about a release that came with an event, but is not blamed for it. */
+export function describeCoincidence({ finding, coincidingRelease }: ChangeEvent): string {
+  if (!coincidingRelease || toneOf(finding) !== "quiet") return "";
+  const isOpen = !finding || finding.verdict === "too_early" || finding.verdict === "unclear";
+  const verdict = isOpen ? "it is not known whether it is responsible" : "nothing points to it as the cause";
+  return `${shortVersion(coincidingRelease.version)} arrived at about the same time, but ${verdict}.`;
+}
+
+/** Returns the newest release in a range, unless an event on screen is newer or mentions it. */
+export function untoldRelease(
+  { events: [event] = [], releases }: Partial<ServiceChanges>,
+  leak: ChangeEvent | undefined,
+  range: TimeRange,
+): Release | undefined {
+  const release = releases?.at(-1);
+  const told = [event?.release ?? event?.coincidingRelease, leak?.release];
+  const isUntold =
+    release &&
+    release.timeMs >= Math.max(range.fromMs, event?.timeMs ?? 0) &&
+    !told.some((each) => each?.version === release.version);
+  return isUntold ? release : undefined;
 }
 
 /** Returns the Compare view's parameters for the two sides of an event. */

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
 import { typeParam } from "../format/profile-types.ts";
-import { locationOf, shortVersion } from "./verdicts.ts";
+import { hasOnlyFirstLine, locationOf, shortVersion } from "./verdicts.ts";
 
 /** Shows text in which backticks enclose the names of functions. */
 export function Sentence({ text }: { readonly text: string }): VNode {
@@ -33,20 +33,25 @@ interface LineLinkProps {
   readonly service: string;
   readonly typeId: string;
   readonly cause: FindingCause;
+  /** The version that the line number refers to, if a release is responsible. */
+  readonly version: string | undefined;
 }
 
 /** Links to the responsible line, or to the function if the profiles have no lines. */
-export function LineLink({ service, typeId, cause }: LineLinkProps): VNode {
+export function LineLink({ service, typeId, cause, version }: LineLinkProps): VNode {
   const { functionName, file, line } = cause;
   const link = linkTo("service", {
     service,
     type: typeParam(typeId),
     fn: functionName,
-    ...(line > 0 && { tab: "lines", line }),
+    ...(line > 0 && { tab: "lines", line, version }),
   });
   return (
-    <a class="link" href={link} title={file}>
-      {locationOf(cause) || "Show the function"}
-    </a>
+    <>
+      <a class="link" href={link} title={file}>
+        {locationOf(cause) || "Show the function"}
+      </a>
+      {line > 0 && hasOnlyFirstLine(functionName) && " (usually the function’s first line)"}
+    </>
   );
 }

@@ -52,6 +52,11 @@ export function locationOf({ file, line }: Pick<FindingCause, "file" | "line">):
   return name ? `${name}:${line}` : `line ${line}`;
 }
 
+/** Returns whether a name is from the Node.js SDK, which reports only a function's first line. */
+export function hasOnlyFirstLine(functionName: string): boolean {
+  return /^node:|\.[cm]?[jt]sx?:/u.test(functionName);
+}
+
 /** Abbreviates the Git commit hashes in a version or a sentence. */
 export function shortVersion(text: string): string {
   return text.replaceAll(/\b([\da-f]{7})[\da-f]{33}\b/gu, "$1");

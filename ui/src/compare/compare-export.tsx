@@ -22,7 +22,7 @@ export function CompareExport({
       graphTitle={`A: ${describeSelection(a.selection)}\nB: ${describeSelection(b.selection)}`}
       loadTable={async () => comparisonTable(await load(ALL_ROWS), unit)}
     >
-      <div class="side-exports">
+      <div class="export-columns">
         {[a, b].map(({ key, name, selection }) => (
           <div key={key} role="group" aria-label={`Side ${name}`}>
             <b aria-hidden="true">Side {name}</b>

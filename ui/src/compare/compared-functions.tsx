@@ -52,7 +52,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
               <span class={isNoise ? "call-name noise" : "call-name"}>
                 <FunctionName {...row} />
                 {isSameWork && (
-                  <small class="quiet cut">
+                  <small class="interval quiet">
                     likely {formatBound(row.sameWorkChangeLow)} to {formatBound(row.sameWorkChangeHigh)}{" "}
                   </small>
                 )}

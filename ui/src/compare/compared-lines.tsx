@@ -1,3 +1,4 @@
+import type { Finding } from "@hearth/analysis";
 import type { VNode } from "preact";
 
 import { useAddress } from "../address/router.ts";
@@ -5,8 +6,13 @@ import { Lines } from "../lines/on-demand-lines.ts";
 import { formatFilters } from "../selection/filters.ts";
 import type { Sides } from "./use-sides.ts";
 
+interface ComparedLinesProps {
+  readonly sides: Sides;
+  readonly finding: Finding | undefined;
+}
+
 /** Shows the selected function's lines for each side. The `line` parameter refers to B. */
-export function ComparedLines({ sides: { a, b } }: { readonly sides: Sides }): VNode {
+export function ComparedLines({ sides: { a, b }, finding }: ComparedLinesProps): VNode {
   const { get } = useAddress();
   const functionName = get("fn");
   return (
@@ -21,6 +27,7 @@ export function ComparedLines({ sides: { a, b } }: { readonly sides: Sides }): V
             functionName={functionName}
             line={key === "b" ? Number(get("line")) : undefined}
             version={get("version")}
+            events={key === "b" && finding ? [{ finding }] : undefined}
             isSecondary={key === "a"}
           />
         </section>

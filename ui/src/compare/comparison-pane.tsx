@@ -112,7 +112,7 @@ function Result({
         <GraphPane
           analysis={analysis}
           scale={scaling.scale}
-          lines={<ComparedLines sides={sides} />}
+          lines={<ComparedLines sides={sides} finding={result.finding} />}
           rootLabel={scaling.rootLabel}
           format={(value) => type.formatLevel((value / result.a.total) * result.a.level)}
         />

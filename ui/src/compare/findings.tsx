@@ -47,9 +47,9 @@ export function Findings({ result, finding, sides, type, children }: FindingsPro
         <summary>How is this measured?</summary>
         <p>
           A used {type.formatLevel(result.a.level)} and B {type.formatLevel(result.b.level)},{" "}
-          {type.isGauge ? "per instance" : "summed over their instances"}. More load makes all functions cost
-          more, while slower code affects only a few. Hearth estimates the load from the unchanged functions (
-          {formatChange(result.loadChange)} in B), and factors it out.
+          {type.isGauge
+            ? "per instance and on average. A leak is a function whose lowest value keeps rising in B, but did not in A. Its growth is measured from the first quarter of an instance’s life to the last."
+            : `summed over their instances. More load makes all functions cost more, while slower code affects only a few. Hearth estimates the load from the unchanged functions (${formatChange(result.loadChange)} in B), and factors it out.`}
         </p>
       </details>
     </section>

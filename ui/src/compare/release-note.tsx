@@ -1,13 +1,17 @@
+import type { Release } from "@hearth/analysis";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";
+import { analysis } from "../api/analysis.ts";
+import { useQuery } from "../api/use-query.ts";
 import { sidesOfRelease } from "../changes/events.ts";
 import type { Changes } from "../changes/use-changes.ts";
 import { shortVersion, verdictLabel } from "../changes/verdicts.ts";
 import { formatTime } from "../format/times.ts";
 import { addFilter, equals, formatFilters, hasFilter } from "../selection/filters.ts";
+import { analysisFields } from "../selection/selection.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
-import type { Sides } from "./use-sides.ts";
+import type { Side, Sides } from "./use-sides.ts";
 
 interface NoteProps {
   readonly sides: Sides;
@@ -50,27 +54,47 @@ function CheckedRelease({ sides: { a, b }, changes }: NoteProps): VNode | null {
 function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
   const nowMs = useNow();
   const range = useTimeRange();
-  for (const { name, filters, selection } of [b, a]) {
+  const suspects = [b, a].flatMap((side) => {
+    const { filters, selection } = side;
     const release = changes.releases?.findLast(
       ({ label, timeMs }) =>
         timeMs > selection.fromMs && timeMs < selection.toMs && !filters.some((each) => each.name === label),
     );
-    if (!release) continue;
-    const { label, previousVersion, version, timeMs } = release;
-    const [older, newer] = [previousVersion, version].map((value) =>
-      formatFilters(addFilter(filters, equals(label, value))),
-    );
-    const sides = { ...sidesOfRelease(release, range), ...(filters.length > 0 && { a: older, b: newer }) };
-    return (
-      <p class="caveat">
-        {name} mixes two releases, because {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}. For
-        the full effect,{" "}
-        <a class="link" href={linkWith(sides)}>
-          compare {shortVersion(previousVersion)} with {shortVersion(version)}
-        </a>
-        .
-      </p>
-    );
-  }
-  return null;
+    return release ? { side, release } : [];
+  });
+  const { data: mixed, isLoading } = useQuery(["mixed sides", suspects], async (signal) => {
+    const answers = await Promise.all(suspects.map(({ side, release }) => runsBoth(side, release, signal)));
+    return suspects.filter((_, index) => answers[index]);
+  });
+  if (isLoading) return <div aria-busy="true" />;
+  if (!mixed?.[0]) return null;
+  const { side, release } = mixed[0];
+  const { label, previousVersion, version, timeMs } = release;
+  const [older, newer] = [previousVersion, version].map((value) =>
+    formatFilters(addFilter(side.filters, equals(label, value))),
+  );
+  const sides = { ...sidesOfRelease(release, range), ...(side.filters.length > 0 && { a: older, b: newer }) };
+  return (
+    <p class="caveat">
+      {side.name} mixes two releases, because {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}.
+      For the full effect,{" "}
+      <a class="link" href={linkWith(sides)}>
+        compare {shortVersion(previousVersion)} with {shortVersion(version)}
+      </a>
+      .
+    </p>
+  );
+}
+
+/** Tells whether a side has a release and its predecessor. A single pod usually has only one. */
+async function runsBoth(
+  { filters, selection }: Side,
+  release: Release,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (filters.length === 0) return true;
+  const { filter: _, ...request } = analysisFields(selection);
+  const { labels } = await analysis("getLabelTotals", request, signal);
+  const values = labels.find(({ name }) => name === release.label)?.values.map(({ value }) => value) ?? [];
+  return values.includes(release.previousVersion) && values.includes(release.version);
 }

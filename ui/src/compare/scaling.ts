@@ -35,12 +35,14 @@ export function scalingOf(
   const unit = type.isGauge ? "Per instance." : type.levelUnit ? `In ${type.levelUnit}.` : "Per second.";
   const levels = `All  A ${type.formatLevel(a.level)}, B ${type.formatLevel(levelOf(b.total * scale))}`;
   const isSameWork = normalization === "work";
+  // A heap does not follow the load, so the server never scales a gauge to the same work.
+  const isRescaled = isSameWork && !type.isGauge;
   return {
     scale,
     isSameWork,
     format: (value) => type.formatShortLevel(levelOf(value)),
-    caption: isSameWork ? `${unit} B is scaled to the same work as A.` : unit,
-    rootLabel: isSameWork ? `${levels} for the same work` : levels,
+    caption: isRescaled ? `${unit} B is scaled to the same work as A.` : unit,
+    rootLabel: isRescaled ? `${levels} for the same work` : levels,
   };
 }
 

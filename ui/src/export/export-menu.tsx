@@ -1,20 +1,13 @@
 import type { StackFormat } from "@hearth/render/stacks";
 import type { ComponentChildren, VNode } from "preact";
 
-import { chosenTenant, serverUrl } from "../api/http.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
-import { orReload } from "../controls/on-demand.tsx";
-import { copyText } from "../controls/toast.tsx";
-import { CPU_TYPE_ID } from "../format/profile-types.ts";
-import { filtersOf, findId, idNoun, PROFILE_ID, SPAN_LABELS, withoutIds } from "../selection/sample-ids.ts";
-import type { Selection } from "../selection/selection.ts";
-import { curlCommand, profilecliCommand } from "./commands.ts";
+import { onDemand, orReload } from "../controls/on-demand.tsx";
 import { toCsv, type Table } from "./csv.ts";
-import type { SelectionFormat } from "./fetch-profile.ts";
 import { saveFile } from "./save-file.ts";
 
-interface Named {
+export interface Named {
   /** The name of the exported files, without an extension. */
   readonly name: string;
 }
@@ -26,6 +19,10 @@ export interface ExportMenuProps extends Named {
   /** The items that export the profile itself. */
   readonly children: ComponentChildren;
 }
+
+export const SelectionExports = onDemand(
+  async () => (await import("./selection-exports.tsx")).SelectionExports,
+);
 
 export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenuProps): VNode {
   const draw = async (format: "png" | "svg", title: string): Promise<Blob> =>
@@ -67,31 +64,6 @@ export function StackExports({
   );
 }
 
-export function SelectionExports({ name, selection }: Named & { readonly selection: Selection }): VNode {
-  const write = async (format: SelectionFormat): Promise<Blob> =>
-    (await orReload(import("./fetch-profile.ts"))).fetchProfile(selection, format);
-  const target = { url: serverUrl(), tenant: chosenTenant.value };
-  const filters = filtersOf(selection);
-  const span = findId(filters, SPAN_LABELS);
-  const ignored = [selection.filter && "functions", span && `the ${idNoun(span)}`].filter(Boolean);
-  return (
-    <>
-      {ignored.length > 0 && (
-        <p class="menu-note quiet">These ignore the filters on {ignored.join(" and ")}:</p>
-      )}
-      <StackExports name={name} write={write} />
-      {download("Call graph as DOT", `${name}.dot`, () => write("dot"))}
-      {selection.typeId === CPU_TYPE_ID && download("Go PGO", "default.pgo", () => write("pgo"))}
-      <MenuItem onSelect={() => copyText(curlCommand(selection, target))}>Copy as curl</MenuItem>
-      {!findId(filters, [PROFILE_ID]) && (
-        <MenuItem onSelect={() => copyText(profilecliCommand(withoutIds(selection), target))}>
-          Copy as profilecli
-        </MenuItem>
-      )}
-    </>
-  );
-}
-
-function download(label: string, fileName: string, create: () => Promise<Blob>): VNode {
+export function download(label: string, fileName: string, create: () => Promise<Blob>): VNode {
   return <MenuItem onSelect={() => void saveFile(fileName, create)}>{label}</MenuItem>;
 }

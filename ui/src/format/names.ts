@@ -31,6 +31,12 @@ export function languageOf(valueOf: (label: string) => string | undefined): stri
   return LANGUAGES.find(([pattern]) => values.some((value) => pattern.test(value)))?.[1] ?? "";
 }
 
+/** Names the first two prefixes of packages or paths, without a host such as "github.com/". */
+export function summarizePrefixes(prefixes: readonly string[]): string {
+  const names = prefixes.slice(0, 2).map((prefix) => prefix.replace(/^[\w-]+(?:\.[\w-]+)+\/(?=.)/u, ""));
+  return names.join(", ") + (prefixes.length > 2 ? ` and ${prefixes.length - 2} more` : "");
+}
+
 function sortKey(name: string): string {
   return name.toLowerCase().replaceAll(/\d+/gu, (digits) => digits.padStart(20, "0"));
 }

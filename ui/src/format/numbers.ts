@@ -53,7 +53,8 @@ export function formatEstimate(change: number): string {
 
 export function formatSigned(value: number, format: Format): string {
   const size = format(Math.abs(value));
-  // A value that rounds to zero has no sign.
+  // A value that rounds to zero has no sign, and "+<0.0001" would be hard to read.
+  if (size.startsWith("<")) return format(0);
   return /[1-9]/u.test(size) ? (value > 0 ? "+" : MINUS) + size : size;
 }
 

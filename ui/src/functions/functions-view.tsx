@@ -107,17 +107,20 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
     );
   return (
     <>
-      {priceFlag && (
-        <p class="price-hint quiet">
-          To see what each function costs per month, set <code>{priceFlag}</code> on the server.
-        </p>
-      )}
+      <p class="amounts-note quiet">
+        Amounts are summed over all instances, and averaged over the whole time range, including times without
+        profiles.{" "}
+        {priceFlag && (
+          <>
+            To see what each function costs per month, set <code>{priceFlag}</code> on the server.
+          </>
+        )}
+      </p>
       <FunctionTable top={{ ...top, functions }} />
       <p class="services-note">
         {functionCount > all.length && "Search to see smaller functions. "}
         {functions.length < all.length &&
-          "What runs outside your code, such as garbage collection, is listed under Self and Total. "}
-        Amounts are means over the whole time range, summed over all instances.
+          "What runs outside your code, such as garbage collection, is listed under Self and Total."}
       </p>
     </>
   );

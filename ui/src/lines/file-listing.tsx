@@ -1,23 +1,22 @@
 import { parseFunctionName } from "@hearth/analysis";
-import type { VersionLines } from "@hearth/proto/hearth/v1";
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 
 import { linkWith } from "../address/router.ts";
-import type { Json } from "../api/json.ts";
 import { useQuery } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
+import { hasOnlyFirstLine } from "../changes/verdicts.ts";
 import { maxOf } from "../chart/paths.ts";
 import { formatShare, plural, type Format } from "../format/numbers.ts";
+import { listCallees, type CallContext } from "./callees.ts";
 import { fetchSource } from "./fetch-source.ts";
-import { hasOnlyFirstLine, listRows, type FileLines, type LineCost } from "./listing.ts";
+import { listRows, type FileLines, type LineCost } from "./listing.ts";
 import { SourceProblem } from "./source-problem.tsx";
 
 const MAX_CALLEES = 4;
 
-export interface FileListingProps extends FileLines {
+export interface FileListingProps extends FileLines, CallContext {
   readonly functionName: string;
-  readonly version: Json<VersionLines>;
   /** Formats a sum of samples. Undefined for a gauge, whose sums mean nothing by themselves. */
   readonly format: Format | undefined;
   readonly wantsSource: boolean;
@@ -102,7 +101,7 @@ export function FileListing(props: FileListingProps): VNode {
               </th>
               <td>
                 {text !== undefined && <code>{text}</code>}
-                {cost && <Callees cost={cost} whole={profileTotal} />}
+                {cost && <Callees cost={cost} context={props} />}
               </td>
             </tr>
           ))}
@@ -120,22 +119,26 @@ export function FileListing(props: FileListingProps): VNode {
 }
 
 function Callees({
-  cost: { callees = [] },
-  whole,
+  cost,
+  context,
 }: {
   readonly cost: LineCost;
-  readonly whole: number;
+  readonly context: CallContext;
 }): VNode | null {
+  const callees = listCallees(cost, context);
   if (callees.length === 0) return null;
+  const shareOf = (value = 0): string => formatShare(value / (context.version.profileTotal ?? 0));
   return (
     <ul class="line-callees">
-      {callees.slice(0, MAX_CALLEES).map(({ name = "", total = 0 }) => (
-        <li key={name}>
+      {callees.slice(0, MAX_CALLEES).map(({ name, total, isCause, isNew }) => (
+        <li key={name} class={isCause ? "is-cause" : undefined}>
           calls{" "}
           <a class="link" title={name} href={linkWith({ fn: name, line: "" })}>
             {parseFunctionName(name).short}
           </a>{" "}
-          {callees.length > 1 && formatShare(total / whole)}
+          {(callees.length > 1 || shareOf(total) !== shareOf(cost.total)) && shareOf(total)}
+          {isCause && <span class="more"> · causes the regression</span>}
+          {isNew && " · new in this version"}
         </li>
       ))}
       {callees.length > MAX_CALLEES && <li>and {plural(callees.length - MAX_CALLEES, "smaller call")}</li>}

@@ -1,11 +1,9 @@
-import type { VersionLines } from "@hearth/proto/hearth/v1";
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";
 import { analysisService } from "../api/analysis.ts";
-import type { Json } from "../api/json.ts";
 import { useQuery } from "../api/use-query.ts";
-import { shortVersion } from "../changes/verdicts.ts";
+import { hasOnlyFirstLine, shortVersion } from "../changes/verdicts.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState, Pane } from "../controls/pane.tsx";
@@ -13,16 +11,15 @@ import { NO_VALUE } from "../format/names.ts";
 import { formatShare } from "../format/numbers.ts";
 import { profileType, typeNoun } from "../format/profile-types.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";
+import { causesIn, type JudgedEvent, type Version } from "./callees.ts";
 import { FileListing } from "./file-listing.tsx";
-import { groupByFile, hasOnlyFirstLine } from "./listing.ts";
+import { groupByFile } from "./listing.ts";
 import "./lines.css";
 
 /** More versions than this are offered in a menu. */
 const MAX_VERSION_BUTTONS = 3;
 /** A name such as `init` can be in hundreds of files, and each one costs a request to GitHub. */
 const MAX_FILES_WITH_SOURCE = 3;
-
-type Version = Json<VersionLines>;
 
 export interface LinesProps {
   readonly selection: Selection;
@@ -31,12 +28,21 @@ export interface LinesProps {
   readonly line?: number | undefined;
   /** The version to show. The default is the newest one that has the function. */
   readonly version?: string | undefined;
+  /** The calls that these events blame are marked. */
+  readonly events?: readonly JudgedEvent[] | undefined;
   /** Leaves the scrolling to another listing on the same page. */
   readonly isSecondary?: boolean;
 }
 
 /** Shows what each line of a function costs, beside the source if a repository is known. */
-export function Lines({ selection, functionName, line, version, isSecondary }: LinesProps): VNode {
+export function Lines({
+  selection,
+  functionName,
+  line,
+  version,
+  events = [],
+  isSecondary,
+}: LinesProps): VNode {
   const request = { ...analysisFields(selection), functionName };
   const query = useQuery(["line costs", request], async (signal) => {
     const { versions = [], versionCount = 0 } = await analysisService("getLineCosts", request, signal);
@@ -56,8 +62,8 @@ export function Lines({ selection, functionName, line, version, isSecondary }: L
               <p class="quiet">
                 {versions.length === 1 && `${shareOf(shown)} in this function. `}
                 Percentages are shares of all {typeNoun(type)}
-                {shown.version && ` in version ${shortVersion(shown.version)}`}
-                {selection.filter && " that passes the filters"}.
+                {shown.version && ` in version ${shortVersion(shown.version)} alone`}
+                {selection.filter && ", after the filters"}.
               </p>
             </div>
             <div class="lines-body" tabIndex={0} role="group" aria-label="Lines">
@@ -67,6 +73,8 @@ export function Lines({ selection, functionName, line, version, isSecondary }: L
                   {...file}
                   functionName={name}
                   version={shown}
+                  previous={versions[versions.indexOf(shown) + 1]}
+                  causes={causesIn(events, name, shown)}
                   format={type.isGauge ? undefined : type.formatTotal}
                   wantsSource={index < MAX_FILES_WITH_SOURCE}
                   isFirst={index === 0 && !isSecondary}

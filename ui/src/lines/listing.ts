@@ -34,11 +34,6 @@ export function groupByFile(costs: readonly LineCost[]): FileLines[] {
     .sort((a, b) => sumOf(b.costs) - sumOf(a.costs));
 }
 
-/** Returns whether a name is from the Node.js SDK, which reports only a function's first line. */
-export function hasOnlyFirstLine(functionName: string): boolean {
-  return /^node:|\.[cm]?[jt]sx?:/u.test(functionName);
-}
-
 /**
  * Returns the lines that have a cost. If the source is given, adds their text and the lines around
  * them. A cost whose line is not in the source is still listed.

@@ -22,11 +22,14 @@ export interface FunctionListProps {
   /** The result whose rows are listed. During a search, it holds only the matches. */
   readonly listed: ProfileAnalysis;
   readonly format: Format;
+  /** How many versions of the service the profile adds up. */
+  readonly versionCount?: number | undefined;
 }
 
 export function FunctionList(props: FunctionListProps): VNode {
   const { get } = useAddress();
-  const { calls, total } = props.analysis.result;
+  const { versionCount = 1 } = props;
+  const { calls, total, selfByOwner } = props.analysis.result;
   const ownTotal = calls.reduce((sum, call) => sum + (call.caller ? call.value : 0), 0);
   const opensOnCalls = ownTotal >= MIN_OWN_SHARE * total && props.listed.calls.some((call) => call.caller);
   const list = get("list", opensOnCalls ? "calls" : "all");
@@ -49,8 +52,9 @@ export function FunctionList(props: FunctionListProps): VNode {
       </div>
       <p class="list-caption quiet">
         {list === "calls"
-          ? `Total includes the call under the name.${ownTotal < total * 0.999 ? ` ${formatShare(1 - ownTotal / total)} runs outside your code.` : ""}`
+          ? `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${formatShare(ownTotal / total)} with its calls. Total includes the call under the name.`
           : "Self is the function alone. Total includes its calls."}
+        {versionCount > 1 && <b> Covers {versionCount} versions together.</b>}
       </p>
       {list === "calls" ? <Calls {...props} /> : <Functions {...props} sort={sort} />}
     </section>

@@ -23,7 +23,6 @@ import {
 } from "../flame/frame-tree.ts";
 import { withFrameworkPaths } from "../flame/framework-frames.ts";
 import { type Format, formatShare, plural } from "../format/numbers.ts";
-import { Lines } from "../lines/on-demand-lines.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FoldToggle, useIsFolded } from "./fold-toggle.tsx";
 import { loadFocus } from "./load-focus.ts";
@@ -46,8 +45,8 @@ export interface GraphPaneProps {
   readonly format: Format;
   /** In a comparison, the factor by which side B's values are multiplied. */
   readonly scale?: number;
-  /** In a comparison, the selected function's lines on both sides. */
-  readonly lines?: VNode;
+  /** The selected function's lines. A local file has none. */
+  readonly lines?: VNode | undefined;
 }
 
 /** Shows the flame graph, or the details of the function that the URL names. */
@@ -114,8 +113,7 @@ type FunctionProps = GraphPaneProps & { readonly functionName: string };
 function FunctionDetails(props: FunctionProps): VNode {
   const { functionName, analysis } = props;
   const { selection } = analysis.source;
-  const { get } = useAddress();
-  const tab = selection && get("tab") === "lines" ? "lines" : "";
+  const tab = useAddress().get("tab") === "lines" ? "lines" : "";
   return (
     <>
       <div class="callers-head">
@@ -146,18 +144,7 @@ function FunctionDetails(props: FunctionProps): VNode {
           </div>
         )}
       </div>
-      {selection && tab === "lines" ? (
-        (props.lines ?? (
-          <Lines
-            selection={selection}
-            functionName={functionName}
-            line={Number(get("line"))}
-            version={get("version")}
-          />
-        ))
-      ) : (
-        <CallersAndCallees {...props} />
-      )}
+      {(tab === "lines" && props.lines) || <CallersAndCallees {...props} />}
     </>
   );
 }

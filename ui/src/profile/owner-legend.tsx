@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { onDemand } from "../controls/on-demand.tsx";
 import { ROOT, truncatedWeight } from "../flame/frame-tree.ts";
 import { OWNER_NAMES, OwnerSwatch } from "../flame/owner-swatch.tsx";
+import { summarizePrefixes } from "../format/names.ts";
 import { formatShare } from "../format/numbers.ts";
 import type { Analysis } from "./use-analysis.ts";
 
@@ -16,7 +17,7 @@ export function OwnerLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode 
   const owners = (Object.keys(OWNER_NAMES) as Owner[]).filter(
     (owner) => owner === "own" || result.selfByOwner[owner] > 0,
   );
-  const guess = result.ownCode.inferredPrefixes.join(", ");
+  const guess = summarizePrefixes(result.ownCode.inferredPrefixes);
   const truncated = truncatedWeight(tree, ROOT);
   return (
     <div class="owners grow">

@@ -37,10 +37,14 @@ export interface ProfilePanelProps {
   readonly unfilteredTotal?: number | undefined;
   /** Adds a "Labels" tab on phones. The view shows the labels while `panes` is `labels`. */
   readonly hasLabelsTab?: boolean;
+  /** How many versions of the service the profile adds up. */
+  readonly versionCount?: number | undefined;
+  /** The selected function's lines. A local file has none. */
+  readonly lines?: VNode;
 }
 
 /** Shows one profile as a flame graph and a function list, with a search and a legend. */
-export function ProfilePanel({ source, hasLabelsTab, ...scaling }: ProfilePanelProps): VNode {
+export function ProfilePanel({ source, hasLabelsTab, ...rest }: ProfilePanelProps): VNode {
   const query = useAnalysis(source);
   const isPhone = useIsPhone();
   const tabs = { graph: "Flame graph", table: "Functions", ...(hasLabelsTab && { labels: "Labels" }) };
@@ -56,7 +60,7 @@ export function ProfilePanel({ source, hasLabelsTab, ...scaling }: ProfilePanelP
       <Pane class="fill" query={query}>
         {(analysis) =>
           analysis.result.total > 0 ? (
-            <Profile analysis={analysis} {...scaling} panes={panes} />
+            <Profile analysis={analysis} {...rest} panes={panes} />
           ) : (
             <EmptyState title="No samples">
               <p>
@@ -73,12 +77,13 @@ export function ProfilePanel({ source, hasLabelsTab, ...scaling }: ProfilePanelP
   );
 }
 
-interface ProfileProps extends Pick<ProfilePanelProps, "format" | "gaugeTotal" | "unfilteredTotal"> {
+interface ProfileProps extends Omit<ProfilePanelProps, "source" | "hasLabelsTab"> {
   readonly analysis: Analysis<ProfileAnalysis>;
   readonly panes: string;
 }
 
-function Profile({ analysis, gaugeTotal, unfilteredTotal, panes, format: formatValue }: ProfileProps): VNode {
+function Profile(props: ProfileProps): VNode {
+  const { analysis, gaugeTotal, unfilteredTotal, versionCount, lines, panes, format: formatValue } = props;
   const search = useSearch(analysis);
   const { total } = analysis.result;
   const format: Format = (value) =>
@@ -107,9 +112,11 @@ function Profile({ analysis, gaugeTotal, unfilteredTotal, panes, format: formatV
         </div>
       </div>
       <div class="panes">
-        <GraphPane analysis={analysis} rootLabel={rootLabel} format={format} />
+        <GraphPane analysis={analysis} rootLabel={rootLabel} format={format} lines={lines} />
         <Pane class="list-pane fill" query={{ ...search, data: search.data ?? analysis.result }}>
-          {(listed) => <FunctionList analysis={analysis} listed={listed} format={format} />}
+          {(listed) => (
+            <FunctionList analysis={analysis} listed={listed} format={format} versionCount={versionCount} />
+          )}
         </Pane>
       </div>
     </>

@@ -4,7 +4,13 @@ import type { ComponentChildren, VNode } from "preact";
 import type { Params } from "../address/address.ts";
 import { linkTo } from "../address/router.ts";
 import { CheckStatus } from "../changes/check-status.tsx";
-import { describeEvent, sidesOfEvent, sidesOfRelease } from "../changes/events.ts";
+import {
+  describeCoincidence,
+  describeEvent,
+  sidesOfEvent,
+  sidesOfRelease,
+  untoldRelease,
+} from "../changes/events.ts";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
 import { useLeaks } from "../changes/use-changes.ts";
 import { shortVersion, toneOf, type Tone } from "../changes/verdicts.ts";
@@ -26,17 +32,12 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
   const leak = leaks.data?.leaks[0];
   const typeId = changes.data?.type.id ?? "";
   const event = changes.data?.events?.[0];
-  const release = changes.data?.releases?.at(-1);
-  const isNews =
-    release &&
-    release.timeMs >= Math.max(range.fromMs, event?.timeMs ?? 0) &&
-    release.version !== (event?.release ?? event?.coincidingRelease)?.version &&
-    release.version !== leak?.event.release?.version;
+  const release = untoldRelease(changes.data ?? {}, leak?.event, range);
   return (
     <div class="change-notices">
       {leak && <EventNotice service={service} {...leak} />}
       {event && <EventNotice service={service} typeId={typeId} event={event} />}
-      {isNews && <ReleaseNotice service={service} typeId={typeId} release={release} />}
+      {release && <ReleaseNotice service={service} typeId={typeId} release={release} />}
       <CheckStatus queries={[changes, leaks]} />
     </div>
   );
@@ -44,11 +45,10 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
 
 function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeEvent }): VNode {
   const { service, typeId } = props;
-  const { finding, release, coincidingRelease } = event;
+  const { finding, release } = event;
   const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
   const tone = toneOf(finding);
   const cause = tone === "quiet" ? undefined : finding?.causes[0];
-  const mayBeRelease = !finding || finding.verdict === "too_early" || finding.verdict === "unclear";
   return (
     <Notice
       {...props}
@@ -61,10 +61,8 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
       </b>
       <br />
       <Sentence text={`${time}. ${detail}`} />{" "}
-      {cause && <LineLink service={service.name} typeId={typeId} cause={cause} />}
-      {coincidingRelease &&
-        tone === "quiet" &&
-        `${shortVersion(coincidingRelease.version)} arrived at about the same time, but ${mayBeRelease ? "it is not known whether it is responsible" : "nothing points to it as the cause"}.`}
+      {cause && <LineLink service={service.name} typeId={typeId} cause={cause} version={release?.version} />}
+      {describeCoincidence(event)}
     </Notice>
   );
 }

@@ -30,7 +30,12 @@ export function groupLabels(
 /** Interprets the `by` parameter. By default, the chart is split if several versions ran. */
 export function splitLabel(by: string, labels: readonly LabelTotals[]): string {
   if (by) return by === "none" ? "" : by;
-  return (
-    VERSION_LABELS.find((name) => labels.some((label) => label.name === name && label.valueCount > 1)) ?? ""
-  );
+  return versionsOf(labels)?.name ?? "";
+}
+
+/** Returns the version label, if several versions ran. */
+export function versionsOf(labels: readonly LabelTotals[]): LabelTotals | undefined {
+  return VERSION_LABELS.flatMap((name) =>
+    labels.filter((label) => label.name === name && label.valueCount > 1),
+  )[0];
 }

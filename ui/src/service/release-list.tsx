@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { linkTo } from "../address/router.ts";
 import { sidesOfRelease } from "../changes/events.ts";
 import { shortVersion, toneOf, verdictLabel } from "../changes/verdicts.ts";
+import { onDemand } from "../controls/on-demand.tsx";
 import { typeParam } from "../format/profile-types.ts";
 import { formatTime } from "../format/times.ts";
 import { useNow } from "../time/use-time-range.ts";
@@ -11,15 +12,7 @@ import type { ServiceProps } from "./use-service.ts";
 
 const FOLDED_RELEASES = 4;
 
-/** How each SDK sets the label. */
-const VERSION_SETTINGS = new Map([
-  ["Go", 'Tags: map[string]string{"version": "1.0.0"}'],
-  ["Java", "PYROSCOPE_LABELS=version=1.0.0"],
-  ["Node.js", 'tags: { version: "1.0.0" }'],
-  ["Python", 'tags={"version": "1.0.0"}'],
-  ["Ruby", 'config.tags = { "version" => "1.0.0" }'],
-  [".NET", "PYROSCOPE_LABELS=version:1.0.0"],
-]);
+const VersionHint = onDemand(async () => (await import("./version-hint.tsx")).VersionHint);
 
 /** Lists the releases with their verdicts, or says how to set a version label. */
 export function ReleaseList({ service }: ServiceProps): VNode | null {
@@ -53,26 +46,6 @@ export function ReleaseList({ service }: ServiceProps): VNode | null {
           {isExpanded ? "Show fewer" : `Show ${releases.length - FOLDED_RELEASES} more`}
         </button>
       )}
-    </section>
-  );
-}
-
-function VersionHint({ language }: { readonly language: string }): VNode {
-  const setting = VERSION_SETTINGS.get(language);
-  return (
-    <section class="version-hint">
-      <h2 class="label-head">No version label</h2>
-      <p class="label-note">
-        With one, Hearth checks every release.{" "}
-        {setting ? (
-          `Add this to the settings of the ${language} SDK:`
-        ) : (
-          <>
-            Add the label <code>version</code> in your agent. With OpenTelemetry, set:
-          </>
-        )}
-      </p>
-      <pre>{setting ?? "OTEL_RESOURCE_ATTRIBUTES=service.version=1.0.0"}</pre>
     </section>
   );
 }

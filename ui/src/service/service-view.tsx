@@ -9,6 +9,7 @@ import { TypePicker } from "../controls/type-picker.tsx";
 import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
 import { ALL_ROWS, functionTable } from "../export/tables.ts";
 import { CPU_TYPE_ID, profileType, typeParam } from "../format/profile-types.ts";
+import { Lines } from "../lines/on-demand-lines.ts";
 import { ProfilePanel } from "../profile/profile-panel.tsx";
 import { serverSource } from "../profile/server-source.ts";
 import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
@@ -22,6 +23,7 @@ import { ChangeNotice } from "./change-notice.tsx";
 import { ChartPane } from "./chart-pane.tsx";
 import { InvalidFilters, NoProfiles } from "./empty-states.tsx";
 import { LabelList } from "./label-list.tsx";
+import { versionsOf } from "./labels.ts";
 import { MissingSymbols } from "./missing-symbols.tsx";
 import { RejectedProfiles } from "./rejected-profiles.tsx";
 import { ReleaseList } from "./release-list.tsx";
@@ -92,7 +94,7 @@ function ContextBar({ service }: ServiceProps): VNode {
 
 function Content({ service }: ServiceProps): VNode {
   const { selection, rangeTotals, selectionTotals } = service;
-  const panes = useAddress().get("panes");
+  const { get } = useAddress();
   if (!service.hasValidFilters) return <InvalidFilters />;
   if (rangeTotals.error) return <ErrorState error={rangeTotals.error} onRetry={rangeTotals.retry} />;
   const span = findId(service.filters, SPAN_LABELS);
@@ -117,10 +119,20 @@ function Content({ service }: ServiceProps): VNode {
           format={type.formatTotal}
           gaugeTotal={type.isGauge ? (usage?.level ?? NaN) : undefined}
           unfilteredTotal={selection.filter && usage?.total}
+          versionCount={versionsOf(selectionTotals.data?.labels ?? [])?.valueCount}
+          lines={
+            <Lines
+              selection={selection}
+              functionName={get("fn")}
+              line={Number(get("line"))}
+              version={get("version")}
+              events={service.changes.data?.events}
+            />
+          }
           hasLabelsTab
         />
       </div>
-      <section class={panes === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
+      <section class={get("panes") === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
         <ReleaseList service={service} />
         <LabelList service={service} />
       </section>

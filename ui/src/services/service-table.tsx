@@ -1,16 +1,22 @@
-import { NO_PROFILES, type ChangeEvent } from "@hearth/analysis";
+import { NO_PROFILES, type ChangeEvent, type Release } from "@hearth/analysis";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useIsPhone } from "../browser/layout.ts";
-import { describeEvent, sidesOfEvent } from "../changes/events.ts";
+import {
+  describeCoincidence,
+  describeEvent,
+  sidesOfEvent,
+  sidesOfRelease,
+  untoldRelease,
+} from "../changes/events.ts";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
-import { toneOf } from "../changes/verdicts.ts";
+import { shortVersion, statementOf, toneOf } from "../changes/verdicts.ts";
 import { Sparkline } from "../chart/sparkline.tsx";
 import { formatChange, formatSigned } from "../format/numbers.ts";
 import { isEquivalentType, profileType, typeParam } from "../format/profile-types.ts";
-import { formatDuration } from "../format/times.ts";
+import { formatDuration, formatTime } from "../format/times.ts";
 import type { TimeRange } from "../time/time-range.ts";
 import { useNow } from "../time/use-time-range.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
@@ -86,6 +92,7 @@ function Row({ overview, row }: RowProps): VNode {
   } = row;
   const hasType = isEquivalentType(typeId, type.id);
   const link = serviceLink(row);
+  const release = untoldRelease(row, leak?.event, range);
   const hasTrend = [...row.points, ...row.previousPoints].some((level) => level !== NO_PROFILES);
   const open = ({ target }: Event): void => {
     pointedService.set("");
@@ -114,6 +121,7 @@ function Row({ overview, row }: RowProps): VNode {
       <td class="column-event">
         {leak && <EventSummary {...leak} service={serviceName} range={range} />}
         {event && <EventSummary service={serviceName} typeId={typeId} event={event} range={range} />}
+        {release && <ReleaseSummary service={serviceName} typeId={typeId} release={release} range={range} />}
         {!event && row.hasRecurringSpikes && <span class="quiet">Recurring spikes</span>}
       </td>
       <td class="quiet cut hide-medium">{summarizeTypes(row.typeIds)}</td>
@@ -145,17 +153,23 @@ function PeriodChange({ overview, row }: RowProps): VNode {
   );
 }
 
-interface EventProps {
+interface SummaryProps {
   readonly service: string;
   readonly typeId: string;
-  readonly event: ChangeEvent;
   readonly range: TimeRange;
 }
 
-function EventSummary({ service, typeId, event, range }: EventProps): VNode {
+function EventSummary({
+  service,
+  typeId,
+  event,
+  range,
+}: SummaryProps & { readonly event: ChangeEvent }): VNode {
   const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
   const tone = toneOf(event.finding);
   const cause = tone === "quiet" ? undefined : event.finding?.causes[0];
+  // A leak's size is in its second sentence.
+  const note = event.type === "leak" ? detail : describeCoincidence(event);
   const link = linkTo("compare", { service, type: typeParam(typeId), ...sidesOfEvent(event, range) });
   return (
     <div class={`event ${event.isOver ? "quiet" : tone}`}>
@@ -169,13 +183,37 @@ function EventSummary({ service, typeId, event, range }: EventProps): VNode {
             {(cause.callee || !headline.includes("`")) && <Sentence text={` · \`${cause.functionName}\``} />}
             {cause.callee && <Sentence text={` calls \`${cause.callee}\``} />}
             {" · "}
-            <LineLink service={service} typeId={typeId} cause={cause} />
+            <LineLink service={service} typeId={typeId} cause={cause} version={event.release?.version} />
           </>
         ) : (
           detail && <Sentence text={` · ${detail}`} />
         )}
       </small>
+      {note && <small>{note}</small>}
     </div>
+  );
+}
+
+/** Shows the verdict on a release that caused no event, so that users see that it was checked. */
+function ReleaseSummary({
+  service,
+  typeId,
+  release,
+  range,
+}: SummaryProps & { readonly release: Release }): VNode | null {
+  const nowMs = useNow();
+  const { version, timeMs, finding } = release;
+  if (!finding) return null;
+  const { headline, detail } = statementOf(finding);
+  const link = linkTo("compare", { service, type: typeParam(typeId), ...sidesOfRelease(release, range) });
+  return (
+    <small class="checked-release quiet">
+      {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}.{" "}
+      <a class="link" href={link} title={finding.summary.replaceAll("`", "")}>
+        <Sentence text={headline} />
+      </a>{" "}
+      {finding.verdict !== "unchanged" && <Sentence text={detail} />}
+    </small>
   );
 }
 

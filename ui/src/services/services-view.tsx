@@ -13,9 +13,7 @@ import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
-import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
-import { serviceTable } from "../export/tables.ts";
-import { isEquivalentType, typeParam } from "../format/profile-types.ts";
+import { typeParam } from "../format/profile-types.ts";
 import { formatDuration } from "../format/times.ts";
 import { SpanSearch } from "../samples/on-demand-span-search.ts";
 import { parseSpanId } from "../selection/sample-ids.ts";
@@ -25,6 +23,7 @@ import { matchesSearch, sortRows, withLeaks } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
 import { OtherServices, UnnamedServiceHint, UnversionedServices } from "./service-notes.tsx";
 import { ServiceTable } from "./service-table.tsx";
+import { ServicesExport } from "./services-export.tsx";
 import { ShareBar } from "./share-bar.tsx";
 import { summarizeChange, summarizeLevel, summarizeRegressions } from "./summary.ts";
 import "./services.css";
@@ -100,17 +99,7 @@ function Services({ overview, leaks, status }: ServicesProps): VNode {
           typeIds={overview.typeIds}
           onChange={(id) => setParams({ type: typeParam(id) })}
         />
-        <ExportMenu
-          name="services"
-          loadTable={() =>
-            serviceTable(
-              rows.filter(({ typeId }) => isEquivalentType(typeId, type.id)),
-              type,
-            )
-          }
-        >
-          <SelectionExports name="all-services" selection={{ typeId: type.id, selector: "{}", ...range }} />
-        </ExportMenu>
+        <ServicesExport overview={overview} rows={rows} />
       </div>
       {isActive && !span && <ShareBar overview={overview} search={search} />}
       {rows.length > 0 && <ServiceTable overview={{ ...overview, rows }} />}

@@ -23,13 +23,13 @@ export function summarizeLevel({ rows }: Overview, type: ProfileType): string {
 
 /**
  * Returns a sentence that compares the services' level with the previous period. Services without
- * earlier data are left out.
+ * earlier data are left out, and the text is empty if none remains.
  *
  * @param period - the length of the period as text, such as "3 h".
  */
 export function summarizeChange({ rows, fleetChange }: Overview, type: ProfileType, period: string): string {
   const comparable = rows.filter(({ previousLevel }) => previousLevel !== undefined);
-  if (comparable.length === 0) return "No earlier data to compare with";
+  if (comparable.length === 0) return "";
   const previous = sumOf(comparable, "previousLevel");
   const difference = sumOf(comparable, "level") - previous;
   const amount =

@@ -1,0 +1,38 @@
+import type { VNode } from "preact";
+
+import { chosenTenant, serverUrl } from "../api/http.ts";
+import { MenuItem } from "../controls/menu.tsx";
+import { orReload } from "../controls/on-demand.tsx";
+import { copyText } from "../controls/toast.tsx";
+import { CPU_TYPE_ID } from "../format/profile-types.ts";
+import { filtersOf, findId, idNoun, PROFILE_ID, SPAN_LABELS, withoutIds } from "../selection/sample-ids.ts";
+import type { Selection } from "../selection/selection.ts";
+import { curlCommand, profilecliCommand } from "./commands.ts";
+import { download, StackExports, type Named } from "./export-menu.tsx";
+import type { SelectionFormat } from "./fetch-profile.ts";
+
+/** Menu items that export stored profiles. */
+export function SelectionExports({ name, selection }: Named & { readonly selection: Selection }): VNode {
+  const write = async (format: SelectionFormat): Promise<Blob> =>
+    (await orReload(import("./fetch-profile.ts"))).fetchProfile(selection, format);
+  const target = { url: serverUrl(), tenant: chosenTenant.value };
+  const filters = filtersOf(selection);
+  const span = findId(filters, SPAN_LABELS);
+  const ignored = [selection.filter && "functions", span && `the ${idNoun(span)}`].filter(Boolean);
+  return (
+    <>
+      {ignored.length > 0 && (
+        <p class="menu-note quiet">These ignore the filters on {ignored.join(" and ")}:</p>
+      )}
+      <StackExports name={name} write={write} />
+      {download("Call graph as DOT", `${name}.dot`, () => write("dot"))}
+      {selection.typeId === CPU_TYPE_ID && download("Go PGO", "default.pgo", () => write("pgo"))}
+      <MenuItem onSelect={() => copyText(curlCommand(selection, target))}>Copy as curl</MenuItem>
+      {!findId(filters, [PROFILE_ID]) && (
+        <MenuItem onSelect={() => copyText(profilecliCommand(withoutIds(selection), target))}>
+          Copy as profilecli
+        </MenuItem>
+      )}
+    </>
+  );
+}

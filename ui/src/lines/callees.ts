@@ -1,0 +1,69 @@
+import type { ChangeEvent, FindingCause } from "@hearth/analysis";
+import type { VersionLines } from "@hearth/proto/hearth/v1";
+
+import type { Json } from "../api/json.ts";
+import { isRegression } from "../changes/verdicts.ts";
+import type { LineCost } from "./listing.ts";
+
+export type Version = Json<VersionLines>;
+
+export type JudgedEvent = Pick<ChangeEvent, "finding" | "release">;
+
+/** What the calls of one version of a function are judged by. */
+export interface CallContext {
+  readonly version: Version;
+  /** The version before it, if the selection has one with this function. */
+  readonly previous: Version | undefined;
+  readonly causes: readonly FindingCause[];
+}
+
+export interface ListedCallee {
+  readonly name: string;
+  readonly total: number;
+  /** Whether a finding blames this call. */
+  readonly isCause: boolean;
+  /** Whether the previous version of the function made no such call on any line. */
+  readonly isNew: boolean;
+}
+
+/** A smaller call may be missing from the previous version just because it was never sampled. */
+const MIN_NEW_SHARE = 0.01;
+
+/**
+ * Profilers book a few samples on a neighboring line. We leave out a call that is below both of
+ * these shares, of the profile and of its line, because the line's numbers don't show it either.
+ */
+const STRAY_SHARE_OF_PROFILE = 0.0005;
+const STRAY_SHARE_OF_LINE = 0.05;
+
+/** Returns the causes of regressions that lie in one version of a function. */
+export function causesIn(
+  events: readonly JudgedEvent[],
+  functionName: string,
+  { version }: Version,
+): FindingCause[] {
+  return events
+    .filter(({ finding, release }) => isRegression(finding) && (!release || release.version === version))
+    .flatMap(({ finding }) => finding?.causes ?? [])
+    .filter((cause) => cause.functionName === functionName);
+}
+
+/** Lists the calls of a line. A blamed call comes first, even if another one is larger. */
+export function listCallees(cost: LineCost, { version, previous, causes }: CallContext): ListedCallee[] {
+  const { line = 0, total: lineTotal = 0, callees = [] } = cost;
+  const { profileTotal = 0 } = version;
+  const minTotal = Math.min(STRAY_SHARE_OF_PROFILE * profileTotal, STRAY_SHARE_OF_LINE * lineTotal);
+  return callees
+    .map(({ name = "", total = 0 }) => ({
+      name,
+      total,
+      isCause: causes.some((cause) => cause.callee === name && cause.line === line),
+      isNew: previous !== undefined && total >= MIN_NEW_SHARE * profileTotal && !calls(previous, name),
+    }))
+    .filter(({ total }) => total >= minTotal)
+    .sort((a, b) => Number(b.isCause) - Number(a.isCause));
+}
+
+function calls({ lines = [] }: Version, callee: string): boolean {
+  return lines.some(({ callees = [] }) => callees.some(({ name }) => name === callee));
+}

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
-import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
+import { ExportMenu } from "../export/export-menu.tsx";
+import { SelectionExports } from "../export/on-demand-exports.ts";
 import { ALL_ROWS, comparisonTable } from "../export/tables.ts";
 import { profileType } from "../format/profile-types.ts";
 import { comparisonSource } from "../profile/server-source.ts";

@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
-import { onDemand, orReload } from "../controls/on-demand.tsx";
+import { orReload } from "../controls/on-demand.tsx";
 import { toCsv, type Table } from "./csv.ts";
 import { saveFile } from "./save-file.ts";
 
@@ -19,10 +19,6 @@ export interface ExportMenuProps extends Named {
   /** The items that export the profile itself. */
   readonly children: ComponentChildren;
 }
-
-export const SelectionExports = onDemand(
-  async () => (await import("./selection-exports.tsx")).SelectionExports,
-);
 
 export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenuProps): VNode {
   const draw = async (format: "png" | "svg", title: string): Promise<Blob> =>

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
-import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
+import { ExportMenu } from "../export/export-menu.tsx";
+import { SelectionExports } from "../export/on-demand-exports.ts";
 import { serviceTable } from "../export/tables.ts";
 import { isEquivalentType } from "../format/profile-types.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";

@@ -19,6 +19,8 @@ export class Checker {
   readonly #deps: CheckerDeps;
   readonly #api: MonitorApi;
   readonly #claims: CheckClaims;
+  /** The tenants whose last turn left work undone. */
+  readonly #backlogged = new Set<string>();
 
   constructor(settings: MonitorSettings, deps: CheckerDeps) {
     this.#intervalMs = settings.changeCheckIntervalMs;
@@ -41,7 +43,10 @@ export class Checker {
       const [tenant] = queue;
       if (tenant === undefined) continue;
       queue.delete(tenant);
-      if (await this.#takeTurn(tenant, stop)) queue.add(tenant);
+      if (await this.#takeTurn(tenant, stop)) {
+        queue.add(tenant);
+        this.#backlogged.add(tenant);
+      } else this.#backlogged.delete(tenant);
     }
   }
 
@@ -59,9 +64,10 @@ export class Checker {
     return counts !== undefined && counts.pendingChecks > 0 && counts.completedChecks > 0;
   }
 
-  /** A tenant without new profiles is not claimed, so an idle server leaves the bucket alone. */
+  /** A tenant with nothing to check is not claimed, so an idle server leaves the bucket alone. */
   async #isOurs(tenant: string, signal: AbortSignal): Promise<boolean> {
-    const isActive = (await this.#api.idleMs(tenant, signal)) <= this.#intervalMs;
+    const isActive =
+      this.#backlogged.has(tenant) || (await this.#api.idleMs(tenant, signal)) <= this.#intervalMs;
     return isActive && this.#claims.claim(tenant, signal);
   }
 }

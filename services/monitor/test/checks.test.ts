@@ -75,6 +75,14 @@ describe("background checks", () => {
     expect(tenant.refreshMinutes).toEqual([5, 6, 7]);
   });
 
+  it("finish a backlog after the tenant's last profile", async () => {
+    await using cluster = new Cluster();
+    const tenant = cluster.add("acme", { dueChecks: 5, checkMs: 6000, newestMs: cluster.clock.nowMs() });
+    cluster.start();
+    await cluster.clock.advance(3 * INTERVAL_MS);
+    expect(tenant.dueChecks).toBe(0);
+  });
+
   it("pause for at most one interval after a slow call", async () => {
     await using cluster = new Cluster();
     const tenant = cluster.add("acme", { dueChecks: 2, checkMs: 45_000 });

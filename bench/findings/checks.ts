@@ -62,7 +62,7 @@ export async function measureChecks(
     process.kill(server.pid, "SIGUSR2");
     for (const fleet of fleets) await push(server.url, fleet, uploadsIn(fleet, span));
     if (pushes % PUSHES_PER_REFRESH > 0 || nowMs <= measuredMs - WARM_UP_HOURS * HOUR_MS) continue;
-    await untilIdle(server, 300);
+    await untilIdle(server, 400);
     // The first call after the pushes collects their garbage, so the fleets take turns at that.
     fleets.push(fleets.shift()!);
     for (const fleet of fleets) {
@@ -104,6 +104,9 @@ function start(dir: string, startMs: number, cacheShare: number): Promise<Server
       `-query-backend.cache-size=${Math.round(cacheShare * DEFAULT_CACHE_BYTES)}`,
       "-segment-writer.segment-duration=10ms",
       "-compaction-worker.start-delay=0s",
+      // A merge must start at once and must not starve, or it would still run during a refresh.
+      "-compaction-worker.job-poll-interval=200ms",
+      "-compaction-worker.niceness=0",
     ],
     env: {
       NODE_OPTIONS: `--import=${new URL("stepped-clock.mjs", import.meta.url).href}`,

@@ -42,7 +42,7 @@ export async function cpuOf({ pid }: ServerProcess, work: () => Promise<unknown>
   return cpuSecondsOf(pid) - before;
 }
 
-/** Waits until the server uses less than a tenth of a core, as it does once compaction is done. */
+/** Waits until the server uses less than 3% of a core, as it does once compaction is done. */
 export async function untilIdle(server: ServerProcess, quietMs: number): Promise<void> {
-  while ((await cpuOf(server, () => sleep(quietMs))) > quietMs / 10_000);
+  while ((await cpuOf(server, () => sleep(quietMs))) > (0.03 * quietMs) / 1000);
 }

@@ -110,7 +110,7 @@ function start(dir: string, startMs: number, cacheShare: number): Promise<Server
     ],
     env: {
       NODE_OPTIONS: `--import=${new URL("stepped-clock.mjs", import.meta.url).href}`,
-      CLOCK_SHIFT_MS: String(startMs - Date.now()),
+      CLOCK_START_MS: String(startMs),
       CLOCK_STEP_MS: String(PUSH_MS),
     },
     isTuned: true,

@@ -1,8 +1,10 @@
-// Preloaded into the server. Its wall clock starts CLOCK_SHIFT_MS away from the real one, and each
-// SIGUSR2 moves it ahead by CLOCK_STEP_MS.
+// Preloaded into the server. Its wall clock starts at CLOCK_START_MS, and each SIGUSR2 sets it to
+// the next multiple of CLOCK_STEP_MS, so that it doesn't run ahead of the profiles in a long run.
 const realNow = Date.now;
-let shiftMs = Number(process.env["CLOCK_SHIFT_MS"]);
+let stepStartMs = Number(process.env["CLOCK_START_MS"]);
+let shiftMs = stepStartMs - realNow();
 Date.now = () => realNow() + shiftMs;
 process.on("SIGUSR2", () => {
-  shiftMs += Number(process.env["CLOCK_STEP_MS"]);
+  stepStartMs += Number(process.env["CLOCK_STEP_MS"]);
+  shiftMs = stepStartMs - realNow();
 });

@@ -17,6 +17,22 @@ describe("background checks", () => {
     expect(tenant.refreshMinutes).toEqual([5, 10, 15, 20]);
   });
 
+  it.each([
+    { interval: 1, maxAge: 12 },
+    { interval: 5, maxAge: 60 },
+    { interval: 45, maxAge: 20 },
+    { interval: 90, maxAge: 0 },
+  ])(
+    "give each service a turn within $maxAge minutes if they run every $interval",
+    async ({ interval, maxAge }) => {
+      await using cluster = new Cluster();
+      const tenant = cluster.add("acme");
+      cluster.start({ changeCheckIntervalMs: interval * MINUTE_MS });
+      await cluster.clock.advance((interval + 0.5) * MINUTE_MS);
+      expect(tenant.maxAgeMs).toBe(maxAge * MINUTE_MS);
+    },
+  );
+
   it("move to another monitor when their monitor stops", async () => {
     await using cluster = new Cluster();
     const tenant = cluster.add("acme");
@@ -57,6 +73,14 @@ describe("background checks", () => {
     cluster.start();
     await cluster.clock.advance(9 * MINUTE_MS);
     expect(tenant.refreshMinutes).toEqual([5, 6, 7]);
+  });
+
+  it("finish a backlog after the tenant's last profile", async () => {
+    await using cluster = new Cluster();
+    const tenant = cluster.add("acme", { dueChecks: 5, checkMs: 6000, newestMs: cluster.clock.nowMs() });
+    cluster.start();
+    await cluster.clock.advance(3 * INTERVAL_MS);
+    expect(tenant.dueChecks).toBe(0);
   });
 
   it("pause for at most one interval after a slow call", async () => {

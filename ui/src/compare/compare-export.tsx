@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
-import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
+import { ExportMenu } from "../export/export-menu.tsx";
+import { SelectionExports } from "../export/on-demand-exports.ts";
 import { ALL_ROWS, comparisonTable } from "../export/tables.ts";
 import { profileType } from "../format/profile-types.ts";
 import { comparisonSource } from "../profile/server-source.ts";
@@ -22,7 +23,7 @@ export function CompareExport({
       graphTitle={`A: ${describeSelection(a.selection)}\nB: ${describeSelection(b.selection)}`}
       loadTable={async () => comparisonTable(await load(ALL_ROWS), unit)}
     >
-      <div class="side-exports">
+      <div class="export-columns">
         {[a, b].map(({ key, name, selection }) => (
           <div key={key} role="group" aria-label={`Side ${name}`}>
             <b aria-hidden="true">Side {name}</b>

@@ -5282,6 +5282,9 @@ components:
             - integer
           format: int64
           description: The time of the last refusal, in milliseconds since the Unix epoch.
+        forwardedFor:
+          type: string
+          description: The header `X-Forwarded-For`, which a proxy or the sender itself has set.
     hearth.v1.Release:
       type: object
       properties:

@@ -58,6 +58,15 @@ describe("refusals", () => {
     expect(auth.refusedPushes.list()).toEqual([]);
   });
 
+  it("of pushes tell the senders behind one proxy apart", () => {
+    const { auth, refuse } = setUp();
+    for (const sender of ["10.1.0.1", "10.1.0.2"]) refuse("write", "10.0.0.1", { "x-forwarded-for": sender });
+    expect(auth.refusedPushes.list().map(({ forwardedFor }) => forwardedFor)).toEqual([
+      "10.1.0.2",
+      "10.1.0.1",
+    ]);
+  });
+
   it("of pushes take bounded memory", () => {
     const { auth, refuse } = setUp();
     for (let i = 0; i < 150; i++) refuse("write", `10.0.0.${i}`, { "user-agent": "x".repeat(10_000) });

@@ -34,9 +34,9 @@ const REASONS: Readonly<Record<string, { readonly title: string; readonly remedy
 export function RefusedPushes({ cluster: { refused } }: { readonly cluster: Cluster }): VNode | null {
   if (!refused) return null;
   const rows = (refused.senders ?? []).map(
-    ({ reason = "", tokenName, address, userAgent, count, lastTimeMs }) => (
+    ({ reason = "", tokenName, address, forwardedFor, userAgent, count, lastTimeMs }) => (
       <Row
-        key={[reason, tokenName, address, userAgent].join("\n")}
+        key={[reason, tokenName, address, forwardedFor, userAgent].join("\n")}
         value={`${plural(Number(count), "request")}, ${formatAgo(Number(refused.nowMs) - Number(lastTimeMs))}`}
       >
         <b>
@@ -45,7 +45,8 @@ export function RefusedPushes({ cluster: { refused } }: { readonly cluster: Clus
         </b>
         <p>{REASONS[reason]?.remedy}</p>
         <p class="quiet">
-          From {address}
+          From {forwardedFor && `${forwardedFor} via `}
+          {address}
           {userAgent && ` (${userAgent})`}
         </p>
       </Row>

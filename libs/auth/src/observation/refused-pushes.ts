@@ -9,6 +9,8 @@ export interface RefusedSender {
   /** Empty if the token is unknown. */
   readonly tokenName: string;
   readonly address: string;
+  /** The header `X-Forwarded-For`, which tells the senders behind a proxy apart. */
+  readonly forwardedFor: string;
   readonly userAgent: string;
   readonly count: number;
   readonly lastUnixMs: number;
@@ -16,7 +18,7 @@ export interface RefusedSender {
 
 /** Together, these two limits keep the list below 100 KB. */
 const MAX_SENDERS = 100;
-const MAX_USER_AGENT_LENGTH = 100;
+const MAX_HEADER_LENGTH = 100;
 const KEEP_MS = 60 * 60_000;
 
 /**
@@ -34,17 +36,16 @@ export class RefusedPushes {
 
   add({ request }: Caller, { reason, identity }: Refusal): void {
     const address = request.remoteAddress ?? "";
-    // A slice would keep the whole header in memory, so copy it.
-    const userAgent = Buffer.from(
-      maskTokens(request.headers["user-agent"] ?? "").slice(0, MAX_USER_AGENT_LENGTH),
-    ).toString();
-    const key = JSON.stringify([reason, identity.name, address, userAgent]);
+    const forwardedFor = keptPartOf(request.headers["x-forwarded-for"]);
+    const userAgent = keptPartOf(request.headers["user-agent"]);
+    const key = JSON.stringify([reason, identity.name, address, forwardedFor, userAgent]);
     const count = (this.#senders.get(key)?.count ?? 0) + 1;
     this.#senders.delete(key);
     this.#senders.set(key, {
       reason,
       tokenName: identity.name,
       address,
+      forwardedFor,
       userAgent,
       count,
       lastUnixMs: this.#clock.nowMs(),
@@ -57,4 +58,9 @@ export class RefusedPushes {
     const sinceMs = this.#clock.nowMs() - KEEP_MS;
     return [...this.#senders.values()].filter(({ lastUnixMs }) => lastUnixMs > sinceMs).reverse();
   }
+}
+
+/** A slice would keep the whole header in memory, so this copies it. */
+function keptPartOf(header: string | string[] = ""): string {
+  return Buffer.from(maskTokens(String(header)).slice(0, MAX_HEADER_LENGTH)).toString();
 }

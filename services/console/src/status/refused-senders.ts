@@ -5,8 +5,8 @@ const MAX_SENDERS = 100;
 /** Adds up what several distributors have seen of each sender. The most recent ones come first. */
 export function mergeRefusedSenders(senders: readonly RefusedSender[]): RefusedSender[] {
   const newestFirst = senders.toSorted((a, b) => Number(b.lastTimeMs - a.lastTimeMs));
-  const groups = Map.groupBy(newestFirst, ({ reason, tokenName, address, userAgent }) =>
-    JSON.stringify([reason, tokenName, address, userAgent]),
+  const groups = Map.groupBy(newestFirst, ({ reason, tokenName, address, forwardedFor, userAgent }) =>
+    JSON.stringify([reason, tokenName, address, forwardedFor, userAgent]),
   );
   return [...groups.values()]
     .slice(0, MAX_SENDERS)

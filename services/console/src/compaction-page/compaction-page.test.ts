@@ -23,6 +23,15 @@ function pageOf(report: Report): string {
 }
 
 describe("the compaction page", () => {
+  it("has no forms for those who may only look", () => {
+    const report = create(GetCompactionReportResponseSchema, {
+      quarantined: [quarantined],
+      quarantinedCount: 2,
+    });
+    const page = renderCompactionPage(report, [], { hasForms: false });
+    expect([page.includes(id), page.includes("<form")]).toEqual([true, false]);
+  });
+
   it.each<{ name: string; report: Report; shows: string }>([
     {
       name: "summarizes an empty report",

@@ -4,7 +4,7 @@ import { BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import { identifyCaller } from "@hearth/server";
 import { fastify } from "fastify";
 
-import type { DamagedBlock } from "./damaged-blocks-page.ts";
+import { type DamagedBlock, damageReport, renderDamagedBlocks } from "./damaged-blocks-page.ts";
 import { registerDamagedBlocksRoute } from "./damaged-blocks-routes.ts";
 
 const id = "01J2VJQPYDC160REPAD2VN88XN";
@@ -36,6 +36,11 @@ async function fetchPage(blocks: readonly DamagedBlock[], accept: string) {
 }
 
 describe("the page about damaged blocks", () => {
+  it("has no forms for those who may only look", () => {
+    const page = renderDamagedBlocks([damageReport(damaged)], { hasForms: false });
+    expect([page.includes(id), page.includes("<form")]).toEqual([true, false]);
+  });
+
   it("shows the block, whose data it holds, and how to recover it", async () => {
     const { body } = await fetchPage([damaged], "text/html");
     for (const fact of [

@@ -13,7 +13,10 @@ import { parseManifests, settingsOfWorkloads } from "./settings-of.ts";
 const MICROSERVICES = `--values=${join(CHART, "values-microservices.yaml")}`;
 const DOWNLOAD_TIMEOUT_MS = 300_000;
 const EXCLUSIVE = "pyroscope.structuredConfig.admin_server.mode=exclusive";
-const GATEWAY = "--set=httpRoute.enabled=true,httpRoute.gateway.name=public";
+const GATEWAY = "--set=httpRoute.enabled=true,httpRoute.gateway.name=public,auth.allowOpenIngress=true";
+const OIDC = "auth.oidc.issuerUrl=https://login.example.com";
+const CLIENT_CERTIFICATES =
+  "tls.existingSecret=tls,tls.clientCa.existingSecret=ca,tls.clientAuth=RequireAndVerifyClientCert";
 
 describe("the chart", () => {
   it.each([...valueSets])(
@@ -65,6 +68,11 @@ describe("the chart", () => {
     ["pyroscope.podDisruptionBudget.minAvailable=0", "spec:\n  minAvailable: 0\n  selector:"],
     ["pyroscope.service.scheme=HTTPS,pyroscope.extraContainers[0].name=tls", "scheme: HTTPS"],
     ["pyroscope.replicaCount=3,pyroscope.extraCustomEnvVars.HEARTH_STORAGE_BACKEND.value=s3", "replicas: 3"],
+    ["ingress.enabled=true,pyroscope.structuredConfig.auth.file=/auth.yaml", "kind: Ingress"],
+    [
+      "pyroscope.structuredConfig.server.http_tls_config.cert_file=/a",
+      "- https://hearth.hearth.svc:4040/ready",
+    ],
     ["architecture.deployUnifiedServices=true,pyroscope.fullnameOverride=other", "name: hearth-write"],
   ])("accepts %s", async (values, text) => {
     expect(await render("--set", values)).toContain(text);
@@ -74,6 +82,7 @@ describe("the chart", () => {
     const values = [
       "alerts.alertmanagerUrls={http://one:9093,http://two:9093},alerts.labels.cluster=eu",
       "ingress.enabled=true,ingress.hosts={profiles.example.com},ingress.tls[0].secretName=tls",
+      "auth.existingSecret=auth",
       "networkPolicy.egress[0].ports[0].port=443,networkPolicy.alertmanagers[0].podSelector.matchLabels.app=am",
     ];
     const manifests = parseManifests(await render(MICROSERVICES, "--set", values.join()));
@@ -87,6 +96,37 @@ describe("the chart", () => {
     ]);
     const allowed = manifests.filter((each) => JSON.stringify(each).includes('{"app":"am"}'));
     expect(allowed).toMatchObject([{ kind: "NetworkPolicy", metadata: { name: "hearth-query-frontend" } }]);
+  });
+
+  it("gives every pod the token file and the shared secret, and only query frontends the client secret", async () => {
+    const values = `auth.existingSecret=a,${OIDC},auth.oidc.clientId=b,auth.oidc.existingSecret=c`;
+    const text = await render(MICROSERVICES, "--set", `${values},alerts.externalUrl=https://example.com/`);
+    const workloads = settingsOfWorkloads(parseManifests(text));
+    expect(workloads.map(({ auth }) => auth.file !== "" && auth.secretFile !== "")).toEqual(
+      Array(6).fill(true),
+    );
+    expect(workloads.filter(({ oidc }) => oidc.clientSecretFile !== "")).toMatchObject([
+      {
+        process: { target: ["query-frontend"] },
+        oidc: { redirectUrls: ["https://example.com/oidc-callback"] },
+      },
+    ]);
+    expect(text.match(/secretName: "c"/gu)).toHaveLength(1);
+    expect(text).not.toMatch(/subPath|^kind: Secret/mu);
+  });
+
+  it("hands out the shared secret without turning authentication on", async () => {
+    const manifests = parseManifests(await render("--set=auth.sharedSecret.existingSecret=a"));
+    expect(settingsOfWorkloads(manifests)).toMatchObject([
+      { auth: { file: "", secretFile: "/etc/hearth/shared/secret" } },
+    ]);
+  });
+
+  it("lets all probes and the test present a certificate if clients need one", async () => {
+    const text = await render("--set", `${CLIENT_CERTIFICATES},tls.probeSecret=probe`);
+    expect(text).not.toContain("httpGet");
+    expect(text.match(/--cert/gu)).toHaveLength(4);
+    expect(text.match(/mountPath: \/etc\/hearth\/probe,/gu)).toHaveLength(2);
   });
 
   it("opens the admin port only if somebody needs it", async () => {
@@ -152,6 +192,19 @@ describe("the chart", () => {
       "metastore has its own admin-server.mode",
     ],
     ["httpRoute.enabled=true", "Name the Gateway"],
+    ["ingress.enabled=true", "ingress.enabled is true, but authentication is off"],
+    [
+      "httpRoute.enabled=true,auth.sharedSecret.existingSecret=a",
+      "httpRoute.enabled is true, but authentication is off",
+    ],
+    [
+      "ingress.enabled=true,pyroscope.components.distributor.extraEnvVars.HEARTH_AUTH_FILE=a",
+      "authentication is off",
+    ],
+    [OIDC, /no token file.*\n.*clientId is empty.*\n.*Set auth.oidc.redirectUrls/u],
+    ["tls.clientCa.existingSecret=ca", "Client certificates need TLS"],
+    [CLIENT_CERTIFICATES, "Set tls.probeSecret"],
+    ["tls.existingSecret=tls,serviceMonitor.enabled=true", "Set serviceMonitor.tlsConfig.serverName"],
   ])("refuses %s", async (values, message) => {
     await expect(render("--set", values)).rejects.toThrow(message);
   });

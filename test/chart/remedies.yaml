@@ -5,5 +5,6 @@ pyroscope:
   structuredConfig:
     storage: { backend: gcs, gcs: { bucket_name: profiles } }
   components: { ingester: null, compactor: null, querier: null, store-gateway: null, query-scheduler: null }
+auth: { allowOpenIngress: true }
 minio: { enabled: false }
 alloy: { enabled: false }

@@ -85,6 +85,20 @@ describe("an upgrade", () => {
     );
   });
 
+  it("turns authentication on in several running pods only once they have the shared secret", async () => {
+    const tokens = "--set=auth.existingSecret=auth";
+    expect(await stepsOf(microservices, MICROSERVICES, tokens)).toContain(
+      "First upgrade with auth.sharedSecret",
+    );
+    const prepared = await upgrade(
+      microservices,
+      MICROSERVICES,
+      "--set=auth.sharedSecret.existingSecret=auth",
+    );
+    expect(await stepsOf(prepared, MICROSERVICES, tokens)).toBe("accepted");
+    expect(await stepsOf(onVolume, tokens)).toBe("accepted");
+  });
+
   it("does not start from the volumes of an earlier switch", async () => {
     const cluster = [
       ...scaledDown(microservices, { left: 0 }),

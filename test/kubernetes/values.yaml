@@ -21,4 +21,5 @@ pyroscope:
     # The recorded conversations have fixed dates.
     limits: { reject_older_than: 0s, reject_newer_than: 0s, max_query_lookback: 0s, max_query_length: 0s }
 # No controller has to serve these, but the API server validates them.
+auth: { allowOpenIngress: true }
 ingress: { enabled: true, className: hearth-test, hosts: [hearth.test] }

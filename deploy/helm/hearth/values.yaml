@@ -102,9 +102,9 @@ pyroscope:
     port: 4040
     # Name of the port.
     port_name: http2
-    # Protocol that gateways use toward this port. gRPC needs HTTP/2.
+    # Protocol that gateways use toward this port. gRPC needs HTTP/2. With TLS, this default becomes `https`.
     appProtocol: kubernetes.io/h2c
-    # Scheme of the probes. HTTPS needs a sidecar for TLS, whose port each probe names in `httpGet.port`.
+    # Scheme of the probes. With `tls`, it is always HTTPS. Otherwise, HTTPS needs a sidecar, whose port each probe names in `httpGet.port`.
     # @schema {enum: [HTTP, HTTPS]}
     scheme: HTTP
     # Annotations for the Service.
@@ -289,7 +289,56 @@ architecture:
     # Ignored, because there is only one storage architecture.
     migration: {}
 
-# Ingresses for all routes in routes.yaml. Hearth has no passwords, so let the controller authenticate callers.
+# Tokens, roles and sign-in; see docs/operate.md. The chart creates no Secrets, and pods reload them without a restart.
+auth:
+  # Secret with the token file that `hearth token new` writes. Setting it turns authentication on.
+  existingSecret: ""
+  # Key of the token file in that Secret.
+  key: auth.yaml
+  # The secret by which pods recognize each other and browser sessions, such as the output of `openssl rand -hex 32`.
+  sharedSecret:
+    # Secret that holds it. By default, it is `auth.existingSecret`. If several pods are running, set this in an upgrade of its own first.
+    existingSecret: ""
+    # Key in that Secret.
+    key: shared-secret
+  # Sign-in with OpenID Connect. If `networkPolicy.egress` has rules, they must allow the provider.
+  oidc:
+    # URL of the provider. Setting it turns this sign-in on.
+    issuerUrl: ""
+    # ID under which Hearth is registered at the provider.
+    clientId: ""
+    # Secret with the client secret. A public client has none.
+    existingSecret: ""
+    # Key of the client secret in that Secret.
+    key: client-secret
+    # Hearth's addresses, each followed by `/oidc-callback`. By default, the address is `alerts.externalUrl` or the first host of the Ingress.
+    # @schema {items: {type: string}}
+    redirectUrls: []
+    # Scopes to ask for besides `openid`. Some providers reveal groups only with the scope `groups`.
+    # @schema {items: {type: string}}
+    scopes: [email, profile]
+    # Claim that lists a user's groups.
+    groupsClaim: groups
+  # Confirms that an Ingress or HTTPRoute may publish Hearth without authentication. Without this, that is refused.
+  allowOpenIngress: false
+
+# TLS on the ports for clients and operators. Probes, Services, the ServiceMonitor and ingress-nginx follow it. An HTTPRoute also needs a BackendTLSPolicy.
+tls:
+  # Secret with `tls.crt` and `tls.key`, as cert-manager writes it. Setting it turns TLS on. Pods reload it without a restart.
+  existingSecret: ""
+  # The authorities that issue the certificates of clients.
+  clientCa:
+    # Secret that holds them. Setting it makes Hearth ask clients for a certificate.
+    existingSecret: ""
+    # Key in that Secret.
+    key: ca.crt
+  # Whether clients must have a certificate. This matters only with `clientCa`.
+  # @schema {enum: [VerifyClientCertIfGiven, RequireAndVerifyClientCert]}
+  clientAuth: VerifyClientCertIfGiven
+  # Secret with a client's `tls.crt` and `tls.key` for probes and `helm test`, if certificates are required. Probes then run as commands, which takes more CPU.
+  probeSecret: ""
+
+# Ingresses for all routes in routes.yaml. They need `auth.existingSecret` or `auth.allowOpenIngress`.
 ingress:
   # Creates two Ingresses: one for HTTP, and one for gRPC.
   enabled: false
@@ -310,7 +359,7 @@ ingress:
   # Further annotations for the gRPC Ingress, which tell the controller to use HTTP/2 toward Hearth.
   grpcAnnotations: { nginx.ingress.kubernetes.io/backend-protocol: GRPC }
 
-# An HTTPRoute of the Gateway API for all routes in routes.yaml.
+# An HTTPRoute of the Gateway API for all routes in routes.yaml. It needs `auth.existingSecret` or `auth.allowOpenIngress`.
 httpRoute:
   # Creates the HTTPRoute.
   enabled: false
@@ -333,7 +382,7 @@ httpRoute:
   # Annotations for the HTTPRoute.
   annotations: {}
 
-# NetworkPolicies that reserve the internal ports for Hearth's own pods. Callers there can act as any tenant.
+# NetworkPolicies that reserve the internal ports for Hearth's own pods. Without authentication, callers there can act as any tenant.
 networkPolicy:
   # Creates the policies.
   enabled: true
@@ -383,10 +432,16 @@ serviceMonitor:
   metricRelabelings: []
   # Labels of Services to copy to their series.
   targetLabels: []
-  # Scheme of scrapes.
+  # A token with the role `monitor`, which Prometheus needs if authentication is on.
+  token:
+    # Secret that holds the token, in the namespace of the release.
+    existingSecret: ""
+    # Key of the token in that Secret.
+    key: token
+  # Scheme of scrapes. With `tls`, it is always https.
   # @schema {enum: [http, https]}
   scheme: http
-  # TLS settings of scrapes.
+  # TLS settings of scrapes, such as `{serverName: profiles.example.com}`. They are required with `tls`.
   tlsConfig: {}
 
 # A PrometheusRule with the alerts in alerts.yaml, which docs/alerts.md explains.

@@ -587,6 +587,8 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
@@ -642,11 +644,23 @@ spec:
             - { name: overrides, mountPath: /etc/hearth/overrides }
             - { name: data, mountPath: /data }
             - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
       volumes:
         - { name: config, configMap: { name: hearth-config } }
         - { name: overrides, configMap: { name: hearth-overrides-config } }
         - { name: hearth-tmp, emptyDir: {} }
         - { name: data, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "tokens"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-shared
+          secret:
+            secretName: "shared"
+            items:
+              - { key: "value", path: secret }
 ---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1
@@ -718,6 +732,8 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
@@ -773,11 +789,23 @@ spec:
             - { name: overrides, mountPath: /etc/hearth/overrides }
             - { name: data, mountPath: /data }
             - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
       volumes:
         - { name: config, configMap: { name: hearth-config } }
         - { name: overrides, configMap: { name: hearth-overrides-config } }
         - { name: hearth-tmp, emptyDir: {} }
         - { name: data, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "tokens"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-shared
+          secret:
+            secretName: "shared"
+            items:
+              - { key: "value", path: secret }
 ---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1
@@ -849,6 +877,8 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
@@ -904,11 +934,23 @@ spec:
             - { name: overrides, mountPath: /etc/hearth/overrides }
             - { name: data, mountPath: /data }
             - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
       volumes:
         - { name: config, configMap: { name: hearth-config } }
         - { name: overrides, configMap: { name: hearth-overrides-config } }
         - { name: hearth-tmp, emptyDir: {} }
         - { name: data, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "tokens"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-shared
+          secret:
+            secretName: "shared"
+            items:
+              - { key: "value", path: secret }
 ---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1
@@ -981,6 +1023,8 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
             - "-distributor.address=dns:///hearth-distributor-headless.hearth.svc.cluster.local.:9095"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
@@ -1037,11 +1081,23 @@ spec:
             - { name: overrides, mountPath: /etc/hearth/overrides }
             - { name: data, mountPath: /data }
             - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
       volumes:
         - { name: config, configMap: { name: hearth-config } }
         - { name: overrides, configMap: { name: hearth-overrides-config } }
         - { name: hearth-tmp, emptyDir: {} }
         - { name: data, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "tokens"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-shared
+          secret:
+            secretName: "shared"
+            items:
+              - { key: "value", path: secret }
 ---
 # Source: hearth/templates/autoscalers.yaml
 apiVersion: autoscaling/v2
@@ -1157,6 +1213,8 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-metastore.raft.bind-address=:9099"
             - "-metastore.raft.bootstrap-peers=hearth-metastore-0.hearth-metastore-headless.hearth.svc.cluster.local.:9099,hearth-metastore-1.hearth-metastore-headless.hearth.svc.cluster.local.:9099,hearth-metastore-2.hearth-metastore-headless.hearth.svc.cluster.local.:9099"
@@ -1217,10 +1275,22 @@ spec:
             - { name: overrides, mountPath: /etc/hearth/overrides }
             - { name: data, mountPath: /data }
             - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
       volumes:
         - { name: config, configMap: { name: hearth-config } }
         - { name: overrides, configMap: { name: hearth-overrides-config } }
         - { name: hearth-tmp, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "tokens"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-shared
+          secret:
+            secretName: "shared"
+            items:
+              - { key: "value", path: secret }
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
@@ -1301,6 +1371,8 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
@@ -1356,11 +1428,23 @@ spec:
             - { name: overrides, mountPath: /etc/hearth/overrides }
             - { name: data, mountPath: /data }
             - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
       volumes:
         - { name: config, configMap: { name: hearth-config } }
         - { name: overrides, configMap: { name: hearth-overrides-config } }
         - { name: hearth-tmp, emptyDir: {} }
         - { name: data, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "tokens"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-shared
+          secret:
+            secretName: "shared"
+            items:
+              - { key: "value", path: secret }
 ---
 # Source: hearth/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1

@@ -663,8 +663,8 @@ spec:
   endpoints:
     - port: http2
       path: /metrics
+      scheme: http
       interval: 15s
       relabelings:
       - replacement: production
         targetLabel: cluster
-      scheme: http

@@ -10,6 +10,7 @@ pyroscope:
       gcs:
         bucket_name: {{ include "pyroscope.fullname" . }}-profiles
   persistence: { storageClassName: fast, size: 20Gi, annotations: { backup: daily } }
+auth: { allowOpenIngress: true }
 httpRoute:
   enabled: true
   gateway: { name: public, namespace: gateways, sectionName: https }

@@ -21,6 +21,7 @@ pyroscope:
         behavior: { enabled: true, scaleDown: { stabilizationWindowSeconds: 900 } }
     tenant-settings: { replicaCount: 1 }
 networkPolicy: { enabled: false }
+auth: { existingSecret: tokens, sharedSecret: { existingSecret: shared, key: value } }
 ingress:
   enabled: true
   className: nginx

@@ -9,5 +9,6 @@ pyroscope:
   rbac: { create: false }
   extraArgs: { memberlist.rejoin-interval: 30s }
 networkPolicy: { enabled: false }
+auth: { allowOpenIngress: true }
 ingress: { enabled: true, pathType: Prefix }
 alloy: { enabled: false, controller: { replicas: 2 } }

@@ -89,6 +89,7 @@ alerts.labels: {{ join "," . | quote }}
 distributor.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
 {{- end }}
 {{- end }}
+{{- include "hearth.accessFlags" . }}
 {{- $hasAdminClients := or $root.Values.serviceMonitor.enabled $root.Values.networkPolicy.adminClients }}
 {{- if and $hasAdminClients (include "hearth.adminPort" .) (not (include "hearth.adminAddress" .)) }}
 admin-server.http-listen-address: ""
@@ -160,5 +161,5 @@ the setting's flag and its path in the configuration file.
 {{- end }}
 
 {{- define "hearth.url" -}}
-http://{{ (last .).name }}.{{ (first .).Release.Namespace }}.svc:{{ (last .).service.port }}{{ include "hearth.pathPrefix" . }}
+{{ include "hearth.scheme" . }}://{{ (last .).name }}.{{ (first .).Release.Namespace }}.svc:{{ (last .).service.port }}{{ include "hearth.pathPrefix" . }}
 {{- end }}

@@ -28,6 +28,7 @@ spec:
     {{- else if $component.persistence.existingClaim }}
     - { name: data, persistentVolumeClaim: { claimName: {{ $component.persistence.existingClaim }} } }
     {{- end }}
+    {{- with include "hearth.accessVolumes" . | fromYaml }}{{ include "hearth.secretVolumes" . | trim | nindent 4 }}{{ end }}
     {{- with $component.extraVolumes }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
 
@@ -57,10 +58,15 @@ ports:
   - { name: admin, containerPort: {{ . }} }
   {{- end }}
 {{- $prefix := include "hearth.pathPrefix" . }}
+{{- $scheme := include "hearth.hasTls" . | empty | ternary $service.scheme "HTTPS" }}
 {{- range $probe, $path := dict "startupProbe" "/live" "livenessProbe" "/live" "readinessProbe" "/ready?scope=process" }}
 {{- with get $component $probe }}
-{{- $request := dict "httpGet" (dict "path" (print $prefix $path) "port" $service.port_name "scheme" $service.scheme) }}
-{{- if or .exec .grpc .tcpSocket }}{{ $request = dict }}{{ end }}
+{{- $request := dict "httpGet" (dict "path" (print $prefix $path) "port" $service.port_name "scheme" $scheme) }}
+{{- if (first $).Values.tls.probeSecret }}
+  {{- $url := printf "https://localhost:%v%s%s" $service.port $prefix $path }}
+  {{- $request = dict "exec" (dict "command" (append (include "hearth.probeCommand" (first $) | fromYamlArray) $url)) }}
+{{- end }}
+{{- if or .exec .grpc .tcpSocket (and .httpGet $request.exec) }}{{ $request = dict }}{{ end }}
 {{ $probe }}: {{- mergeOverwrite $request . | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}
@@ -76,6 +82,7 @@ volumeMounts:
   {{- if not $hasTmp }}
   - { name: hearth-tmp, mountPath: /tmp }
   {{- end }}
+  {{- with include "hearth.accessVolumes" . | fromYaml }}{{ include "hearth.secretMounts" . | trim | nindent 2 }}{{ end }}
   {{- with $component.extraVolumeMounts }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- end }}
 

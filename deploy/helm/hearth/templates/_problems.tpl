@@ -5,7 +5,7 @@
 {{- include "hearth.migrationProblems" . }}
 {{- include "hearth.componentNameProblems" . }}
 {{- include "hearth.indexProblems" (list . $index) }}
-{{- range $components }}{{ include "hearth.podProblems" (list $ .) }}{{ end }}
+{{- range $components }}{{ include "hearth.podProblems" (list $ .) }}{{ include "hearth.accessProblems" (list $ .) }}{{ end }}
 {{- if .Values.serviceMonitor.enabled }}{{ include "hearth.scrapeProblems" . }}{{ end }}
 {{- $backend := include "hearth.setting" (list . $index "storage.backend" "storage.backend") }}
 {{- $sharedDir := include "hearth.setting" (list . $index "storage.filesystem.dir" "storage.filesystem.dir") }}
@@ -96,8 +96,8 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 - {{ $component.name }} requests {{ include "hearth.text" $request }} of {{ $resource }}, which is above its limit of {{ include "hearth.text" $limit }}. Set {{ $path }}.limits.{{ $resource }} to at least the request.
 {{- end }}
 {{- end }}
-{{- if and (eq $component.service.scheme "HTTPS") (not (or $component.extraContainers (toJson $component.initContainers | contains `"restartPolicy":"Always"`))) }}
-- {{ append . "service.scheme" | include "hearth.origin" }}.service.scheme is HTTPS, but Hearth serves plain HTTP, so all probes would fail. Set it to HTTP, or add a sidecar for TLS to extraContainers and give its port to the probes as httpGet.port.
+{{- if and (eq $component.service.scheme "HTTPS") (not (or (include "hearth.hasTls" .) $component.extraContainers (toJson $component.initContainers | contains `"restartPolicy":"Always"`))) }}
+- {{ append . "service.scheme" | include "hearth.origin" }}.service.scheme is HTTPS, but Hearth serves plain HTTP, so all probes would fail. Set tls.existingSecret, set it to HTTP, or add a sidecar for TLS to extraContainers and give its port to the probes as httpGet.port.
 {{- end }}
 {{- if $component.hostNetwork }}
 - {{ append . "hostNetwork" | include "hearth.origin" }}.hostNetwork is true, which would open the internal ports to the node's network despite the NetworkPolicies. Remove it, and set pyroscope.service.type to NodePort or LoadBalancer.

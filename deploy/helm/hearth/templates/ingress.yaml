@@ -9,6 +9,11 @@
   {{- $annotations = omit $annotations "cert-manager.io/issuer" "cert-manager.io/cluster-issuer" "kubernetes.io/tls-acme" }}
   {{- $annotations = mergeOverwrite $annotations ($ingress.grpcAnnotations | default dict) }}
 {{- end }}
+{{- if include "hearth.hasTls" (list $ ($components.all | default $components.distributor)) }}
+  {{- $key := "nginx.ingress.kubernetes.io/backend-protocol" }}
+  {{- $protocol := get $annotations $key | default "HTTP" }}
+  {{- if has $protocol (list "HTTP" "GRPC") }}{{ $_ := set $annotations $key (print $protocol "S") }}{{ end }}
+{{- end }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -30,6 +30,13 @@ spec:
     - port: {{ $.Values.pyroscope.service.port_name }}
       path: {{ include "hearth.pathPrefix" (list $ $.Values.pyroscope) }}/metrics
     {{- end }}
-      {{- pick . "scheme" "interval" "scrapeTimeout" "relabelings" "metricRelabelings" "tlsConfig" | include "hearth.withoutEmpty" | nindent 6 }}
+      scheme: {{ include "hearth.hasTls" (list $ $.Values.pyroscope) | empty | ternary .scheme "https" }}
+      {{- if .token.existingSecret }}
+      authorization:
+        credentials: { name: {{ quote .token.existingSecret }}, key: {{ quote .token.key }} }
+      {{- end }}
+      {{- with pick . "interval" "scrapeTimeout" "relabelings" "metricRelabelings" "tlsConfig" | include "hearth.withoutEmpty" | fromYaml }}
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
 {{- end }}
 {{- end }}

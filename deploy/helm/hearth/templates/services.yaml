@@ -21,7 +21,7 @@ spec:
   {{- end }}
   selector: {{- include "hearth.selector" (list $ .) | nindent 4 }}
   ports:
-    - { name: {{ .service.port_name }}, port: {{ .service.port }} }
+    - { name: {{ .service.port_name }}, port: {{ .service.port }}{{ if include "hearth.hasTls" (list $ .) }}, appProtocol: https{{ end }} }
     - { name: {{ .grpc.port_name }}, port: {{ .grpc.port }}, appProtocol: tcp }
     {{- if .hasIndex }}
     - { name: {{ .metastore.port_name }}, port: {{ .metastore.port }}, appProtocol: tcp }
@@ -58,7 +58,7 @@ metadata:
 spec:
   selector: {{- include "hearth.selector" (list $ $component) | nindent 4 }}
   ports:
-    - { name: {{ $component.service.port_name }}, port: 80, targetPort: {{ $component.service.port_name }} }
+    - { name: {{ $component.service.port_name }}, port: 80, targetPort: {{ $component.service.port_name }}{{ if include "hearth.hasTls" (list $ $component) }}, appProtocol: https{{ end }} }
 {{- end }}
 {{- end }}
 
@@ -81,7 +81,9 @@ spec:
     - name: {{ .service.port_name }}
       port: {{ .service.port }}
       targetPort: {{ .service.port_name }}
-      {{- with .service.appProtocol }}
+      {{- $protocol := .service.appProtocol }}
+      {{- if and (include "hearth.hasTls" $) (eq $protocol "kubernetes.io/h2c") }}{{ $protocol = "https" }}{{ end }}
+      {{- with $protocol }}
       appProtocol: {{ . }}
       {{- end }}
     {{- with .service.extraPorts }}{{ toYaml . | nindent 4 }}{{ end }}

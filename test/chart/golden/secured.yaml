@@ -1,0 +1,571 @@
+# Generated from the chart and secured.yaml by `npm run generate -- chart`. Do not edit.
+---
+# Source: hearth/templates/network-policies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: "hearth"
+              app.kubernetes.io/instance: "hearth"
+    - ports:
+        - port: 4040
+---
+# Source: hearth/templates/disruption-budgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+---
+# Source: hearth/templates/serviceaccount.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+---
+# Source: hearth/templates/configmaps.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-config
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  config.yaml: |
+    compaction_worker:
+      job_concurrency: 2
+    distributor:
+      worker_threads: 2
+    metastore:
+      backup:
+        enabled: true
+    query_backend:
+      worker_threads: 2
+    query_frontend:
+      merge_workers: 2
+    segment_writer:
+      build_threads: 2
+    self_profiling:
+      disable_push: true
+    server:
+      trusted_hosts:
+      - profiles.example.com
+---
+# Source: hearth/templates/configmaps.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-overrides-config
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  overrides.yaml: |
+    overrides: {}
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: https
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-headless
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - { name: http2, port: 4040, appProtocol: https }
+    - { name: grpc, port: 9095, appProtocol: tcp }
+    - { name: raft, port: 9099, appProtocol: tcp }
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-distributor
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: https
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-query-frontend
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: https
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-read
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - { name: http2, port: 80, targetPort: http2, appProtocol: https }
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-write
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - { name: http2, port: 80, targetPort: http2, appProtocol: https }
+---
+# Source: hearth/templates/workloads.yaml
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  replicas: 1
+  minReadySeconds: 30
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+  serviceName: hearth-headless
+  podManagementPolicy: Parallel
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: all
+        app.kubernetes.io/instance: hearth
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: hearth
+        app.kubernetes.io/version: 0.1.0
+      annotations:
+        checksum/config: adeeb7d6fb5433f8fa35f8f4e869a174f29f7f4fc7410ef0e5c8f06883121daa
+    spec:
+      serviceAccountName: hearth
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 120
+      dnsPolicy: ClusterFirst
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: all
+                  app.kubernetes.io/instance: hearth
+                  app.kubernetes.io/name: hearth
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: all
+            app.kubernetes.io/instance: hearth
+            app.kubernetes.io/name: hearth
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: hearth
+          image: "hearth:0.1.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.oidc.client-id=hearth"
+            - "-auth.oidc.client-secret-file=/etc/hearth/oidc/client-secret"
+            - "-auth.oidc.groups-claim=groups"
+            - "-auth.oidc.issuer-url=https://login.example.com"
+            - "-auth.oidc.redirect-url=https://profiles.example.com/oidc-callback"
+            - "-auth.oidc.scopes=email,profile"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
+            - "-distributor.address=dns:///hearth-headless.hearth.svc.cluster.local.:9095"
+            - "-metastore.min-ready-duration=0s"
+            - "-metastore.raft.bind-address=:9099"
+            - "-metastore.raft.bootstrap-peers=hearth-0.hearth-headless.hearth.svc.cluster.local.:9099"
+            - "-metastore.raft.dir=/data/.metastore/raft"
+            - "-metastore.raft.server-id=$(POD_NAME).hearth-headless.hearth.svc.cluster.local.:9099"
+            - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-server.grpc-listen-port=9095"
+            - "-server.http-listen-port=4040"
+            - "-server.http-tls-ca-path=/etc/hearth/client-ca/ca.crt"
+            - "-server.http-tls-cert-path=/etc/hearth/tls/tls.crt"
+            - "-server.http-tls-client-auth=VerifyClientCertIfGiven"
+            - "-server.http-tls-key-path=/etc/hearth/tls/tls.key"
+            - "-target=all"
+          env:
+            - { name: HEARTH_CONFIG_FILE, value: /etc/hearth/config/config.yaml }
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          ports:
+            - { name: http2, containerPort: 4040 }
+            - { name: grpc, containerPort: 9095 }
+            - { name: raft, containerPort: 9099 }
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /live
+              port: http2
+              scheme: HTTPS
+            periodSeconds: 10
+            timeoutSeconds: 5
+          readinessProbe:
+            failureThreshold: 3
+            httpGet:
+              path: /ready?scope=process
+              port: http2
+              scheme: HTTPS
+            periodSeconds: 2
+            timeoutSeconds: 5
+          startupProbe:
+            failureThreshold: 600
+            httpGet:
+              path: /live
+              port: http2
+              scheme: HTTPS
+            periodSeconds: 1
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - { name: config, mountPath: /etc/hearth/config }
+            - { name: overrides, mountPath: /etc/hearth/overrides }
+            - { name: data, mountPath: /data }
+            - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-client-ca, mountPath: /etc/hearth/client-ca, readOnly: true }
+            - { name: hearth-oidc, mountPath: /etc/hearth/oidc, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
+            - { name: hearth-tls, mountPath: /etc/hearth/tls, readOnly: true }
+      volumes:
+        - { name: config, configMap: { name: hearth-config } }
+        - { name: overrides, configMap: { name: hearth-overrides-config } }
+        - { name: hearth-tmp, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "hearth-auth"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-client-ca
+          secret:
+            secretName: "company-ca"
+            items:
+              - { key: "ca.crt", path: ca.crt }
+        - name: hearth-oidc
+          secret:
+            secretName: "hearth-oidc"
+            items:
+              - { key: "client-secret", path: client-secret }
+        - name: hearth-shared
+          secret:
+            secretName: "hearth-auth"
+            items:
+              - { key: "shared-secret", path: secret }
+        - name: hearth-tls
+          secret:
+            secretName: "hearth-tls"
+            items:
+              - { key: "tls.crt", path: tls.crt }
+              - { key: "tls.key", path: tls.key }
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: ["ReadWriteOnce"]
+        resources: { requests: { storage: "10Gi" } }
+---
+# Source: hearth/templates/ingress.yaml
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+  annotations:
+    nginx.ingress.kubernetes.io/backend-protocol: HTTPS
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
+spec:
+  tls:
+    - hosts:
+      - profiles.example.com
+      secretName: hearth-tls
+  rules:
+    - host: "profiles.example.com"
+      http:
+        paths:
+          - path: /ingest
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /pyroscope/ingest
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /v1development/profiles
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+---
+# Source: hearth/templates/ingress.yaml
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: hearth-grpc
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+  annotations:
+    nginx.ingress.kubernetes.io/backend-protocol: GRPCS
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
+spec:
+  tls:
+    - hosts:
+      - profiles.example.com
+      secretName: hearth-tls
+  rules:
+    - host: "profiles.example.com"
+      http:
+        paths:
+          - path: /push.v1.PusherService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /opentelemetry.proto.collector.profiles.v1development.ProfilesService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /debuginfo.v1alpha1.DebuginfoService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /querier.v1.QuerierService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.AnalysisService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.BinariesService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /capabilities.v1.FeatureFlagsService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /settings.v1.SettingsService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /settings.v1.RecordingRulesService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /adhocprofiles.v1.AdHocProfileService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /vcs.v1.VCSService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /version.v1.Version
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.deletion.v1.ProfileDeletionService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.ArrivalsService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.LimitsService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.ClusterService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /grpc.health.v1.Health
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+---
+# Source: hearth/templates/servicemonitor.yaml
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+    matchExpressions:
+      - { key: prometheus.io/service-monitor, operator: NotIn, values: ["false"] }
+  endpoints:
+    - port: http2
+      path: /metrics
+      scheme: https
+      authorization:
+        credentials: { name: "prometheus-token", key: "token" }
+      tlsConfig:
+        serverName: profiles.example.com

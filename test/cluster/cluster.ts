@@ -23,12 +23,22 @@ export const REDUNDANT_SIZES = {
   "query-backend": 2,
 } as const;
 
-const CERTIFICATE = join(import.meta.dirname, "..", "..", "libs", "rpc", "test", "certificates", "self");
+/** A self-signed certificate for `localhost`, without the endings `.crt` and `.key`. */
+export const TEST_CERTIFICATE = join(
+  import.meta.dirname,
+  "..",
+  "..",
+  "libs",
+  "rpc",
+  "test",
+  "certificates",
+  "self",
+);
 
 export const mutualTlsFlags = ["-server.grpc-tls", "-metastore.raft.tls"].flatMap((prefix) => [
-  `${prefix}-ca-path=${CERTIFICATE}.crt`,
-  `${prefix}-cert-path=${CERTIFICATE}.crt`,
-  `${prefix}-key-path=${CERTIFICATE}.key`,
+  `${prefix}-ca-path=${TEST_CERTIFICATE}.crt`,
+  `${prefix}-cert-path=${TEST_CERTIFICATE}.crt`,
+  `${prefix}-key-path=${TEST_CERTIFICATE}.key`,
 ]);
 
 /**

@@ -4,8 +4,8 @@
  *
  *   npm run suite -- kubernetes [--only SCENARIO]... [--keep]
  *
- * The scenarios are single-binary, microservices, corrections and mode-switch. With `--keep`, a
- * failed run leaves its namespace in place for inspection.
+ * The scenarios are single-binary, microservices, authentication, corrections and mode-switch. With
+ * `--keep`, a failed run leaves its namespace in place for inspection.
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
@@ -14,6 +14,7 @@ import { systemClock } from "@hearth/runtime";
 
 import { describeLoad, judgeLoad } from "../cluster/load-report.ts";
 import { SteadyLoad } from "../cluster/steady-load.ts";
+import { testAuthentication } from "./authentication.ts";
 import { checkClients, checkOverrides } from "./clients.ts";
 import { testCorrections } from "./corrections.ts";
 import { deleteLeader, evictTwo, killProcess, restoreBackup } from "./disruptions.ts";
@@ -35,6 +36,7 @@ const COMPONENTS = [
 const SCENARIOS: Readonly<Record<string, (release: Release, images: Images) => Promise<void>>> = {
   "single-binary": testSingleBinary,
   microservices: testMicroservices,
+  authentication: testAuthentication,
   corrections: testCorrections,
   "mode-switch": testModeSwitch,
 };

@@ -137,7 +137,7 @@ describe("an internal port", () => {
     const [removed, kept] = [await watch("a"), await watch("b")];
     server.reload(["b"]);
     own.health.set(true);
-    await expect(removed.next()).rejects.toThrow();
+    expect(await outcomeOf(removed.next())).not.toBe("ok");
     expect(await kept.next()).toMatchObject({ done: false });
   });
 

@@ -68,6 +68,8 @@ HearthTokenExpiring, already:
   pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "60x30"
 HearthAuthFileInvalid:
   pyroscope_auth_last_reload_successful{file="tokens"}: "0x30"
+HearthInternalTokenRefused:
+  pyroscope_auth_internal_refusals_total{direction="outgoing"}: "0+9x30"
 HearthCertificateExpiring:
   pyroscope_tls_certificate_expiry_timestamp_seconds{certificate="raft"}: "600000x30"
 HearthCertificateInvalid:

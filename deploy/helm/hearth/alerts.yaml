@@ -111,6 +111,14 @@ groups:
         annotations:
           summary: "The file with the {{ $labels.file }} cannot be loaded, so changes to it have no effect."
           runbook_url: docs/alerts.md#hearthauthfileinvalid
+      - alert: HearthInternalTokenRefused
+        expr: |
+          sum by (namespace, job) (rate(pyroscope_auth_internal_refusals_total{job=~".*hearth.*", direction="outgoing"}[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Hearth's processes refuse each other's calls, because their shared secrets differ."
+          runbook_url: docs/alerts.md#hearthinternaltokenrefused
       - alert: HearthCertificateExpiring
         expr: |
           min by (namespace, job, certificate) (pyroscope_tls_certificate_expiry_timestamp_seconds{job=~".*hearth.*"}) - time() < 7 * 86400

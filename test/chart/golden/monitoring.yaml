@@ -500,6 +500,16 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: HearthInternalTokenRefused
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthinternaltokenrefused
+        summary: Hearth's processes refuse each other's calls, because their shared
+          secrets differ.
+      expr: |
+        sum by (namespace, job) (rate(pyroscope_auth_internal_refusals_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", direction="outgoing"}[2m])) > 0
+      for: 5m
+      labels:
+        severity: warning
     - alert: HearthCertificateExpiring
       annotations:
         runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthcertificateexpiring

@@ -63,12 +63,14 @@ export async function testAuthentication(release: Release, images: Images): Prom
 
   const report = await load.finish();
   say(describeLoad(report));
-  assert.deepEqual(judgeLoad(report), []);
+  assert.deepEqual(report.offenses, []);
   assert.deepEqual(await namespace.pods(), pods, "rotation must not restart any pod");
   for (const { name } of pods) assert.doesNotMatch(await namespace.kubectl("logs", name), /internal token/u);
   await step("call the internal ports as a stranger", () => expectClosedPorts(namespace));
   await step("helm test", () => release.test());
   await checkTls(release);
+  // A busy machine may miss the limits on latency, which should not hide the results above.
+  assert.deepEqual(judgeLoad(report), []);
 }
 
 function filesOf({ tokens, sharedSecrets, admitsAnonymous }: Credentials): Record<string, string> {

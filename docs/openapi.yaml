@@ -5015,8 +5015,8 @@ components:
           type: integer
           minimum: 0
           description: Makes the call much cheaper by skipping services. A service is then reviewed once in
-            this many milliseconds, and in every call that finds other versions running or follows a
-            release within an hour. 0 reviews all services.
+            this many milliseconds, and whenever its versions change or the verdict on its release
+            is due. 0 reviews all services.
     hearth.v1.RefreshFindingsResponse:
       type: object
       properties:

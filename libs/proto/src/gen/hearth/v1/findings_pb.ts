@@ -342,8 +342,8 @@ export type RefreshFindingsRequest = Message<"hearth.v1.RefreshFindingsRequest">
 
   /**
    * Makes the call much cheaper by skipping services. A service is then reviewed once in this many
-   * milliseconds, and in every call that finds other versions running or follows a release within
-   * an hour. 0 reviews all services.
+   * milliseconds, and whenever its versions change or the verdict on its release is due. 0 reviews
+   * all services.
    *
    * @generated from field: uint32 max_age_ms = 2;
    */

@@ -1,3 +1,4 @@
+import type { ClientHttp2Stream } from "node:http2";
 import { connect as connectSocket, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 
@@ -35,7 +36,7 @@ export interface Http2TransportSettings {
  * converts to a `DomainError`. Disposing the transport aborts any pending calls.
  */
 export function http2Transport(settings: Http2TransportSettings): ClosableTransport {
-  const session = new Http2SessionManager(settings.origin, undefined, {
+  const session = new QuietSessionManager(settings.origin, undefined, {
     createConnection: (authority) => openSocket(authority, settings),
   });
   const transport = createConnectTransport({
@@ -57,6 +58,20 @@ export function http2Transport(settings: Http2TransportSettings): ClosableTransp
     },
   };
 }
+
+/**
+ * Connect stops listening to a session as soon as it closes. If the peer doesn't speak HTTP/2, the
+ * session reports its error only after that, which would end the process. The calls fail anyway.
+ */
+class QuietSessionManager extends Http2SessionManager {
+  override async request(...request: Parameters<Http2SessionManager["request"]>): Promise<ClientHttp2Stream> {
+    const stream = await super.request(...request);
+    stream.session?.off("error", ignore).on("error", ignore);
+    return stream;
+  }
+}
+
+function ignore(): void {}
 
 function sendToken(settings: Http2TransportSettings): Interceptor {
   return (next) => async (request) => {

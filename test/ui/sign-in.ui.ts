@@ -188,7 +188,9 @@ browserTest("operators return to their page, and see refused pushes but no forms
 
   await page.goto("status");
   const refused = await page.getByRole("region", { name: "Refused pushes" }).innerText();
-  expect(refused).toMatch(/Missing role: reader.*Unknown or revoked token.*cart-agent\/1.0.*2 requests/su);
+  expect(refused).toMatch(
+    /Missing role \(token “reader”\).*Unknown or revoked token.*cart-agent\/1.0.*2 requests/su,
+  );
   await saveScreenshot(page, "sign-in-refused-pushes");
   expect(await accessibilityFindings(page)).toEqual([]);
   await page.goto("./");

@@ -41,7 +41,7 @@ export function RefusedPushes({ cluster: { refused } }: { readonly cluster: Clus
       >
         <b>
           {REASONS[reason]?.title ?? reason}
-          {tokenName && `: ${tokenName}`}
+          {tokenName && ` (token “${tokenName}”)`}
         </b>
         <p>{REASONS[reason]?.remedy}</p>
         <p class="quiet">

@@ -204,7 +204,8 @@ describe("a guarded server", () => {
   it("keeps the reasons of readiness from strangers", async () => {
     const ready = (path: string, headers: Record<string, string>) =>
       fetch(server.urls.client + path, { headers });
-    expect((await ready("/ready?verbose", {})).status).toBe(401);
+    const refused = await ready("/ready?verbose", {});
+    expect([refused.status, refused.headers.has("www-authenticate")]).toEqual([401, true]);
     expect(await (await ready("/ready", { accept: "application/json" })).json()).toEqual({ ready: true });
     expect(await (await ready("/ready?verbose", bearer("monitor"))).json()).toHaveProperty("checks");
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { memoryLogger } from "@hearth/telemetry/testing";
-import { Caller, type Role } from "@hearth/tenancy";
+import { Caller, type Role, TENANT_HEADER } from "@hearth/tenancy";
 import { ManualClock } from "@hearth/testing";
 
 import { testAuth, testToken } from "../src/testing.ts";
@@ -12,7 +12,7 @@ function setUp() {
   const refuse = (role: Role, remoteAddress = "10.0.0.1", headers = {}): void => {
     const caller = new Caller(
       { headers, remoteAddress },
-      { multitenancyEnabled: false, identify: auth.identify },
+      { multitenancyEnabled: true, identify: auth.identify },
     );
     expect(() => auth.admit(caller, { action: "POST /x", role })).toThrow(/token/u);
   };
@@ -29,8 +29,18 @@ describe("refusals", () => {
     expect(events.at(-1)?.fields).toMatchObject({
       address: "10.0.0.1",
       outcome: "no_credentials",
-      skippedRefusals: 40,
+      skipped: 40,
     });
+  });
+
+  it("of a token are logged during a flood of others, with the tenant that it tried", () => {
+    const { events, refuse } = setUp();
+    for (let i = 0; i < 100; i++) refuse("read");
+    refuse("delete", undefined, {
+      authorization: `Bearer ${testToken("viewer")}`,
+      [TENANT_HEADER]: "secret",
+    });
+    expect(events.at(-1)?.fields).toMatchObject({ identity: "token:viewer", tenants: "secret" });
   });
 
   it("never repeat a token, whichever header it is in", () => {

@@ -4,7 +4,7 @@ import type { Http2ServerRequest } from "node:http2";
 import type { Auth, InternalToken } from "@hearth/auth";
 import { invariant } from "@hearth/errors";
 import { acceptAnyUtf8, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, systemRandom } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { type Caller, type CallerSettings, shareOf } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
@@ -126,6 +126,7 @@ export const defaultLimits: ConnectionLimits = {
   stallTimeoutMs: 180_000,
   maxConcurrentStreams: 250,
   maxConnections: 10_000,
+  maxUnreadBytes: 128 * 2 ** 20,
 };
 
 /**
@@ -174,8 +175,6 @@ export class HearthServer implements AsyncDisposable {
       audit: auth && auditInterceptor(auth, roles),
     });
     const counting = deps.callers && { metrics: deps.metrics, clock: deps.clock };
-    let requestCount = 0;
-    const nextRequestId = (): string => String(++requestCount);
     const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
     const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc, auth, declared });
     const refusesStranger = internalGuard(deps.internalToken, settings.tls !== undefined);
@@ -186,25 +185,20 @@ export class HearthServer implements AsyncDisposable {
       multitenancyEnabled: deps.callers?.multitenancyEnabled ?? false,
       identify: auth?.identify,
     };
-    this.#app = createApp(
-      this.#server,
-      { ...settings, callers },
-      nextRequestId,
-      (request, response, caller) => {
-        if (refusesStranger(request, response)) return true;
-        this.#drain.noteRequest(request.url ?? "");
-        if (this.#drain.hasBegun) closeAfterResponse(request, response);
-        // Nearly every answer depends on the tenant, which shared caches know nothing about. Routes
-        // with public content replace this header.
-        if (deps.callers) response.setHeader("cache-control", "private, no-store");
-        memory?.follow(request, response, shareOf(caller.tenants));
-        responses?.follow(request, response, shareOf(caller.tenants));
-        if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
-        // Skip the fast path while the server is closing, so that new requests reach Fastify, which
-        // refuses them.
-        return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
-      },
-    );
+    this.#app = createApp(this.#server, { ...settings, callers }, (request, response, caller) => {
+      if (refusesStranger(request, response)) return true;
+      this.#drain.noteRequest(request.url ?? "");
+      if (this.#drain.hasBegun) closeAfterResponse(request, response);
+      // Nearly every answer depends on the tenant, which shared caches know nothing about. Routes
+      // with public content replace this header.
+      if (deps.callers) response.setHeader("cache-control", "private, no-store");
+      memory?.follow(request, response, shareOf(caller.tenants));
+      responses?.follow(request, response, shareOf(caller.tenants));
+      if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
+      // Skip the fast path while the server is closing, so that new requests reach Fastify, which
+      // refuses them.
+      return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
+    });
     addRoutes(this.#app, settings, { ...deps, rpc, counting, declared });
   }
 
@@ -266,6 +260,11 @@ export class HearthServer implements AsyncDisposable {
   }
 }
 
+/** Clients can see the ID. A counter would tell them how many requests other tenants send. */
+function nextRequestId(): string {
+  return Math.floor(systemRandom.next() * 2 ** 48).toString(36);
+}
+
 function closeAfterResponse(request: IncomingMessage | Http2ServerRequest, response: ServerResponse): void {
   if ("stream" in request) request.stream.session?.close();
   else response.setHeader("connection", "close");
@@ -280,7 +279,6 @@ function closeAfterResponse(request: IncomingMessage | Http2ServerRequest, respo
 function createApp(
   server: DualProtocolServer,
   settings: ListenerSettings & { readonly callers: CallerSettings },
-  nextRequestId: () => string,
   handleDirectly: (request: IncomingMessage, response: ServerResponse, caller: Caller) => boolean,
 ): FastifyInstance {
   const turns = new RequestTurns();

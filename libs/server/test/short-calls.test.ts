@@ -137,7 +137,9 @@ describe("a short call", () => {
     await using server = await startServer({ services });
     const request = { headers: { ...JSON_TYPE, ...TENANT }, body: '{"matchers":["defect"]}' };
     await send(server, request, true);
-    expect(server.events).toMatchObject([{ fields: { requestId: "1", tenant: "acme" } }]);
+    expect(server.events).toMatchObject([
+      { fields: { requestId: expect.stringMatching(/^\w+$/u), tenant: "acme" } },
+    ]);
     const { body } = await server.registry.expose();
     expect(body).toMatch(
       /request_duration_seconds_count\{method="POST",route="querier_v1_querierservice_labelnames",status_code="500",ws="false"\} 1/,

@@ -36,9 +36,12 @@ export class Caller {
   /** Undefined if authentication is off, or if the caller is one of Hearth's own services. */
   readonly identity: Identity | undefined;
   readonly request: CallingRequest;
+  /**
+   * The tenants that the caller asks for, whether or not it has a role in them. Use {@link tenants}
+   * for anything but logs. Without multi-tenancy, there are none.
+   */
+  readonly namedTenants: readonly string[] = [];
   readonly #settings: CallerSettings;
-  /** The tenants in which the caller needs a role. Without multi-tenancy, there are none. */
-  readonly #named: readonly string[] = [];
 
   /**
    * Creates the caller on whose behalf one of Hearth's own services works. It is never local.
@@ -56,13 +59,13 @@ export class Caller {
     this.#settings = settings;
     this.identity = settings.identify?.(request.headers);
     try {
-      if (settings.multitenancyEnabled) this.#named = namedTenants(request.headers, this.identity);
+      if (settings.multitenancyEnabled) this.namedTenants = tenantsNamedIn(request.headers, this.identity);
     } catch (error) {
       if (!(error instanceof UnauthenticatedError)) throw error;
       this.problem = error;
     }
-    if (this.identity && !isMember(this.identity, this.#named)) this.tenants = [];
-    else this.tenants = settings.multitenancyEnabled ? this.#named : [DEFAULT_TENANT];
+    if (this.identity && !isMember(this.identity, this.namedTenants)) this.tenants = [];
+    else this.tenants = settings.multitenancyEnabled ? this.namedTenants : [DEFAULT_TENANT];
   }
 
   /** Whether the caller is on this machine and did not come through a proxy. */
@@ -81,7 +84,7 @@ export class Caller {
     if (identity === undefined || role === "none") return undefined;
     if (identity.problem) return { reason: identity.problem, role, identity };
     const grants = identity.grants.filter(({ roles }) => roles.has(role));
-    const named = CLUSTER_ROLES.includes(role) ? [] : this.#named;
+    const named = CLUSTER_ROLES.includes(role) ? [] : this.namedTenants;
     const tenant = named.find((id) => !grants.some((grant) => covers(grant, id)));
     if (grants.length > 0 && tenant === undefined) return undefined;
     if (identity.type === "anonymous") return { reason: "no_credentials", role, identity };
@@ -91,7 +94,7 @@ export class Caller {
 
   /** Checks the same credentials for the same tenants again, since they may have been revoked. */
   identifyAgain(): Caller {
-    const named = this.#named.length > 0 && { [TENANT_HEADER]: this.#named.join("|") };
+    const named = this.namedTenants.length > 0 && { [TENANT_HEADER]: this.namedTenants.join("|") };
     return new Caller({ ...this.request, headers: { ...this.request.headers, ...named } }, this.#settings);
   }
 
@@ -107,7 +110,7 @@ export class Caller {
 }
 
 /** An identity that has only one tenant doesn't need to name it. */
-function namedTenants(headers: IncomingHttpHeaders, identity: Identity | undefined): readonly string[] {
+function tenantsNamedIn(headers: IncomingHttpHeaders, identity: Identity | undefined): readonly string[] {
   const header = headers[TENANT_HEADER];
   if (header !== undefined) return parseTenants(String(header));
   const ids = new Set<string>();

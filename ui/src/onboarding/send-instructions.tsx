@@ -38,8 +38,8 @@ export function SendInstructions(): VNode {
       <p>
         {needsToken && (
           <>
-            Set <code>HEARTH_TOKEN</code> to a token with the role <code>write</code>, which an operator
-            creates with <code>hearth token new</code>.{" "}
+            Set <code>HEARTH_TOKEN</code> to a token with the role <code>write</code>. An operator can create
+            one.{" "}
           </>
         )}
         {hint}

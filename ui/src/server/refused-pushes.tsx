@@ -13,7 +13,7 @@ const REASONS: Readonly<Record<string, { readonly title: string; readonly remedy
   },
   invalid_token: {
     title: "Unknown or revoked token",
-    remedy: "Check the agent’s token for typos, or create a new one with “hearth token new”.",
+    remedy: "Check the agent’s token for typos, or give it a new one.",
   },
   expired_token: {
     title: "Expired token",

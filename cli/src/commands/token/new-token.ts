@@ -138,6 +138,9 @@ function report({ entry, token, url, path, isNewFile }: Created, nowMs: number):
     .map((old) => commandLine("token revoke", name, "--hash", shortHash(old), "--file", shellWord(path)));
   const paragraphs = [
     ...settings.map(({ title, text }) => `# ${title}\n${text}`),
+    ...(url === DEFAULT_URL && settings.length > 0
+      ? ["# For another address, or for https://, add --url."]
+      : []),
     `# The token ${name}: tenants ${tenants}, roles ${roles}, expires ${expires}\n${token}`,
     `Copy it now, because ${path} has only its hash.\n${
       isNewFile

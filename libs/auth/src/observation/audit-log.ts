@@ -1,5 +1,5 @@
 import { shorten } from "@hearth/errors";
-import { type Clock, TokenBucket } from "@hearth/runtime";
+import { type Clock, RecentMap, TokenBucket } from "@hearth/runtime";
 import type { LogFields, Logger } from "@hearth/telemetry";
 import { type Caller, type Identity, identityName, type RequiredRole } from "@hearth/tenancy";
 
@@ -18,7 +18,14 @@ export interface AuditEvent {
 
 const AUDITED_ROLES: ReadonlySet<RequiredRole> = new Set(["edit", "delete", "operate"]);
 const MAX_TARGET_LENGTH = 1000;
-const REFUSAL_RATE = { ratePerSecond: 1, burst: 60 };
+const LIMITED_RATE = { ratePerSecond: 1, burst: 60 };
+const ALLOWANCES_BYTES = 2 ** 20;
+
+interface Allowance {
+  readonly lines: TokenBucket;
+  /** The number of lines that were left out since the last one that was written. */
+  skippedCount: number;
+}
 
 /** Returns whether every call that needs `role` gets a line in the audit log. */
 export function isAudited(role: RequiredRole): boolean {
@@ -28,28 +35,29 @@ export function isAudited(role: RequiredRole): boolean {
 /** Writes who changed what, who signed in, and who was refused. */
 export class AuditLog {
   readonly #logger: Logger;
-  readonly #refusals: TokenBucket;
-  /** The number of refusals that were left out since the last one that was logged. */
-  #skippedCount = 0;
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #allowances = new RecentMap<string, Allowance>(ALLOWANCES_BYTES);
 
   constructor(logger: Logger, clock: Pick<Clock, "monotonicMs">) {
     this.#logger = logger;
-    this.#refusals = new TokenBucket(REFUSAL_RATE, clock);
+    this.#clock = clock;
   }
 
+  /** Records a call that needs an audited role. None is ever left out. */
   record(caller: Caller, event: AuditEvent): void {
     this.#logger.info("request", fieldsOf(caller, event));
   }
 
+  /** Records that a session has begun or ended. Any token allows that, so the rate is limited. */
+  recordSession(caller: Caller, event: AuditEvent): void {
+    const fields = this.#withinAllowance("session", fieldsOf(caller, event));
+    if (fields) this.#logger.info("request", fields);
+  }
+
   /** Anybody can cause refusals, so they are logged at a limited rate. */
   recordRefusal(caller: Caller, event: AuditEvent): void {
-    if (!this.#refusals.tryTake()) {
-      this.#skippedCount++;
-      return;
-    }
-    const skipped = this.#skippedCount > 0 ? { skippedRefusals: this.#skippedCount } : {};
-    this.#skippedCount = 0;
-    this.#logger.warn("request refused", { ...fieldsOf(caller, event), ...skipped });
+    const fields = this.#withinAllowance("refusal", fieldsOf(caller, event));
+    if (fields) this.#logger.warn("request refused", fields);
   }
 
   recordReload(flag: string, problem?: string): void {
@@ -61,6 +69,22 @@ export class AuditLog {
         outcome: "failure",
         problem,
       });
+  }
+
+  /**
+   * Each identity has its own allowance, so that it cannot hide in a flood of anonymous requests.
+   */
+  #withinAllowance(type: "session" | "refusal", fields: LogFields): LogFields | undefined {
+    const key = `${type} ${String(fields["identity"])}`;
+    const allowance = this.#allowances.get(key) ?? {
+      lines: new TokenBucket(LIMITED_RATE, this.#clock),
+      skippedCount: 0,
+    };
+    this.#allowances.set(key, allowance, 0);
+    const { skippedCount } = allowance;
+    const isAllowed = allowance.lines.tryTake();
+    allowance.skippedCount = isAllowed ? 0 : skippedCount + 1;
+    return isAllowed ? { ...fields, ...(skippedCount > 0 && { skipped: skippedCount }) } : undefined;
   }
 }
 
@@ -75,7 +99,9 @@ function fieldsOf(
     address: remoteAddress,
     // Any client can set this header, so it is no substitute for the address.
     ...(forwardedFor !== undefined && { forwardedFor: shorten(maskTokens(String(forwardedFor))) }),
-    tenants: shorten(caller.tenants.join("|")),
+    tenants: shorten(
+      maskTokens((caller.tenants.length > 0 ? caller.tenants : caller.namedTenants).join("|")),
+    ),
     action,
     ...(target && { target: maskTokens(target.slice(0, MAX_TARGET_LENGTH)) }),
     outcome,

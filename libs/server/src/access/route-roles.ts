@@ -2,7 +2,7 @@
 import { type Auth, isAudited } from "@hearth/auth";
 import { invariant, UnauthenticatedError } from "@hearth/errors";
 import type { RequiredRole } from "@hearth/tenancy";
-import type { FastifyInstance, FastifyRequest, RouteHandlerMethod } from "fastify";
+import type { FastifyInstance, FastifyReply, FastifyRequest, RouteHandlerMethod } from "fastify";
 
 import { callerOf } from "./callers.ts";
 
@@ -13,6 +13,8 @@ declare module "fastify" {
   interface FastifyInstance {
     /** Everything that a client-facing listener serves. The list is complete once it listens. */
     readonly declaredRoutes: readonly DeclaredRoute[];
+    /** Throws unless the caller has `role`. A route calls this if some requests need more. */
+    readonly requireRole: (reply: FastifyReply, role: RequiredRole) => void;
   }
 }
 
@@ -49,18 +51,18 @@ export function guardRoutes(scope: FastifyInstance, auth: Auth | undefined, decl
         declared.push({ method, path, role });
     if (auth && isAudited(role)) route.handler = audited(route.handler, auth);
   });
-  if (!auth) return;
-  scope.addHook("onRequest", async (request, reply) => {
+  scope.decorate("requireRole", (reply, role) => {
     try {
-      auth.admit(callerOf(request.raw), {
-        action: actionOf(request),
-        role: request.routeOptions.config.role!,
-      });
+      auth?.admit(callerOf(reply.request.raw), { action: actionOf(reply.request), role });
     } catch (error) {
       if (error instanceof UnauthenticatedError) void reply.header(...CHALLENGE);
       throw error;
     }
   });
+  if (auth)
+    scope.addHook("onRequest", async (request, reply) =>
+      scope.requireRole(reply, request.routeOptions.config.role!),
+    );
 }
 
 /** Wraps the handler, because Fastify's hooks miss requests whose client leaves early. */

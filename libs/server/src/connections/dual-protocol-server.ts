@@ -18,6 +18,7 @@ import { OpenConnections } from "./open-connections.ts";
 import { answerOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
 import { hasOwnReadTimeout } from "./read-timeout.ts";
 import { TlsAcceptor, type TlsSource } from "./tls-acceptor.ts";
+import { UnreadBodies } from "./unread-bodies.ts";
 
 export interface ConnectionLimits {
   /**
@@ -44,6 +45,8 @@ export interface ConnectionLimits {
    * new connection by closing one that is idle or waiting for data from its client.
    */
   readonly maxConnections: number;
+  /** The maximum memory for request data of all HTTP/2 streams that has not been read yet. */
+  readonly maxUnreadBytes: number;
 }
 
 const MAX_HEADER_BYTES = 16 << 10;
@@ -82,6 +85,7 @@ export class DualProtocolServer extends Http1Server {
   readonly #sessions = new Set<ServerHttp2Session>();
   readonly #http2Sockets = new Set<Socket>();
   readonly #open = new OpenConnections();
+  readonly #unread: UnreadBodies;
 
   constructor(limits: ConnectionLimits, tls?: TlsSource) {
     super({
@@ -91,6 +95,7 @@ export class DualProtocolServer extends Http1Server {
       ServerResponse: PipelinedResponse,
     });
     this.#limits = limits;
+    this.#unread = new UnreadBodies(limits.maxUnreadBytes);
     this.headersTimeout = limits.headersTimeoutMs;
     this.requestTimeout = limits.requestTimeoutMs;
     this.keepAliveTimeout = limits.idleTimeoutMs;
@@ -259,6 +264,7 @@ export class DualProtocolServer extends Http1Server {
       if (stream.writableLength > 0) stream.close(constants.NGHTTP2_CANCEL);
     });
     if (!stream.endAfterHeaders) {
+      this.#unread.follow(stream);
       // Put a deadline on receiving the whole request. An inactivity timeout is not enough, because
       // a client could evade it by sending an occasional byte.
       const limit = deadline(this.#limits.requestTimeoutMs, systemClock);

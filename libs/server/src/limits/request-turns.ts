@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Http2ServerResponse } from "node:http2";
 import { FairQueue } from "@hearth/runtime";
 
 /**
@@ -50,9 +51,14 @@ export class RequestTurns {
     while (this.#startedCount < STARTS_PER_TURN) {
       const next = this.#waiting.take();
       if (next === undefined) return;
-      if (!next.response.destroyed) this.#begin(next.begin);
+      if (!isClosed(next.response)) this.#begin(next.begin);
     }
   }
+}
+
+/** A closed response never emits `close` again, so nothing would clean up after its request. */
+function isClosed(response: ServerResponse | Http2ServerResponse): boolean {
+  return "stream" in response ? response.stream.destroyed : response.destroyed;
 }
 
 function queueOf({ socket, url = "" }: IncomingMessage, share: string): string {

@@ -1,6 +1,5 @@
 import { type BuildInfo, buildInfoAnswer, type MetricRegistry } from "@hearth/telemetry";
 import { InvalidArgumentError, shorten } from "@hearth/errors";
-import { refusalError } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { callerOf } from "../access/callers.ts";
@@ -37,8 +36,8 @@ export function operationsRoutes(deps: OperationsDeps): (app: FastifyInstance) =
   return (app) => {
     app.get("/ready", needs("none"), async (request, reply) => {
       const scope = scopeOf(request);
-      const refusal = "verbose" in (request.query as object) && callerOf(request.raw).refusalFor("monitor");
-      if (refusal) throw refusalError(refusal);
+      if ("verbose" in (request.query as object) && !callerOf(request.raw).may("monitor"))
+        app.requireRole(reply, "monitor");
       return answerReady(request, reply, await readiness.evaluate(scope));
     });
     app.get("/live", needs("none"), (_, reply) => reply.type(TEXT).send("alive\n"));

@@ -28,6 +28,7 @@ import {
 } from "@hearth/rpc";
 import { type Clock, ResponseLimit } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { authorityOf } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { incomingRequestKey, withBoundedRequests } from "../limits/bounded-requests.ts";
@@ -114,8 +115,9 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
       // The UI shows this ID with an error, so that operators can find the request in the log.
       if (request.headers.origin !== undefined) reply.raw.setHeader("X-Request-Id", request.id);
       if (refuse(request, reply, handler)) return;
-      if (handler.method.methodKind !== "unary" || !isShortCall(request.raw)) return done();
-      void answerShortCall(handler, { request, reply, contextValues: contextOf(request) }, done);
+      if (handler.method.methodKind === "unary" && isShortCall(request.raw))
+        void answerShortCall(handler, { request, reply, contextValues: contextOf(request) }, done);
+      else if (!refuseInvalidHost(request, reply)) done();
     });
     await app.register(fastifyConnectPlugin, {
       ...routerOptions(options),
@@ -191,7 +193,8 @@ function refuse(request: FastifyRequest, reply: FastifyReply, handler: Universal
     reply.header("Accept-Post", ACCEPTED_TYPES);
     const problem =
       type === undefined ? "content-type is missing" : `content-type is not supported: ${shorten(type)}`;
-    const remedy = "use application/json or application/proto";
+    const family = handler.method.methodKind === "unary" ? "application/" : "application/connect+";
+    const remedy = `use ${family}json or ${family}proto`;
     sendText(reply, 415, rejection({ reason: "unsupported_media_type", problem, remedy }));
     return true;
   }
@@ -220,6 +223,13 @@ function refuseInvalidBase64(request: FastifyRequest, reply: FastifyReply): bool
     });
     return true;
   }
+}
+
+/** Connect's plugin would print an invalid host to the log, where it could pose as a log line. */
+function refuseInvalidHost({ headers }: FastifyRequest, reply: FastifyReply): boolean {
+  if (URL.canParse(`http://${authorityOf(headers)}`)) return false;
+  sendText(reply, 400, "the header Host is missing or invalid");
+  return true;
 }
 
 function isConnectGet(request: FastifyRequest): boolean {

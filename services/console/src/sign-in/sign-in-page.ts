@@ -25,7 +25,7 @@ ${oidc ?? ""}
 <label class="field">Token <input name="token" type="password" required autocomplete="current-password"${oidc ? "" : " autofocus"}></label>
 <button class="button${oidc ? "" : " main"}">Sign in</button>
 </form>
-<p class="quiet">An operator can create a token with <code>hearth token new</code>.</p>
+<p class="quiet">If you have no token, ask an operator for one.</p>
 </main>`;
   return renderDocument({ title: "Sign in", body });
 }

@@ -124,7 +124,7 @@ export class SignIn {
     const caller = callerOf(reply.request.raw);
     // Anybody can call this route, so only a real session gets a line in the log.
     if (caller.identity?.sentAs === "cookie" && !caller.identity.problem)
-      this.#deps.auth.audit.record(caller, { action: "sign out", outcome: "success" });
+      this.#deps.auth.audit.recordSession(caller, { action: "sign out", outcome: "success" });
     removeSessionCookie(reply);
     return reply.code(204).send();
   }
@@ -151,7 +151,11 @@ export class SignIn {
     if (value.length > MAX_COOKIE_VALUE_BYTES) return this.#fail(reply, "too_many_groups", attempt);
     const lifetimeMs = session.type === "token" ? TOKEN_SESSION_MS : USER_SESSION_MS;
     setCookie(reply, { name: SESSION_COOKIE, value, lifetimeMs, isSecure });
-    auth.audit.record(callerOf(reply.request.raw), { ...facts, action: "sign in", outcome: "success" });
+    auth.audit.recordSession(callerOf(reply.request.raw), {
+      ...facts,
+      action: "sign in",
+      outcome: "success",
+    });
     return reply.redirect(`./${returnPath}`, 303);
   }
 

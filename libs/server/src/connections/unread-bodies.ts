@@ -1,0 +1,61 @@
+import { constants, type ServerHttp2Stream } from "node:http2";
+
+/**
+ * The memory that a waiting chunk takes besides its bytes. A client can send chunks of one byte.
+ */
+const CHUNK_BYTES = 512;
+
+/**
+ * Limits the request data that HTTP/2 streams have received but nobody has read. Flow control alone
+ * lets each stream hold megabytes, and any client can keep them there by not accepting its
+ * response. At the limit, we refuse the streams that have waited longest, since a body that is
+ * wanted is read at once.
+ */
+export class UnreadBodies {
+  readonly #maxBytes: number;
+  /** The memory of each stream that has unread data. The one that has waited longest is first. */
+  readonly #held = new Map<ServerHttp2Stream, number>();
+  #totalBytes = 0;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Node reports data only when it is read, so we watch it being pushed into the stream. */
+  follow(stream: ServerHttp2Stream): void {
+    const push = stream.push.bind(stream);
+    let lastBuffer: ArrayBufferLike | undefined;
+    stream.push = (chunk: Buffer | null) => {
+      if (stream.readableLength === 0) {
+        this.#release(stream);
+        lastBuffer = undefined;
+      }
+      const wantsMore = push(chunk);
+      if (chunk === null || stream.readableLength === 0) return wantsMore;
+      // A chunk is a view of one read from the socket, and keeps all of that in memory.
+      const sizeBytes = CHUNK_BYTES + (chunk.buffer === lastBuffer ? 0 : chunk.buffer.byteLength);
+      lastBuffer = chunk.buffer;
+      this.#hold(stream, sizeBytes);
+      return wantsMore;
+    };
+    for (const event of ["end", "close"]) stream.once(event, () => this.#release(stream));
+  }
+
+  #hold(stream: ServerHttp2Stream, sizeBytes: number): void {
+    this.#held.set(stream, (this.#held.get(stream) ?? 0) + sizeBytes);
+    this.#totalBytes += sizeBytes;
+    for (const oldest of this.#held.keys()) {
+      if (this.#totalBytes <= this.#maxBytes) return;
+      this.#release(oldest);
+      if (oldest.readableLength === 0) continue;
+      // This code tells the client that it is safe to send the request again.
+      oldest.on("error", () => undefined).close(constants.NGHTTP2_REFUSED_STREAM);
+      oldest.destroy();
+    }
+  }
+
+  #release(stream: ServerHttp2Stream): void {
+    this.#totalBytes -= this.#held.get(stream) ?? 0;
+    this.#held.delete(stream);
+  }
+}

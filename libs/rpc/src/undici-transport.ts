@@ -145,6 +145,9 @@ async function post(
     const response = await untilAborted(sent, request.signal);
     const body = await readBounded(response, settings.readMaxBytes);
     const header = webHeaders(response.headers);
+    // A port that expects TLS answers like this. We treat it like a failed connection.
+    if (response.statusCode === 400 && header.get("content-type")?.startsWith("text/plain"))
+      throw new Error(Buffer.from(body).toString().trim());
     if (response.statusCode !== 200)
       throw tokenRefusal(header, settings) ?? errorOf(response.statusCode, header, body);
     return { header, body };

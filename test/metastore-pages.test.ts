@@ -12,6 +12,7 @@ import { MetastoreService, metastoreSettings } from "@hearth/metastore";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { RaftNodeService } from "@hearth/proto/raft_node";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
+import { identifyCaller } from "@hearth/server";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { fastify, type FastifyInstance } from "fastify";
@@ -175,7 +176,9 @@ function targetOf(address: string, transport: Transport): MetastoreTarget {
 }
 
 async function serve(targets: () => readonly MetastoreTarget[], group: Transport): Promise<FastifyInstance> {
-  const app = fastify({ logger: false });
+  const app = fastify({ logger: false }).addHook("onRequest", async ({ raw }) => {
+    identifyCaller(raw, { multitenancyEnabled: false });
+  });
   await registerNodesRoutes(app, { nodes: { targets, group }, clock: systemClock });
   return app;
 }

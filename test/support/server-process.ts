@@ -56,11 +56,6 @@ const START_ARGUMENTS = [
   ...manifest.scripts.start.split(" ").filter((word) => word.startsWith("--")),
   join(ROOT, "scripts", "start.mjs"),
 ];
-/**
- * The server's entry point. `npm test` builds a fresh bundle and sets `SERVER_BUNDLE`. Other
- * commands run the sources, because an existing bundle might be stale.
- */
-const MAIN = process.env["SERVER_BUNDLE"] ?? join(ROOT, "scripts", "start.mjs");
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 30_000;
 const KEPT_LOG_CHARACTERS = 200_000;
@@ -122,7 +117,7 @@ export class ServerProcess implements AsyncDisposable {
     this.rpcAddress = `127.0.0.1:${ports.rpc}`;
     const flags = [...ownFlags(options.dir, ports), ...(options.flags ?? [])];
     const { program } = options;
-    const script = options.isTuned ? START_ARGUMENTS : [MAIN];
+    const script = options.isTuned ? START_ARGUMENTS : [entryPoint()];
     this.#child = spawn(program ?? process.execPath, program ? flags : [...script, ...flags], {
       cwd: program ? options.dir : undefined,
       env: { ...cleanEnvironment(), ...options.env },
@@ -209,6 +204,14 @@ async function readyStatus(url: string): Promise<number | undefined> {
   } catch {
     return undefined;
   }
+}
+
+/**
+ * `npm test` and the browser tests build a fresh bundle and set `SERVER_BUNDLE`. Other commands run
+ * the sources, because an existing bundle might be stale.
+ */
+function entryPoint(): string {
+  return process.env["SERVER_BUNDLE"] ?? join(ROOT, "scripts", "start.mjs");
 }
 
 function ownFlags(dir: string, ports: { http: number; rpc: number }): string[] {

@@ -1,6 +1,7 @@
 // `npm run suite -- ui` runs this script. It starts the shop's server, and runs Jest against it.
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
+import { resolve as resolvePath } from "node:path";
 
 import { CHROMIUM_MISSING, findChromium } from "./harness/chromium.ts";
 import { startShopServer } from "./harness/servers.ts";
@@ -31,7 +32,13 @@ async function runTests(args: readonly string[]): Promise<number> {
     process.stderr.write(`Cannot run the browser tests: ${CHROMIUM_MISSING}\n`);
     return 1;
   }
-  await using server = process.env["SHOP_URL"] === undefined ? await startShopServer() : undefined;
+  const hasShop = process.env["SHOP_URL"] !== undefined;
+  if (!hasShop) {
+    // Many tests start a server of their own, which takes far less time from the bundle.
+    execFileSync(process.execPath, ["deploy/image/bundle.mjs"], { stdio: "inherit" });
+    process.env["SERVER_BUNDLE"] = resolvePath("dist", "start.js");
+  }
+  await using server = hasShop ? undefined : await startShopServer();
   const jest = spawn(
     process.execPath,
     [
@@ -39,7 +46,6 @@ async function runTests(args: readonly string[]): Promise<number> {
       "--no-warnings",
       "node_modules/jest/bin/jest.js",
       "--testMatch=**/test/ui/*.{ui,test}.ts",
-      "--runInBand",
       "--verbose=true",
       ...args.filter((arg) => arg !== "--update"),
     ],

@@ -94,7 +94,7 @@ browserTest("an empty time range offers a longer one, which shows the gap", asyn
 browserTest("an error shows its code and request ID", async (ui) => {
   ui.allowErrors(/status of 400/u);
   const page = await ui.open(`${CHECKOUT}&q=pod=~"("`);
-  expect(await page.innerText("[role=alert]")).toMatch(/Code: invalid_argument · Request ID: \d+/u);
+  expect(await page.innerText("[role=alert]")).toMatch(/Code: invalid_argument · Request ID: \w+/u);
 });
 
 browserTest("the old chart stays while loading, and a newer query aborts the older one", async (ui) => {

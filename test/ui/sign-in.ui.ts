@@ -209,13 +209,14 @@ browserTest("a forged cookie and foreign return addresses lead nowhere", async (
     await signIn(page, "reader");
     await page.waitForURL(`${server.url}/`);
   }
-  ui.allowErrors(/status of 401/u);
   const [cookie] = await page.context().cookies(page.url());
+  // An open page would notice the forged cookie by itself, and navigate while we do.
+  await page.goto("about:blank");
   const { value } = cookie!;
   const forged = value.slice(0, 20) + (value[20] === "A" ? "B" : "A") + value.slice(21);
   await page.context().addCookies([{ ...cookie!, value: forged }]);
   expect((await page.request.get("ui/config")).status()).toBe(401);
-  await page.reload();
+  await page.goto(`${server.url}/`);
   await page.getByLabel("Token").waitFor();
 });
 

@@ -17,9 +17,9 @@ import { cpuOf, FLAGS, refresh, untilIdle } from "./server.ts";
 /** All costs are CPU seconds. */
 export interface CheckCosts {
   readonly perRefresh: number;
-  /** What a refresh costs for each service if no check is due. */
+  /** The cost of a refresh for each service, if no check is due. */
   readonly perServiceAndRefresh: number;
-  /** What the search for lasting changes and leaks adds. */
+  /** The added cost of the search for lasting changes and leaks. */
   readonly perServiceAndHour: number;
   readonly perRelease: number;
 }

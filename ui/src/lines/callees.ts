@@ -9,7 +9,7 @@ export type Version = Json<VersionLines>;
 
 export type JudgedEvent = Pick<ChangeEvent, "finding" | "release">;
 
-/** What the calls of one version of a function are judged by. */
+/** The facts by which the calls of one version of a function are judged. */
 export interface CallContext {
   readonly version: Version;
   /** The version before it, if the selection has one with this function. */

@@ -29,8 +29,8 @@ export function accessOnAdminPort({
 }
 
 /**
- * Returns stubs for the services that are only available on the admin server. Every stub method
- * fails with an error that points the caller to the admin port.
+ * Registers, for the client port, the services that only the admin port offers. Each of their
+ * methods fails with an error that points the caller there.
  */
 export function movedServices(
   registrations: readonly ServiceRegistration[],

@@ -32,7 +32,7 @@ import { checkWireBlock, type CheckedBlock } from "../block-index/check-wire-blo
  * effects, adding to the digest, and rewording text that is stored in the state, such as the reason
  * for refusing or quarantining a block.
  */
-export const STATE_VERSION = 6;
+export const STATE_VERSION = 7;
 /** The oldest command version that this build can encode. The newest is {@link STATE_VERSION}. */
 export const OLDEST_COMMAND_VERSION = 1;
 /**
@@ -62,6 +62,11 @@ export const GIVE_UP_VERSION = 5;
 export const OWNER_VERSION = 5;
 /** The first command version in which a deletion can be restored from its record in the bucket. */
 export const RESTORED_DELETION_VERSION = 6;
+/**
+ * The first command version with the changes that let one metastore serve a thousand writers:
+ * packed registrations, compact tombstones and segments of block format 3.
+ */
+export const SCALE_VERSION = 7;
 export const REQUEST_ID_BYTES = 16;
 /**
  * The maximum size of an encoded command. The limit is checked before a command is proposed, and

@@ -102,7 +102,7 @@ describe("the digest of a state", () => {
   it("is the same in all programs of one version", () => {
     const state = stateAfter({ request: 1 }, { id: second, request: 2, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
-      version: 6,
+      version: 7,
       digest: "529563657fb12b71",
     });
   });

@@ -5,6 +5,7 @@
 import nodeModule from "node:module";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 
 const major = Number(process.versions.node.split(".")[0]);
 if (major < 24) {
@@ -32,9 +33,13 @@ if (process.platform === "linux" && process.execve !== undefined && !isMallocSet
   process.execve(process.execPath, command, { ...process.env, ...mallocSettings });
 }
 
+// A clone runs a bundle of its sources, or the sources themselves if it cannot build one.
+const isClone = import.meta.url.endsWith("/scripts/start.mjs");
+const cloneBundle = isClone ? (await import("./clone-bundle.mjs")).currentBundle() : undefined;
+
 // Caching compiled code shortens the startup of later runs. Setting the environment variable lets
 // worker threads use the cache too. If the folder is not writable, nothing is cached.
-process.env["NODE_COMPILE_CACHE"] ??= join(cacheFolder(), "hearth");
+process.env["NODE_COMPILE_CACHE"] ??= join(cloneBundle ?? cacheFolder(), "hearth");
 nodeModule.enableCompileCache(process.env["NODE_COMPILE_CACHE"]);
 
 // File syncs, compression and DNS lookups all share libuv's thread pool. The default of 4 threads
@@ -42,7 +47,10 @@ nodeModule.enableCompileCache(process.env["NODE_COMPILE_CACHE"]);
 process.env["UV_THREADPOOL_SIZE"] ??= "8";
 
 // A static import would run before the checks above, and without the compile cache.
-const { dispatch } = await import("@hearth/cli");
+const { dispatch } =
+  cloneBundle === undefined
+    ? await import("@hearth/cli")
+    : await import(pathToFileURL(join(cloneBundle, "dispatch.js")).href);
 process.exitCode = await dispatch(process.argv.slice(2), process);
 
 /** An installed package often belongs to another user, so its cache goes to the user's folder. */

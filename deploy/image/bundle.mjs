@@ -2,21 +2,21 @@
  * Bundles the `hearth` command and its worker threads into `dist/`, and the UI into `ui/dist/`. The
  * image, the npm tarball and the tests all use this bundle. Without it, Node spends most of its
  * startup time finding and reading about 2,000 modules. The server's code is not minified, so stack
- * traces and profiles still show the real function names.
+ * traces and profiles still show the real function names. Our packages declare that they have no
+ * side effects, so each thread loads only the files that it uses.
  *
  *   node deploy/image/bundle.mjs [--revision COMMIT] [--branch NAME]
+ *   node deploy/image/bundle.mjs --for-clone FOLDER
  *
  * The options override what Git says, for builds without a repository. `SOURCE_DATE_EPOCH` does the
- * same for the date.
+ * same for the date. scripts/clone-bundle.mjs uses the second form.
  */
 import { spawnSync } from "node:child_process";
-import { globSync, readFileSync, rmSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve, sep } from "node:path";
 import { parseArgs } from "node:util";
 
-import { thisBuild } from "@hearth/config";
-import { packageBundle } from "@hearth/ui";
 import { build } from "esbuild";
 
 const ROOT = resolve(import.meta.dirname, "..", "..");
@@ -38,12 +38,15 @@ const LANDMARKS = new Set(["package.json", "scripts/start.mjs", "ui/package.json
 const IMPORTED_COMMONJS = /^(?:@aws-sdk\/credential-provider-node|https-proxy-agent)$/;
 
 if (import.meta.main) {
-  const { values } = parseArgs({ options: { revision: { type: "string" }, branch: { type: "string" } } });
-  await bundle(ROOT, values);
+  const text = { type: "string" };
+  const { values } = parseArgs({ options: { revision: text, branch: text, "for-clone": text } });
+  await (values["for-clone"] === undefined ? bundle(ROOT, values) : bundleForClone(values["for-clone"]));
 }
 
 /** Writes both bundles below `outRoot`, and returns the paths of all files that went into them. */
 export async function bundle(outRoot, { revision, branch } = {}) {
+  const { thisBuild } = await import("@hearth/config");
+  const { packageBundle } = await import("@hearth/ui");
   const outdir = join(outRoot, "dist");
   rmSync(outdir, { recursive: true, force: true });
   const facts = {
@@ -52,31 +55,73 @@ export async function bundle(outRoot, { revision, branch } = {}) {
     branch: branch || thisBuild.branch,
     buildDate: commitDate(),
   };
-  const { metafile } = await build({
-    absWorkingDir: ROOT,
-    entryPoints: [
-      { in: "scripts/start.mjs", out: "start" },
-      ...findWorkers().map((path) => ({ in: path, out: bundleName(path) })),
-    ],
+  const inputs = await buildServer({ in: "scripts/start.mjs", out: "start" }, "..", {
     outdir,
+    metafile: true,
+    define: { BUNDLED_BUILD: JSON.stringify(facts) },
+  });
+  expectNamedExports(inputs);
+  const uiInputs = await packageBundle(join(outRoot, "ui", "dist"));
+  return [...Object.keys(inputs).map((path) => join(ROOT, path)), ...uiInputs];
+}
+
+/**
+ * Writes the bundle that a clone runs. Like the sources, it asks Git for its revision, and builds
+ * the UI when somebody opens it. Its source maps take effect with `--enable-source-maps`.
+ */
+async function bundleForClone(outdir) {
+  await buildServer({ in: "cli/src/dispatch.ts", out: "dispatch" }, relative(outdir, ROOT), {
+    outdir,
+    sourcemap: true,
+    sourcesContent: false,
+    logLevel: "silent",
+  });
+}
+
+/**
+ * Builds the threads apart from the main program. In a common build, a thread would load whatever
+ * the main program uses of the files that they share, and all that this imports.
+ *
+ * @param pathToRoot - leads from the bundle's folder to the one with Hearth's package.json.
+ * @returns the files that went into the bundle, as esbuild describes them.
+ */
+async function buildServer(main, pathToRoot, options) {
+  const threads = findWorkers().map((path) => ({ in: path, out: bundleName(path) }));
+  const builds = await Promise.all(
+    [[main], threads].map((entryPoints) => buildPart(pathToRoot, { ...options, entryPoints })),
+  );
+  mkdirSync(options.outdir, { recursive: true });
+  for (const { path, text } of builds.flatMap(({ outputFiles }) => outputFiles))
+    writeFileSync(path, withAsciiComments(text));
+  return Object.assign({}, ...builds.map(({ metafile }) => metafile?.inputs));
+}
+
+/** V8 keeps the text of each file, at two bytes per character if one character needs them. */
+function withAsciiComments(code) {
+  return code.replaceAll(/^ *(?:\/\/|[/(]?\*).*\P{ASCII}.*$/gmu, (line) =>
+    line.replaceAll(/\P{ASCII}/gu, "?"),
+  );
+}
+
+function buildPart(pathToRoot, options) {
+  const relocate = ({ path }) => loadRelocated(path, pathToRoot.replaceAll(sep, "/"));
+  return build({
+    ...options,
+    absWorkingDir: ROOT,
+    write: false,
     bundle: true,
     splitting: true,
     format: "esm",
     platform: "node",
-    metafile: true,
-    // Only a clone loads esbuild, in order to build the UI from its sources.
-    external: [...UNBUNDLED, "esbuild"],
-    define: { BUNDLED_BUILD: JSON.stringify(facts) },
+    // Only a clone loads the last two, in order to build the UI and the server from their sources.
+    external: [...UNBUNDLED, "esbuild", "./clone-bundle.mjs"],
     // Bundled CommonJS packages still call `require` to load Node's built-in modules.
     banner: { js: 'const require = process.getBuiltinModule?.("module").createRequire(import.meta.url);' },
     plugins: [
-      { name: "relocate", setup: (plugin) => plugin.onLoad({ filter: /\.ts$/ }, loadRelocated) },
+      { name: "relocate", setup: (plugin) => plugin.onLoad({ filter: /\.ts$/ }, relocate) },
       { name: "named-exports", setup: addNamedExports },
     ],
   });
-  expectNamedExports(metafile);
-  const uiInputs = await packageBundle(join(outRoot, "ui", "dist"));
-  return [...Object.keys(metafile.inputs).map((path) => join(ROOT, path)), ...uiInputs];
 }
 
 function addNamedExports(plugin) {
@@ -92,7 +137,7 @@ function addNamedExports(plugin) {
 }
 
 /** Fails the build, because code that misses an export would fail only when it runs. */
-function expectNamedExports({ inputs }) {
+function expectNamedExports(inputs) {
   const problems = Object.entries(inputs).flatMap(([importer, { imports }]) =>
     imports
       .filter(({ kind, path }) => kind === "dynamic-import" && inputs[path]?.format === "cjs")
@@ -125,15 +170,15 @@ function bundleName(path) {
   return `thread-${path.replaceAll(/^(?:libs|services)\/|src\/|\.ts$/gu, "").replaceAll("/", "-")}`;
 }
 
-/** Loads a source file, and rewrites its relative URLs so that they work from inside `dist/`. */
-function loadRelocated({ path: module }) {
+/** Loads a source file, and rewrites its relative URLs so that they work from inside the bundle. */
+function loadRelocated(module, pathToRoot) {
   const source = readFileSync(module, "utf8");
   if (!source.includes("import.meta.url")) return undefined;
   const contents = codeOf(module).replaceAll(RELATIVE_URL, (_, path) => {
     const target = targetOf(module, path);
     if (!target.endsWith(".ts") && !LANDMARKS.has(target))
       throw new Error(`${target} would be missing from the bundle; import it instead of reading it`);
-    const url = target.endsWith(".ts") ? `./${bundleName(target)}.js` : `../${target}`;
+    const url = target.endsWith(".ts") ? `./${bundleName(target)}.js` : `${pathToRoot}/${target}`;
     return `new URL("${url}", import.meta.url)`;
   });
   return { contents, loader: "ts" };

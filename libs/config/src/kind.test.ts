@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { z } from "zod";
+import * as z from "zod";
 import { setting } from "./setting.ts";
 
 const where = { flag: "x", doc: "" };

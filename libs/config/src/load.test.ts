@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { z } from "zod";
+import * as z from "zod";
 import { loadSettings, SettingsError, type LoadInput } from "./load.ts";
 import { defineSettings, setting } from "./setting.ts";
 

@@ -7,7 +7,7 @@ import {
   type ObjectStore,
   type PutOptions,
 } from "@hearth/object-store";
-import { z } from "zod";
+import * as z from "zod";
 
 import { checkElfStart, type ElfSource } from "./elf.ts";
 

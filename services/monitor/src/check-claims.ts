@@ -1,5 +1,5 @@
 import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-config/store";
-import { z } from "zod";
+import * as z from "zod";
 
 const claimSchema = z.object({ monitor: z.string(), untilMs: z.number() });
 

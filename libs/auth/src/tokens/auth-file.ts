@@ -2,7 +2,7 @@
 import { FailedPreconditionError } from "@hearth/errors";
 import { checkTenantId, CLUSTER_ROLES, DEFAULT_TENANT, type Grant, type Role, ROLES } from "@hearth/tenancy";
 import { type Document, isNode, LineCounter, parseDocument } from "yaml";
-import { z } from "zod";
+import * as z from "zod";
 
 import { maskTokens } from "./token.ts";
 

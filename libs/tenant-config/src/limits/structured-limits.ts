@@ -1,7 +1,7 @@
 import { parseDuration } from "@hearth/config";
 import { InvalidArgumentError } from "@hearth/errors";
 import { parseLabelTemplate, parseSelector } from "@hearth/labels";
-import { z } from "zod";
+import * as z from "zod";
 
 /**
  * Schemas for limits that are lists or objects rather than single values. Users write these limits

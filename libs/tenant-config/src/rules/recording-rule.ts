@@ -1,7 +1,7 @@
 import { AlreadyExistsError, InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import { briefQuote, isClassicLabelName, MatcherBudget, parseSelector } from "@hearth/labels";
 import type { UpsertRecordingRuleRequest } from "@hearth/proto/settings/v1";
-import { z } from "zod";
+import * as z from "zod";
 
 import { type TenantStoreDeps, VersionedDocument } from "../store/versioned-document.ts";
 

@@ -1,6 +1,6 @@
 import { mayCover, type DeletionInForce } from "@hearth/block/deletions";
 import { ASYNC_QUERIES_PREFIX, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
-import { z } from "zod";
+import * as z from "zod";
 
 /** The last part of the key under which an asynchronous query stores its {@link QuerySources}. */
 export const SOURCES_NAME = "sources";

@@ -13,7 +13,7 @@ import {
   parseDocumentVersion,
 } from "@hearth/object-store";
 import { nextRound } from "@hearth/runtime";
-import { z } from "zod";
+import * as z from "zod";
 
 import type { TenantDeletions } from "./tenant-deletions.ts";
 import { type TenantStoreDeps, VersionedDocument } from "./versioned-document.ts";

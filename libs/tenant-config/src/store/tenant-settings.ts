@@ -1,7 +1,7 @@
 import { AlreadyExistsError, ResourceExhaustedError } from "@hearth/errors";
 import { briefQuote, compareBytes } from "@hearth/labels";
 import { RecentMap, untilAborted, withTimeLimit } from "@hearth/runtime";
-import { z } from "zod";
+import * as z from "zod";
 
 import { VersionedDocument, type TenantStoreDeps } from "./versioned-document.ts";
 

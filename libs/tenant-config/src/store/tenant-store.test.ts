@@ -12,7 +12,7 @@ import { documentKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
 import { ManualClock, settled } from "@hearth/testing";
-import { z } from "zod";
+import * as z from "zod";
 
 import { AdHocFiles, MAX_AD_HOC_FILES } from "./ad-hoc-files.ts";
 import { type FindingEntry, StoredFindings, sweepFindings } from "./stored-findings.ts";

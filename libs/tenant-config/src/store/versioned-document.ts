@@ -19,7 +19,7 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 import { nextRound, OwnerSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
-import { z } from "zod";
+import * as z from "zod";
 
 import type { TenantDeletions } from "./tenant-deletions.ts";
 

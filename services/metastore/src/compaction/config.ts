@@ -1,5 +1,5 @@
 import { formatDuration, parseDuration, setting, type Values } from "@hearth/config";
-import { z } from "zod";
+import * as z from "zod";
 import { DELETION_LIMITS } from "../deletions/deletion.ts";
 import {
   defaultCompactionSettings,

@@ -9,7 +9,7 @@
 import type { HttpClient } from "@hearth/rpc/clients";
 import { throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import { z } from "zod";
+import * as z from "zod";
 
 import { extraLabels, urlBelow, type AlertSettings } from "../config.ts";
 import type { MonitorMetrics } from "../metrics.ts";

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { WORD } from "@hearth/columns";
 import { type Tree, TreeBuilder } from "@hearth/tree";
-import { z } from "zod";
+import * as z from "zod";
 
 /** The limit is low, because parsed JSON takes many times the memory of its text. */
 const MAX_JSON_BYTES = 8 * 2 ** 20;

@@ -8,7 +8,7 @@ import {
 } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
 import { OwnerSemaphore, throwIfAborted, withTimeLimit, type Clock } from "@hearth/runtime";
-import { z } from "zod";
+import * as z from "zod";
 
 import type { Session } from "./session-cookie.ts";
 import { urlPath, type Revision, type SourceLocation } from "./source-location.ts";

@@ -1,5 +1,5 @@
 import { METASTORE_RETENTION_KEY, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
-import { z } from "zod";
+import * as z from "zod";
 
 import type { SteadyCutoffs } from "./steady-cutoffs.ts";
 

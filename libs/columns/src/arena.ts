@@ -27,6 +27,8 @@ export const heap: Memory = {
 /** A buffer from which arrays are allocated sequentially. */
 interface Chunk {
   readonly buffer: ArrayBuffer;
+  /** A view of the whole buffer. */
+  readonly bytes: Uint8Array;
   /** Number of bytes in use. */
   used: number;
   /**
@@ -110,7 +112,7 @@ export class Arena implements Memory {
       if (chunk.used + sizeBytes <= chunk.buffer.byteLength) return chunk;
     }
     const buffer = new ArrayBuffer(Math.max(this.#chunkBytes, align8(sizeBytes)));
-    const chunk = { buffer, used: 0, dirty: 0 };
+    const chunk = { buffer, bytes: new Uint8Array(buffer), used: 0, dirty: 0 };
     this.#chunks.push(chunk);
     return chunk;
   }
@@ -119,9 +121,7 @@ export class Arena implements Memory {
   #take(chunk: Chunk, sizeBytes: number): number {
     const start = chunk.used;
     const end = start + align8(sizeBytes);
-    if (start < chunk.dirty) {
-      new Uint8Array(chunk.buffer, start, Math.min(end, chunk.dirty) - start).fill(0);
-    }
+    if (start < chunk.dirty) chunk.bytes.fill(0, start, Math.min(end, chunk.dirty));
     chunk.used = end;
     if (end > chunk.dirty) chunk.dirty = end;
     return start;

@@ -11,7 +11,7 @@ export type {
 } from "./columns.ts";
 export { finish, mix } from "./hash.ts";
 export { isPicked } from "./is-picked.ts";
-export { mayHaveGeneratedNames, stableJavaName } from "./java-names.ts";
+export { GENERATED_NAME_MARK, stableJavaName } from "./java-names.ts";
 export { pickSymbols } from "./pick-symbols.ts";
 export { PairInterner } from "./pair-interner.ts";
 export { PrefixTree } from "./prefix-tree.ts";

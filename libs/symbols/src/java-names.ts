@@ -30,19 +30,14 @@ const RULES = [
   String.raw`(_\$\$_(?:jvst|javassist))[\da-f_]+${END_OF_CLASS}`,
 ].map((pattern) => new RegExp(pattern, "g"));
 
-/** Every name that a rule matches contains one of these. */
-const MARKS = ["$", "0x", "+<hidden>", "Accessor", "jdk/proxy", "jdk.proxy", "MHProxy", "EventHandler"];
+/** Most names with a `$` belong to ordinary inner classes. One pass tells that for all rules. */
+const ANY_RULE = new RegExp(RULES.map(({ source }) => source).join("|"));
+
+/** Every name that a rule matches contains one of these texts, which are cheap to search for. */
+export const GENERATED_NAME_MARK = /\$|0x|\+<hidden>|Accessor|jdk[./]proxy|MHProxy|EventHandler/;
 
 /** Replaces the parts of a Java function's name that differ from one JVM to the next. */
 export function stableJavaName(name: string): string {
-  if (!mayHaveGeneratedNames(name)) return name;
+  if (!GENERATED_NAME_MARK.test(name) || !ANY_RULE.test(name)) return name;
   return RULES.reduce((text, rule) => text.replace(rule, "$1_"), name);
-}
-
-/**
- * Tells whether {@link stableJavaName} could change any name in a text. Pass a `Buffer` to check a
- * whole string table without decoding it.
- */
-export function mayHaveGeneratedNames(text: { includes(part: string): boolean }): boolean {
-  return MARKS.some((mark) => text.includes(mark));
 }

@@ -26,6 +26,10 @@ const MARKS = [
   { language: "rust", marks: ["main.rs", "core.rs"] },
 ].flatMap(({ language, marks }) => marks.map((mark) => ({ language, mark: new TextEncoder().encode(mark) })));
 
+/** The bytes with which a mark starts and ends. They rule out most strings at a glance. */
+const IS_FIRST_BYTE = flagsOf(MARKS.map(({ mark }) => mark[0]!));
+const IS_LAST_BYTE = flagsOf(MARKS.map(({ mark }) => mark.at(-1)!));
+
 /**
  * Detects the language of the profiled program from the agent's name. If that name is not
  * recognized, we look for the first string in the profile that resembles a file or package name of
@@ -42,12 +46,19 @@ function languageOfStrings({ bytes, stringStart, stringEnd, stringCount }: Worki
   for (let index = 0; index < stringCount; index++) {
     const start = stringStart[index]!;
     const end = stringEnd[index]!;
+    if (IS_FIRST_BYTE[bytes[start]!] !== 1 && IS_LAST_BYTE[bytes[end - 1]!] !== 1) continue;
     for (const { language, mark } of MARKS) {
       if (end - start < mark.length) continue;
       if (matchesAt(bytes, start, mark) || matchesAt(bytes, end - mark.length, mark)) return language;
     }
   }
   return "unknown";
+}
+
+function flagsOf(bytes: readonly number[]): Uint8Array {
+  const flags = new Uint8Array(256);
+  for (const byte of bytes) flags[byte] = 1;
+  return flags;
 }
 
 function matchesAt(bytes: Uint8Array, position: number, mark: Uint8Array): boolean {

@@ -1,7 +1,8 @@
-import { textView } from "../platform/node.ts";
+import { stringsThatMayMatch } from "./search-strings.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 const SHAPE = "[go.shape.";
+const SHAPE_PATTERN = /\[go\.shape\./;
 
 /**
  * Removes the type arguments that the Go compiler adds to the names of generic functions, as in
@@ -9,9 +10,7 @@ const SHAPE = "[go.shape.";
  * many different functions.
  */
 export function removeGoShapes(profile: WorkingProfile): void {
-  // Few profiles have such names, so one search usually saves us from examining each string.
-  if (!textView(profile.stringBytes()).includes(SHAPE)) return;
-  for (let index = 0; index < profile.stringCount; index++) {
+  for (const index of stringsThatMayMatch(profile, SHAPE_PATTERN)) {
     const text = profile.text(index);
     const shorter = withoutGoShapes(text);
     if (shorter === text) continue;

@@ -84,9 +84,7 @@ function groupByRoot({ stackLocations, stackStart, stackEnd, memory }: WorkingPr
   for (let sample = 0; sample < stackEnd.length; sample++) {
     const end = stackEnd[sample]!;
     if (end - stackStart[sample]! < MIN_DEPTH) continue;
-    const group = groups.get(end - MIN_DEPTH);
-    if (group === undefined) groups.set(end - MIN_DEPTH, { samples: [sample], end });
-    else group.samples.push(sample);
+    (groups.values[groups.add(end - MIN_DEPTH)] ??= { samples: [], end }).samples.push(sample);
   }
   return groups.values.sort((a, b) => compareRoots(a, b, stackLocations));
 }
@@ -123,9 +121,8 @@ function findSources(
   const sources = new FrameTable<Source>(stackLocations, WINDOW, memory);
   for (const group of groups) {
     for (let shift = 1; shift <= MAX_SHIFT; shift++) {
-      const known = sources.get(windowStart(group, shift));
-      if (known === undefined || shift > known.shift)
-        sources.set(windowStart(group, shift), { group, shift });
+      const id = sources.add(windowStart(group, shift));
+      if (shift > (sources.values[id]?.shift ?? 0)) sources.values[id] = { group, shift };
     }
   }
   return sources;
@@ -180,19 +177,15 @@ class FrameTable<T> {
   }
 
   /**
-   * Sets the value for the frame sequence that begins at offset `start`, replacing any existing
-   * value.
+   * Adds the frame sequence that begins at offset `start`, unless it is known. Returns its index in
+   * `values`, where the caller must store a value for a new sequence.
    */
-  set(start: number, value: T): void {
+  add(start: number): number {
     const hash = this.#hash(start);
     const known = this.#find(start, hash);
-    if (known >= 0) {
-      this.values[known] = value;
-      return;
-    }
-    this.#slots.add(hash);
+    if (known >= 0) return known;
     this.#starts.push(start);
-    this.values.push(value);
+    return this.#slots.add(hash);
   }
 
   #find(start: number, hash: number): number {

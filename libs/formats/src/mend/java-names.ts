@@ -1,6 +1,6 @@
-import { mayHaveGeneratedNames, stableJavaName } from "@hearth/symbols";
+import { GENERATED_NAME_MARK, stableJavaName } from "@hearth/symbols";
 
-import { textView } from "../platform/node.ts";
+import { stringsThatMayMatch } from "./search-strings.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
@@ -8,19 +8,17 @@ import type { WorkingProfile } from "./working-profile.ts";
  * profiles, because one from a whole machine mixes Java with other languages.
  */
 export function stabilizeJavaNames(profile: WorkingProfile): void {
-  const { pprof } = profile;
-  if (!mayHaveGeneratedNames(textView(profile.stringBytes()))) return;
-  // Many functions may share one long name, which must not be examined for each of them.
-  const isDone = profile.memory.uint8(profile.stringCount);
-  for (const names of [pprof.functions.name, pprof.functions.systemName]) {
-    for (const index of names.subarray(0, pprof.functions.count)) {
-      if (isDone[index] !== 0) continue;
-      isDone[index] = 1;
-      const name = profile.text(index);
-      const stable = stableJavaName(name);
-      if (stable === name) continue;
-      profile.replaceString(index, stable);
-      profile.mayHaveEqualFunctions = true;
-    }
+  const candidates = stringsThatMayMatch(profile, GENERATED_NAME_MARK);
+  if (candidates.length === 0) return;
+  const { name, systemName, count } = profile.pprof.functions;
+  const isName = profile.memory.uint8(profile.stringCount);
+  for (let index = 0; index < count; index++) isName[name[index]!] = isName[systemName[index]!] = 1;
+  for (const index of candidates) {
+    if (isName[index] === 0) continue;
+    const text = profile.text(index);
+    const stable = stableJavaName(text);
+    if (stable === text) continue;
+    profile.replaceString(index, stable);
+    profile.mayHaveEqualFunctions = true;
   }
 }

@@ -35,11 +35,14 @@ function brokenStrings(profile: WorkingProfile): ReadonlySet<number> {
   const { bytes, stringStart, stringEnd, stringCount } = profile;
   const broken = new Set<number>();
   if (isAscii(profile.stringBytes())) return broken;
+  const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let index = 0; index < stringCount; index++) {
     const end = stringEnd[index]!;
+    let position = stringStart[index]!;
     let bits = 0;
-    for (let position = stringStart[index]!; position < end; position++) bits |= bytes[position]!;
-    if (bits >= 0x80 && !isUtf8(bytes.subarray(stringStart[index], end))) broken.add(index);
+    for (; position + 4 <= end; position += 4) bits |= words.getInt32(position, true);
+    for (; position < end; position++) bits |= bytes[position]!;
+    if ((bits & 0x80_80_80_80) !== 0 && !isUtf8(bytes.subarray(stringStart[index], end))) broken.add(index);
   }
   return broken;
 }

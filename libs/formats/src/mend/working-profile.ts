@@ -32,6 +32,8 @@ export class WorkingProfile {
    * True if functions have been renamed, which may have created duplicates that need to be merged.
    */
   mayHaveEqualFunctions = false;
+  /** The indexes of the strings that were replaced or added. */
+  readonly changedStrings: number[] = [];
 
   /**
    * The location indexes of all stacks. The stack of sample `i` occupies the range `[stackStart[i],
@@ -95,6 +97,7 @@ export class WorkingProfile {
     this.#stringStart[index] = this.#bytesUsed;
     this.#bytesUsed += encoder.encodeInto(text, this.#bytes.subarray(this.#bytesUsed)).written;
     this.#stringEnd[index] = this.#bytesUsed;
+    this.changedStrings.push(index);
   }
 
   /** Appends a string to the string table and returns its index. */
@@ -139,7 +142,10 @@ export class WorkingProfile {
   #reserveBytes(sizeBytes: number): void {
     const needed = this.#bytesUsed + sizeBytes;
     if (needed <= this.#bytes.length) return;
-    this.#bytes = grown(this.#bytes, needed, this.memory);
+    // Most profiles change only a few strings, so the buffer grows by less than `grown` would.
+    const bytes = this.memory.uint8(needed + (needed >>> 2));
+    bytes.set(this.#bytes);
+    this.#bytes = bytes;
     this.#text = textView(this.#bytes);
   }
 }

@@ -12,10 +12,9 @@ const HEAD_BYTES = 1024;
 const MIN_BYTES = 32;
 const MAX_OUTPUT_BYTES = 1 << 20;
 
-/** Reads bytes as UTF-8 without decoding more of them than necessary. */
+/** Reads bytes as text without decoding more of them than necessary. */
 export interface TextView {
-  toString(encoding: "utf8", start?: number, end?: number): string;
-  includes(part: string): boolean;
+  toString(encoding: "utf8" | "latin1", start?: number, end?: number): string;
 }
 
 export function textView(bytes: Uint8Array): TextView {

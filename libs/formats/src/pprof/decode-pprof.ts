@@ -1,6 +1,6 @@
 import { heap, type Memory } from "@hearth/columns";
 import { bytesTag, numberTag, WireReader } from "@hearth/columns/protobuf";
-import { Uint32Builder } from "./growing-columns.ts";
+import { tableCapacity, Uint32Builder } from "./growing-columns.ts";
 import type { PprofProfile, PprofValueType } from "./pprof-profile.ts";
 import { SampleDecoder } from "./sample-decoder.ts";
 import { FunctionDecoder, LocationDecoder, MappingDecoder } from "./symbol-decoder.ts";
@@ -52,8 +52,8 @@ class PprofDecoder {
 
   constructor(bytes: Uint8Array, memory: Memory) {
     this.#reader = new WireReader(bytes);
-    this.#stringStart = new Uint32Builder(memory, 1024);
-    this.#stringEnd = new Uint32Builder(memory, 1024);
+    this.#stringStart = new Uint32Builder(memory, tableCapacity(this.#reader));
+    this.#stringEnd = new Uint32Builder(memory, tableCapacity(this.#reader));
     this.#comments = new Uint32Builder(memory);
     this.#samples = new SampleDecoder(this.#reader, memory);
     this.#mappings = new MappingDecoder(this.#reader, memory);

@@ -3,6 +3,15 @@ import type { WireReader } from "@hearth/columns/protobuf";
 
 const TWO_32 = 2 ** 32;
 const MIN_CAPACITY = 64;
+const MAX_FIRST_CAPACITY = 4096;
+
+/**
+ * Returns the initial capacity for the columns of a table. It follows the size of the profile, so
+ * that few columns have to grow and those of a tiny profile stay tiny.
+ */
+export function tableCapacity({ bytes }: WireReader): number {
+  return Math.min(MIN_CAPACITY + (bytes.length >>> 6), MAX_FIRST_CAPACITY);
+}
 
 /** A growable column of unsigned 32-bit integers. */
 export class Uint32Builder {
@@ -62,7 +71,12 @@ export class Uint64Builder {
   appendPacked(reader: WireReader, end: number): void {
     const bytes = reader.bytes;
     let position = reader.position;
-    this.reserve(end - position);
+    if (this.count + end - position > this.#low.length) {
+      // Assume that the rest of the input is like its start. Doubling would copy the stacks of a
+      // large profile several times. No more items than bytes can follow.
+      const expected = Math.floor((this.count / position) * (bytes.length - position));
+      this.reserve(Math.max(end - position, Math.min(expected, bytes.length - position)));
+    }
     const low = this.#low;
     let count = this.count;
     // Nearly all IDs take up to three bytes. Reading those here keeps the position in a register.

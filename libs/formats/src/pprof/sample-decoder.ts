@@ -1,6 +1,6 @@
 import type { Memory } from "@hearth/columns";
 import { bytesTag, numberTag, type WireReader } from "@hearth/columns/protobuf";
-import { Int64Builder, Uint32Builder, Uint64Builder } from "./growing-columns.ts";
+import { Int64Builder, tableCapacity, Uint32Builder, Uint64Builder } from "./growing-columns.ts";
 import type { PprofLabels, PprofSamples } from "./pprof-profile.ts";
 import { resolveIds, type IdColumn } from "./resolve-ids.ts";
 
@@ -20,17 +20,18 @@ export class SampleDecoder {
 
   constructor(reader: WireReader, memory: Memory) {
     this.#reader = reader;
-    this.#locationEnd = new Uint32Builder(memory, 1024);
-    this.#valueEnd = new Uint32Builder(memory, 1024);
-    this.#labelEnd = new Uint32Builder(memory, 1024);
-    this.#value = new Int64Builder(memory, 1024);
+    const capacity = tableCapacity(reader);
+    this.#locationEnd = new Uint32Builder(memory, capacity);
+    this.#valueEnd = new Uint32Builder(memory, capacity);
+    this.#labelEnd = new Uint32Builder(memory, capacity);
+    this.#value = new Int64Builder(memory, capacity);
     this.#labelKey = new Uint32Builder(memory);
     this.#labelText = new Uint32Builder(memory);
     this.#labelNumber = new Int64Builder(memory);
     this.#labelNumberUnit = new Uint32Builder(memory);
     // Estimate the capacity from the input size, since stack traces typically make up about a tenth
     // of a profile.
-    this.#location = new Uint64Builder(memory, Math.max(1024, reader.bytes.length >>> 3));
+    this.#location = new Uint64Builder(memory, capacity + (reader.bytes.length >>> 3));
   }
 
   /**

@@ -1,6 +1,6 @@
 import type { Memory } from "@hearth/columns";
 import { bytesTag, numberTag, type WireReader } from "@hearth/columns/protobuf";
-import { Uint32Builder, Uint64Builder } from "./growing-columns.ts";
+import { tableCapacity, Uint32Builder, Uint64Builder } from "./growing-columns.ts";
 import type { PprofFunctions, PprofLines, PprofLocations, PprofMappings } from "./pprof-profile.ts";
 import { hasZeroId, repeatedId, resolveIds, type IdColumn } from "./resolve-ids.ts";
 
@@ -105,13 +105,14 @@ export class LocationDecoder {
 
   constructor(reader: WireReader, memory: Memory) {
     this.#reader = reader;
-    this.#id = new Uint64Builder(memory, 1024);
-    this.#mapping = new Uint64Builder(memory, 1024);
-    this.#address = new Uint64Builder(memory, 1024);
-    this.#firstLine = new Uint32Builder(memory, 1024);
-    this.#isFolded = new Uint32Builder(memory, 1024);
-    this.#lineFunction = new Uint64Builder(memory, 1024);
-    this.#lineNumber = new Uint32Builder(memory, 1024);
+    const capacity = tableCapacity(reader);
+    this.#id = new Uint64Builder(memory, capacity);
+    this.#mapping = new Uint64Builder(memory, capacity);
+    this.#address = new Uint64Builder(memory, capacity);
+    this.#firstLine = new Uint32Builder(memory, capacity);
+    this.#isFolded = new Uint32Builder(memory, capacity);
+    this.#lineFunction = new Uint64Builder(memory, capacity);
+    this.#lineNumber = new Uint32Builder(memory, capacity);
     this.#firstLine.append(0);
     this.#isFolded.append(0);
     for (const column of [this.#id, this.#mapping, this.#address]) column.append(0, 0);
@@ -226,11 +227,12 @@ export class FunctionDecoder {
 
   constructor(reader: WireReader, memory: Memory) {
     this.#reader = reader;
-    this.#id = new Uint64Builder(memory, 1024);
-    this.#name = new Uint32Builder(memory, 1024);
-    this.#systemName = new Uint32Builder(memory, 1024);
-    this.#filename = new Uint32Builder(memory, 1024);
-    this.#startLine = new Uint32Builder(memory, 1024);
+    const capacity = tableCapacity(reader);
+    this.#id = new Uint64Builder(memory, capacity);
+    this.#name = new Uint32Builder(memory, capacity);
+    this.#systemName = new Uint32Builder(memory, capacity);
+    this.#filename = new Uint32Builder(memory, capacity);
+    this.#startLine = new Uint32Builder(memory, capacity);
     this.#id.append(0, 0);
     this.#append(0, 0, 0, 0);
   }

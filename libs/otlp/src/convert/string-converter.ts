@@ -1,4 +1,4 @@
-import { mayHaveGeneratedNames, stableJavaName, type StringColumn } from "@hearth/symbols";
+import { GENERATED_NAME_MARK, stableJavaName, type StringColumn } from "@hearth/symbols";
 import type { OtlpStrings } from "../otlp-export.ts";
 
 /**
@@ -73,7 +73,7 @@ export class StringIndexes {
   constructor(strings: OtlpStrings) {
     this.#strings = strings;
     this.#bytes = Buffer.from(strings.bytes.buffer, strings.bytes.byteOffset, strings.bytes.length);
-    this.#mayHaveGeneratedNames = mayHaveGeneratedNames(this.#bytes);
+    this.#mayHaveGeneratedNames = GENERATED_NAME_MARK.test(this.#bytes.toString("latin1"));
     this.#firstString = strings.count === 0 ? 0 : this.add(this.#ownText(0));
   }
 

@@ -21,6 +21,15 @@ describe("generic Go functions", () => {
     expect(outcome.services[0]!.profile.symbols.functions.name).toHaveLength(3);
   });
 
+  it("stay apart if they are in different files", () => {
+    const samples = ["a.go", "b.go"].map((file) => ({
+      stack: [{ name: `Get[go.shape.${file}]`, file }],
+      values: [1],
+    }));
+    const outcome = prepared(buildPprof({ sampleTypes: [["cpu", "ns"]], samples }), { labels: goLabels });
+    expect(outcome.services[0]!.profile.symbols.functions.name).toHaveLength(3);
+  });
+
   it("are not changed in other languages", () => {
     const outcome = prepared(body, { labels: { ...goLabels, pyroscope_spy: "rbspy" } });
     expect(Object.keys(rowsOf(outcome)[0]!.samples)).toHaveLength(3);

@@ -1,9 +1,10 @@
 import { canonicalLocations, countsSamples, type WorkingProfile } from "@hearth/formats/mend";
 import { maxFrameCount, RowBuilder, tooManyFrames, type ProfileHead } from "@hearth/profile";
-import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
+import type { Symbols } from "@hearth/symbols";
 
 import { buildSymbols } from "./build-symbols.ts";
 import { ExpansionBudget } from "./expansion-budget.ts";
+import { mergeEqualFunctions } from "./merge-equal-functions.ts";
 import { withOwnSymbols } from "./own-symbols.ts";
 import type { ServiceProfile } from "./prepared-profile.ts";
 import type { SampleLabels } from "./sample-labels.ts";
@@ -89,6 +90,7 @@ interface Stacks {
 
 function buildStacks(profile: WorkingProfile, samples: Uint32Array): Stacks {
   const { stackLocations, stackStart, stackEnd, memory } = profile;
+  if (profile.mayHaveEqualFunctions) mergeEqualFunctions(profile);
   const { first, dropsAddress } = canonicalLocations(profile.pprof, memory);
   const tree = new StackTree(profile.pprof.locations.count, memory);
   const stacktrace = memory.uint32(samples.length);
@@ -102,7 +104,7 @@ function buildStacks(profile: WorkingProfile, samples: Uint32Array): Stacks {
     dropsAddress,
     stacktraces: tree.view(),
   });
-  return profile.mayHaveEqualFunctions ? mergeEqual({ symbols, stacktrace }) : { symbols, stacktrace };
+  return { symbols, stacktrace };
 }
 
 /**
@@ -115,20 +117,11 @@ function checkFrameCount({ pprof, stackLocations }: WorkingProfile, tree: StackT
   const { firstLine } = pprof.locations;
   const { usedLocations } = tree;
   let frameCount = 0;
-  for (const number of tree.view().location) {
-    const location = usedLocations[number]!;
+  const numbers = tree.view().location;
+  for (let node = 0; node < numbers.length; node++) {
+    const location = usedLocations[numbers[node]!]!;
     frameCount += firstLine[location + 1]! - firstLine[location]!;
   }
   const limit = maxFrameCount(stackLocations.length);
   if (frameCount > limit) throw malformed(tooManyFrames(limit));
-}
-
-/**
- * Deduplicates symbols after functions have been renamed. Renaming can make two functions
- * identical, which in turn can produce duplicate locations and stack traces.
- */
-function mergeEqual({ symbols, stacktrace }: Stacks): Stacks {
-  const builder = new SymbolsBuilder();
-  const merged = builder.merge(symbols, stacktrace);
-  return { symbols: builder.build(), stacktrace: stacktrace.map((index) => merged[index]!) };
 }

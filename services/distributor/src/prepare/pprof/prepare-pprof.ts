@@ -3,6 +3,7 @@ import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/la
 import { checkNotEmpty, mendPprof, openPprof, type Mended, type WorkingProfile } from "@hearth/formats/mend";
 import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
+import { releaseBytes } from "@hearth/runtime";
 
 import { labelsToStore, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
 import { buildServices } from "./build-services.ts";
@@ -54,9 +55,10 @@ export function preparePprof(
 ): PrepareOutcome {
   let decompressedSizeBytes = 0;
   let metering: MeteringVerdict | undefined;
+  let payload = input.body;
   try {
     const labels = initialLabels(input, relabeling.series);
-    const payload = decompress(input, labels);
+    payload = decompress(input, labels);
     decompressedSizeBytes = payload.length;
     return prepare(input, relabeling, {
       labels,
@@ -66,6 +68,8 @@ export function preparePprof(
     });
   } catch (error) {
     return { type: "rejected", ...profileRejection(error), decompressedSizeBytes, metering };
+  } finally {
+    if (payload !== input.body) releaseBytes(payload);
   }
 }
 

@@ -1,0 +1,37 @@
+import { textView } from "../platform/node.ts";
+import type { WorkingProfile } from "./working-profile.ts";
+
+/** Matches are noted per block of 8 bytes. */
+const BLOCK_BITS = 3;
+
+/**
+ * Returns the indexes of the strings that match `pattern`, and a few of their neighbors. Searching
+ * the bytes of all strings at once is many times cheaper than decoding each string.
+ *
+ * @param pattern - a choice of fixed ASCII texts.
+ */
+export function stringsThatMayMatch(profile: WorkingProfile, pattern: RegExp): number[] {
+  const bytes = profile.stringBytes();
+  const text = textView(bytes).toString("latin1");
+  const search = new RegExp(pattern, "g");
+  let hasMatch: Uint8Array | undefined;
+  for (let match = search.exec(text); match !== null; match = search.exec(text)) {
+    const block = match.index >>> BLOCK_BITS;
+    (hasMatch ??= profile.memory.uint8((bytes.length >>> BLOCK_BITS) + 1))[block] = 1;
+    search.lastIndex = (block + 1) << BLOCK_BITS;
+  }
+  return hasMatch ? stringsIn(profile, hasMatch, bytes.byteOffset - profile.bytes.byteOffset) : [];
+}
+
+/** Returns the strings that overlap a flagged block. Block 0 starts at the offset `first`. */
+function stringsIn(profile: WorkingProfile, hasMatch: Uint8Array, first: number): number[] {
+  const { stringStart, stringEnd, stringCount } = profile;
+  const found: number[] = [];
+  for (let index = 0; index < stringCount; index++) {
+    const last = (stringEnd[index]! - 1 - first) >> BLOCK_BITS;
+    let block = (stringStart[index]! - first) >> BLOCK_BITS;
+    while (block <= last && hasMatch[block] === 0) block++;
+    if (block <= last) found.push(index);
+  }
+  return found;
+}

@@ -9,6 +9,7 @@ import { bench, group } from "mitata";
 import { AnswerWarnings } from "../services/query-frontend/src/answer-warnings.ts";
 import { DamagedBlocks } from "../services/query-frontend/src/damage/damaged-blocks.ts";
 import { LABEL_SECTIONS } from "../services/query-frontend/src/execute/planned-blocks.ts";
+import { PartialResults } from "../services/query-frontend/src/execute/partial-results.ts";
 import { QueryExecutor } from "../services/query-frontend/src/execute/query-executor.ts";
 import { queryFrontendMetrics } from "../services/query-frontend/src/metrics.ts";
 import { BlockSender } from "../services/query-backend/src/worker/block-exchange.ts";
@@ -38,9 +39,9 @@ export function register(): void {
     bench("first query", () => queryLabels(executor(sameMessages)));
   });
   group(`sending blocks to a worker thread, ${BLOCKS} blocks of ${DATASETS} datasets`, () => {
-    const sender = new BlockSender(2 ** 30);
-    bench("known messages", () => sender.pack(sameMessages()));
-    bench("known blocks in new messages", () => sender.pack(copies()));
+    const sender = new BlockSender();
+    bench("known messages", () => sender.pack(sameMessages(), Infinity));
+    bench("known blocks in new messages", () => sender.pack(copies(), Infinity));
   });
 }
 
@@ -76,7 +77,15 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       maxConcurrentQueries: 100,
       maxResponseBytes: 2 ** 30,
     },
-    { metadata, backend, damagedBlocks, clock: systemClock, metrics, logger: noopLogger },
+    {
+      metadata,
+      backend,
+      partialResults: new PartialResults(Infinity),
+      damagedBlocks,
+      clock: systemClock,
+      metrics,
+      logger: noopLogger,
+    },
   );
 }
 

@@ -57,7 +57,7 @@ export function depsOf(blocks: readonly StoredBlock[], cacheBytes: number): Leaf
   return {
     cache: new SectionCache(cacheBytes),
     faults: new KnownFaults(systemClock),
-    tables: new SharedTables(1 << 30),
+    tables: new SharedTables(),
     readAhead: 4,
     turns: new Turns(systemClock),
     openBlock: ({ id }) => ({

@@ -7,13 +7,13 @@ import { decodeFailure, encodeFailure } from "./failure.ts";
 export interface StatefulThreadsOptions<Request> {
   /** The entry file that each thread runs. The file must call `serveCalls`. */
   readonly entry: URL;
-  /** The number of threads, which must be at least 1. */
-  readonly threadCount: number;
   /**
    * Creates the startup data and request encoder for a new thread. This function is called every
    * time a thread starts, including when a dead thread is replaced.
    */
-  readonly setUp: () => ThreadSetup<Request>;
+  readonly setUp: (slot: number) => ThreadSetup<Request>;
+  /** Called when a slot has lost its thread, which has died or was ended. */
+  readonly onVacated?: (slot: number) => void;
   /** Called when an error, such as running out of memory, kills a thread. */
   readonly onCrash: (error: unknown) => void;
   /**
@@ -47,7 +47,7 @@ export interface ThreadSetup<Request> {
  */
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
-  /** The running threads, keyed by a slot number from 0 to `threadCount - 1`. */
+  /** The running threads, keyed by slot. */
   readonly #threads = new Map<number, StatefulThread<Request, Output>>();
   #isClosed = false;
 
@@ -58,18 +58,30 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   /**
    * Sends a request to one of the threads and returns the result.
    *
-   * @param affinity - a non-negative integer that selects the thread. Calls with the same affinity
-   *   go to the same thread.
+   * @param slot - a number that names the thread. The caller decides how many slots it uses.
+   * @param transfer - the parts of the encoded request that are transferred instead of copied.
    * @throws the handler's error, or the abort reason if `signal` aborts. A `DomainError` keeps its
    *   code.
    * @throws {UnavailableError} if the threads have been shut down, or if the selected thread exits
    *   during the call.
    */
-  async call(request: Request, affinity: number, signal: AbortSignal): Promise<Output> {
+  async call(
+    request: Request,
+    slot: number,
+    signal: AbortSignal,
+    transfer: readonly Transferable[] = [],
+  ): Promise<Output> {
     signal.throwIfAborted();
     if (this.#isClosed) throw new UnavailableError(this.#options.messages.closed);
-    const slot = affinity % this.#options.threadCount;
-    return await (this.#threads.get(slot) ?? this.#start(slot)).call(request, signal);
+    return await (this.#threads.get(slot) ?? this.#start(slot)).call(request, transfer, signal);
+  }
+
+  /** Ends the thread in a slot, if there is one. A later call to the slot starts a new thread. */
+  async end(slot: number): Promise<void> {
+    const thread = this.#threads.get(slot);
+    if (!thread) return;
+    this.#vacate(slot, thread);
+    await thread.terminate();
   }
 
   /** Terminates the threads. Calls that are still running fail with an `UnavailableError`. */
@@ -79,9 +91,15 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 
   #start(slot: number): StatefulThread<Request, Output> {
-    const thread = new StatefulThread<Request, Output>(this.#options, () => this.#threads.delete(slot));
+    const thread = new StatefulThread<Request, Output>(this.#options, slot, () => this.#vacate(slot, thread));
     this.#threads.set(slot, thread);
     return thread;
+  }
+
+  #vacate(slot: number, thread: StatefulThread<Request, Output>): void {
+    if (this.#threads.get(slot) !== thread) return;
+    this.#threads.delete(slot);
+    this.#options.onVacated?.(slot);
   }
 }
 
@@ -92,8 +110,12 @@ class StatefulThread<Request, Output> {
   readonly #waiting = new Map<number, PromiseWithResolvers<Output>>();
   #nextId = 0;
 
-  constructor({ entry, setUp, onCrash, messages }: StatefulThreadsOptions<Request>, onExit: () => void) {
-    const { workerData, transferList = [], encode } = setUp();
+  constructor(
+    { entry, setUp, onCrash, messages }: StatefulThreadsOptions<Request>,
+    slot: number,
+    onExit: () => void,
+  ) {
+    const { workerData, transferList = [], encode } = setUp(slot);
     let cause: unknown;
     this.#encode = encode;
     this.#worker = new Worker(entry, { workerData, transferList: [...transferList] });
@@ -111,9 +133,9 @@ class StatefulThread<Request, Output> {
     });
   }
 
-  async call(request: Request, signal: AbortSignal): Promise<Output> {
+  async call(request: Request, transfer: readonly Transferable[], signal: AbortSignal): Promise<Output> {
     const id = this.#nextId++;
-    this.#post({ type: "call", id, input: this.#encode(request) });
+    this.#post({ type: "call", id, input: this.#encode(request) }, transfer);
     const result = Promise.withResolvers<Output>();
     const cancel = (): void => {
       this.#post({ type: "cancel", id, reason: encodeFailure(signal.reason) });
@@ -137,8 +159,8 @@ class StatefulThread<Request, Output> {
     await this.#worker.terminate();
   }
 
-  #post(message: ToThread<unknown>): void {
-    this.#worker.postMessage(message, []);
+  #post(message: ToThread<unknown>, transfer: readonly Transferable[] = []): void {
+    this.#worker.postMessage(message, transfer);
   }
 
   #settle(message: FromThread<Output>): void {

@@ -3,6 +3,7 @@ import { UnavailableError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
 import { Piscina } from "piscina";
 import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
+import type { TaskCall } from "./worker-task.ts";
 
 export interface ThreadsSettings {
   /**
@@ -19,16 +20,12 @@ export interface ThreadsSettings {
 }
 
 /** A task to run in a thread. */
-export interface ThreadCall {
-  /** Path of the file that exports the task. */
-  readonly entryPath: string;
-  readonly name: string;
+export interface ThreadCall extends TaskCall {
   /**
    * The owner of the task, such as a tenant. Owners are served round-robin. An empty string means
    * shared work that has no single owner.
    */
   readonly owner: string;
-  readonly input: unknown;
   /** Buffers in `input` that are transferred instead of copied. */
   readonly transfer: readonly (ArrayBuffer | MessagePort)[];
   /**
@@ -40,12 +37,21 @@ export interface ThreadCall {
   readonly endsWhenAborted: boolean;
 }
 
+/** The threads on which a `WorkerPool` runs its tasks. */
+export interface TaskThreads {
+  readonly maxThreads: number;
+  /** Resolves with what the task's thread sends back, and rejects if the thread fails. */
+  call(call: ThreadCall): Promise<unknown>;
+  /** Gives priority to the tasks of one file, if the threads have priorities. */
+  prefer?(entryPath: string): void;
+}
+
 /**
  * A set of worker threads shared by several pools. Each thread loads a task's code on first use and
  * keeps its own compiled copy. Sharing the threads therefore uses less memory than giving each pool
  * separate threads.
  */
-export class Threads implements AsyncDisposable {
+export class Threads implements TaskThreads, AsyncDisposable {
   readonly maxThreads: number;
   readonly #settings: ThreadsSettings;
   readonly #schedule: ThreadSchedule<Task>;

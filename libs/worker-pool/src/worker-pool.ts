@@ -5,7 +5,7 @@ import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
 
 import { decodeFailure } from "./failure.ts";
 import { OwnerRoom } from "./owner-room.ts";
-import type { Threads } from "./threads.ts";
+import type { TaskThreads } from "./threads.ts";
 import type { Outcome, WorkerTask } from "./worker-task.ts";
 
 export interface WorkerPoolSettings {
@@ -45,7 +45,7 @@ type OutputOf<T> = T extends WorkerTask<infer _I, infer O> ? O : never;
  */
 export class WorkerPool<Tasks> implements AsyncDisposable {
   readonly #settings: WorkerPoolSettings;
-  readonly #threads: Threads;
+  readonly #threads: TaskThreads;
   readonly #entryPath: string;
   /** Counts the running and queued tasks, including tasks whose callers have already aborted. */
   readonly #outstanding: OwnerRoom;
@@ -53,12 +53,12 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   readonly #awaited = new Set<Promise<unknown>>();
   #isClosed = false;
 
-  constructor(settings: WorkerPoolSettings, threads: Threads) {
+  constructor(settings: WorkerPoolSettings, threads: TaskThreads) {
     this.#settings = settings;
     this.#threads = threads;
     this.#outstanding = new OwnerRoom(settings.maxQueued + threads.maxThreads);
     this.#entryPath = fileURLToPath(settings.entry);
-    if (settings.isUrgent === true) threads.prefer(this.#entryPath);
+    if (settings.isUrgent === true) threads.prefer?.(this.#entryPath);
   }
 
   /**

@@ -6,6 +6,7 @@
  *       return transferring(built, [built.bytes.buffer]);
  *     });
  */
+import { pathToFileURL } from "node:url";
 import { move, transferableSymbol, valueSymbol } from "piscina";
 
 import { encodeFailure, type Failure } from "./failure.ts";
@@ -58,6 +59,29 @@ export function workerTask<I, O>(
       return { ok: false, failure: encodeFailure(error) };
     }
   };
+}
+
+/** Names a task and its input. */
+export interface TaskCall {
+  /** Path of the file that exports the task. */
+  readonly entryPath: string;
+  readonly name: string;
+  readonly input: unknown;
+}
+
+/**
+ * Runs a pool's task in a thread of `StatefulThreads`, which can so stand in for `Threads`. The
+ * thread's handler must return the result as it is.
+ */
+export async function runPoolTask({ entryPath, name, input }: TaskCall): Promise<unknown> {
+  const tasks = (await import(pathToFileURL(entryPath).href)) as Record<string, WorkerTask<unknown, unknown>>;
+  const result = (await tasks[name]!(input)) as Outcome<unknown> | Movable;
+  return "ok" in result ? result : transferring(result[valueSymbol], result[transferableSymbol]);
+}
+
+interface Movable {
+  readonly [transferableSymbol]: readonly ArrayBufferLike[];
+  readonly [valueSymbol]: Outcome<unknown>;
 }
 
 /**

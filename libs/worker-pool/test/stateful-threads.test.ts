@@ -20,7 +20,6 @@ describe("StatefulThreads", () => {
     crashes = [];
     threads = new StatefulThreads({
       entry: new URL("./stateful-worker.ts", import.meta.url),
-      threadCount: 2,
       setUp() {
         const { port1, port2 } = new MessageChannel();
         ports.push(port1);
@@ -32,9 +31,11 @@ describe("StatefulThreads", () => {
   });
   afterEach(() => threads[Symbol.asyncDispose]());
 
-  it("chooses the thread by affinity", async () => {
-    const ids = await Promise.all([0, 1, 2, 1].map((affinity) => threads.call("threadId", affinity, never)));
-    expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 1, 0, 1]);
+  it("chooses the thread by slot, and starts a new one after the thread was ended", async () => {
+    const idIn = (slot: number) => threads.call("threadId", slot, never);
+    const ids = await Promise.all([0, 1, 0].map(idIn));
+    ids.push((await Promise.all([threads.end(1), idIn(1)]))[1], await idIn(1));
+    expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 1, 0, 3, 3]);
   });
 
   it("starts no thread for a call that is already canceled", async () => {

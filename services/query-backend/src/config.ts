@@ -8,12 +8,12 @@ export const queryBackendSettings = defineSettings("Query backend", {
     default: 0,
     min: 0,
     max: 1024,
-    doc: "Number of threads that read and sum blocks. 0 means one less than the number of processors, but at least one.",
+    doc: "Maximum number of threads that read and sum blocks. They start when there is enough work for them. 0 means one less than the number of processors, but at least one.",
   }),
   cacheBytes: setting.sizeBytes({
     flag: "query-backend.cache-size",
     default: 256 * 2 ** 20,
-    doc: "Size of the block cache, for all threads together. Half is for decoded sections, and a quarter each for the call trees and the symbols that blocks share. 0 disables the cache.",
+    doc: "Memory for all that query threads keep between queries: decoded blocks, results, symbols and metadata. The threads that run share it as they need it. 0 disables the cache.",
   }),
   readAhead: setting.int({
     flag: "query-backend.read-ahead",

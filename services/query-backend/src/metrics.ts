@@ -6,6 +6,8 @@ export type QueryBackendMetrics = ReturnType<typeof queryBackendMetrics>;
 export function queryBackendMetrics(registry: MetricRegistry) {
   return registry.define({
     runningLeaves: gauge("query_backend_inflight_reads", "Reads that are running."),
+    threads: gauge("query_backend_threads", "Query threads that are running."),
+    cacheBytes: gauge("query_backend_cache_bytes", "Memory of the caches of all query threads."),
     refusedLeaves: counter(
       "query_backend_refused_reads_total",
       "Reads refused because too many were running.",

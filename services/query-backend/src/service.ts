@@ -9,7 +9,7 @@ import {
 import { implement, timeLimitMs, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { OwnerRoom } from "@hearth/worker-pool";
+import { OwnerRoom, type TaskThreads } from "@hearth/worker-pool";
 import { shareOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
 import { queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
@@ -50,8 +50,12 @@ export class QueryBackendService implements AsyncDisposable {
         threads:
           settings.workerThreads > 0 ? settings.workerThreads : Math.max(1, availableParallelism() - 1),
       },
-      deps.logger,
+      deps,
     );
+    deps.registry.onScrape(() => {
+      this.#metrics.threads.set(this.#workers.threadCount);
+      this.#metrics.cacheBytes.set(this.#workers.cacheBytes);
+    });
   }
 
   /** The RPC services that the query backend exposes to the other parts of Hearth. */
@@ -61,6 +65,11 @@ export class QueryBackendService implements AsyncDisposable {
         invoke: (request, context) => this.#invoke(request, timeLimitMs(context), context.signal),
       }),
     ];
+  }
+
+  /** The query threads, on which other services may run short tasks. */
+  get threads(): TaskThreads {
+    return this.#workers;
   }
 
   /** Starts a worker thread now, so that the first query does not have to wait for it. */
@@ -88,10 +97,7 @@ export class QueryBackendService implements AsyncDisposable {
     this.#running.enter(tenant);
     this.#metrics.runningLeaves.set(this.#running.count);
     try {
-      // Leaves from the same shard tend to use the same symbols. Route these leaves to the same
-      // thread, so that they find the symbols in that thread's cache.
-      const affinity = request.blocks[0]?.shard ?? 0;
-      const invoke = (stop: AbortSignal) => this.#workers.invoke(request, affinity, stop);
+      const invoke = (stop: AbortSignal) => this.#workers.invoke(request, stop);
       const response = await (this.#reads?.run(limitMs, invoke, signal) ?? invoke(signal));
       this.#metrics.fetchedBytes.inc(Number(response.usage?.fetchedBytes ?? 0n));
       status = "success";

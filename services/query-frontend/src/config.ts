@@ -57,6 +57,12 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     min: 1024,
     doc: "Refuse queries and other calls whose response would be larger than this before compression. The partial results of a query may be eight times as large.",
   }),
+  maxPartialResultsBytes: setting.sizeBytes({
+    flag: "query-frontend.max-partial-results-size",
+    default: 512 * 2 ** 20,
+    min: 1024,
+    doc: "Memory for the partial results of all running queries together. A query that finds no room is refused, unless its tenant holds less than an equal share.",
+  }),
   maxPointsPerSeries: setting.int({
     flag: "query-frontend.max-points-per-series",
     default: 1_000_000,
@@ -92,7 +98,7 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     default: 0,
     min: 0,
     max: 1024,
-    doc: "Number of worker threads that merge large answers. 0 means one less than the number of processors, but at least one.",
+    doc: "Maximum number of worker threads for analyses and for merging large answers. 0 means one less than the number of processors, but at least one.",
   }),
 });
 

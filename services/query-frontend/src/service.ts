@@ -3,13 +3,14 @@ import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import type { QueryLimits } from "@hearth/tenant-config/limits";
 import { StoredFindings, type TenantDeletions } from "@hearth/tenant-config/store";
-import type { Threads } from "@hearth/worker-pool";
+import type { TaskThreads, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
 import type { BackendClient, MetadataClient } from "./clients.ts";
+import { PartialResults } from "./execute/partial-results.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { type CheckingFrontend, CheckRunner } from "./findings/check-runner.ts";
 import { Merger } from "./merge/merger.ts";
@@ -21,6 +22,8 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly metadata: MetadataClient;
   readonly tenantDeletions: TenantDeletions;
   readonly backend: BackendClient;
+  /** The threads of a query backend in the same process, which then run the short merges. */
+  readonly queryThreads?: TaskThreads | undefined;
   readonly hasDebugInfo: CheckingFrontend["hasDebugInfo"];
   readonly tenantSetting: CheckingFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
@@ -52,7 +55,8 @@ export class QueryFrontendService implements AsyncDisposable {
     this.#damagedBlocks = new DamagedBlocks(deps);
     const metrics = queryFrontendMetrics(deps.registry);
     deps.registry.onScrape(() => metrics.damagedBlocks.set(this.#damagedBlocks.list().length));
-    const measured = { ...deps, metrics, damagedBlocks: this.#damagedBlocks };
+    const partialResults = new PartialResults(settings.maxPartialResultsBytes);
+    const measured = { ...deps, metrics, partialResults, damagedBlocks: this.#damagedBlocks };
     this.#merger = new Merger(settings, measured);
     const plan = { ...settings, blockCostBytes: BLOCK_COST_BYTES, timeoutMs: settings.queryTimeoutMs };
     this.#frontend = {

@@ -25,6 +25,7 @@ import type { AsyncQueries } from "../src/async/async-queries.ts";
 import { queryFrontendSettings, type QueryFrontendSettings } from "../src/config.ts";
 import { DamagedBlocks } from "../src/damage/damaged-blocks.ts";
 import type { BackendClient, MetadataClient } from "../src/clients.ts";
+import { PartialResults } from "../src/execute/partial-results.ts";
 import { QueryExecutor } from "../src/execute/query-executor.ts";
 import { type CheckingFrontend, CheckRunner } from "../src/findings/check-runner.ts";
 import { Merger } from "../src/merge/merger.ts";
@@ -160,7 +161,8 @@ export function testFrontend(
   const registry = new MetricRegistry();
   const metrics = queryFrontendMetrics(registry);
   const damagedBlocks = new DamagedBlocks({ metadata: metastore, clock, logger: noopLogger });
-  const merger = new Merger(settings, { clock, metrics });
+  const partialResults = new PartialResults(settings.maxPartialResultsBytes);
+  const merger = new Merger(settings, { clock, metrics, partialResults });
   mergers.push(merger);
   const tenantDeletions = new TenantDeletions({
     fetch: async () => ({ lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] }),
@@ -169,7 +171,7 @@ export function testFrontend(
   const frontend: CheckingFrontend = {
     executor: new QueryExecutor(
       { ...settings, blockCostBytes: 1, timeoutMs: settings.queryTimeoutMs },
-      { metadata: metastore, backend, damagedBlocks, clock, metrics, logger: noopLogger },
+      { metadata: metastore, backend, partialResults, damagedBlocks, clock, metrics, logger: noopLogger },
     ),
     merger,
     checks: new CheckRunner({

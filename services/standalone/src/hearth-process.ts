@@ -284,11 +284,11 @@ export class HearthProcess implements AsyncDisposable {
       parts.push(await startMetastore(context, { retentionMsOf, tierAgesMsOf, placement }, this.#fail));
     }
     if (context.runs("segment-writer")) parts.push(await startSegmentWriter(context));
-    if (context.runs("query-backend")) parts.push(await startQueryBackend(context));
+    const backend = context.runs("query-backend") ? await startQueryBackend(context) : undefined;
     if (context.runs("compaction-worker")) parts.push(await startCompactionWorker(context, this.#fail));
     if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits));
-    if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits)));
+    if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));
     addGateway(context, parts);
     if (context.runs("monitor")) parts.push(await startMonitor(context));
     return parts;

@@ -67,7 +67,7 @@ class Backend {
     });
     const deps = {
       cache: new SectionCache(0),
-      tables: new SharedTables(1 << 20),
+      tables: new SharedTables(),
       faults: this.#faults,
       readAhead: 2,
       turns: new Turns(this.clock),

@@ -20,7 +20,7 @@ import type { RowColumns, SampleColumns } from "@hearth/profile";
 import type { SeriesIndex } from "@hearth/labels";
 import type { KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
-import type { SectionCache } from "./section-cache.ts";
+import type { Cacheable, SectionCache } from "./section-cache.ts";
 import type { SharedSymbols } from "./shared-symbols.ts";
 import type { SharedTree } from "./shared-tree.ts";
 
@@ -163,13 +163,14 @@ export class DatasetSource {
     signal: AbortSignal,
   ): Promise<T> {
     const key = partKey(this.#block, this.meta, part);
-    const load = async (loadSignal: AbortSignal): Promise<{ value: T; sizeBytes: number }> => {
+    const load = async (loadSignal: AbortSignal): Promise<Cacheable<T>> => {
       const fault = this.#faults.get(key) ?? this.#faults.get(this.blockId);
       if (fault) throw fault;
       const value = await this.#readPart(key, async (reader) =>
         decode(await fetchSections(this.meta, kinds, { reader, block: this.blockId }, loadSignal)),
       );
-      return { value, sizeBytes: estimateSizeBytes(value) };
+      const isBulk = kinds.includes("samples") || kinds.includes("names");
+      return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.level };
     };
     return this.#cache.get(key, load, signal);
   }

@@ -96,7 +96,7 @@ async function runQueries(
   const deps: LeafDeps = {
     cache: new SectionCache(1 << 20),
     faults: new KnownFaults(systemClock),
-    tables: new SharedTables(1 << 20),
+    tables: new SharedTables(),
     readAhead: 2,
     turns: new Turns(systemClock),
     openBlock: () => ({ read: async (offset, length) => bytes.slice(offset, offset + length) }),

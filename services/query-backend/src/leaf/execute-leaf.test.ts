@@ -59,7 +59,7 @@ function store(blocks: readonly (readonly RowSketch[])[]): { metas: BlockMeta[];
   const deps: LeafDeps = {
     cache: new SectionCache(1 << 20),
     faults: new KnownFaults(systemClock),
-    tables: new SharedTables(1 << 20),
+    tables: new SharedTables(),
     readAhead: 2,
     turns: new Turns(systemClock),
     openBlock: ({ id }) => ({

@@ -2,31 +2,32 @@ import { SharedSymbols } from "./shared-symbols.ts";
 import { SharedTree } from "./shared-tree.ts";
 
 /**
- * Holds the call tree and symbol table that are shared by all queries on a thread. When a table
- * outgrows the size limit, it is replaced with an empty one. Queries that are already running keep
- * using the old table.
+ * Holds the call tree and symbol table that are shared by all queries on a thread. A table cannot
+ * forget single entries, so it is dropped as a whole. Queries that are already running keep using
+ * the old table.
  */
 export class SharedTables {
-  readonly #limitBytes: number;
   #nextId = 0;
-  #tree: SharedTree = new SharedTree(this.#nextId++);
-  #symbols: SharedSymbols = new SharedSymbols(this.#nextId++);
+  #tree: SharedTree | undefined;
+  #symbols: SharedSymbols | undefined;
 
-  /**
-   * Creates the shared tables. When a table grows beyond `limitBytes`, it is replaced with an empty
-   * table.
-   */
-  constructor(limitBytes: number) {
-    this.#limitBytes = limitBytes;
+  get sizeBytes(): number {
+    return (this.#tree?.sizeBytes ?? 0) + (this.#symbols?.sizeBytes ?? 0);
   }
 
   tree(): SharedTree {
-    if (this.#tree.sizeBytes > this.#limitBytes) this.#tree = new SharedTree(this.#nextId++);
-    return this.#tree;
+    return (this.#tree ??= new SharedTree(this.#nextId++));
   }
 
   symbols(): SharedSymbols {
-    if (this.#symbols.sizeBytes > this.#limitBytes) this.#symbols = new SharedSymbols(this.#nextId++);
-    return this.#symbols;
+    return (this.#symbols ??= new SharedSymbols(this.#nextId++));
+  }
+
+  /** Drops tables, the larger one first, until the rest fits. */
+  shrinkTo(limitBytes: number): void {
+    while (this.sizeBytes > limitBytes) {
+      if ((this.#tree?.sizeBytes ?? 0) > (this.#symbols?.sizeBytes ?? 0)) this.#tree = undefined;
+      else this.#symbols = undefined;
+    }
   }
 }

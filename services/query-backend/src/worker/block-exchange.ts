@@ -18,78 +18,105 @@ export interface PackedBlocks {
    */
   readonly unknown: WireBlockMeta[];
   readonly firstUnknown: number;
-  /** Whether the worker thread must first discard all block metadata that it received earlier. */
-  readonly forget: boolean;
+  /** The numbers of the blocks whose metadata the worker thread must first discard. */
+  readonly forgotten: readonly number[];
+  /** The memory of all metadata that the thread holds afterwards. */
+  readonly knownBytes: number;
 }
+
+interface SentBlock {
+  readonly number: number;
+  readonly sizeBytes: number;
+  /** The number of further sweeps that the block survives if no query uses it. */
+  sweepsLeft: number;
+  isForgotten: boolean;
+}
+
+/** The number of sweeps that unused metadata survives. Segments are soon merged away. */
+const IDLE_SWEEPS = { segment: 4, block: 40 };
 
 /**
  * Runs on the main thread and tracks which block metadata has already been sent to a particular
  * worker thread.
  */
 export class BlockSender {
-  readonly #budgetBytes: number;
   #next = 0;
   #knownBytes = 0;
+  #forgotten: number[] = [];
   /**
-   * The numbers assigned to the blocks that have been sent to the worker thread. Each key consists
-   * of a block's ID and its dataset offsets.
+   * The blocks that have been sent to the worker thread. Each key consists of a block's ID and its
+   * dataset offsets.
    */
-  #byName = new Map<string, number>();
+  readonly #byName = new Map<string, SentBlock>();
   /**
    * A fast path for `#byName`, keyed by object identity. It helps when the metastore runs in the
    * same process, because the metastore then returns the same objects for every query.
    */
-  #byIdentity = new WeakMap<WireBlockMeta, number>();
+  readonly #byIdentity = new WeakMap<WireBlockMeta, SentBlock>();
 
   /**
-   * Creates a sender for one worker thread.
+   * Packs the blocks of a query.
    *
-   * @param budgetBytes - the memory for the thread's metadata cache. Once it is exceeded, the
-   *   thread is told to clear that cache.
+   * @param budgetBytes - the memory for the thread's metadata. If earlier queries have exceeded it,
+   *   the thread is told to discard their metadata.
    */
-  constructor(budgetBytes: number) {
-    this.#budgetBytes = budgetBytes;
-  }
-
-  pack(blocks: readonly WireBlockMeta[]): PackedBlocks {
-    const forget = this.#knownBytes > this.#budgetBytes;
-    if (forget) this.reset();
+  pack(blocks: readonly WireBlockMeta[], budgetBytes: number): PackedBlocks {
+    if (this.#knownBytes > budgetBytes) this.#forget(() => true);
     const firstUnknown = this.#next;
     const unknown: WireBlockMeta[] = [];
     const numbers = Uint32Array.from(blocks, (block) => {
       const known = this.#byIdentity.get(block);
-      return known ?? this.#numberOf(block, unknown);
+      const sent = known && !known.isForgotten ? known : this.#sentAs(block, unknown);
+      sent.sweepsLeft = block.level === 0 ? IDLE_SWEEPS.segment : IDLE_SWEEPS.block;
+      return sent.number;
     });
-    return { numbers, unknown, firstUnknown, forget };
+    const forgotten = this.#forgotten.splice(0);
+    return { numbers, unknown, firstUnknown, forgotten, knownBytes: this.#knownBytes };
   }
 
-  /**
-   * Clears the record of sent blocks, so that their metadata will be sent again. Call this if the
-   * result of {@link pack} never reached the worker thread.
-   */
-  reset(): void {
-    this.#knownBytes = 0;
-    this.#byName = new Map();
-    this.#byIdentity = new WeakMap();
+  /** Forgets the blocks that have not been used for long. The next `pack` tells the thread. */
+  sweep(): void {
+    this.#forget((sent) => --sent.sweepsLeft < 0);
   }
 
-  #numberOf(block: WireBlockMeta, unknown: WireBlockMeta[]): number {
+  /** Call this if `packed` never reached the worker thread, so that its metadata is sent again. */
+  takeBack(packed: PackedBlocks): void {
+    this.#forgotten = [...packed.forgotten];
+    this.#forget(({ number }) => number >= packed.firstUnknown);
+  }
+
+  #forget(shouldForget: (sent: SentBlock) => boolean): void {
+    for (const [name, sent] of this.#byName) {
+      if (!shouldForget(sent)) continue;
+      sent.isForgotten = true;
+      this.#byName.delete(name);
+      this.#knownBytes -= sent.sizeBytes;
+      this.#forgotten.push(sent.number);
+    }
+  }
+
+  #sentAs(block: WireBlockMeta, unknown: WireBlockMeta[]): SentBlock {
     const name = nameOf(block);
-    let number = this.#byName.get(name);
-    if (number === undefined) {
-      number = this.#next++;
-      this.#byName.set(name, number);
-      this.#knownBytes += blockMetaMemoryBytes(block) + 2 * name.length;
+    let sent = this.#byName.get(name);
+    if (!sent) {
+      const sizeBytes = blockMetaMemoryBytes(block) + 2 * name.length;
+      this.#byName.set(name, (sent = { number: this.#next++, sizeBytes, sweepsLeft: 0, isForgotten: false }));
+      this.#knownBytes += sizeBytes;
       unknown.push(block);
     }
-    this.#byIdentity.set(block, number);
-    return number;
+    this.#byIdentity.set(block, sent);
+    return sent;
   }
 }
 
 /** Runs on a worker thread and caches the block metadata received from the main thread. */
 export class BlockReceiver {
   readonly #known = new Map<number, () => BlockMeta>();
+  #sizeBytes = 0;
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
 
   /**
    * Resolves a query's block numbers to block metadata. Each block lists only the datasets that the
@@ -100,8 +127,9 @@ export class BlockReceiver {
    *
    * @throws {DataLossError} if any of the blocks has invalid metadata.
    */
-  unpack({ numbers, unknown, firstUnknown, forget }: PackedBlocks): BlockMeta[] {
-    if (forget) this.#known.clear();
+  unpack({ numbers, unknown, firstUnknown, forgotten, knownBytes }: PackedBlocks): BlockMeta[] {
+    for (const number of forgotten) this.#known.delete(number);
+    this.#sizeBytes = knownBytes;
     for (const [index, block] of unknown.entries()) {
       this.#known.set(
         firstUnknown + index,

@@ -1,11 +1,14 @@
 import type { BucketHandle } from "@hearth/object-store";
+import type { TaskCall } from "@hearth/worker-pool";
 import type { PackedBlocks } from "./block-exchange.ts";
+import type { SharedBudget } from "./cache-budget.ts";
 
-/**
- * The message that asks a query worker to execute a leaf. The worker replies with an encoded
- * `InvokeResponse`.
- */
-export interface EncodedLeaf {
+/** What the main thread asks of a query worker. */
+export type WorkerCall = LeafCall | SweepCall | PoolCall;
+
+/** Executes a leaf. The worker replies with an encoded `InvokeResponse`. */
+export interface LeafCall {
+  readonly type: "leaf";
   /**
    * An encoded `InvokeRequest`. Its block list leaves out any blocks that were already sent to this
    * thread.
@@ -14,10 +17,24 @@ export interface EncodedLeaf {
   readonly blocks: Omit<PackedBlocks, "unknown">;
 }
 
+/** Drops what the caches have not needed for long. */
+export interface SweepCall {
+  readonly type: "sweep";
+  readonly blocks: PackedBlocks;
+}
+
+/** Runs a task of another service in this process. */
+export interface PoolCall {
+  readonly type: "task";
+  readonly task: TaskCall;
+  readonly owner: string;
+}
+
 /** The settings that a query worker thread receives as `workerData`. */
 export interface QueryWorkerSettings {
   readonly bucket: BucketHandle;
-  /** The combined memory budget for the section cache and the shared tables. */
-  readonly cacheBytes: number;
+  readonly budget: SharedBudget;
+  /** The thread's place in `budget`. */
+  readonly slot: number;
   readonly readAhead: number;
 }

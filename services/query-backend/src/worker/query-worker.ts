@@ -1,30 +1,32 @@
 /**
- * The entry point of a query worker thread. Each thread has its own section cache and can execute
- * several leaves at once. Cancellations take effect between reads.
+ * The entry point of a query worker thread. Each thread has its own caches and can execute several
+ * leaves at once. Cancellations take effect between reads.
  */
 import { workerData } from "node:worker_threads";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
+import { assertNever } from "@hearth/errors";
 import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
 import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
-import { serveCalls, transferring } from "@hearth/worker-pool";
+import { runPoolTask, serveCalls, transferring } from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../leaf/execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
-import { SectionCache } from "../leaf/section-cache.ts";
-import { SharedTables } from "../leaf/shared-tables.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../rpc/leaf-codec.ts";
-import { BlockReceiver } from "./block-exchange.ts";
+import { CacheBudget } from "./cache-budget.ts";
 import { LeafTurns } from "./leaf-turns.ts";
-import type { EncodedLeaf, QueryWorkerSettings } from "./messages.ts";
+import type { LeafCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
+import { ThreadCaches } from "./thread-caches.ts";
 
 const settings = workerData as QueryWorkerSettings;
 
 const store = openBucketHandle(settings.bucket);
+const budget = new CacheBudget(settings.budget);
+const caches = new ThreadCaches(budget, settings.slot);
 const deps: Omit<LeafDeps, "turns"> = {
-  cache: new SectionCache(settings.cacheBytes / 2),
+  cache: caches.sections,
   faults: new KnownFaults(systemClock),
-  tables: new SharedTables(settings.cacheBytes / 4),
+  tables: caches.tables,
   readAhead: settings.readAhead,
   openBlock(block) {
     return {
@@ -33,13 +35,27 @@ const deps: Omit<LeafDeps, "turns"> = {
   },
 };
 const leafTurns = new LeafTurns(systemClock);
-const known = new BlockReceiver();
 
-serveCalls(async ({ request, blocks: packed }: EncodedLeaf, signal) => {
+serveCalls(async (call: WorkerCall, signal) => {
+  switch (call.type) {
+    case "leaf":
+      return answerLeaf(call, signal).finally(() => caches.fit());
+    case "task":
+      return leafTurns.run(call.owner, () => runPoolTask(call.task), signal);
+    case "sweep":
+      caches.blocks.unpack(call.blocks);
+      return caches.sweep();
+    default:
+      return assertNever(call);
+  }
+});
+void makeRoomForOthers();
+
+async function answerLeaf({ request, blocks: packed }: LeafCall, signal: AbortSignal): Promise<unknown> {
   const wire = fromBinary(InvokeRequestSchema, request);
   // Unpack the blocks before the first `await`. The next leaf may arrive while we are waiting, and
   // may expect these blocks to be in the cache already.
-  const blocks = known.unpack({ ...packed, unknown: wire.blocks });
+  const blocks = caches.blocks.unpack({ ...packed, unknown: wire.blocks });
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const answer = await leafTurns.run(
     shareOf(leaf.tenants),
@@ -49,4 +65,11 @@ serveCalls(async ({ request, blocks: packed }: EncodedLeaf, signal) => {
   const limit = new ResponseLimit(Number(wire.maxResponseBytes) || Infinity);
   const response = toBinary(InvokeResponseSchema, leafResponseToWire(answer, limit));
   return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
-});
+}
+
+async function makeRoomForOthers(): Promise<never> {
+  for (;;) {
+    await budget.whenExceeded();
+    caches.fit();
+  }
+}

@@ -1,44 +1,111 @@
-import { create } from "@bufbuild/protobuf";
-import { afterAll, describe, expect, it } from "@jest/globals";
-import { blockMetaToWire, BlockWriter, MemoryPartSink } from "@hearth/block";
-import { InvokeRequestSchema, type InvokeRequest } from "@hearth/proto/hearth/query/v1";
-import { ProfileMerger } from "@hearth/profile";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { blockMetaToWire } from "@hearth/block";
+import { blockObjectKey } from "@hearth/object-store";
+import {
+  AllowedOmissions,
+  InvokeRequestSchema,
+  type InvokeRequest,
+  type InvokeResponse,
+} from "@hearth/proto/hearth/query/v1";
+import { systemClock } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
-import { buildProfileColumns } from "@hearth/testing";
+import { WorkerPool } from "@hearth/worker-pool";
+import type * as tasks from "../../test/support/guest-worker.ts";
+import { damaged, segment, type StoredBlock } from "../../test/support/query-blocks.ts";
+import { selfByPath } from "../../test/support/read-reports.ts";
 import { QueryWorkers } from "./query-workers.ts";
 
 const never = new AbortController().signal;
+const profileOf = (service: string, id: number) =>
+  ({ labels: { service_name: service }, timeMs: id, id, samples: [[service, 1n]] }) as const;
 
-/** Builds a request that refers to a block whose object is missing from the bucket. */
-function request(endTimeMs: bigint): InvokeRequest {
-  const merger = new ProfileMerger();
-  const labels = { service_name: "shop" };
-  merger.add(buildProfileColumns([{ labels, timeMs: 1, id: 1, samples: [["main", 1n]] }]));
-  const identity = { tenant: "", shard: 1, level: 0, createdBy: "test" };
-  const writer = new BlockWriter(identity, new MemoryPartSink());
-  writer.addDataset("acme", "shop", merger.build());
-  return create(InvokeRequestSchema, {
+/** The profile of `shop` with the ID 1 is stored twice. */
+const FIRST = segment([profileOf("shop", 1)], 1);
+const SECOND = segment([profileOf("shop", 1), profileOf("shop", 2), profileOf("cart", 3)], 2);
+const THIRD = segment([profileOf("cart", 4)], 3);
+const DAMAGED = damaged(segment([profileOf("shop", 5), profileOf("cart", 6)], 4), ["samples"]);
+const MISSING = segment([profileOf("shop", 7)], 5);
+
+function request(
+  blocks: readonly StoredBlock[],
+  rest: MessageInitShape<typeof InvokeRequestSchema> = {},
+): InvokeRequest {
+  return {
+    ...create(InvokeRequestSchema, rest),
     tenants: ["acme"],
-    startTimeMs: 1n,
-    endTimeMs,
-    blocks: [blockMetaToWire(writer.finish("01J2VJQPYDC160REPAD2VN88XN"))],
-    queries: [{ query: { case: "labelNames", value: {} } }],
-  });
+    endTimeMs: rest.endTimeMs ?? 10n,
+    blocks: blocks.map(({ meta }) => blockMetaToWire(meta)),
+    queries: create(InvokeRequestSchema, { queries: [{ query: { case: "tree", value: {} } }] }).queries,
+  };
+}
+
+function sumsOf({ reports }: InvokeResponse): Record<string, bigint>[] {
+  return reports.flatMap(({ report }) =>
+    report.case === "tree" ? [Object.fromEntries(selfByPath({ type: "tree", tree: report.value.tree }))] : [],
+  );
 }
 
 describe("QueryWorkers", () => {
-  const settings = { bucket: { dir: "/nowhere" }, cacheBytes: 1 << 20, readAhead: 1, threads: 1 };
-  const workers = new QueryWorkers(settings, noopLogger);
-  afterAll(() => workers[Symbol.asyncDispose]());
+  let dir: string;
+  /** Starts another thread for any work that would have to wait. */
+  let workers: QueryWorkers;
 
-  it("can start a thread without access to the bucket", async () => {
-    await expect(workers.startThread()).resolves.toBeUndefined();
+  beforeAll(async () => {
+    dir = await mkdtemp(join(tmpdir(), "hearth-query-workers-"));
+    for (const { meta, bytes } of [FIRST, SECOND, THIRD, DAMAGED]) {
+      const path = join(dir, blockObjectKey(meta));
+      await mkdir(dirname(path), { recursive: true });
+      await writeFile(path, bytes);
+    }
+    const settings = { bucket: { dir }, cacheBytes: 1 << 20, readAhead: 1, threads: 2, startCostBytes: 0 };
+    workers = new QueryWorkers(settings, { clock: systemClock, logger: noopLogger });
+  });
+  afterAll(async () => {
+    await workers[Symbol.asyncDispose]();
+    await rm(dir, { recursive: true });
+  });
+
+  it("starts only one thread in advance", async () => {
+    await workers.startThread();
+    expect(workers.threadCount).toBe(1);
+  });
+
+  it("divides a leaf by service, and keeps repeats, deletions and omissions right", async () => {
+    const deletion = { number: 1n, tenant: "acme", startTimeMs: 0n, endTimeMs: 10n };
+    const response = await workers.invoke(
+      request([FIRST, SECOND, THIRD, DAMAGED], {
+        allowedOmissions: AllowedOmissions.DAMAGED,
+        deletions: [deletion],
+        blockDeletions: [{ block: 2, deletions: [0] }],
+      }),
+      never,
+    );
+    expect(workers.threadCount).toBe(2);
+    expect(sumsOf(response)).toEqual([{ shop: 2n }, { cart: 1n }]);
+    expect(response.omissions).toMatchObject([
+      { block: 3, dataset: 0 },
+      { block: 3, dataset: 1 },
+    ]);
+    expect(response.usage?.profileCount).toBe(3n);
   });
 
   it("sends metadata again if the request that contained it could not be encoded", async () => {
-    await expect(workers.invoke(request(2n ** 63n), 0, never)).rejects.toThrow("cannot encode field");
-    await expect(workers.invoke(request(10n), 0, never)).rejects.toThrow(
-      "object storage is missing or empty",
+    await expect(workers.invoke(request([MISSING], { endTimeMs: 2n ** 63n }), never)).rejects.toThrow(
+      "cannot encode field",
     );
+    await expect(workers.invoke(request([MISSING]), never)).rejects.toThrow("object not found");
+  });
+
+  it("runs the tasks of a pool, and passes on their errors", async () => {
+    const entry = new URL("../../test/support/guest-worker.ts", import.meta.url);
+    await using pool = new WorkerPool<typeof tasks>({ entry, maxQueued: 1 }, workers);
+    const bytes = Uint8Array.of(1, 2);
+    expect([...(await pool.run("reverse", bytes, [bytes.buffer], never))]).toEqual([2, 1]);
+    expect(bytes.length).toBe(0);
+    await expect(pool.run("reverse", new Uint8Array(0), [], never)).rejects.toThrow("no bytes");
   });
 });

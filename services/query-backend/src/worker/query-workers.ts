@@ -6,49 +6,108 @@ import {
   type InvokeRequest,
   type InvokeResponse,
 } from "@hearth/proto/hearth/query/v1";
+import { childController, type Clock, TaskGroup, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import { StatefulThreads, type ThreadSetup } from "@hearth/worker-pool";
+import { StatefulThreads, type TaskThreads, type ThreadCall, type ThreadSetup } from "@hearth/worker-pool";
+import { SWEEP_INTERVAL_MS } from "../leaf/section-cache.ts";
 import { BlockSender } from "./block-exchange.ts";
-import type { EncodedLeaf, QueryWorkerSettings } from "./messages.ts";
+import { CacheBudget } from "./cache-budget.ts";
+import type { LeafCall, PoolCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
+import { joinResponses, type LeafWork, partOf, worksOf } from "./split-leaf.ts";
+import { METADATA_SHARE } from "./thread-caches.ts";
+import { type Assignment, ThreadLoads } from "./thread-loads.ts";
 
-export interface QueryWorkersSettings extends Omit<QueryWorkerSettings, "bucket"> {
+export interface QueryWorkersSettings {
   readonly bucket: BucketSource;
-  /** The number of worker threads. Must be at least 1. */
+  /** The memory for the caches of all threads together. */
+  readonly cacheBytes: number;
+  readonly readAhead: number;
+  /** The maximum number of worker threads. Must be at least 1. */
   readonly threads: number;
+  /** How much waiting work justifies another thread. See `ThreadLoads` for the default. */
+  readonly startCostBytes?: number;
 }
 
-/** The budget of a worker thread's metadata cache. It holds about 50,000 datasets. */
-const METADATA_CACHE_BYTES = 80 * 2 ** 20;
+/** A `WorkerCall` before its block metadata is packed for a particular thread. */
+type Request =
+  | { readonly type: "leaf"; readonly leaf: InvokeRequest }
+  | { readonly type: "sweep" }
+  | PoolCall;
+
+/** How long any thread but the first may be idle before it ends, and its cache with it. */
+const IDLE_TIMEOUT_MS = 10 * 60_000;
 
 /**
- * Executes the leaves of query plans on worker threads. Each thread has its own share of the cache.
+ * Executes the leaves of query plans on worker threads, which start when there is enough work for
+ * them. The threads also run short tasks of other services in the process.
  */
-export class QueryWorkers implements AsyncDisposable {
-  readonly #threads: StatefulThreads<InvokeRequest, Uint8Array>;
+export class QueryWorkers implements TaskThreads, AsyncDisposable {
+  readonly maxThreads: number;
+  readonly #threads: StatefulThreads<Request, unknown>;
+  readonly #loads: ThreadLoads;
+  readonly #budget: CacheBudget;
+  readonly #tasks: TaskGroup;
 
   /** Creates the thread pool. If a worker thread crashes, the error is written to `logger`. */
-  constructor(settings: QueryWorkersSettings, logger: Logger) {
+  constructor(settings: QueryWorkersSettings, { clock, logger }: { clock: Clock; logger: Logger }) {
+    this.maxThreads = settings.threads;
+    this.#budget = CacheBudget.create(settings.cacheBytes, settings.threads);
+    this.#loads = new ThreadLoads(settings.threads, () => clock.monotonicMs(), settings.startCostBytes);
     this.#threads = new StatefulThreads({
       entry: new URL("./query-worker.ts", import.meta.url),
-      threadCount: settings.threads,
-      setUp: () => setUpThread(settings),
+      setUp: (slot) => setUpThread(settings, this.#budget, slot),
+      onVacated: (slot) => {
+        this.#loads.remove(slot);
+        this.#budget.publish(slot, 0);
+      },
       onCrash: (error) => logger.error("a query worker died; the next read starts a new one", { error }),
       messages: {
         closed: "query backend is shutting down",
         died: "the thread that read the profiles has died, possibly out of memory; retry with a shorter time range or fewer series",
       },
     });
+    this.#tasks = new TaskGroup((task, error) => logger.error("background task failed", { task, error }));
+    this.#tasks.spawn("sweep", (stop) => this.#sweepUntil(clock, stop));
+  }
+
+  get threadCount(): number {
+    return this.#loads.slots.length;
+  }
+
+  /** The memory that the caches of all threads use. */
+  get cacheBytes(): number {
+    return this.#budget.usedBytes;
   }
 
   /**
-   * Executes a leaf on a worker thread.
+   * Executes a leaf. If several threads share it, the response has a report from each.
    *
-   * @param affinity - a routing key. Requests with the same key go to the same thread, so that they
-   *   benefit from its cache.
    * @throws the leaf's error, or the abort reason if `signal` is aborted.
    */
-  async invoke(request: InvokeRequest, affinity: number, signal: AbortSignal): Promise<InvokeResponse> {
-    return fromBinary(InvokeResponseSchema, await this.#threads.call(request, affinity, signal));
+  async invoke(leaf: InvokeRequest, signal: AbortSignal): Promise<InvokeResponse> {
+    throwIfAborted(signal);
+    const assignments = this.#loads.assign(this.maxThreads > 1 ? worksOf(leaf) : [WHOLE_LEAF]);
+    if (assignments.length === 1) return this.#read(leaf, assignments[0]!, signal);
+    using stop = childController(signal);
+    const reads = assignments.map(async (assignment) => {
+      const part = partOf(leaf, assignment.works);
+      return { ...part, response: await this.#read(part.request, assignment, stop.signal) };
+    });
+    try {
+      return joinResponses(await Promise.all(reads));
+    } catch (error) {
+      stop.abort(error);
+      throw error;
+    }
+  }
+
+  /** Runs the task of a `WorkerPool`. It must be short, because nothing can interrupt it. */
+  async call({ entryPath, name, input, owner, transfer, signal }: ThreadCall): Promise<unknown> {
+    throwIfAborted(signal);
+    const costBytes = transfer.reduce((sum, part) => sum + ("byteLength" in part ? part.byteLength : 0), 0);
+    using assignment = this.#loads.assign([{ data: [{ costBytes }] }])[0]!;
+    const request = { type: "task", task: { entryPath, name, input }, owner } as const;
+    return await this.#threads.call(request, assignment.slot, signal, transfer);
   }
 
   /** Starts the first thread by giving it a leaf without blocks. */
@@ -57,7 +116,7 @@ export class QueryWorkers implements AsyncDisposable {
       tenants: ["anonymous"],
       queries: [{ query: { case: "tree", value: {} } }],
     });
-    await this.invoke(request, 0, new AbortController().signal);
+    await this.invoke(request, this.#tasks.signal);
   }
 
   /**
@@ -65,38 +124,66 @@ export class QueryWorkers implements AsyncDisposable {
    * error.
    */
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#tasks.stop();
     await this.#threads[Symbol.asyncDispose]();
+  }
+
+  async #read(
+    leaf: InvokeRequest,
+    assignment: Assignment<LeafWork>,
+    signal: AbortSignal,
+  ): Promise<InvokeResponse> {
+    using _ = assignment;
+    const response = await this.#threads.call({ type: "leaf", leaf }, assignment.slot, signal);
+    return fromBinary(InvokeResponseSchema, response as Uint8Array);
+  }
+
+  async #sweepUntil(clock: Clock, stop: AbortSignal): Promise<never> {
+    for (;;) {
+      await clock.sleep(SWEEP_INTERVAL_MS, stop);
+      await Promise.all(this.#loads.spareSlots(IDLE_TIMEOUT_MS).map((slot) => this.#threads.end(slot)));
+      // A sweep fails only if its thread dies, which is logged and frees the caches too.
+      await Promise.allSettled(
+        this.#loads.slots.map((slot) => this.#threads.call({ type: "sweep" }, slot, stop)),
+      );
+    }
   }
 }
 
-function setUpThread({
-  bucket,
-  cacheBytes,
-  readAhead,
-  threads,
-}: QueryWorkersSettings): ThreadSetup<InvokeRequest> {
+/** With one thread, there is nothing to choose, so we spare the work of looking at the blocks. */
+const WHOLE_LEAF: LeafWork = { groups: [], data: [] };
+
+function setUpThread(
+  { bucket, readAhead }: QueryWorkersSettings,
+  budget: CacheBudget,
+  slot: number,
+): ThreadSetup<Request> {
   const { handle, transfer } = shareBucket(bucket);
-  const workerData: QueryWorkerSettings = {
-    bucket: handle,
-    cacheBytes: Math.floor(cacheBytes / threads),
-    readAhead,
+  const workerData: QueryWorkerSettings = { bucket: handle, budget: budget.shared, slot, readAhead };
+  const sender = new BlockSender();
+  const encode = (request: Request): WorkerCall => {
+    if (request.type === "task") return request;
+    const metadataBytes = budget.limitOf(slot) * METADATA_SHARE;
+    if (request.type === "leaf") return encodeLeaf(request.leaf, sender, metadataBytes);
+    sender.sweep();
+    return { type: "sweep", blocks: sender.pack([], metadataBytes) };
   };
-  const sender = new BlockSender(METADATA_CACHE_BYTES);
-  return { workerData, transferList: transfer, encode: (request) => encodeLeaf(request, sender) };
+  return { workerData, transferList: transfer, encode };
 }
 
 /**
  * Encodes a request for a worker thread, leaving out block metadata that the thread already has.
  *
- * @throws if the request cannot be encoded. In that case we also reset `sender`, which would
+ * @throws if the request cannot be encoded. In that case we also tell `sender`, which would
  *   otherwise assume that the thread had received this request's metadata.
  */
-function encodeLeaf(request: InvokeRequest, sender: BlockSender): EncodedLeaf {
-  const { unknown, ...blocks } = sender.pack(request.blocks);
+function encodeLeaf(leaf: InvokeRequest, sender: BlockSender, metadataBytes: number): LeafCall {
+  const packed = sender.pack(leaf.blocks, metadataBytes);
+  const { unknown, ...blocks } = packed;
   try {
-    return { request: toBinary(InvokeRequestSchema, { ...request, blocks: unknown }), blocks };
+    return { type: "leaf", request: toBinary(InvokeRequestSchema, { ...leaf, blocks: unknown }), blocks };
   } catch (error) {
-    sender.reset();
+    sender.takeBack(packed);
     throw error;
   }
 }

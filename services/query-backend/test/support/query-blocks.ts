@@ -105,7 +105,7 @@ export async function runQueries(
   const deps: LeafDeps = {
     cache,
     faults: new KnownFaults(systemClock),
-    tables: new SharedTables(1 << 20),
+    tables: new SharedTables(),
     readAhead: 2,
     turns: new Turns(systemClock),
     openBlock: ({ id, datasets }) => ({

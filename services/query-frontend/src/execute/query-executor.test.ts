@@ -252,6 +252,16 @@ describe("QueryExecutor.run", () => {
     expect(test.backend.requests).toMatchObject([{ maxResponseBytes: 1024n }]);
   });
 
+  it("counts partial results against the budget of all queries, while the query runs", async () => {
+    const test = testFrontend({}, { maxPartialResultsBytes: 1024 });
+    let sizeBytes = 1000;
+    test.backend.answer = () => ({ case: "tree", value: { tree: new Uint8Array(sizeBytes) } });
+    await run(test);
+    await run(test);
+    sizeBytes = 2000;
+    await expect(run(test)).rejects.toThrow("-query-frontend.max-partial-results-size");
+  });
+
   it("gives no metric label to a tenant without data", async () => {
     const test = testFrontend();
     test.metastore.blocks = [[]];

@@ -29,6 +29,7 @@ import type { BackendClient, MetadataClient } from "../clients.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
 import { needsFilters } from "./needs-filters.ts";
+import type { PartialResults } from "./partial-results.ts";
 import { leafDeletions, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
 import { RunningQueries } from "./running-queries.ts";
@@ -69,6 +70,7 @@ export interface QueryExecutorDeps {
   readonly metadata: MetadataClient;
   readonly backend: BackendClient;
   readonly damagedBlocks: DamagedBlocks;
+  readonly partialResults: PartialResults;
   readonly clock: Clock;
   readonly metrics: QueryFrontendMetrics;
   readonly logger: Logger;
@@ -234,6 +236,7 @@ export class QueryExecutor {
     const { maxResponseBytes } = this.#settings;
     const limit = new ResponseLimit(maxResponseBytes);
     let receivedBytes = 0;
+    using held = this.#deps.partialResults.hold(shareOf(scope.tenants));
     const slots = new Semaphore(this.#settings.maxConcurrentReads);
     using stop = childController(signal);
     const readLeaf = ({ blocks, ...part }: QueryLeaf<PlannedBlock>): Promise<InvokeResponse> =>
@@ -262,8 +265,9 @@ export class QueryExecutor {
               "a query backend is too old for this query: upgrade the query backends before the query frontends",
             );
           }
-          receivedBytes += sizeOf(response.reports);
-          limit.check(receivedBytes / PARTIAL_RESULTS_FACTOR);
+          const sizeBytes = sizeOf(response.reports);
+          limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
+          held.add(sizeBytes);
           return response;
         }),
       );

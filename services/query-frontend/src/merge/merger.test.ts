@@ -6,6 +6,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { encodedColumns } from "../../test/answers.ts";
 import { AnswerWarnings } from "../answer-warnings.ts";
+import { PartialResults } from "../execute/partial-results.ts";
 import { queryFrontendMetrics } from "../metrics.ts";
 import { type MergeCall, Merger } from "./merger.ts";
 
@@ -37,7 +38,7 @@ function newMerger(workerMergeBytes: number): Merger {
   const metrics = queryFrontendMetrics(new MetricRegistry());
   return new Merger(
     { workerMergeBytes, mergeWorkers: 1, queryTimeoutMs: 30_000, maxResponseBytes: 2 ** 30 },
-    { clock: systemClock, metrics },
+    { clock: systemClock, metrics, partialResults: new PartialResults(Infinity) },
   );
 }
 

@@ -1,10 +1,11 @@
 import type { EncodedAnswer } from "@hearth/render/message";
-import { type Clock, deadline, ResponseLimit, type Encoding } from "@hearth/runtime";
+import { type Clock, deadline, ResponseLimit, sizeOf, type Encoding } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
-import { Threads, WorkerPool } from "@hearth/worker-pool";
+import { type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
 import { mergeThreads } from "../config.ts";
+import type { PartialResults } from "../execute/partial-results.ts";
 import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
@@ -26,6 +27,9 @@ export interface MergerSettings {
 export interface MergerDeps {
   readonly clock: Clock;
   readonly metrics: QueryFrontendMetrics;
+  readonly partialResults: PartialResults;
+  /** The threads of a query backend in the same process, if there is one. */
+  readonly queryThreads?: TaskThreads | undefined;
 }
 
 /** The context of the query whose results are being merged. */
@@ -45,6 +49,12 @@ const TASKS_WAITING_PER_THREAD = 16;
  */
 const IDLE_TIMEOUT_MS = 15 * 60_000;
 
+/**
+ * Merges up to this cost run on the query threads of the process, so that most processes never pay
+ * for a merge thread. A query thread cannot be interrupted, so longer merges would hold up reads.
+ */
+const SHORT_MERGE_BYTES = 16 * 2 ** 20;
+
 /** When a caller cancels, we stop its analysis only if the input is larger than this. */
 const CANCELED_ANALYSIS_BYTES = 4 * 2 ** 20;
 
@@ -57,6 +67,7 @@ export class Merger implements AsyncDisposable {
   readonly #settings: MergerSettings;
   readonly #threads: Threads;
   readonly #pool: WorkerPool<typeof tasks>;
+  readonly #shortPool: WorkerPool<typeof tasks>;
   readonly #analysisPool: WorkerPool<typeof analysisTasks>;
 
   constructor(settings: MergerSettings, deps: MergerDeps) {
@@ -69,6 +80,9 @@ export class Merger implements AsyncDisposable {
     const entry = new URL("merge-worker.ts", import.meta.url);
     const maxQueued = maxThreads * TASKS_WAITING_PER_THREAD;
     this.#pool = new WorkerPool({ endsAbandonedTasks: true, entry, maxQueued }, this.#threads);
+    this.#shortPool = deps.queryThreads
+      ? new WorkerPool({ entry, maxQueued }, deps.queryThreads)
+      : this.#pool;
     const analysisEntry = new URL("analysis-worker.ts", import.meta.url);
     this.#analysisPool = new WorkerPool(
       { endsAbandonedTasks: true, entry: analysisEntry, maxQueued },
@@ -90,7 +104,7 @@ export class Merger implements AsyncDisposable {
     const isLarge = cost > this.#settings.workerMergeBytes;
     const startMs = this.#deps.clock.monotonicMs();
     const { bytes, isCut } = isLarge
-      ? await this.#runInThread({ name, input }, parts, call)
+      ? await this.#runInThread({ name, input }, { parts, cost }, call)
       : runMergeTask(name, input, new ResponseLimit(this.#settings.maxResponseBytes));
     const seconds = (this.#deps.clock.monotonicMs() - startMs) / 1000;
     this.#deps.metrics.mergeSeconds.observe({ place: isLarge ? "worker" : "main" }, seconds);
@@ -142,6 +156,7 @@ export class Merger implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#analysisPool[Symbol.asyncDispose]();
+    await this.#shortPool[Symbol.asyncDispose]();
     await this.#pool[Symbol.asyncDispose]();
     await this.#threads[Symbol.asyncDispose]();
   }
@@ -151,10 +166,12 @@ export class Merger implements AsyncDisposable {
     call: MergeCall,
     run: (signal: AbortSignal, share: ReturnType<typeof shareOf>) => Promise<Result>,
   ): Promise<Result> {
-    const { clock, metrics } = this.#deps;
+    const { clock, metrics, partialResults } = this.#deps;
+    const sizeBytes = sizeOf(parts);
+    using _ = partialResults.hold(shareOf(call.tenants), sizeBytes);
     // The UI cancels calls while the user types. Stopping a task means replacing its thread, so it
     // is cheaper to let a small task finish.
-    const isLarge = parts.reduce((sum, part) => sum + part.length, 0) > CANCELED_ANALYSIS_BYTES;
+    const isLarge = sizeBytes > CANCELED_ANALYSIS_BYTES;
     using limit = deadline(this.#settings.queryTimeoutMs, clock, isLarge ? call.signal : undefined);
     const startMs = clock.monotonicMs();
     try {
@@ -167,18 +184,20 @@ export class Merger implements AsyncDisposable {
   }
 
   /**
-   * Runs a task on a worker thread. If the task times out, the thread is terminated so that the
-   * task cannot hold up other queries.
+   * Runs a task on a worker thread. If a task on a merge thread times out, the thread is terminated
+   * so that the task cannot hold up other queries.
    */
   async #runInThread(
     task: { readonly name: MergeTaskName; readonly input: MergeInput<MergeTaskName> },
-    parts: readonly Uint8Array[],
+    { parts, cost }: ReturnType<typeof measureMergeTask>,
     { signal, tenants }: MergeCall,
   ): Promise<EncodedAnswer> {
     using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, signal);
+    using _ = this.#deps.partialResults.hold(shareOf(tenants), sizeOf(parts));
     try {
       const input = { ...task, maxBytes: this.#settings.maxResponseBytes };
-      return await this.#pool.run("merge", input, ownBuffers(parts), limit.signal, shareOf(tenants));
+      const pool = cost <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
+      return await pool.run("merge", input, ownBuffers(parts), limit.signal, shareOf(tenants));
     } catch (error) {
       throw queryError(error, limit.signal);
     }

@@ -1,5 +1,6 @@
+import { QueryBackendService as QueryBackendRpc } from "@hearth/proto/hearth/query/v1";
 import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
-import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
+import type { QueryBackendService } from "@hearth/query-backend";
 import { QueryFrontendService } from "@hearth/query-frontend";
 import { partCheck } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
@@ -10,12 +11,16 @@ import { startTenantApi } from "./start-tenant-api.ts";
 
 const QUERY_BACKEND = {
   name: "query backend",
-  service: QueryBackendService,
+  service: QueryBackendRpc,
   flag: "-query-backend.address",
 };
 
 /** Starts the query frontend and the services that run with it. */
-export async function startQueryFrontend(context: ProcessContext, limits: LimitsSource): Promise<Part[]> {
+export async function startQueryFrontend(
+  context: ProcessContext,
+  limits: LimitsSource,
+  ownBackend: QueryBackendService | undefined,
+): Promise<Part[]> {
   const { addresses, queryFrontend } = context.settings;
   const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
   const pool = context.runs("query-backend") ? undefined : await context.openPool(addresses.queryBackend);
@@ -31,6 +36,7 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
     },
     tenantDeletions: context.tenantDeletions,
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
+    queryThreads: ownBackend?.threads,
     openBucket: () => context.openObjectStore(),
     hasDebugInfo: (build, signal) => context.debugInfo.has(build, signal),
     tenantSetting: (tenant, name, signal) => context.tenantSettings.cachedValue(tenant, name, signal),

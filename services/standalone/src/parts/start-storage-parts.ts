@@ -63,7 +63,7 @@ export async function startSegmentWriter(context: ProcessContext): Promise<Part>
   return internalPart();
 }
 
-export async function startQueryBackend(context: ProcessContext): Promise<Part> {
+export async function startQueryBackend(context: ProcessContext): Promise<QueryBackendService> {
   const backend = new QueryBackendService(context.settings.queryBackend, {
     ...context.shared,
     bucket: await context.bucketForThreads(),
@@ -72,5 +72,5 @@ export async function startQueryBackend(context: ProcessContext): Promise<Part> 
   context.resources.use(backend);
   if (!context.runs("query-frontend")) await backend.startThread();
   context.services.push(...backend.services);
-  return internalPart();
+  return backend;
 }

@@ -662,7 +662,8 @@ export const CellsQuerySchema: GenMessage<CellsQuery> = /*@__PURE__*/
  */
 export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
   /**
-   * One report per query, in the order of the queries.
+   * One report per query, in the order of the queries. A single query for a tree, a profile or
+   * unlimited time series may have several reports, which the caller merges like those of leaves.
    *
    * @generated from field: repeated hearth.query.v1.Report reports = 1;
    */

@@ -1,0 +1,47 @@
+import { SectionCache } from "../leaf/section-cache.ts";
+import { SharedTables } from "../leaf/shared-tables.ts";
+import { BlockReceiver } from "./block-exchange.ts";
+import type { CacheBudget } from "./cache-budget.ts";
+
+/** The part of a thread's limit that the shared tables may take. */
+const TABLES_SHARE = 1 / 2;
+/** The part of a thread's limit that block metadata may take. The main thread enforces it. */
+export const METADATA_SHARE = 1 / 4;
+
+/** Everything that a query thread keeps between queries. Sections take the room that is left. */
+export class ThreadCaches {
+  readonly sections: SectionCache;
+  readonly tables = new SharedTables();
+  readonly blocks = new BlockReceiver();
+  readonly #budget: CacheBudget;
+  readonly #slot: number;
+
+  constructor(budget: CacheBudget, slot: number) {
+    this.#budget = budget;
+    this.#slot = slot;
+    this.sections = new SectionCache(budget.shared.totalBytes, () => this.#fitSections());
+  }
+
+  /**
+   * Shrinks the caches to the thread's current limit. Call it when a leaf has ended, because
+   * dropping a table frees nothing while the leaf uses it.
+   */
+  fit(): void {
+    this.tables.shrinkTo(this.#budget.limitOf(this.#slot) * TABLES_SHARE);
+    this.#fitSections();
+  }
+
+  /** Drops what has not been used for long. See `SectionCache.sweep`. */
+  sweep(): void {
+    this.sections.sweep();
+    // The tables are only useful together with the cached parts that refer to them.
+    if (this.sections.sizeBytes === 0) this.tables.shrinkTo(0);
+    this.fit();
+  }
+
+  #fitSections(): void {
+    const otherBytes = this.tables.sizeBytes + this.blocks.sizeBytes;
+    this.sections.shrinkTo(this.#budget.limitOf(this.#slot) - otherBytes);
+    this.#budget.publish(this.#slot, otherBytes + this.sections.sizeBytes);
+  }
+}

@@ -76,7 +76,7 @@ function startWriter(): Client<typeof SegmentWriterRpc> {
   const settings = { ...defaultsOf(segmentWriterSettings), segmentDurationMs: 1, lingerMs: 1 };
   const service = new SegmentWriterService(settings, {
     objectStore: new MemoryObjectStore({ clock: systemClock }),
-    index: { addBlocks: async () => create(AddBlocksResponseSchema) },
+    index: { addBlocks: async () => create(AddBlocksResponseSchema, { knowsPackedBlocks: true }) },
     clock: systemClock,
     random: systemRandom,
     registry: new MetricRegistry(),

@@ -1,4 +1,3 @@
-import { blockMetaToWire } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { adaptationLimitsOf, PlacementRouter } from "@hearth/distributor";
 import { AdaptivePlacement, hashKey, type PlacementRule } from "@hearth/placement";
@@ -54,9 +53,7 @@ export function placeLoad(services: readonly Service[], writerCount: number): Pl
   let rules = leader.poll({ rules: [], writerCount }, 0);
   let roundMs = 0;
   for (let round = 1; round <= ROUNDS; round++) {
-    const segments = route(SAMPLING).map((streams, n) =>
-      blockMetaToWire(segmentOf(streams, n + 1, START_MS + round * 500)),
-    );
+    const segments = route(SAMPLING).map((streams, n) => segmentOf(streams, n + 1, START_MS + round * 500));
     for (let ms = 0; ms < ROUND_MS; ms += 500) observeSegments(leader, segments, round * ROUND_MS);
     const startMs = performance.now();
     rules = leader.poll({ rules, writerCount }, round * ROUND_MS);

@@ -129,14 +129,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "quarantined block waits again",
     `${COMPACTION}/compaction.ts`,
-    "if (block && !this.notes.isQuarantined(id)) this.waiting.add(placeOf(block));",
-    "if (block) this.waiting.add(placeOf(block));",
+    "if (block && !this.notes.isQuarantined(id)) this.waiting.add(block);",
+    "if (block) this.waiting.add(block);",
   ),
   bug(
     "sound sources of a failed job forgotten",
     `${COMPACTION}/compaction.ts`,
-    "if (block && !this.notes.isQuarantined(id)) this.waiting.add(placeOf(block));",
-    "if (block && fits(block.id)) this.waiting.add(placeOf(block));\n      function fits(other: string): boolean { return other < job.blocks[1]!; }",
+    "if (block && !this.notes.isQuarantined(id)) this.waiting.add(block);",
+    "if (block && fits(block.id)) this.waiting.add(block);\n      function fits(other: string): boolean { return other < job.blocks[1]!; }",
   ),
   bug(
     "one faulty source quarantines all",

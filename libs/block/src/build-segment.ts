@@ -2,6 +2,7 @@ import { Arena, type Memory } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import type { BlockMeta } from "./block-meta.ts";
+import { packBlockMeta } from "./codec/packed-meta.ts";
 import { BlockWriter } from "./block-writer.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
@@ -24,6 +25,8 @@ export interface BuiltSegment {
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** The encoded metadata. */
   readonly meta: Uint8Array;
+  /** The same metadata in the form that the metastore registers. */
+  readonly packedMeta: Uint8Array;
   /**
    * The datasets that were left out of the segment, each with an error message that explains why.
    */
@@ -53,9 +56,10 @@ export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): B
       failures.push({ dataset: index, message: error instanceof Error ? error.message : String(error) });
     }
   }
-  if (writer.datasets.length === 0) return { bytes: new Uint8Array(0), meta: new Uint8Array(0), failures };
+  if (writer.datasets.length === 0)
+    return { bytes: new Uint8Array(0), meta: new Uint8Array(0), packedMeta: new Uint8Array(0), failures };
   const meta = writer.finish(id);
-  return { bytes: sink.build(), meta: encodeBlockMeta(meta), failures };
+  return { bytes: sink.build(), meta: encodeBlockMeta(meta), packedMeta: packBlockMeta(meta), failures };
 }
 
 function addDataset(writer: BlockWriter, { tenant, service, batches }: SegmentDataset, memory: Memory): void {

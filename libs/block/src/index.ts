@@ -17,6 +17,20 @@ export {
   decodeBlockMeta,
   encodeBlockMeta,
 } from "./codec/block-meta-codec.ts";
+export {
+  type DatasetPayload,
+  decodePayload,
+  decodeProfileCount,
+  encodePayload,
+} from "./codec/dataset-payload.ts";
+export { fillTemplate, type LabelTemplate } from "./codec/label-template.ts";
+export {
+  type OpaqueBlock,
+  type OpaqueDataset,
+  openBlockMeta,
+  packBlockMeta,
+  unpackBlockMeta,
+} from "./codec/packed-meta.ts";
 export { fetchSections, type RangeReader } from "./dataset-reader.ts";
 export { fetchBlockMeta, type FetchedBlockMeta } from "./fetch-block-meta.ts";
 export { namesProblem } from "./indexed-labels.ts";

@@ -125,7 +125,12 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const ownerReader = ownerOnlyReader(reader, ownership);
   /** The reader for everything that tells clients about profiles or deletions. */
   const queryReader: Reader = { read: (signal, answer) => catchUp.guard(ownerReader).read(signal, answer) };
-  const registry = new BlockRegistry({ ...shared, proposer, objectStore });
+  const registry = new BlockRegistry({
+    ...shared,
+    proposer,
+    objectStore,
+    onRegistered: (blocks) => node.placement && observeSegments(node.placement, blocks, clock.monotonicMs()),
+  });
   const working = { ...shared, objectStore, random, logger, proposer, registry, state };
   const deletions = new DeletionRegistry({ ...working, reader: queryReader, expectLeader });
   const catchUp: CatchUp = new CatchUp(
@@ -159,7 +164,6 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
         await catchUp.wait(signal);
         return catchUp.progress;
       },
-      onAdded: (blocks) => placement && observeSegments(placement, blocks, clock.monotonicMs()),
     }),
     ...(placement ? [placementService({ placement, clock, isLeader, leader })] : []),
     compactionService({ broker }),

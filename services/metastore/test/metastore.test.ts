@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { blockMetaFromWire, encodeBlockMeta } from "@hearth/block";
+import { blockMetaFromWire, encodeBlockMeta, packBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { deadLetterKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
@@ -83,10 +83,14 @@ describe("a single metastore node", () => {
     await using metastore = await startMetastore();
     expect(metastore.readinessProblem()).toBeUndefined();
     const index = createClient(IndexService, transportOf(metastore));
-    const added = await index.addBlocks({ blocks: [wireBlock(first)], requestId: new Uint8Array(16) });
-    expect(added.refusals).toEqual([]);
-    const { blocks } = await index.getBlocks({ ids: [first, second] });
-    expect(blocks.map(blockMetaFromWire)).toEqual([block(first)]);
+    const added = await index.addBlocks({
+      blocks: [wireBlock(first)],
+      packedBlocks: [packBlockMeta(block(second))],
+      requestId: new Uint8Array(16),
+    });
+    expect(added).toMatchObject({ refusals: [], knowsPackedBlocks: true });
+    const { blocks } = await index.getBlocks({ ids });
+    expect(blocks.map(blockMetaFromWire)).toEqual([block(first), block(second)]);
   });
 
   it("keeps its snapshots with its log by default, apart from those of other metastores", async () => {

@@ -69,7 +69,7 @@ describe("SegmentWriter", () => {
     await clock.advance(20);
     await Promise.all(answers);
     expect((await readBucket(bucket)).segments.map(({ shard }) => shard)).toEqual([1, 2, 3, 4]);
-    expect(index.calls.map(({ blocks }) => blocks.length)).toEqual([1, 3]);
+    expect(index.calls.map(({ packedBlocks }) => packedBlocks.length)).toEqual([1, 3]);
   });
 
   it("flushes a full segment immediately", async () => {

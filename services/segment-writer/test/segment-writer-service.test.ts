@@ -3,6 +3,7 @@
  */
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { createClient, type Client } from "@connectrpc/connect";
+import { unpackBlockMeta } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { defaultsOf } from "@hearth/config";
 import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
@@ -86,10 +87,7 @@ describe("SegmentWriterService", () => {
       datasets: [{ tenant: "acme", service: "api", profileCount: 2 }],
     });
     expect([...index.registered]).toEqual([segment?.id]);
-    expect(index.calls[0]?.blocks[0]).toMatchObject({
-      id: segment?.id,
-      sizeBytes: BigInt(segment?.sizeBytes ?? 0),
-    });
+    expect(index.calls[0]?.packedBlocks.map(unpackBlockMeta)).toEqual([segment]);
   });
 
   it.each([

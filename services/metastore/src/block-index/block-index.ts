@@ -1,6 +1,7 @@
 import { isUlid, ulidTimeMs } from "@hearth/runtime";
 import type { BlockMeta } from "@hearth/block";
-import type { BlockPlace } from "./block-place.ts";
+import type { BlockPlace, BlockSummary } from "./block-place.ts";
+import { type NewBlock, profileCountOf } from "./block-record.ts";
 import { Partition, type SearchRange } from "./partition.ts";
 
 /**
@@ -46,23 +47,44 @@ export class BlockIndex {
    * @returns false if a block with the same ID is already registered, in which case the existing
    *   block is kept.
    */
-  add(block: BlockMeta, stampMs: number): boolean {
+  add(block: NewBlock, stampMs: number): boolean {
     return this.#partitionFor(partitionNumber(block.id)).add(block, stampMs);
   }
 
-  /**
-   * Removes a block from the index and returns it, or returns undefined if it was not registered.
-   */
-  remove(id: string): BlockMeta | undefined {
-    const block = this.get(id);
-    if (!block) return undefined;
+  /** Removes a block from the index. Returns false if it was not registered. */
+  remove(id: string): boolean {
+    if (!isUlid(id)) return false;
     const number = partitionNumber(id);
     const partition = this.#partitions.get(number);
-    partition?.remove(id);
-    if (partition) this.#tidy(number, partition);
-    return block;
+    if (!partition?.remove(id)) return false;
+    this.#tidy(number, partition);
+    return true;
   }
 
+  place(id: string): BlockPlace | undefined {
+    const found = this.locate(id);
+    return found?.partition.place(found.row);
+  }
+
+  summary(id: string): BlockSummary | undefined {
+    const found = this.locate(id);
+    if (!found) return undefined;
+    const { partition, row } = found;
+    const datasets: BlockSummary["datasets"][number][] = [];
+    partition.forEachDataset(row, (kind, numbers) => {
+      datasets.push({
+        tenant: partition.vocabulary.kind(kind).tenant,
+        profileCount: profileCountOf(numbers),
+      });
+    });
+    const times = { minTimeMs: partition.minTimeOf(row), maxTimeMs: partition.maxTimeOf(row) };
+    return { ...partition.place(row), ...times, datasets };
+  }
+
+  /**
+   * Decodes all metadata of a block. The state machine must not depend on the result, because
+   * versions differ in the sections that they can decode.
+   */
   get(id: string): BlockMeta | undefined {
     const found = this.locate(id);
     return found?.partition.block(found.row, ALL_TIME, (kind) => found.partition.vocabulary.kind(kind));

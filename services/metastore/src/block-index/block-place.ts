@@ -15,3 +15,10 @@ export interface BlockPlace {
 export function placeOf({ id, tenant, shard, level, sizeBytes }: BlockPlace): BlockPlace {
   return { id, tenant, shard, level, sizeBytes };
 }
+
+/** What the state machine needs to know about a job's source in order to check the job's outputs. */
+export interface BlockSummary extends BlockPlace {
+  readonly minTimeMs: number;
+  readonly maxTimeMs: number;
+  readonly datasets: readonly { readonly tenant: string; readonly profileCount: number }[];
+}

@@ -1,5 +1,12 @@
-import type { BlockMeta, DatasetMeta, Section, SectionCodec, SectionKind } from "@hearth/block";
-import { DataLossError } from "@hearth/errors";
+import {
+  type BlockMeta,
+  type DatasetMeta,
+  type DatasetPayload,
+  decodePayload,
+  decodeProfileCount,
+  encodePayload,
+  type OpaqueBlock,
+} from "@hearth/block";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { DatasetKind, Vocabulary } from "./vocabulary.ts";
 
@@ -7,25 +14,20 @@ import type { DatasetKind, Vocabulary } from "./vocabulary.ts";
  * Encodes block metadata as compact records for the index. A record does not include the block's
  * ID.
  *
- * Each dataset is stored as a kind, a length in bytes, and the dataset's numeric fields. The kind
- * refers to the vocabulary entry that holds the dataset's tenant, service and label sets. The
- * length lets a query skip over datasets that it does not need.
+ * Each dataset is stored as a kind, a length in bytes, and the dataset's numeric fields: its time
+ * range, offset and size, and its payload. The kind refers to the vocabulary entry that holds the
+ * dataset's tenant, service and label sets. The length lets a query skip over datasets that it does
+ * not need.
  */
 
+/** A block that is being registered. Its payloads need not have been decoded. */
+export type NewBlock = BlockMeta | OpaqueBlock;
+
 /**
- * A block record stores each section kind and codec as an index into these lists, so new entries
- * must only be added at the end.
+ * Stands in for a payload that cannot be decoded. The leader refuses such payloads, but applying a
+ * command doesn't look at them. Readers treat a dataset without sections as damaged.
  */
-const SECTION_KINDS: readonly SectionKind[] = [
-  "series",
-  "profiles",
-  "names",
-  "tree",
-  "samples",
-  "symbols",
-  "rollup",
-];
-const SECTION_CODECS: readonly SectionCodec[] = ["none", "zstd"];
+const NO_PAYLOAD: DatasetPayload = { sections: [], seriesCount: 0, profileCount: 0, sampleCount: 0 };
 
 /** A block record without its datasets. */
 export interface RecordHead {
@@ -47,7 +49,7 @@ export interface RecordHead {
  * @param scratch - a temporary buffer, whose contents are overwritten.
  */
 export function encodeRecord(
-  block: BlockMeta,
+  block: NewBlock,
   vocabulary: Vocabulary,
   out: ByteWriter,
   scratch: ByteWriter,
@@ -64,7 +66,9 @@ export function encodeRecord(
   for (const dataset of block.datasets) {
     scratch.clear();
     encodeDataset(dataset, block.minTimeMs, scratch);
-    out.integer(vocabulary.kindNumber(dataset));
+    out.integer(
+      "template" in dataset ? vocabulary.templateKindNumber(dataset) : vocabulary.kindNumber(dataset),
+    );
     out.integer(scratch.length);
     out.bytes(scratch.written());
   }
@@ -72,18 +76,6 @@ export function encodeRecord(
   // is the common case.
   const applied = block.origin?.deletionsApplied ?? 0;
   if (applied > 0) out.integer(applied);
-}
-
-/**
- * Returns the highest deletion number that has been applied to the block, or 0 if no deletion has
- * been applied.
- */
-export function decodeDeletionsApplied(bytes: ByteReader): number {
-  for (let left = skipRecordHead(bytes); left > 0; left--) {
-    bytes.integer();
-    bytes.skip(bytes.integer());
-  }
-  return bytes.isAtEnd ? 0 : bytes.integer();
 }
 
 /**
@@ -118,18 +110,13 @@ export function skipRecordHead(bytes: ByteReader): number {
  * Decodes a dataset's numeric fields and combines them with the names from `kind`.
  *
  * @param kind - the dataset's vocabulary entry.
- * @throws {DataLossError} if the record is truncated or refers to an unknown section kind or codec.
  */
 export function decodeDataset(bytes: ByteReader, kind: DatasetKind, blockMinTimeMs: number): DatasetMeta {
   const minTimeMs = blockMinTimeMs + bytes.integer();
   const maxTimeMs = minTimeMs + bytes.integer();
   const offset = bytes.integer();
   const sizeBytes = bytes.integer();
-  const sections: Section[] = [];
-  for (let left = bytes.integer(); left > 0; left--) sections.push(decodeSection(bytes, offset));
-  const seriesCount = bytes.integer();
-  const profileCount = bytes.integer();
-  const sampleCount = bytes.integer();
+  const { sections, seriesCount, profileCount, sampleCount } = payloadOf(bytes, offset);
   return {
     tenant: kind.tenant,
     service: kind.service,
@@ -145,34 +132,29 @@ export function decodeDataset(bytes: ByteReader, kind: DatasetKind, blockMinTime
   };
 }
 
-function encodeDataset(dataset: DatasetMeta, blockMinTimeMs: number, out: ByteWriter): void {
+/** Reads the number of rows from a dataset's numeric fields, without decoding its sections. */
+export function profileCountOf(bytes: ByteReader): number {
+  for (let field = 0; field < 4; field++) bytes.integer();
+  try {
+    return decodeProfileCount(bytes);
+  } catch {
+    return NO_PAYLOAD.profileCount;
+  }
+}
+
+function payloadOf(bytes: ByteReader, datasetOffset: number): DatasetPayload {
+  try {
+    return decodePayload(bytes, datasetOffset);
+  } catch {
+    return NO_PAYLOAD;
+  }
+}
+
+function encodeDataset(dataset: NewBlock["datasets"][number], blockMinTimeMs: number, out: ByteWriter): void {
   out.integer(dataset.minTimeMs - blockMinTimeMs);
   out.integer(dataset.maxTimeMs - dataset.minTimeMs);
   out.integer(dataset.offset);
   out.integer(dataset.sizeBytes);
-  out.integer(dataset.sections.length);
-  for (const section of dataset.sections) encodeSection(section, dataset.offset, out);
-  out.integer(dataset.seriesCount);
-  out.integer(dataset.profileCount);
-  out.integer(dataset.sampleCount);
-}
-
-function encodeSection(section: Section, datasetOffset: number, out: ByteWriter): void {
-  out.integer(SECTION_KINDS.indexOf(section.kind));
-  out.integer(section.offset - datasetOffset);
-  out.integer(section.sizeBytes);
-  out.integer(section.rawSizeBytes);
-  out.uint32(section.crc);
-  out.integer(SECTION_CODECS.indexOf(section.codec));
-}
-
-function decodeSection(bytes: ByteReader, datasetOffset: number): Section {
-  const kind = SECTION_KINDS[bytes.integer()];
-  const offset = datasetOffset + bytes.integer();
-  const sizeBytes = bytes.integer();
-  const rawSizeBytes = bytes.integer();
-  const crc = bytes.uint32();
-  const codec = SECTION_CODECS[bytes.integer()];
-  if (!kind || !codec) throw new DataLossError("a record has an unknown section");
-  return { kind, offset, sizeBytes, rawSizeBytes, crc, codec };
+  if ("payload" in dataset) out.bytes(dataset.payload);
+  else encodePayload(dataset, out);
 }

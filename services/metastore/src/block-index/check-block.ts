@@ -1,5 +1,6 @@
 import { isUlid } from "@hearth/runtime";
-import { namesProblem, type BlockMeta, type DatasetMeta, type Section } from "@hearth/block";
+import { namesProblem, type DatasetMeta, type Section } from "@hearth/block";
+import type { NewBlock } from "./block-record.ts";
 
 /** Sanity limits for the metadata of one block. Valid blocks stay far below them. */
 const BLOCK_LIMITS = {
@@ -26,12 +27,13 @@ const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
  * - all numbers are safe integers.
  *
  * We run this check before proposing a command, so that the writer gets an error. We run it again
- * when applying the command, because log entries are not trusted.
+ * when applying the command, because log entries are not trusted. Only the first check sees the
+ * sections of a packed block, since the state machine doesn't depend on them.
  *
  * The returned messages can end up in the replicated state, so changing their wording requires a
  * new `STATE_VERSION`.
  */
-export function blockRefusal(block: BlockMeta): string | undefined {
+export function blockRefusal(block: NewBlock): string | undefined {
   if (!isUlid(block.id)) return "the id is not a ulid";
   if (!isCount(block.shard, 0xffff_ffff) || block.shard < 1) return "the shard is out of range";
   if (!isCount(block.level, BLOCK_LIMITS.level)) return "the level is out of range";
@@ -52,12 +54,12 @@ export function isTenant(tenant: string): boolean {
   return TENANT_PATTERN.test(tenant) && tenant !== "." && tenant !== "..";
 }
 
-function tenantRefusal(block: BlockMeta): string | undefined {
+function tenantRefusal(block: NewBlock): string | undefined {
   if (block.level === 0) return block.tenant === "" ? undefined : "a segment belongs to no tenant";
   return isTenant(block.tenant) ? undefined : "the tenant is invalid";
 }
 
-function datasetsRefusal(block: BlockMeta): string | undefined {
+function datasetsRefusal(block: NewBlock): string | undefined {
   for (const [position, dataset] of block.datasets.entries()) {
     const reason = datasetRefusal(dataset, block);
     if (reason) return `dataset ${position}: ${reason}`;
@@ -65,7 +67,7 @@ function datasetsRefusal(block: BlockMeta): string | undefined {
   return undefined;
 }
 
-function datasetRefusal(dataset: DatasetMeta, block: BlockMeta): string | undefined {
+function datasetRefusal(dataset: NewBlock["datasets"][number], block: NewBlock): string | undefined {
   if (!isTenant(dataset.tenant)) return "the tenant is invalid";
   if (block.level > 0 && dataset.tenant !== block.tenant) return "the tenant is not that of the block";
   if (!isTimeRange(dataset)) return "the time range is invalid";
@@ -73,12 +75,18 @@ function datasetRefusal(dataset: DatasetMeta, block: BlockMeta): string | undefi
     return "the time range is not within that of the block";
   }
   if (!isRange(dataset, 0, block.sizeBytes)) return "the bytes are not within the block";
+  // The labels of an opaque dataset were checked when its template was parsed.
+  if ("payload" in dataset) return namesProblem({ service: dataset.service, labelSets: [] });
+  return payloadRefusal(dataset) ?? namesProblem(dataset);
+}
+
+function payloadRefusal(dataset: DatasetMeta): string | undefined {
   if (dataset.sections.length > BLOCK_LIMITS.sections) return "there are too many sections";
   if (!dataset.sections.every((section) => isSection(section, dataset))) return "a section is invalid";
   if (!isCount(dataset.seriesCount) || !isCount(dataset.profileCount) || !isCount(dataset.sampleCount)) {
     return "a count is out of range";
   }
-  return namesProblem(dataset);
+  return undefined;
 }
 
 function isSection(section: Section, dataset: DatasetMeta): boolean {

@@ -1,11 +1,15 @@
 import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
+import { ByteReader } from "@hearth/columns";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
+import type { NewBlock } from "./block-record.ts";
 import { blockRefusal } from "./check-block.ts";
 
 /** The result of validating a block: either the valid block or the reason it was refused. */
-export type CheckedBlock =
-  | { readonly type: "valid"; readonly block: BlockMeta }
+export type CheckedBlock<Block extends NewBlock = BlockMeta> =
+  | { readonly type: "valid"; readonly block: Block }
   | { readonly type: "refused"; readonly id: string; readonly reason: string };
+
+const DAMAGED = "the metadata is damaged";
 
 /**
  * Decodes and validates a block's metadata. Problems are reported in the result rather than thrown.
@@ -15,16 +19,44 @@ export function checkWireBlock(wire: WireBlockMeta): CheckedBlock {
   try {
     block = blockMetaFromWire(wire);
   } catch {
-    return { type: "refused", id: shortId(wire.id), reason: "the metadata is damaged" };
+    return refused(wire.id, DAMAGED);
   }
-  const reason = blockRefusal(block);
-  return reason ? { type: "refused", id: shortId(wire.id), reason } : { type: "valid", block };
+  return checked(block);
 }
 
 /**
- * Truncates a block ID so that it can be included in a refusal. An invalid ID can be arbitrarily
- * long, so we keep only enough characters to identify the block.
+ * Like {@link checkWireBlock}, for packed metadata.
+ *
+ * @param decode - `unpackBlockMeta`, or `openBlockMeta` to leave the payloads unchecked.
  */
-function shortId(id: string): string {
-  return id.slice(0, 64).toWellFormed();
+export function checkPackedBlock<Block extends NewBlock>(
+  packed: Uint8Array,
+  decode: (packed: Uint8Array) => Block,
+): CheckedBlock<Block> {
+  let block;
+  try {
+    block = decode(packed);
+  } catch {
+    return refused(packedBlockId(packed), DAMAGED);
+  }
+  return checked(block);
+}
+
+function checked<Block extends NewBlock>(block: Block): CheckedBlock<Block> {
+  const reason = blockRefusal(block);
+  return reason ? refused(block.id, reason) : { type: "valid", block };
+}
+
+/** Returns the ID with which packed metadata starts, even if the rest is damaged. */
+export function packedBlockId(packed: Uint8Array): string {
+  try {
+    return new ByteReader(packed).string();
+  } catch {
+    return "";
+  }
+}
+
+/** An invalid ID can be arbitrarily long, so a refusal keeps only enough of it to identify it. */
+function refused(id: string, reason: string): CheckedBlock<never> {
+  return { type: "refused", id: id.slice(0, 64).toWellFormed(), reason };
 }

@@ -1,30 +1,39 @@
+import { grown } from "@hearth/columns";
+
 /** Describes how the datasets of one kind relate to a time range. */
 export type KindPlace = "inside" | "outside" | "partly";
 
+/** The numbers that are kept for each kind. They lie side by side, since they change together. */
+const COUNT = 0;
+const MIN_TIME = 1;
+const MAX_TIME = 2;
+const FIELDS = 3;
+
 /**
  * Tracks how many datasets of each kind a partition contains, and the time range that they span.
- * The range includes both ends, and does not shrink when datasets are removed.
+ * The range includes both ends, and does not shrink while any dataset of the kind remains.
  */
 export class KindStatistics {
-  readonly #counts: number[] = [];
-  readonly #minTimes: number[] = [];
-  readonly #maxTimes: number[] = [];
+  #numbers = new Float64Array(0);
 
   add(kind: number, { minTimeMs, maxTimeMs }: { minTimeMs: number; maxTimeMs: number }): void {
-    this.#minTimes[kind] = Math.min(this.#minTimes[kind] ?? Infinity, minTimeMs);
-    this.#maxTimes[kind] = Math.max(this.#maxTimes[kind] ?? -Infinity, maxTimeMs);
-    this.#counts[kind] = (this.#counts[kind] ?? 0) + 1;
+    const at = kind * FIELDS;
+    const numbers = (this.#numbers = grown(this.#numbers, at + FIELDS));
+    const isFirst = numbers[at + COUNT]!++ === 0;
+    if (isFirst || minTimeMs < numbers[at + MIN_TIME]!) numbers[at + MIN_TIME] = minTimeMs;
+    if (isFirst || maxTimeMs > numbers[at + MAX_TIME]!) numbers[at + MAX_TIME] = maxTimeMs;
   }
 
   remove(kind: number): void {
-    this.#counts[kind]!--;
+    this.#numbers[kind * FIELDS + COUNT]!--;
   }
 
   /** Compares the time range of a kind's datasets with the half-open `range`. */
   place(kind: number, range: { readonly startMs: number; readonly endMs: number }): KindPlace {
-    const minTimeMs = this.#minTimes[kind] ?? Infinity;
-    const maxTimeMs = this.#maxTimes[kind] ?? -Infinity;
-    if ((this.#counts[kind] ?? 0) === 0) return "outside";
+    const at = kind * FIELDS;
+    if ((this.#numbers[at + COUNT] ?? 0) === 0) return "outside";
+    const minTimeMs = this.#numbers[at + MIN_TIME]!;
+    const maxTimeMs = this.#numbers[at + MAX_TIME]!;
     if (minTimeMs >= range.endMs || maxTimeMs < range.startMs) return "outside";
     return minTimeMs >= range.startMs && maxTimeMs < range.endMs ? "inside" : "partly";
   }

@@ -3,9 +3,9 @@ import type { BlockMeta } from "@hearth/block";
 import { placeOf, type BlockPlace } from "./block-place.ts";
 import {
   decodeDataset,
-  decodeDeletionsApplied,
   decodeRecordHead,
   encodeRecord,
+  type NewBlock,
   skipRecordHead,
 } from "./block-record.ts";
 import { type KindPlace, KindStatistics } from "./kind-statistics.ts";
@@ -90,6 +90,7 @@ export class Partition {
   #isRemoved = new Uint8Array(INITIAL_ROWS);
   #removedCount = 0;
   readonly #kinds = new KindStatistics();
+  readonly #tenantsByKind: (TenantRows | undefined)[] = [];
 
   readonly #compareRows = (a: number, b: number): number => this.compareRows(a, b);
   readonly #soughtId = new Uint32Array(ULID_WORDS);
@@ -131,7 +132,7 @@ export class Partition {
    *
    * @returns false if a block with the same ID already exists.
    */
-  add(block: BlockMeta, stampMs: number): boolean {
+  add(block: NewBlock, stampMs: number): boolean {
     writeUlidWords(block.id, this.#soughtId, 0);
     if (this.#findRow(this.#soughtId) !== undefined) return false;
     this.#recordWriter.clear();
@@ -365,23 +366,27 @@ export class Partition {
    * @returns the tenants that have data in the row.
    */
   #indexRow(row: number): TenantRows[] {
-    const head = decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary);
+    const bytes = new ByteReader(this.#records.record(row));
+    const head = decodeRecordHead(bytes, this.vocabulary);
     this.#minTimes[row] = head.minTimeMs;
     this.#maxTimes[row] = head.maxTimeMs;
-    this.#deletionsApplied[row] = decodeDeletionsApplied(new ByteReader(this.#records.record(row)));
     this.minTimeMs = Math.min(this.minTimeMs, head.minTimeMs);
     this.maxTimeMs = Math.max(this.maxTimeMs, head.maxTimeMs);
     const tenants: TenantRows[] = [];
-    this.forEachDataset(row, (kind, numbers) => {
-      const times = this.datasetTimes(row, numbers);
+    for (let left = head.datasetCount; left > 0; left--) {
+      const kind = bytes.integer();
+      const end = bytes.integer() + bytes.offset;
+      const times = this.datasetTimes(row, bytes);
       this.#kinds.add(kind, times);
-      numbers.integer();
-      const rows = this.#rowsOf(this.vocabulary.kind(kind).tenant);
+      bytes.integer();
+      const rows = (this.#tenantsByKind[kind] ??= this.#rowsOf(this.vocabulary.kind(kind).tenant));
       rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
       rows.maxTimeMs = Math.max(rows.maxTimeMs, times.maxTimeMs);
-      if (head.level === 0) rows.sizeBytes += numbers.integer();
+      if (head.level === 0) rows.sizeBytes += bytes.integer();
       if (!tenants.includes(rows)) tenants.push(rows);
-    });
+      bytes.skip(end - bytes.offset);
+    }
+    this.#deletionsApplied[row] = bytes.isAtEnd ? 0 : bytes.integer();
     for (const rows of tenants) this.#listRow(rows, row, head);
     return tenants;
   }

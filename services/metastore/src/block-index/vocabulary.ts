@@ -1,3 +1,4 @@
+import { fillTemplate, type LabelTemplate, type OpaqueDataset } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { Labels } from "@hearth/labels";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
@@ -64,6 +65,8 @@ export class Vocabulary {
   readonly #resolvedKinds: DatasetKind[] = [];
   /** The numbers assigned to dataset kinds, keyed by tenant and then by service. */
   readonly #kindsByService = new Map<string, Map<string, number[]>>();
+  /** A cache of the numbers of dataset kinds, keyed by template, tenant and service. */
+  readonly #kindsByTemplate = new WeakMap<LabelTemplate, Map<string, Map<string, number>>>();
 
   /** A digest of all vocabulary entries and the numbers assigned to them. */
   get digest(): HashWords {
@@ -102,6 +105,20 @@ export class Vocabulary {
     const parts = [this.stringNumber(kind.tenant), this.stringNumber(kind.service)];
     for (const labels of kind.labelSets) parts.push(this.#labelSetNumber(labels));
     return this.#addKind(parts);
+  }
+
+  /** Like {@link kindNumber}, but looks at the labels only the first time. */
+  templateKindNumber({ template, tenant, service }: OpaqueDataset): number {
+    let tenants = this.#kindsByTemplate.get(template);
+    if (!tenants) this.#kindsByTemplate.set(template, (tenants = new Map()));
+    let services = tenants.get(tenant);
+    if (!services) tenants.set(tenant, (services = new Map()));
+    let number = services.get(service);
+    if (number === undefined) {
+      number = this.kindNumber({ tenant, service, labelSets: fillTemplate(template, service) });
+      services.set(this.kind(number).service, number);
+    }
+    return number;
   }
 
   /**

@@ -1,4 +1,5 @@
 import { type BlockMeta, tierOfLevel } from "@hearth/block";
+import type { BlockSummary } from "../block-index/block-place.ts";
 import type { CompactionJob } from "./job-table.ts";
 import type { DroppedRows } from "./poll.ts";
 
@@ -27,7 +28,7 @@ export interface OutputTerms {
  * @returns the reason for refusing the outputs, or undefined if they are acceptable.
  */
 export function outputsRefusal(
-  sources: readonly BlockMeta[],
+  sources: readonly BlockSummary[],
   outputs: readonly BlockMeta[],
   { repeatedRows, deletedRows, summedRows }: DroppedRows,
   { job, deletingTenants }: OutputTerms,
@@ -71,7 +72,7 @@ export function outputsRefusal(
   return undefined;
 }
 
-function rowsByTenant(blocks: readonly BlockMeta[]): Map<string, number> {
+function rowsByTenant(blocks: readonly BlockSummary[]): Map<string, number> {
   const rows = new Map<string, number>();
   for (const { datasets } of blocks) {
     for (const { tenant, profileCount } of datasets) rows.set(tenant, (rows.get(tenant) ?? 0) + profileCount);
@@ -79,7 +80,7 @@ function rowsByTenant(blocks: readonly BlockMeta[]): Map<string, number> {
   return rows;
 }
 
-function timeRange(blocks: readonly BlockMeta[]): { minTimeMs: number; maxTimeMs: number } {
+function timeRange(blocks: readonly BlockSummary[]): { minTimeMs: number; maxTimeMs: number } {
   return {
     minTimeMs: blocks.reduce((min, block) => Math.min(min, block.minTimeMs), Infinity),
     maxTimeMs: blocks.reduce((max, block) => Math.max(max, block.maxTimeMs), 0),

@@ -1,5 +1,6 @@
 import type { BlockMeta } from "@hearth/block";
 import { placeOf, type BlockPlace } from "../block-index/block-place.ts";
+import type { NewBlock } from "../block-index/block-record.ts";
 import type { CheckedBlock } from "../block-index/check-wire-block.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import { ELEMENT, ElementHash, type DigestSum } from "../encoding/state-digest.ts";
@@ -91,7 +92,7 @@ export class Compaction {
    *
    * @returns the reason for refusing the block, or undefined on success (including the no-op case).
    */
-  addBlock(block: BlockMeta, stampMs: number): string | undefined {
+  addBlock(block: NewBlock, stampMs: number): string | undefined {
     const tombstone = this.tombstones.get(block.id);
     if (tombstone) return tombstone.isOrphan ? GIVEN_UP : undefined;
     this.orphans.forget(block.id);
@@ -144,8 +145,8 @@ export class Compaction {
       .filter(([id, { type }]) => type === "quarantined" && (wanted.size === 0 || wanted.has(id)));
     for (const [id] of released) {
       this.notes.delete(id);
-      const block = this.#index.get(id);
-      if (block) this.waiting.add(placeOf(block));
+      const block = this.#index.place(id);
+      if (block) this.waiting.add(block);
     }
     return released.length;
   }
@@ -156,8 +157,8 @@ export class Compaction {
    * @returns the number of blocks removed.
    */
   giveUp(ids: readonly string[], nowMs: number): number {
-    const blocks = [...new Set(ids)].flatMap((id) => this.#index.get(id) ?? []);
-    this.#removeBlocks(blocks.map(placeOf), nowMs);
+    const blocks = [...new Set(ids)].flatMap((id) => this.#index.place(id) ?? []);
+    this.#removeBlocks(blocks, nowMs);
     return blocks.length;
   }
 
@@ -307,7 +308,7 @@ export class Compaction {
       valid.push(output.block);
     }
     if (valid.some(({ id }) => this.#isKnown(id))) return "an output is known already";
-    const sources = job.blocks.flatMap((id) => this.#index.get(id) ?? []);
+    const sources = job.blocks.flatMap((id) => this.#index.summary(id) ?? []);
     const deletions = this.#deletions.ofBlocks(job.blocks, job.deletionsUpTo);
     const deletingTenants = new Set(deletions.map(({ tenant }) => tenant));
     const reason = outputsRefusal(sources, valid, dropped, { job, deletingTenants });
@@ -370,8 +371,8 @@ export class Compaction {
     this.jobs.delete(job.number);
     this.counts.note("evicted", levelOf(job));
     for (const id of job.blocks) {
-      const block = this.#index.get(id);
-      if (block && !this.notes.isQuarantined(id)) this.waiting.add(placeOf(block));
+      const block = this.#index.place(id);
+      if (block && !this.notes.isQuarantined(id)) this.waiting.add(block);
     }
   }
 
@@ -438,7 +439,7 @@ export class Compaction {
   }
 
   #stopWaiting(id: string): void {
-    const block = this.#index.get(id);
-    if (block) this.waiting.remove(placeOf(block));
+    const block = this.#index.place(id);
+    if (block) this.waiting.remove(block);
   }
 }

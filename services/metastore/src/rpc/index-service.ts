@@ -13,6 +13,7 @@ import {
   type GetBlocksResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
+import { packedBlockId } from "../block-index/check-wire-block.ts";
 import type { BlockRegistry } from "../leader/proposals/block-registry.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { BucketOwnership } from "../leader/ownership/bucket-ownership.ts";
@@ -36,17 +37,11 @@ export function indexService(deps: {
   reader: Reader;
   ownership: Pick<BucketOwnership, "lossProblem" | "takeOver">;
   catchUpProgress: (signal: AbortSignal) => Promise<CatchUpProgress>;
-  /** Called after an `addBlocks` request, but only if all of its blocks were registered. */
-  onAdded?: (blocks: AddBlocksRequest["blocks"]) => void;
 }): ServiceRegistration {
   return implement(
     IndexService,
     {
-      async addBlocks(request, context) {
-        const response = await addBlocks(deps, request, context.signal);
-        if (response.refusals.length === 0) deps.onAdded?.(request.blocks);
-        return response;
-      },
+      addBlocks: (request, context) => addBlocks(deps, request, context.signal),
       getBlocks: (request, context) => getBlocks(deps.reader, request, context.signal),
       async getCatchUp(_request, context) {
         const { hasDeletions, completeUntilMs } = await deps.catchUpProgress(context.signal);
@@ -70,9 +65,13 @@ async function addBlocks(
   // the call failed, the segment writer would store a dead letter in the same bucket and report
   // success to the client.
   const refusals = lossProblem
-    ? request.blocks.map(({ id }) => ({ block: id, reason: lossProblem }))
-    : await registry.register(request.blocks, request, signal);
-  return create(AddBlocksResponseSchema, { refusals: [...refusals] });
+    ? idsOf(request).map((block) => ({ block, reason: lossProblem }))
+    : await registry.register(request, signal);
+  return create(AddBlocksResponseSchema, { refusals: [...refusals], knowsPackedBlocks: true });
+}
+
+function idsOf({ blocks, packedBlocks }: AddBlocksRequest): string[] {
+  return [...blocks.map(({ id }) => id), ...packedBlocks.map(packedBlockId)];
 }
 
 async function getBlocks(

@@ -1,5 +1,5 @@
+import type { BlockMeta } from "@hearth/block";
 import type { AdaptivePlacement } from "@hearth/placement";
-import { type BlockMeta, SectionKind } from "@hearth/proto/hearth/block/v1";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
@@ -34,15 +34,10 @@ export function observeSegments(
   nowMs: number,
 ): void {
   if (!placement.isMeasuring(nowMs)) return;
-  for (const { shard, datasets, stringTable } of blocks.filter(({ level }) => level === 0)) {
-    for (const { tenant, name, sections } of datasets) {
-      const sizeBytes = Number(sections.find(({ kind }) => kind === SectionKind.SAMPLES)?.sizeBytes ?? 0);
-      placement.observe({
-        tenant: stringTable[tenant] ?? "",
-        service: stringTable[name] ?? "",
-        shard,
-        sizeBytes,
-      });
+  for (const { shard, datasets } of blocks.filter(({ level }) => level === 0)) {
+    for (const { tenant, service, sections } of datasets) {
+      const sizeBytes = sections.find(({ kind }) => kind === "samples")?.sizeBytes ?? 0;
+      placement.observe({ tenant, service, shard, sizeBytes });
     }
   }
 }

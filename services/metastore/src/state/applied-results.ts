@@ -31,6 +31,11 @@ export interface AppliedResult {
 export class AppliedResults {
   /** The results, keyed by request ID, in the order in which their commands were applied. */
   readonly #byRequest = new Map<string, AppliedResult>();
+  /**
+   * Yields the oldest result. A new iterator would first have to skip all the entries that were
+   * deleted since the map last reorganized itself.
+   */
+  readonly #oldest = this.#byRequest.values();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
 
@@ -49,8 +54,7 @@ export class AppliedResults {
     this.#byRequest.set(applied.requestId, applied);
     this.#digest.add(hashResult(this.#hash, applied));
     if (this.#byRequest.size <= REMEMBERED_RESULTS) return;
-    const [oldest] = this.#byRequest.values();
-    this.#forget(oldest);
+    this.#forget(this.#oldest.next().value);
   }
 
   /** Returns all stored results, in the order their commands were applied. */

@@ -1,6 +1,7 @@
 import { crc32 } from "node:zlib";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
+import { type BlockMeta, blockMetaToWire, openBlockMeta, packBlockMeta } from "@hearth/block";
 import { assertNever, invariant } from "@hearth/errors";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import {
@@ -24,7 +25,8 @@ import type { DeletionRequest } from "../deletions/deletion.ts";
 import { requestFromWire, requestToWire } from "../deletions/request-codec.ts";
 import { OWNER_ID, type OwnerClaim } from "./owner-claim.ts";
 import { tierPlanFromWire, tierPlanToWire, type TierPlan } from "../compaction/tier-plan.ts";
-import { checkWireBlock, type CheckedBlock } from "../block-index/check-wire-block.ts";
+import type { NewBlock } from "../block-index/block-record.ts";
+import { checkPackedBlock, checkWireBlock, type CheckedBlock } from "../block-index/check-wire-block.ts";
 
 /**
  * The version of the state machine. Increment it whenever a change could make old and new code
@@ -105,7 +107,7 @@ export type DecodedCommand =
        */
       readonly requestId: string;
       readonly bodyCrc: number;
-      readonly blocks: readonly CheckedBlock[];
+      readonly blocks: readonly CheckedBlock<NewBlock>[];
     }
   | {
       readonly type: "poll-jobs";
@@ -165,8 +167,29 @@ export type DecodedCommand =
   | { readonly type: "invalid"; readonly reason: string }
   | { readonly type: "unsupported"; readonly version: number };
 
+/** A block that the leader has checked. */
+export interface ValidBlock {
+  readonly block: BlockMeta;
+  /** The block's packed metadata, if it arrived in that form. */
+  readonly packed?: Uint8Array;
+}
+
+/** Encodes a command that registers blocks, in the cheapest form that its version allows. */
+export function encodeRegistration(blocks: readonly ValidBlock[], envelope: CommandEnvelope): Uint8Array {
+  if (envelope.version < SCALE_VERSION)
+    return encodeAddBlocks(
+      blocks.map(({ block }) => blockMetaToWire(block)),
+      envelope,
+    );
+  const packedBlocks = blocks.map(({ block, packed }) => packed ?? packBlockMeta(block));
+  return encodeCommand(
+    { case: "addBlocks", value: create(AddBlocksCommandSchema, { packedBlocks }) },
+    envelope,
+  );
+}
+
 /**
- * Encodes a command that registers blocks.
+ * Encodes a command that registers blocks, in the form that every version can apply.
  *
  * @throws if `envelope.version` is not supported. The same is true of every encoder in this file.
  */
@@ -315,8 +338,13 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
   const requestId = String.fromCharCode(...command.requestId);
   const envelope = { stampNanos: command.stampNanos, requestId, bodyCrc };
   switch (command.body.case) {
-    case "addBlocks":
-      return { type: "add-blocks", ...envelope, blocks: command.body.value.blocks.map(checkWireBlock) };
+    case "addBlocks": {
+      const blocks: CheckedBlock<NewBlock>[] = command.body.value.blocks.map(checkWireBlock);
+      if (command.version >= SCALE_VERSION)
+        for (const packed of command.body.value.packedBlocks)
+          blocks.push(checkPackedBlock(packed, openBlockMeta));
+      return { type: "add-blocks", ...envelope, blocks };
+    }
     case "pollJobs": {
       const poll = pollFromWire(command.body.value);
       return typeof poll === "string"

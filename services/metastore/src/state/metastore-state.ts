@@ -4,6 +4,7 @@ import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
 import { applyClaim, hashClaim, INHERITED_CLAIM, isClaim, NO_CLAIM, type OwnerClaim } from "./owner-claim.ts";
 import { AppliedResults, type AppliedResult, type RememberedResult } from "./applied-results.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
+import type { NewBlock } from "../block-index/block-record.ts";
 import type { CheckedBlock } from "../block-index/check-wire-block.ts";
 import { decodeCommand } from "./command-codec.ts";
 import type { BlockRefusal, CommandResult } from "./command-result.ts";
@@ -164,7 +165,7 @@ export class MetastoreState {
     };
   }
 
-  #addBlocks(blocks: readonly CheckedBlock[]): RememberedResult {
+  #addBlocks(blocks: readonly CheckedBlock<NewBlock>[]): RememberedResult {
     const refusals: BlockRefusal[] = [];
     for (const checked of blocks) {
       const id = checked.type === "valid" ? checked.block.id : checked.id;

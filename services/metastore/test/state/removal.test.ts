@@ -59,7 +59,7 @@ describe("removing blocks from the index", () => {
       for (const one of blocks) index.add(one, 0);
       for (const one of kept) never.add(one, 0);
       const gone = blocks.filter((one) => !kept.includes(one));
-      expect(gone.map(({ id }) => index.remove(id))).toEqual(gone);
+      expect(gone.filter(({ id }) => index.remove(id))).toEqual(gone);
       expect(answersOf(index)).toEqual(answersOf(never));
     }
   });
@@ -84,11 +84,7 @@ describe("removing blocks from the index", () => {
     const index = new BlockIndex();
     const one = block(ulidAt(START_MS, random));
     index.add(one, 0);
-    expect([index.remove(one.id)?.id, index.remove(one.id), index.remove("none")]).toEqual([
-      one.id,
-      undefined,
-      undefined,
-    ]);
+    expect([index.remove(one.id), index.remove(one.id), index.remove("none")]).toEqual([true, false, false]);
     expect(index.partitions()).toEqual([]);
     expect(index.tenants()).toEqual([]);
     expect(index.tenantStats("acme")).toBeUndefined();

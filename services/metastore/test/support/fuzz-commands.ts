@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
-import { encodeAddBlocks } from "../../src/state/command-codec.ts";
+import { encodeRegistration, STATE_VERSION, type ValidBlock } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { hashOfState } from "./hash-of-state.ts";
 import { seededRandom, type Random } from "@hearth/runtime";
-import { CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt, wireBlock } from "./blocks.ts";
+import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "./blocks.ts";
 
 export interface FuzzOutcome {
   readonly answers: number;
@@ -40,13 +40,15 @@ export function fuzzCommands(options: { seed: number; count: number }): FuzzOutc
 
 /**
  * Creates a valid command that registers up to three blocks. Block IDs come from a small pool, so
- * some blocks may already be registered. About half of the commands have a request ID.
+ * some blocks may already be registered. About half of the commands have a request ID, and about
+ * half are packed.
  */
 export function randomCommand(random: Random): Uint8Array {
   const blocks = Array.from({ length: Math.floor(random.next() * 4) }, () => randomBlock(random));
   const requestId = random.next() < 0.5 ? new Uint8Array(16).fill(random.next() * 20) : new Uint8Array();
   const stampNanos = BigInt(START_MS + Math.floor(random.next() * 1e9)) * 1_000_000n;
-  return encodeAddBlocks(blocks, { version: 1, stampNanos, requestId });
+  const version = random.next() < 0.5 ? 1 : STATE_VERSION;
+  return encodeRegistration(blocks, { version, stampNanos, requestId });
 }
 
 function checkRepeat(state: MetastoreState, command: Uint8Array, seed: number): void {
@@ -78,17 +80,18 @@ function randomBytes(random: Random, length: number): Uint8Array {
   return bytes;
 }
 
-function randomBlock(random: Random): ReturnType<typeof wireBlock> {
+function randomBlock(random: Random): ValidBlock {
   const createdMs = START_MS + Math.floor(random.next() * 5) * 10_000_000;
   const id = ulidAt(createdMs, seededRandom(Math.floor(random.next() * 50)));
   const service = `service-${Math.floor(random.next() * 3)}`;
   const tenant = `tenant-${Math.floor(random.next() * 3)}`;
   const labelSets = [labelsOf(service, random.next() < 0.5 ? CPU : MEMORY)];
   const isOwn = random.next() < 0.3;
-  return wireBlock(id, {
+  const meta = block(id, {
     shard: 1 + Math.floor(random.next() * 3),
     level: isOwn ? 1 : 0,
     tenant: isOwn ? tenant : "",
     datasets: [dataset({ tenant, service, labelSets })],
   });
+  return { block: meta };
 }

@@ -1,35 +1,33 @@
 import { describe, expect, it } from "@jest/globals";
-import { create } from "@bufbuild/protobuf";
 import { DeadlineExceededError, InvalidArgumentError, UnavailableError } from "@hearth/errors";
-import { BlockMetaSchema, type BlockMeta } from "@hearth/proto/hearth/block/v1";
 
-import type { IndexFault } from "../../test/support/fakes.ts";
+import { blockIdsOf, type IndexFault, packedMetaOf } from "../../test/support/fakes.ts";
 import { settled } from "@hearth/testing";
 import { makeHarness } from "../../test/support/writer-harness.ts";
 import { BlockRefusedError } from "./block-registrar.ts";
 
-function block(id: string): BlockMeta {
-  return create(BlockMetaSchema, { id, shard: 1 });
+function block(id: string, sizeBytes = 0): [id: string, packedMeta: Uint8Array] {
+  return [id, packedMetaOf(id, sizeBytes)];
 }
 
 function harness(faults: readonly IndexFault[]) {
   const made = makeHarness({ indexFault: (call) => faults[call] ?? {} });
-  const groups = (): string[][] => made.index.calls.map(({ blocks }) => blocks.map(({ id }) => id));
+  const groups = (): string[][] => made.index.calls.map(blockIdsOf);
   return { ...made, groups };
 }
 
 describe("BlockRegistrar", () => {
   it("registers a single block immediately", async () => {
     const { registrar, groups } = harness([]);
-    await registrar.register(block("a"), 100);
+    await registrar.register(...block("a"));
     expect(groups()).toEqual([["a"]]);
   });
 
   it("combines blocks that arrive together or during a proposal", async () => {
     const { registrar, clock, groups } = harness([{ delayMs: 30 }]);
-    const first = ["a", "b", "c"].map((id) => registrar.register(block(id), 100));
+    const first = ["a", "b", "c"].map((id) => registrar.register(...block(id)));
     await clock.advance(10);
-    const second = ["d", "e"].map((id) => registrar.register(block(id), 100));
+    const second = ["d", "e"].map((id) => registrar.register(...block(id)));
     await clock.advance(20);
     await Promise.all([...first, ...second]);
     expect(groups()).toEqual([
@@ -41,33 +39,40 @@ describe("BlockRegistrar", () => {
   it("splits groups that are too large for one log entry", async () => {
     const { registrar, groups } = harness([]);
     const sizes = [600_000, 500_000, 400_000, 5_000_000, 1];
-    await Promise.all(sizes.map((size, index) => registrar.register(block(String(index)), size)));
+    await Promise.all(sizes.map((size, index) => registrar.register(...block(String(index), size))));
     expect(groups()).toEqual([["0"], ["1", "2"], ["3"], ["4"]]);
   });
 
   it("retries with the same request ID until the metastore is available", async () => {
     const error = new UnavailableError("no leader");
     const { registrar, clock, index } = harness([{ error }, { replyIsLost: error }, {}]);
-    const registered = registrar.register(block("a"), 100);
+    const registered = registrar.register(...block("a"));
     await clock.advance(1000);
     await registered;
     const ids = index.calls.map(({ requestId }) => Buffer.from(requestId).toString("hex"));
     expect(ids).toHaveLength(3);
     expect(new Set(ids).size).toBe(1);
-    await registrar.register(block("b"), 100);
+    await registrar.register(...block("b"));
     expect(Buffer.from(index.calls[3]?.requestId ?? []).toString("hex")).not.toBe(ids[0]);
+  });
+
+  it("sends the blocks again as messages if the metastore is too old for packed ones", async () => {
+    const { registrar, index } = harness([{ isOld: true }, { isOld: true, refusal: "unknown format" }]);
+    const results = await Promise.allSettled(["a", "b"].map((id) => registrar.register(...block(id))));
+    expect(results).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
+    expect([...index.registered]).toEqual(["b"]);
   });
 
   it("does not retry permanent errors", async () => {
     const error = new InvalidArgumentError("bad block");
     const { registrar, index } = harness([{ error }]);
-    await expect(registrar.register(block("a"), 100)).rejects.toBe(error);
+    await expect(registrar.register(...block("a"))).rejects.toBe(error);
     expect(index.calls).toHaveLength(1);
   });
 
   it("reports a refusal only to the caller of the refused block", async () => {
     const { registrar } = harness([{ refusal: "unknown format" }]);
-    const results = await Promise.allSettled(["a", "b"].map((id) => registrar.register(block(id), 100)));
+    const results = await Promise.allSettled(["a", "b"].map((id) => registrar.register(...block(id))));
     expect(results).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
     expect(results[0]).toMatchObject({ reason: expect.any(BlockRefusedError) });
   });
@@ -76,7 +81,7 @@ describe("BlockRegistrar", () => {
     const { registrar, clock, groups } = harness([{ delayMs: Infinity }]);
     const results: string[] = [];
     const register = (id: string): void => {
-      registrar.register(block(id), 100).catch((error: unknown) => {
+      registrar.register(...block(id)).catch((error: unknown) => {
         results.push(`${clock.monotonicMs()} ${id} ${error instanceof DeadlineExceededError}`);
       });
     };

@@ -5,8 +5,8 @@
  * waiting for a batch to fill.
  */
 import { create } from "@bufbuild/protobuf";
+import { blockMetaToWire, unpackBlockMeta } from "@hearth/block";
 import { isRetryable, UnavailableError } from "@hearth/errors";
-import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import {
   AddBlocksRequestSchema,
   type AddBlocksRequest,
@@ -35,8 +35,8 @@ export class BlockRefusedError extends UnavailableError {
 }
 
 interface PendingBlock {
-  readonly block: BlockMeta;
-  readonly sizeBytes: number;
+  readonly id: string;
+  readonly packedMeta: Uint8Array;
   readonly signal: AbortSignal;
   readonly registered: PromiseWithResolvers<void>;
 }
@@ -70,16 +70,15 @@ export class BlockRegistrar {
   /**
    * Registers a block. Once the returned promise resolves, the block is visible to new queries.
    *
-   * @param sizeBytes - the encoded size of the block's metadata.
    * @throws {BlockRefusedError} if the metastore rejects the block.
    * @throws {DomainError} on any other failure. In that case, the block may or may not have been
    *   registered.
    */
-  async register(block: BlockMeta, sizeBytes: number): Promise<void> {
+  async register(id: string, packedMeta: Uint8Array): Promise<void> {
     const limit = { ms: this.#settings.metadataUpdateTimeoutMs, what: "block registration" };
     await withTimeLimit(limit, this.#deps.clock, (signal) => {
       const registered = Promise.withResolvers<void>();
-      this.#pending.push({ block, sizeBytes, signal, registered });
+      this.#pending.push({ id, packedMeta, signal, registered });
       if (!this.#isProposing) this.#proposeAll().catch(registered.reject);
       return registered.promise;
     });
@@ -104,7 +103,7 @@ export class BlockRegistrar {
     const pending = this.#pending.filter(({ signal }) => !signal.aborted);
     let sizeBytes = 0;
     const excess = pending.findIndex((each) => {
-      sizeBytes += each.sizeBytes;
+      sizeBytes += each.packedMeta.length;
       return sizeBytes > MAX_PROPOSAL_BYTES;
     });
     const count = excess === -1 ? pending.length : Math.max(1, excess);
@@ -115,27 +114,36 @@ export class BlockRegistrar {
   async #propose(group: readonly PendingBlock[]): Promise<void> {
     if (group.length === 0) return;
     try {
-      const { refusals } = await this.#addBlocks(group.map(({ block }) => block));
+      const { refusals } = await this.#addBlocks(group.map(({ packedMeta }) => packedMeta));
       const reasons = new Map(refusals.map(({ block, reason }) => [block, reason]));
-      for (const { block, registered } of group) {
-        const reason = reasons.get(block.id);
+      for (const { id, registered } of group) {
+        const reason = reasons.get(id);
         if (reason === undefined) registered.resolve();
-        else registered.reject(new BlockRefusedError(block.id, reason));
+        else registered.reject(new BlockRefusedError(id, reason));
       }
     } catch (error) {
       for (const { registered } of group) registered.reject(error);
     }
   }
 
+  async #addBlocks(packedBlocks: Uint8Array[]): Promise<AddBlocksResponse> {
+    const response = await this.#send({ packedBlocks });
+    if (response.knowsPackedBlocks) return response;
+    // The metastore is older than this writer, and has registered nothing.
+    return this.#send({ blocks: packedBlocks.map((packed) => blockMetaToWire(unpackBlockMeta(packed))) });
+  }
+
   /**
    * Sends the blocks to the metastore, retrying on transient errors. Every attempt uses the same
    * request ID, so the metastore adds the blocks only once.
    */
-  #addBlocks(blocks: readonly BlockMeta[]): Promise<AddBlocksResponse> {
+  #send(
+    blocks: Pick<AddBlocksRequest, "blocks"> | Pick<AddBlocksRequest, "packedBlocks">,
+  ): Promise<AddBlocksResponse> {
     const requestId = new Uint8Array(16);
     // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- not an array
     this.#deps.random.fill(requestId);
-    const request = create(AddBlocksRequestSchema, { blocks: [...blocks], requestId });
+    const request = create(AddBlocksRequestSchema, { ...blocks, requestId });
     const limit = { ms: this.#settings.metadataUpdateTimeoutMs, what: "block registration" };
     return withTimeLimit(limit, this.#deps.clock, (signal) =>
       retry(() => this.#deps.index.addBlocks(request, signal), RETRIES, this.#deps, signal),

@@ -2,10 +2,8 @@
  * The pipeline that builds, uploads and registers closed segments. Once `store` resolves, the
  * segment is in object storage and has been either registered or recorded in a dead letter.
  */
-import { fromBinary } from "@bufbuild/protobuf";
 import type { BuiltSegment } from "@hearth/block";
 import { blockObjectKey, deadLetterKey, type BlockLocation } from "@hearth/object-store";
-import { BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import { withTimeLimit, type Clock, type UlidFactory } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
@@ -75,20 +73,21 @@ export class SegmentPipeline {
    * @throws {DomainError} if the upload or registration fails. The segment may still become visible
    *   to queries later.
    */
-  async store({ location, bytes, meta }: UnstoredSegment): Promise<void> {
+  async store(segment: UnstoredSegment): Promise<void> {
+    const { location, bytes } = segment;
     if (bytes.length === 0) return;
     await this.#deps.uploader.upload(blockObjectKey(location), bytes);
     this.#deps.metrics.segmentBytes.observe({ shard: String(location.shard) }, bytes.length);
-    await this.#register(location, meta);
+    await this.#register(segment);
   }
 
-  async #register(location: BlockLocation, meta: Uint8Array): Promise<void> {
+  async #register({ location, meta, packedMeta }: UnstoredSegment): Promise<void> {
     const { clock, logger, metrics, registrar, uploader } = this.#deps;
     const startedMs = clock.monotonicMs();
     const observe = (status: "success" | "error"): void =>
       metrics.storeMetadataSeconds.observe({ status }, (clock.monotonicMs() - startedMs) / 1000);
     try {
-      await registrar.register(fromBinary(BlockMetaSchema, meta), meta.length);
+      await registrar.register(location.id, packedMeta);
       observe("success");
     } catch (error) {
       observe("error");

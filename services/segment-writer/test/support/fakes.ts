@@ -1,5 +1,5 @@
 import { create, toBinary } from "@bufbuild/protobuf";
-import type { BuiltSegment, SegmentInput } from "@hearth/block";
+import { type BuiltSegment, packBlockMeta, type SegmentInput, unpackBlockMeta } from "@hearth/block";
 import { BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import {
   AddBlocksResponseSchema,
@@ -68,12 +68,23 @@ function buildText({ id, shard, datasets }: SegmentInput): BuiltSegment {
     isBad[dataset] ? [] : texts[dataset]!.map((text) => `${tenant}/${service}/${text}`),
   );
   if (failures.length === datasets.length)
-    return { bytes: new Uint8Array(), meta: new Uint8Array(), failures };
+    return { bytes: new Uint8Array(), meta: new Uint8Array(), packedMeta: new Uint8Array(), failures };
   return {
     bytes: new Uint8Array(Buffer.from(JSON.stringify({ id, shard, batches } satisfies SegmentText))),
     meta: toBinary(BlockMetaSchema, create(BlockMetaSchema, { id, shard })),
+    packedMeta: packedMetaOf(id),
     failures,
   };
+}
+
+/** Returns the packed metadata of an empty segment, which is a little larger than `sizeBytes`. */
+export function packedMetaOf(id: string, sizeBytes = 0): Uint8Array {
+  const place = { id, tenant: "", shard: 1, level: 0, sizeBytes: 0, createdBy: "w".repeat(sizeBytes) };
+  return packBlockMeta({ ...place, formatVersion: 1, minTimeMs: 0, maxTimeMs: 0, datasets: [] });
+}
+
+export function blockIdsOf({ blocks, packedBlocks }: AddBlocksRequest): string[] {
+  return [...blocks, ...packedBlocks.map(unpackBlockMeta)].map(({ id }) => id);
 }
 
 /** The faults to inject into a single metastore call. */
@@ -83,6 +94,8 @@ export interface IndexFault {
   readonly replyIsLost?: Error;
   /** If set, the metastore rejects the first block in the request and gives this reason. */
   readonly refusal?: string;
+  /** If set, the call is answered by a metastore that doesn't know packed blocks. */
+  readonly isOld?: boolean;
 }
 
 /** A fake metastore that records which blocks have been registered. */
@@ -101,10 +114,11 @@ export class FakeIndex implements BlockIndex {
     const fault = this.#plan(this.calls.push(request) - 1);
     if (fault.delayMs !== undefined) await this.#clock.sleep(fault.delayMs, signal);
     if (fault.error) throw fault.error;
-    const refused = fault.refusal === undefined ? undefined : request.blocks[0]?.id;
-    for (const { id } of request.blocks) if (id !== refused) this.registered.add(id);
+    const ids = blockIdsOf(fault.isOld ? { ...request, packedBlocks: [] } : request);
+    const refused = fault.refusal === undefined ? undefined : ids[0];
+    for (const id of ids) if (id !== refused) this.registered.add(id);
     if (fault.replyIsLost) throw fault.replyIsLost;
     const refusals = refused === undefined ? [] : [{ block: refused, reason: fault.refusal ?? "" }];
-    return create(AddBlocksResponseSchema, { refusals });
+    return create(AddBlocksResponseSchema, { refusals, knowsPackedBlocks: !fault.isOld });
   }
 }

@@ -74,8 +74,8 @@ async function registerLetters(
   const blocks = letters.map(({ block }) => block);
   let refusals;
   try {
-    const registration = { requestId: new Uint8Array(), objectsWereRead: false };
-    refusals = await deps.registry.register(blocks, registration, signal);
+    const registration = { blocks, packedBlocks: [], requestId: new Uint8Array(), objectsWereRead: false };
+    refusals = await deps.registry.register(registration, signal);
   } catch (error) {
     deps.metrics.deadLetters.inc({ status: "error" }, letters.length);
     throw error;

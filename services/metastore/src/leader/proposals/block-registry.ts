@@ -1,11 +1,11 @@
 import { InvalidArgumentError, invariant } from "@hearth/errors";
 import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, unpackBlockMeta } from "@hearth/block";
 import { Semaphore, ulidTimeMs, type Clock } from "@hearth/runtime";
 import type { CommandProposer } from "./command-proposer.ts";
-import { checkWireBlock } from "../../block-index/check-wire-block.ts";
-import { encodeAddBlocks, REQUEST_ID_BYTES } from "../../state/command-codec.ts";
+import { checkPackedBlock, checkWireBlock, type CheckedBlock } from "../../block-index/check-wire-block.ts";
+import { encodeRegistration, REQUEST_ID_BYTES, type ValidBlock } from "../../state/command-codec.ts";
 import type { BlockRefusal } from "../../state/command-result.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 
@@ -14,6 +14,8 @@ export interface BlockRegistryDeps {
   readonly objectStore: Pick<ObjectStore, "head">;
   readonly clock: Clock;
   readonly metrics: MetastoreMetrics;
+  /** Called with the blocks of a registration, but only if all of them were registered. */
+  readonly onRegistered?: (blocks: readonly BlockMeta[]) => void;
 }
 
 /** The reason given for refusing a block whose object is not in the bucket. */
@@ -43,6 +45,9 @@ export function mustBeLookedUp(
 }
 
 export interface Registration {
+  readonly blocks: readonly WireBlockMeta[];
+  /** More blocks, as packed metadata. */
+  readonly packedBlocks: readonly Uint8Array[];
   /**
    * An optional ID that stays the same across retries of a request. It must be either empty or
    * {@link REQUEST_ID_BYTES} bytes long.
@@ -72,26 +77,25 @@ export class BlockRegistry {
    * @throws {InvalidArgumentError} if the request is too large or its ID has the wrong length.
    * @throws {UnavailableError} if the blocks may not have been registered. The caller should retry.
    */
-  async register(
-    blocks: readonly WireBlockMeta[],
-    { requestId, objectsWereRead }: Registration,
-    signal: AbortSignal,
-  ): Promise<readonly BlockRefusal[]> {
+  async register(registration: Registration, signal: AbortSignal): Promise<readonly BlockRefusal[]> {
+    const { requestId, objectsWereRead } = registration;
     if (requestId.length !== 0 && requestId.length !== REQUEST_ID_BYTES) {
       throw new InvalidArgumentError(`the request id must be 16 bytes long: length=${requestId.length}`);
     }
-    const { valid, refusals } = partition(blocks);
+    const { valid, refusals } = checkBlocks(registration);
     const gone = objectsWereRead ? new Set<string>() : await this.#findGone(valid, signal);
     for (const id of gone) refusals.push({ block: id, reason: OBJECT_GONE });
     if (refusals.length > 0) this.#deps.metrics.refusedBlocks.inc(refusals.length);
-    const present = valid.flatMap(({ wire }) => (gone.has(wire.id) ? [] : [wire]));
+    const present = valid.filter(({ block }) => !gone.has(block.id));
     if (present.length === 0) return refusals;
     const result = await this.#deps.proposer.propose(
-      (envelope) => encodeAddBlocks(present, { ...envelope, requestId }),
+      (envelope) => encodeRegistration(present, { ...envelope, requestId }),
       signal,
     );
     invariant(result.type === "blocks-added", `unexpected result of registering: type=${result.type}`);
-    return [...refusals, ...result.refusals];
+    refusals.push(...result.refusals);
+    if (refusals.length === 0) this.#deps.onRegistered?.(valid.map(({ block }) => block));
+    return refusals;
   }
 
   /**
@@ -117,18 +121,18 @@ export class BlockRegistry {
   }
 }
 
-interface ValidBlock {
-  readonly wire: WireBlockMeta;
-  readonly block: BlockMeta;
-}
-
-function partition(blocks: readonly WireBlockMeta[]): { valid: ValidBlock[]; refusals: BlockRefusal[] } {
+/** Sorts the blocks of a registration into the valid and the refused ones. */
+export function checkBlocks({ blocks, packedBlocks }: Pick<Registration, "blocks" | "packedBlocks">): {
+  valid: ValidBlock[];
+  refusals: BlockRefusal[];
+} {
   const valid: ValidBlock[] = [];
   const refusals: BlockRefusal[] = [];
-  for (const wire of blocks) {
-    const checked = checkWireBlock(wire);
-    if (checked.type === "valid") valid.push({ wire, block: checked.block });
+  const sort = (checked: CheckedBlock, packed?: Uint8Array): void => {
+    if (checked.type === "valid") valid.push({ block: checked.block, ...(packed && { packed }) });
     else refusals.push({ block: checked.id, reason: checked.reason });
-  }
+  };
+  for (const wire of blocks) sort(checkWireBlock(wire));
+  for (const packed of packedBlocks) sort(checkPackedBlock(packed, unpackBlockMeta), packed);
   return { valid, refusals };
 }

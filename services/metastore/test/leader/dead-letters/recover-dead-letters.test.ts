@@ -45,7 +45,7 @@ beforeEach(() => {
 async function recover(refusals: readonly BlockRefusal[] = [], bucket: ObjectStore = objectStore) {
   const registered: string[] = [];
   const registry = {
-    async register(blocks: readonly { readonly id: string }[]) {
+    async register({ blocks }: { blocks: readonly { readonly id: string }[] }) {
       const refused = new Set(refusals.map(({ block }) => block));
       registered.push(...blocks.flatMap(({ id: block }) => (refused.has(block) ? [] : [block])));
       return refusals;

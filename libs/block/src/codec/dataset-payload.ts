@@ -1,0 +1,85 @@
+/**
+ * The payload of a dataset holds its sections and its counts. Only those who read the block need
+ * them, so the metastore stores a payload as it arrives. The encoding is part of its log and its
+ * snapshots, and must never change.
+ */
+import type { ByteReader, ByteWriter } from "@hearth/columns";
+import { DataLossError } from "@hearth/errors";
+
+import type { DatasetMeta, Section, SectionCodec, SectionKind } from "../block-meta.ts";
+
+export type DatasetPayload = Pick<DatasetMeta, "sections" | "seriesCount" | "profileCount" | "sampleCount">;
+
+/** Kinds and codecs are stored as indexes into these lists, so add new ones only at the end. */
+const SECTION_KINDS: readonly SectionKind[] = [
+  "series",
+  "profiles",
+  "names",
+  "tree",
+  "samples",
+  "symbols",
+  "rollup",
+];
+const SECTION_CODECS: readonly SectionCodec[] = ["none", "zstd"];
+
+/** `BlockMeta` messages have 32 bits for the numbers of series and profiles. */
+const MAX_COUNT = 0xffff_ffff;
+
+export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
+  out.integer(dataset.sections.length);
+  for (const section of dataset.sections) {
+    out.integer(SECTION_KINDS.indexOf(section.kind));
+    out.integer(section.offset - dataset.offset);
+    out.integer(section.sizeBytes);
+    out.integer(section.rawSizeBytes);
+    out.uint32(section.crc);
+    out.integer(SECTION_CODECS.indexOf(section.codec));
+  }
+  out.integer(dataset.seriesCount);
+  out.integer(dataset.profileCount);
+  out.integer(dataset.sampleCount);
+}
+
+/**
+ * Decodes the payload of the dataset that starts at `datasetOffset` in its block.
+ *
+ * @throws {DataLossError} if the payload is truncated, has an unknown section kind or codec, or has
+ *   a count that is out of range.
+ */
+export function decodePayload(bytes: ByteReader, datasetOffset: number): DatasetPayload {
+  const sections: Section[] = [];
+  for (let left = bytes.integer(); left > 0; left--) sections.push(decodeSection(bytes, datasetOffset));
+  const seriesCount = bytes.integer();
+  const profileCount = bytes.integer();
+  const sampleCount = bytes.integer();
+  if (seriesCount > MAX_COUNT || profileCount > MAX_COUNT)
+    throw new DataLossError("block: a dataset has a count that is out of range");
+  return { sections, seriesCount, profileCount, sampleCount };
+}
+
+/**
+ * Reads only the number of rows from a payload. The result doesn't depend on which kinds of
+ * sections this version knows.
+ *
+ * @throws {DataLossError} if the payload is truncated.
+ */
+export function decodeProfileCount(bytes: ByteReader): number {
+  for (let left = bytes.integer(); left > 0; left--) {
+    for (let field = 0; field < 4; field++) bytes.integer();
+    bytes.skip(4);
+    bytes.integer();
+  }
+  bytes.integer();
+  return bytes.integer();
+}
+
+function decodeSection(bytes: ByteReader, datasetOffset: number): Section {
+  const kind = SECTION_KINDS[bytes.integer()];
+  const offset = datasetOffset + bytes.integer();
+  const sizeBytes = bytes.integer();
+  const rawSizeBytes = bytes.integer();
+  const crc = bytes.uint32();
+  const codec = SECTION_CODECS[bytes.integer()];
+  if (!kind || !codec) throw new DataLossError("block: a dataset has an unknown section");
+  return { kind, offset, sizeBytes, rawSizeBytes, crc, codec };
+}

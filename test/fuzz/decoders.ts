@@ -5,6 +5,8 @@ import {
   BlockWriter,
   buildSegment,
   decodeBlockMeta,
+  decodeLogBatches,
+  decodeLogRows,
   decodeNames,
   decodeProfiles,
   decodeRollups,
@@ -14,6 +16,7 @@ import {
   decodeTree as decodeCallTree,
   fetchSections,
   MemoryPartSink,
+  type DatasetMeta,
   type SectionKind,
   type StoredRows,
 } from "@hearth/block";
@@ -21,7 +24,13 @@ import { readBlockMeta } from "@hearth/block/testing";
 import { parseProfileType, parseSelector } from "@hearth/labels";
 import { decodeOtlpExport, decodeOtlpExportJson } from "@hearth/otlp";
 import { decodePprof, gunzipBounded } from "@hearth/formats/pprof";
-import { decodeProfileColumns, encodeProfileColumns, ProfileMerger } from "@hearth/profile";
+import {
+  decodeProfileColumns,
+  encodeProfileColumns,
+  joinRows,
+  joinSamples,
+  ProfileMerger,
+} from "@hearth/profile";
 import { buildProfileColumns } from "@hearth/testing";
 import { decodeTree, encodeTree, TreeBuilder } from "@hearth/tree";
 
@@ -68,6 +77,7 @@ export async function loadDecoders(): Promise<Decoder[]> {
     { name: "block metadata", corpus: [segment.meta], decode: decodeBlockMeta },
     { name: "block", corpus: [segment.bytes], decode: readBlockMeta },
     ...(await sectionDecoders(blockWithRollups(profile))),
+    ...(await logDecoders(segment.bytes)),
     {
       name: "selector",
       corpus: texts(['{a="b", c!~"d.*|e"}', "{}", '{"x.y"=~"[^a]+", b=""}']),
@@ -86,25 +96,15 @@ export async function loadDecoders(): Promise<Decoder[]> {
  * these decoders rarely see corrupt input. Even so, corrupt input must not crash the process.
  */
 async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
-  const [dataset] = readBlockMeta(block).datasets;
-  const kinds = dataset!.sections.map(({ kind }) => kind);
-  const reader = {
-    read: (offset: number, length: number) => Promise.resolve(block.slice(offset, offset + length)),
-  };
-  const sections = await fetchSections(
-    dataset!,
-    kinds,
-    { reader, block: "fuzz" },
-    new AbortController().signal,
-  );
+  const { dataset, sections } = await readSections(block);
   const names = decodeNames(sections.get("names")!);
   const symbols = decodeSymbols(sections.get("symbols")!, names);
-  const samples = dataset!.sampleCount;
+  const samples = dataset.sampleCount;
   const stacktraces = symbols.stacktraces.parent.length;
   const decodeRows = (bytes: Uint8Array): StoredRows =>
-    decodeProfiles(bytes, { series: dataset!.seriesCount, samples });
+    decodeProfiles(bytes, { series: dataset.seriesCount, samples });
   const stored = decodeRows(sections.get("profiles")!);
-  const decoders: Record<SectionKind, Decoder["decode"]> = {
+  return namedDecoders(sections, {
     series: decodeSeriesSection,
     // Mutated rows that decode successfully could still break the samples decoder, so we pass them
     // on to that decoder too.
@@ -114,11 +114,37 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
     samples: (bytes) => decodeSamples(bytes, stored, { samples, stacktraces }),
     symbols: (bytes) => decodeSymbols(bytes, names),
     rollup: (bytes) => decodeRollups(bytes, [PROFILE_TYPE]),
+  });
+}
+
+async function logDecoders(segment: Uint8Array): Promise<Decoder[]> {
+  const { dataset, sections } = await readSections(segment);
+  return namedDecoders(sections, {
+    rows: (bytes) => joinRows(decodeLogRows(bytes, dataset)),
+    batches: (bytes) => joinSamples(decodeLogBatches(bytes, dataset)),
+  });
+}
+
+type Sections = ReadonlyMap<SectionKind, Uint8Array>;
+
+async function readSections(block: Uint8Array): Promise<{ dataset: DatasetMeta; sections: Sections }> {
+  const dataset = readBlockMeta(block).datasets[0]!;
+  const kinds = dataset.sections.map(({ kind }) => kind);
+  const reader = {
+    read: (offset: number, length: number) => Promise.resolve(block.slice(offset, offset + length)),
   };
-  return kinds.map((kind) => ({
+  const { signal } = new AbortController();
+  return { dataset, sections: await fetchSections(dataset, kinds, { reader, block: "fuzz" }, signal) };
+}
+
+function namedDecoders(
+  sections: Sections,
+  decoders: Partial<Record<SectionKind, Decoder["decode"]>>,
+): Decoder[] {
+  return Array.from(sections, ([kind, bytes]) => ({
     name: `section ${kind}`,
-    corpus: [sections.get(kind)!],
-    decode: decoders[kind],
+    corpus: [bytes],
+    decode: decoders[kind]!,
   }));
 }
 

@@ -207,8 +207,8 @@ async function readyStatus(url: string): Promise<number | undefined> {
 }
 
 /**
- * `npm test` and the browser tests build a fresh bundle and set `SERVER_BUNDLE`. Other commands start
- * as `npm start` does, which first checks whether the sources have changed.
+ * `npm test` and the browser tests build a fresh bundle and set `SERVER_BUNDLE`. Other commands
+ * start as `npm start` does, which first checks whether the sources have changed.
  */
 function entryPoint(): string {
   return process.env["SERVER_BUNDLE"] ?? join(ROOT, "scripts", "start.mjs");

@@ -5,6 +5,7 @@ import type { Labels } from "@hearth/labels";
  * keeps a copy in its index. See `docs/block-format.md`.
  */
 export interface BlockMeta {
+  /** The oldest version of the block format whose readers can read this block. */
   readonly formatVersion: number;
   /** The block's ID, which is a ULID. The timestamp in the ULID is the block's creation time. */
   readonly id: string;
@@ -72,18 +73,42 @@ export interface DatasetMeta {
    */
   readonly labelSets: readonly Labels[];
   readonly seriesCount: number;
-  /** The number of rows in the dataset. A profile has one row for each of its sample types. */
+  /**
+   * The number of rows in the dataset. A profile has one row for each of its sample types. In a
+   * log, the three counts are sums over its batches, so they include duplicates.
+   */
   readonly profileCount: number;
   readonly sampleCount: number;
 }
 
-export type SectionKind = "series" | "profiles" | "names" | "tree" | "samples" | "symbols" | "rollup";
+export type SectionKind =
+  | "series"
+  | "profiles"
+  | "names"
+  | "tree"
+  | "samples"
+  | "symbols"
+  | "rollup"
+  | "rows"
+  | "batches";
 export type SectionCodec = "none" | "zstd";
 
 /**
  * Sections that a dataset may lack, because their content can be derived from the other sections.
  */
 export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["rollup"];
+
+/**
+ * Returns whether a dataset is a log: the batches of its pushes, stored as they arrived. All other
+ * datasets have merged symbols, and one section for each kind of column.
+ */
+export function isLog(dataset: DatasetMeta): boolean {
+  return hasSection(dataset, "batches");
+}
+
+export function hasSection({ sections }: DatasetMeta, kind: SectionKind): boolean {
+  return sections.some((section) => section.kind === kind);
+}
 
 export interface Section {
   readonly kind: SectionKind;

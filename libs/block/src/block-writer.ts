@@ -1,8 +1,9 @@
 import { crc32 } from "node:zlib";
 import { heap, type Memory } from "@hearth/columns";
-import type { ProfileColumns } from "@hearth/profile";
+import { encodeProfileRows, type ProfileColumns, type ProfileRows } from "@hearth/profile";
 import { arrangeSymbols } from "./arrange-symbols.ts";
 import {
+  hasSection,
   OPTIONAL_SECTIONS,
   type BlockMeta,
   type BlockOrigin,
@@ -10,14 +11,17 @@ import {
   type Section,
   type SectionKind,
 } from "./block-meta.ts";
-import { buildCallTree, functionNames } from "./dataset-call-tree.ts";
+import { buildCallTree, functionNames, hasUnnamedFrames } from "./dataset-call-tree.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { compressSection } from "./codec/section-codec.ts";
-import { encodeTrailer, FORMAT_VERSION, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
+import { encodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
+import { compressZstdFast } from "./codec/zstd.ts";
+import { LOG_FORMAT_VERSION, NEWEST_FORMAT_VERSION, SAFE_FORMAT_VERSION } from "./format-versions.ts";
 import { indexedLabelSets } from "./indexed-labels.ts";
 import type { PartSink } from "./part-sink.ts";
 import { profileEnds } from "./profile-ends.ts";
 import { rollUp } from "./roll-up.ts";
+import { encodeLogSection, countsOf } from "./sections/log-sections.ts";
 import { encodeProfiles } from "./sections/profiles-section.ts";
 import { encodeRollups } from "./sections/rollup-section.ts";
 import { encodeSamples } from "./sections/samples-section.ts";
@@ -38,6 +42,16 @@ export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "lev
 export interface BlockWriterOptions {
   /** Whether to write a rollup section for each dataset. */
   readonly rollups?: boolean;
+  /** The newest version of the format that the block may have. By default, any. */
+  readonly maxFormatVersion?: number;
+}
+
+type DatasetHead = Pick<DatasetMeta, "tenant" | "service" | "labelSets">;
+
+/** A batch, as it was pushed and decoded. */
+export interface LogBatch {
+  readonly encoded: Uint8Array;
+  readonly columns: ProfileRows;
 }
 
 /**
@@ -75,23 +89,26 @@ export class BlockWriter {
    *   totals.
    */
   addDataset(tenant: string, service: string, columns: ProfileColumns, memory: Memory = heap): void {
-    const offset = this.#sizeBytes;
-    const encoded = encodeSections(columns, memory, this.#options);
-    const sections = Array.from(encoded, (section) => this.#append(section));
-    const { minTimeMs, maxTimeMs } = timeRange(columns.rows.timeMs);
-    this.#datasets.push({
-      tenant,
-      service,
-      minTimeMs,
-      maxTimeMs,
-      offset,
-      sizeBytes: this.#sizeBytes - offset,
-      sections: optionalLast(sections),
-      labelSets: indexedLabelSets(columns),
-      seriesCount: columns.series.length,
-      profileCount: columns.rows.count,
-      sampleCount: columns.samples.count,
+    const head = { tenant, service, labelSets: indexedLabelSets(columns) };
+    this.#add(head, [columns], encodeSections(columns, memory, this.#options));
+  }
+
+  /**
+   * Appends a dataset that holds batches as they are, which only readers of {@link
+   * LOG_FORMAT_VERSION} understand.
+   *
+   * @param batches - valid batches, of which at least one has a row.
+   * @param memory - the allocator for temporary data, which can be reused once the call returns.
+   */
+  addLog(head: DatasetHead, batches: readonly LogBatch[], memory: Memory = heap): void {
+    const section = (kind: SectionKind, entries: readonly Uint8Array[]): EncodedSection => ({
+      kind,
+      raw: encodeLogSection(entries, memory),
+      compression: "fast",
     });
+    const parts = batches.map(({ columns }) => columns);
+    const encoded = batches.map((batch) => batch.encoded);
+    this.#add(head, parts, [section("rows", parts.map(encodeProfileRows)), section("batches", encoded)]);
   }
 
   /** Completes the block. At least one dataset must have been written. */
@@ -102,15 +119,25 @@ export class BlockWriter {
       metaOffset: this.#sizeBytes,
       metaSizeBytes: encoded.length,
       metaCrc: crc32(encoded),
-      formatVersion: FORMAT_VERSION,
+      formatVersion: meta.formatVersion,
     };
     this.#sink.write(encoded);
     this.#sink.write(encodeTrailer(trailer));
     return meta;
   }
 
-  #append({ kind, raw, isCompressed }: EncodedSection): Section {
-    const { bytes, codec } = isCompressed ? { bytes: raw, codec: "none" as const } : compressSection(raw);
+  #add(head: DatasetHead, parts: readonly ProfileRows[], encoded: Iterable<EncodedSection>): void {
+    const offset = this.#sizeBytes;
+    const sections = optionalLast(Array.from(encoded, (section) => this.#append(section)));
+    const sizeBytes = this.#sizeBytes - offset;
+    this.#datasets.push({ ...head, ...timeRange(parts), offset, sizeBytes, sections, ...countsOf(parts) });
+  }
+
+  #append({ kind, raw, compression }: EncodedSection): Section {
+    const isCompressed = compression === "own";
+    const { bytes, codec } = isCompressed
+      ? { bytes: raw, codec: "none" as const }
+      : compressSection(raw, compression === "fast" ? compressZstdFast : undefined);
     // If compression was skipped, `bytes` still points into temporary memory that the next dataset
     // will reuse, so the sink needs a copy.
     this.#sink.write(bytes === raw && !isCompressed ? raw.slice() : bytes);
@@ -130,7 +157,10 @@ export class BlockWriter {
     const draft: BlockMeta = {
       ...this.#identity,
       id,
-      formatVersion: FORMAT_VERSION,
+      // A block that uses nothing new stays readable after a rollback.
+      formatVersion: this.#datasets.every((dataset) => hasSection(dataset, "tree"))
+        ? SAFE_FORMAT_VERSION
+        : LOG_FORMAT_VERSION,
       minTimeMs: this.#datasets.reduce((min, dataset) => Math.min(min, dataset.minTimeMs), Infinity),
       maxTimeMs: this.#datasets.reduce((max, dataset) => Math.max(max, dataset.maxTimeMs), 0),
       sizeBytes: 0,
@@ -148,11 +178,8 @@ export class BlockWriter {
 interface EncodedSection {
   readonly kind: SectionKind;
   readonly raw: Uint8Array;
-  /**
-   * Whether `raw` is already compressed. This is true for Parquet sections, which compress their
-   * own pages.
-   */
-  readonly isCompressed: boolean;
+  /** Parquet sections have their `own` compression, page by page. */
+  readonly compression: "own" | "fast" | "normal";
 }
 
 /**
@@ -162,26 +189,29 @@ interface EncodedSection {
 function* encodeSections(
   columns: ProfileColumns,
   memory: Memory,
-  options: BlockWriterOptions,
+  { rollups, maxFormatVersion = NEWEST_FORMAT_VERSION }: BlockWriterOptions,
 ): Generator<EncodedSection> {
-  yield { kind: "series", raw: encodeSeriesSection(columns.series, memory), isCompressed: false };
+  yield { kind: "series", raw: encodeSeriesSection(columns.series, memory), compression: "normal" };
   const stored = { rows: columns.rows, sharing: shareSamples(columns.rows, columns.samples, memory) };
-  yield { kind: "profiles", raw: encodeProfiles(stored), isCompressed: true };
+  yield { kind: "profiles", raw: encodeProfiles(stored), compression: "own" };
   const names = functionNames(columns.symbols, memory);
   const nameCount = names.interner.count;
   const functionsOnly = names.interner.view();
-  const tree = buildCallTree(columns.symbols, names, memory);
-  yield { kind: "names", raw: encodeNames(tree.names, memory), isCompressed: false };
-  yield { kind: "tree", raw: encodeTree(tree, memory), isCompressed: false };
-  const types = options.rollups ? rollUp(columns, memory) : [];
+  // A name for every address would be larger than the symbols, and may be replaced by a better one
+  // later. Readers therefore build the tree of such a dataset themselves.
+  const hasTree = maxFormatVersion < LOG_FORMAT_VERSION || !hasUnnamedFrames(columns.symbols);
+  const tree = hasTree ? buildCallTree(columns.symbols, names, memory) : undefined;
+  yield { kind: "names", raw: encodeNames(tree?.names ?? functionsOnly, memory), compression: "normal" };
+  if (tree) yield { kind: "tree", raw: encodeTree(tree, memory), compression: "normal" };
+  const types = rollups ? rollUp(columns, memory) : [];
   // Write the rollup section right after the tree section, because queries read the two together.
   if (types.length > 0) {
     const ends = profileEnds(columns.rows, memory);
-    yield { kind: "rollup", raw: encodeRollups({ types, ends }, memory), isCompressed: false };
+    yield { kind: "rollup", raw: encodeRollups({ types, ends }, memory), compression: "normal" };
   }
-  yield { kind: "samples", raw: encodeSamples(stored, columns.samples), isCompressed: true };
+  yield { kind: "samples", raw: encodeSamples(stored, columns.samples), compression: "own" };
   const symbols = arrangeSymbols(columns.symbols, { names: functionsOnly, nameOf: names.nameOf }, memory);
-  yield { kind: "symbols", raw: encodeSymbols(symbols, nameCount, memory), isCompressed: false };
+  yield { kind: "symbols", raw: encodeSymbols(symbols, nameCount, memory), compression: "normal" };
 }
 
 /**
@@ -192,11 +222,15 @@ function optionalLast(sections: readonly Section[]): Section[] {
   return [...sections.filter((section) => !isOptional(section)), ...sections.filter(isOptional)];
 }
 
-function timeRange(timeMs: Float64Array): { minTimeMs: number; maxTimeMs: number } {
-  return {
-    minTimeMs: timeMs.reduce((min, time) => Math.min(min, time), Infinity),
-    maxTimeMs: timeMs.reduce((max, time) => Math.max(max, time), 0),
-  };
+function timeRange(parts: readonly ProfileRows[]): { minTimeMs: number; maxTimeMs: number } {
+  let [minTimeMs, maxTimeMs] = [Infinity, 0];
+  for (const { rows } of parts) {
+    for (const timeMs of rows.timeMs) {
+      minTimeMs = Math.min(minTimeMs, timeMs);
+      maxTimeMs = Math.max(maxTimeMs, timeMs);
+    }
+  }
+  return { minTimeMs, maxTimeMs };
 }
 
 function align(size: number): number {

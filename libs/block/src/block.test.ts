@@ -12,6 +12,7 @@ import {
   type DatasetCallTree,
   decodeBlockMeta,
   encodeBlockMeta,
+  hasSection,
   MemoryPartSink,
 } from "./index.ts";
 import { readBlockMeta } from "../test/support/read-block-meta.ts";
@@ -169,13 +170,83 @@ const bigintAsText = (_: string, value: unknown): unknown =>
 describe("buildSegment", () => {
   const batch = encodeProfileColumns(buildProfileColumns([row]));
 
-  it("stores a profile once if it was pushed twice", () => {
-    const { meta } = buildSegment({
+  it.each([
+    {
+      name: "a few batches",
+      count: 15,
+      maxFormatVersion: 3,
+      want: { formatVersion: 3, kind: "rows", profileCount: 15 },
+    },
+    {
+      name: "many batches",
+      count: 16,
+      maxFormatVersion: 3,
+      want: { formatVersion: 2, kind: "series", profileCount: 1 },
+    },
+    {
+      name: "older readers",
+      count: 2,
+      maxFormatVersion: 2,
+      want: { formatVersion: 2, kind: "series", profileCount: 1 },
+    },
+  ])("stores copies of a batch as a log, or merges them: $name", ({ count, maxFormatVersion, want }) => {
+    const batches = Array.from({ length: count }, () => batch);
+    const { bytes } = buildSegment({
       ...SEGMENT,
-      datasets: [{ tenant: "acme", service: "shop", batches: [batch, batch.slice()] }],
+      maxFormatVersion,
+      datasets: [{ tenant: "acme", service: "shop", batches }],
     });
-    expect(decodeBlockMeta(meta).datasets).toMatchObject([{ profileCount: 1 }]);
+    const {
+      formatVersion,
+      datasets: [dataset],
+    } = readBlockMeta(bytes);
+    expect({ formatVersion, kind: dataset!.sections[0]!.kind, profileCount: dataset!.profileCount }).toEqual(
+      want,
+    );
   });
+
+  it("stores the same rows and metadata in a log as in a merged dataset", async () => {
+    const read = async (batches: readonly Uint8Array[], maxFormatVersion: number) => {
+      const { bytes } = buildSegment({
+        ...SEGMENT,
+        maxFormatVersion,
+        datasets: [{ tenant: "acme", service: "shop", batches }],
+      });
+      const [dataset] = readBlockMeta(bytes).datasets;
+      const { minTimeMs, maxTimeMs, labelSets } = dataset!;
+      const labels = labelSets.map((set) => JSON.stringify(set)).sort();
+      return { minTimeMs, maxTimeMs, labels, rows: sketchRows(await readDataset(bytes, dataset!)) };
+    };
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(fc.array(anyRow, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 4 }),
+        async (parts) => {
+          const batches = parts.map((rows) => encodeProfileColumns(buildProfileColumns(rows)));
+          expect(await read(batches, 3)).toEqual(await read(batches, 2));
+        },
+      ),
+      { numRuns: 50 },
+    );
+  });
+
+  it.each([
+    { stack: "main;0x7f01", maxFormatVersion: 3, want: { formatVersion: 3, hasTree: false } },
+    { stack: "main;0x7f01", maxFormatVersion: 2, want: { formatVersion: 2, hasTree: true } },
+    { stack: "main;work", maxFormatVersion: 3, want: { formatVersion: 2, hasTree: true } },
+  ])(
+    "leaves it to readers to name addresses, if they can: $stack, format $maxFormatVersion",
+    ({ stack, maxFormatVersion, want }) => {
+      const encoded = encodeProfileColumns(buildProfileColumns([{ ...row, samples: [[stack, 1n]] }]));
+      const batches = Array.from({ length: 16 }, () => encoded);
+      const { bytes } = buildSegment({
+        ...SEGMENT,
+        maxFormatVersion,
+        datasets: [{ tenant: "acme", service: "shop", batches }],
+      });
+      const { formatVersion, datasets } = readBlockMeta(bytes);
+      expect({ formatVersion, hasTree: hasSection(datasets[0]!, "tree") }).toEqual(want);
+    },
+  );
 
   it("leaves out a dataset whose profile types are too long for the index", () => {
     const typesOf = (length: number): Uint8Array =>

@@ -5,8 +5,16 @@ import type { BlockMeta } from "./block-meta.ts";
 import { packBlockMeta } from "./codec/packed-meta.ts";
 import { BlockWriter } from "./block-writer.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
+import { LOG_FORMAT_VERSION, NEWEST_FORMAT_VERSION } from "./format-versions.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
 import { MemoryPartSink } from "./part-sink.ts";
+
+/**
+ * With more batches of one service than this, merging them at once takes less CPU time in all than
+ * storing a log and merging it later. The result is also less than half as large and as slow to
+ * read. See `npm run bench -- merge-blocks`.
+ */
+const MAX_LOG_BATCHES = 15;
 
 /** The profiles that were pushed for one tenant and service since the last flush. */
 export interface SegmentDataset {
@@ -18,6 +26,8 @@ export interface SegmentDataset {
 
 export interface SegmentInput extends Pick<BlockMeta, "id" | "shard" | "createdBy"> {
   readonly datasets: readonly SegmentDataset[];
+  /** The newest version of the format that the segment may have. By default, any. */
+  readonly maxFormatVersion?: number;
 }
 
 export interface BuiltSegment {
@@ -34,8 +44,8 @@ export interface BuiltSegment {
 }
 
 /**
- * Builds a segment by merging the profiles of each dataset and dropping duplicates. This function
- * is CPU-bound, so call it in a worker thread.
+ * Builds a segment. Most datasets are stored as logs, which leaves it to compaction to merge their
+ * symbols and drop duplicates. This function is CPU-bound, so call it in a worker thread.
  *
  * A dataset is skipped if it cannot be decoded, or if the metastore would reject its service name
  * or labels. Skipped datasets are reported in `failures`.
@@ -44,14 +54,14 @@ export interface BuiltSegment {
  *   elsewhere. The result holds no references into the arena.
  */
 export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): BuiltSegment {
-  const { id, shard, createdBy } = input;
+  const { id, shard, createdBy, maxFormatVersion = NEWEST_FORMAT_VERSION } = input;
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "", shard, level: 0, createdBy }, sink);
+  const writer = new BlockWriter({ tenant: "", shard, level: 0, createdBy }, sink, { maxFormatVersion });
   const failures: { dataset: number; message: string }[] = [];
   for (const [index, dataset] of input.datasets.entries()) {
     try {
       arena.reset();
-      addDataset(writer, dataset, arena);
+      addDataset(writer, dataset, { maxFormatVersion, memory: arena });
     } catch (error) {
       failures.push({ dataset: index, message: error instanceof Error ? error.message : String(error) });
     }
@@ -62,13 +72,20 @@ export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): B
   return { bytes: sink.build(), meta: encodeBlockMeta(meta), packedMeta: packBlockMeta(meta), failures };
 }
 
-function addDataset(writer: BlockWriter, { tenant, service, batches }: SegmentDataset, memory: Memory): void {
-  const columns = ProfileMerger.merge(
-    batches.map((batch) => decodeProfileColumns(batch)),
-    memory,
-  );
-  if (columns.rows.count === 0) return;
-  const problem = segmentNamesProblem({ service, labelSets: indexedLabelSets(columns) });
+function addDataset(
+  writer: BlockWriter,
+  { tenant, service, batches: encodedBatches }: SegmentDataset,
+  { maxFormatVersion, memory }: { maxFormatVersion: number; memory: Memory },
+): void {
+  const batches = encodedBatches
+    .map((encoded) => ({ encoded, columns: decodeProfileColumns(encoded) }))
+    .filter(({ columns }) => columns.rows.count > 0);
+  if (batches.length === 0) return;
+  const parts = batches.map(({ columns }) => columns);
+  const labelSets = indexedLabelSets({ series: parts.flatMap(({ series }) => series) });
+  const problem = segmentNamesProblem({ service, labelSets });
   if (problem !== undefined) throw new InvalidArgumentError(problem);
-  writer.addDataset(tenant, service, columns, memory);
+  if (maxFormatVersion >= LOG_FORMAT_VERSION && batches.length <= MAX_LOG_BATCHES)
+    writer.addLog({ tenant, service, labelSets }, batches, memory);
+  else writer.addDataset(tenant, service, ProfileMerger.merge(parts, memory), memory);
 }

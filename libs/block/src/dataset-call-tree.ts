@@ -1,5 +1,12 @@
-import { type Memory } from "@hearth/columns";
-import { addressName, PrefixTree, type StringColumn, StringInterner, type Symbols } from "@hearth/symbols";
+import { heap, type Memory } from "@hearth/columns";
+import {
+  binaryName,
+  frameName,
+  PrefixTree,
+  type StringColumn,
+  StringInterner,
+  type Symbols,
+} from "@hearth/symbols";
 
 /**
  * A tree of function names, as shown in a flame graph, built by merging a dataset's stack traces.
@@ -29,7 +36,7 @@ export interface DatasetCallTree {
  *   added.
  */
 export function buildCallTree(symbols: Symbols, names: FunctionNames, memory: Memory): DatasetCallTree {
-  const framesOf = new FrameNames(symbols, names.interner, names.nameOf);
+  const framesOf = new FrameNames(symbols, names, memory);
   const nodes = new PrefixTree(symbols.stacktraces.parent.length, memory);
   const { parent, location } = symbols.stacktraces;
   const nodeOf = memory.uint32(parent.length);
@@ -41,6 +48,19 @@ export function buildCallTree(symbols: Symbols, names: FunctionNames, memory: Me
     name: nodes.frame.subarray(0, nodes.count),
     nodeOf,
   };
+}
+
+/** Builds the call tree of a dataset that does not store one. It is allocated from `memory`. */
+export function callTreeOf(symbols: Symbols, memory: Memory = heap): DatasetCallTree {
+  return buildCallTree(symbols, functionNames(symbols, memory), memory);
+}
+
+/** Returns whether any frame has only an address, and no function. */
+export function hasUnnamedFrames({ locations: { firstLine } }: Symbols): boolean {
+  for (let location = 1; location + 1 < firstLine.length; location++) {
+    if (firstLine[location] === firstLine[location + 1]) return true;
+  }
+  return false;
 }
 
 /** A deduplicated table of function names. */
@@ -66,11 +86,16 @@ class FrameNames {
   readonly #symbols: Symbols;
   readonly #names: StringInterner;
   readonly #nameOf: Uint32Array;
+  /** The generated name of each location, or 0 if it has not been needed yet. */
+  readonly #addressNames: Uint32Array;
+  /** The name of each mapping's binary. */
+  readonly #binaries: string[] = [];
 
-  constructor(symbols: Symbols, names: StringInterner, nameOf: Uint32Array) {
+  constructor(symbols: Symbols, { interner, nameOf }: FunctionNames, memory: Memory) {
     this.#symbols = symbols;
-    this.#names = names;
+    this.#names = interner;
     this.#nameOf = nameOf;
+    this.#addressNames = memory.uint32(symbols.locations.mapping.length);
   }
 
   /**
@@ -81,7 +106,10 @@ class FrameNames {
     const { locations, lines } = this.#symbols;
     const first = locations.firstLine[location]!;
     const end = locations.firstLine[location + 1]!;
-    if (first === end) return location === 0 ? from : nodes.child(from, this.#addressName(location));
+    if (first === end) {
+      if (location === 0) return from;
+      return nodes.child(from, (this.#addressNames[location] ||= this.#addressName(location)));
+    }
     let node = from;
     for (let i = end - 1; i >= first; i--) node = nodes.child(node, this.#nameOf[lines.functionIndex[i]!]!);
     return node;
@@ -90,9 +118,12 @@ class FrameNames {
   /** Generates a name for an unsymbolized frame and returns the name's index. */
   #addressName(location: number): number {
     const { locations, mappings, strings } = this.#symbols;
-    const path = mappings.filename[locations.mapping[location]!]!;
-    const binary = strings.bytes.subarray(strings.offsets[path], strings.offsets[path + 1]);
+    const mapping = locations.mapping[location]!;
+    const path = mappings.filename[mapping]!;
+    const binary = (this.#binaries[mapping] ??= binaryName(
+      strings.bytes.subarray(strings.offsets[path], strings.offsets[path + 1]),
+    ));
     const address = { low: locations.addressLow[location]!, high: locations.addressHigh[location]! };
-    return this.#names.internString(addressName(binary, address));
+    return this.#names.internString(frameName(binary, address));
   }
 }

@@ -6,10 +6,10 @@ export type {
   SectionCodec,
   SectionKind,
 } from "./block-meta.ts";
-export { INDEXED_LABELS } from "./block-meta.ts";
+export { hasSection, INDEXED_LABELS, isLog } from "./block-meta.ts";
 export { BlockWriter, type BlockIdentity } from "./block-writer.ts";
 export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput } from "./build-segment.ts";
-export type { DatasetCallTree } from "./dataset-call-tree.ts";
+export { callTreeOf, type DatasetCallTree } from "./dataset-call-tree.ts";
 export {
   blockMetaFromWire,
   blockMetaMemoryBytes,
@@ -33,6 +33,7 @@ export {
 } from "./codec/packed-meta.ts";
 export { fetchSections, type RangeReader } from "./dataset-reader.ts";
 export { fetchBlockMeta, type FetchedBlockMeta } from "./fetch-block-meta.ts";
+export { LOG_FORMAT_VERSION, NEWEST_FORMAT_VERSION, SAFE_FORMAT_VERSION } from "./format-versions.ts";
 export { namesProblem } from "./indexed-labels.ts";
 export type {
   MergedBlock,
@@ -46,6 +47,7 @@ export { mergeBlocks } from "./merge/merge-blocks.ts";
 export { MemoryPartSink, type PartSink } from "./part-sink.ts";
 export { type MarkedProfiles, type ProfileEnds, profileMarks } from "./profile-ends.ts";
 export { PROFILE_TYPE_LABEL, type Rollup } from "./roll-up.ts";
+export { decodeLogBatches, decodeLogRows } from "./sections/log-sections.ts";
 export { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
 export { type DatasetRollups, decodeRollups } from "./sections/rollup-section.ts";
 export { decodeSamples } from "./sections/samples-section.ts";

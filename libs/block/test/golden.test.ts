@@ -63,6 +63,15 @@ const golden = [
     rows: sharedRows,
     origin: { sources: ["01J2VJ001DG169R49V2DS59Q9B", "01J2VJ003D3M7BNZE6T1Y0EDYQ"], outputCount: 1 },
   },
+  // Format version 3 adds logs, and datasets without a tree.
+  { file: "log-v3.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
+  {
+    file: "without-tree-v3.bin",
+    level: 1,
+    tenants: ["acme"],
+    rows: goldenRows,
+    origin: { sources: ["01J2VJQPYDC160REPAD2VN88XN"], outputCount: 2 },
+  },
   // The remaining files contain one block per tier, built from the rows in `tierSources`.
   {
     file: "gathered-v2.bin",

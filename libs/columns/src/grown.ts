@@ -22,6 +22,13 @@ export function grown<T extends TypedArray>(array: T, length: number, memory: Me
   return longer as T;
 }
 
+/** Returns a copy of `array` that is allocated from `memory`. */
+export function copied<T extends TypedArray>(array: T, memory: Memory): T {
+  const copy = allocate(array[Symbol.toStringTag], array.length, memory);
+  copy.set(array);
+  return copy as T;
+}
+
 function allocate(kind: TypedArray[typeof Symbol.toStringTag], length: number, memory: Memory): TypedArray {
   switch (kind) {
     case "Uint8Array":

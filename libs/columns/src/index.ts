@@ -1,6 +1,6 @@
 export { Arena, heap, type Memory } from "./arena.ts";
 export { ByteReader, ByteWriter } from "./bytes.ts";
-export { grown } from "./grown.ts";
+export { copied, grown } from "./grown.ts";
 export {
   ExactSums,
   exactColumnFromBigInts,

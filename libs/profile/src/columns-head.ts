@@ -24,7 +24,7 @@ export interface ColumnsHead {
  * @throws {DataLossError} if the encoding is invalid.
  */
 export function readColumnsHead(bytes: Uint8Array): ColumnsHead {
-  const reader = new ColumnReader(bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes));
+  const reader = new ColumnReader(bytes);
   const fingerprints = readFingerprints(reader.bytes());
   reader.uint32();
   const timeMs = reader.float64();

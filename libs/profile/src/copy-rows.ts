@@ -4,25 +4,24 @@ import type { RowColumns, SampleColumns, SummedCounts } from "./profile-columns.
 import { SampleOrder } from "./sample-order.ts";
 
 /** The rows and samples of one input to a merge. */
-export interface RowSource {
+export interface SampleSource {
   readonly rows: RowColumns;
+  /** The samples, whose stack traces are already numbered as in the output. */
   readonly samples: SampleColumns;
-  /** Maps this input's stack trace indexes to indexes in the merged symbols. */
-  readonly stacktraces: Uint32Array;
 }
 
-/**
- * Copies rows and their samples from several sources into one set of columns.
- *
- * @param order - the rows to copy, as indexes into `kept`, in output order.
- * @param rank - maps each series number in `kept` to its index in the output.
- */
-export function copyRows(
-  sources: readonly RowSource[],
-  kept: KeptRows,
-  order: Uint32Array,
-  { rank, memory }: { rank: Uint32Array; memory: Memory },
-): { rows: RowColumns; samples: SampleColumns } {
+/** Describes where the rows of a merge come from. */
+export interface RowOrder {
+  readonly kept: KeptRows;
+  /** The rows to copy, as indexes into `kept`, in output order. */
+  readonly order: Uint32Array;
+  /** Maps each series number in `kept` to its index in the output. */
+  readonly rank: Uint32Array;
+}
+
+/** Copies rows from several sources into one set of columns. */
+export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, memory: Memory): RowColumns {
+  const { kept, order, rank } = rowOrder;
   const count = order.length;
   const series = memory.uint32(count);
   const timeMs = memory.float64(count);
@@ -34,7 +33,7 @@ export function copyRows(
   const durationNanos = memory.float64(count);
   for (let to = 0; to < count; to++) {
     const index = order[to]!;
-    const from = sources[kept.source[index]!]!.rows;
+    const from = sources[kept.source[index]!]!;
     const row = kept.row[index]!;
     series[to] = rank[kept.series[index]!]!;
     timeMs[to] = from.timeMs[row]!;
@@ -45,38 +44,44 @@ export function copyRows(
     period[to] = from.period[row]!;
     durationNanos[to] = from.durationNanos[row]!;
   }
-  const samples = new SampleCopy(firstSample[count]!, sources, memory);
-  for (let to = 0; to < count; to++) {
-    const index = order[to]!;
-    samples.copyRow(sources[kept.source[index]!]!, kept.row[index]!, firstSample[to]!);
-  }
   return {
-    rows: {
-      count,
-      series,
-      timeMs,
-      timeRestNanos,
-      profileId,
-      total: total.column(),
-      firstSample,
-      period,
-      durationNanos,
-      ...(sources.some(({ rows }) => rows.summed) && { summed: copyCounts(sources, kept, order, memory) }),
-    },
-    samples: samples.columns(),
+    count,
+    series,
+    timeMs,
+    timeRestNanos,
+    profileId,
+    total: total.column(),
+    firstSample,
+    period,
+    durationNanos,
+    ...(sources.some(({ summed }) => summed) && { summed: copyCounts(sources, rowOrder, memory) }),
   };
 }
 
-function copyCounts(
-  sources: readonly RowSource[],
-  kept: KeptRows,
-  order: Uint32Array,
+/**
+ * Copies the samples of rows from several sources into one set of columns.
+ *
+ * @param rows - the result of {@link copyRows} for the same sources and order.
+ */
+export function copySamples(
+  sources: readonly SampleSource[],
+  { kept, order }: RowOrder,
+  rows: RowColumns,
   memory: Memory,
-): SummedCounts {
+): SampleColumns {
+  const samples = new SampleCopy(rows.firstSample[rows.count]!, sources, memory);
+  for (let to = 0; to < rows.count; to++) {
+    const index = order[to]!;
+    samples.copyRow(sources[kept.source[index]!]!, kept.row[index]!, rows.firstSample[to]!);
+  }
+  return samples.columns();
+}
+
+function copyCounts(sources: readonly RowColumns[], { kept, order }: RowOrder, memory: Memory): SummedCounts {
   const rowProfiles = memory.uint32(order.length);
   const setProfiles = memory.uint32(order.length);
   for (const [to, index] of order.entries()) {
-    const { summed } = sources[kept.source[index]!]!.rows;
+    const { summed } = sources[kept.source[index]!]!;
     rowProfiles[to] = summed?.rowProfiles[kept.row[index]!] ?? 1;
     setProfiles[to] = summed?.setProfiles[kept.row[index]!] ?? 1;
   }
@@ -84,9 +89,8 @@ function copyCounts(
 }
 
 /**
- * Copies samples one row at a time, remapping their stack trace indexes to point into the merged
- * symbols. Each row's samples are sorted by stack trace, because a sorted column takes less space
- * to store.
+ * Copies samples one row at a time. Each row's samples are sorted by stack trace, because a sorted
+ * column takes less space to store.
  */
 class SampleCopy {
   readonly #count: number;
@@ -95,26 +99,21 @@ class SampleCopy {
   readonly #spanId: Uint8Array | undefined;
   readonly #traceId: Uint8Array | undefined;
   readonly #order: SampleOrder;
-  readonly #memory: Memory;
-  /** A scratch buffer for the translated stack trace indexes of the row being copied. */
-  #numbers: Uint32Array;
 
-  constructor(count: number, sources: readonly RowSource[], memory: Memory) {
+  constructor(count: number, sources: readonly SampleSource[], memory: Memory) {
     this.#count = count;
-    this.#memory = memory;
     this.#stacktrace = memory.uint32(count);
     this.#value = new ExactCopy(count, memory);
     this.#spanId = sources.some(({ samples }) => samples.spanId) ? memory.uint8(count * 8) : undefined;
     this.#traceId = sources.some(({ samples }) => samples.traceId) ? memory.uint8(count * 16) : undefined;
     this.#order = new SampleOrder(memory);
-    this.#numbers = memory.uint32(0);
   }
 
-  copyRow(source: RowSource, row: number, to: number): void {
-    const first = source.rows.firstSample[row]!;
-    const end = source.rows.firstSample[row + 1]!;
-    if (this.#renumber(source, first, end)) this.#copyInOrder(source.samples, first, end, to);
-    else this.#copySorted(source.samples, first, end, to);
+  copyRow({ rows, samples }: SampleSource, row: number, to: number): void {
+    const first = rows.firstSample[row]!;
+    const end = rows.firstSample[row + 1]!;
+    if (isAscending(samples.stacktrace, first, end)) this.#copyInOrder(samples, first, end, to);
+    else this.#copySorted(samples, first, end, to);
   }
 
   columns(): SampleColumns {
@@ -127,33 +126,15 @@ class SampleCopy {
     };
   }
 
-  /**
-   * Translates a row's stack trace indexes and stores them in `#numbers`. Returns whether the
-   * translated indexes are in ascending order.
-   */
-  #renumber({ samples, stacktraces }: RowSource, first: number, end: number): boolean {
-    if (this.#numbers.length < end - first) this.#numbers = this.#memory.uint32(2 * (end - first));
-    const numbers = this.#numbers;
-    let isSorted = true;
-    let last = 0;
-    for (let sample = first, i = 0; sample < end; sample++, i++) {
-      const number = stacktraces[samples.stacktrace[sample]!]!;
-      if (number < last) isSorted = false;
-      last = number;
-      numbers[i] = number;
-    }
-    return isSorted;
-  }
-
   #copyInOrder(samples: SampleColumns, first: number, end: number, to: number): void {
-    this.#stacktrace.set(this.#numbers.subarray(0, end - first), to);
+    this.#stacktrace.set(samples.stacktrace.subarray(first, end), to);
     this.#value.copyRange(to, samples.value, first, end);
     if (samples.spanId) this.#spanId?.set(samples.spanId.subarray(first * 8, end * 8), to * 8);
     if (samples.traceId) this.#traceId?.set(samples.traceId.subarray(first * 16, end * 16), to * 16);
   }
 
   #copySorted(samples: SampleColumns, first: number, end: number, to: number): void {
-    const numbers = this.#numbers.subarray(0, end - first);
+    const numbers = samples.stacktrace.subarray(first, end);
     const order = this.#order.of(numbers);
     for (let i = 0; i < order.length; i++) {
       const position = order[i]!;
@@ -163,6 +144,11 @@ class SampleCopy {
     if (samples.spanId) copyIds(samples.spanId, first, { to: this.#spanId!, at: to, order, width: 8 });
     if (samples.traceId) copyIds(samples.traceId, first, { to: this.#traceId!, at: to, order, width: 16 });
   }
+}
+
+function isAscending(numbers: Uint32Array, first: number, end: number): boolean {
+  for (let i = first + 1; i < end; i++) if (numbers[i]! < numbers[i - 1]!) return false;
+  return true;
 }
 
 function copyIds(

@@ -2,17 +2,17 @@ import { DataLossError } from "@hearth/errors";
 import { WORD, type ExactColumn } from "@hearth/columns";
 import { checkSymbols, type Symbols } from "@hearth/symbols";
 import { decodeSeries, encodeSeries } from "./encode-series.ts";
-import type { ProfileColumns, RowColumns, SampleColumns } from "./profile-columns.ts";
+import type { ProfileColumns, ProfileRows, RowColumns, SampleColumns } from "./profile-columns.ts";
 
 /*
- * Encoding of profile columns for transfer between threads and processes. All numbers are
- * little-endian, and every column has the same layout as in memory: encoding copies the columns,
- * and decoding creates views of the bytes.
+ * Encoding of profile columns as a batch. All numbers are little-endian, and every column has the
+ * same layout as in memory: encoding copies the columns, and decoding creates views of the bytes.
  *
  *   u32 magic │ u32 number of columns │ u32 byte length of each │ padding to 8 │
  *   column, padding to 8 │ column, …
  *
- * This encoding is never stored; blocks have a different format.
+ * Batches are sent between threads and processes, and segments store them as they are. A change to
+ * this encoding therefore needs a new version of the block format (`docs/block-format.md`).
  */
 
 /** The magic number at the start of the encoding. Its bytes spell "HPC1" in ASCII. */
@@ -28,7 +28,16 @@ const NO_DOUBLES = new Float64Array(0);
  * bytes. The buffer can be transferred to another thread.
  */
 export function encodeProfileColumns(columns: ProfileColumns): Uint8Array<ArrayBuffer> {
-  const parts = columnsOf(columns);
+  const { rows, samples, symbols } = columns;
+  return pack([...rowColumnsOf(columns), ...stackColumnsOf(samples, symbols), ...summedColumnsOf(rows)]);
+}
+
+/** Like {@link encodeProfileColumns}, but leaves out the samples and symbols. */
+export function encodeProfileRows(columns: ProfileRows): Uint8Array {
+  return pack([...rowColumnsOf(columns), ...summedColumnsOf(columns.rows)]);
+}
+
+function pack(parts: readonly Column[]): Uint8Array<ArrayBuffer> {
   const headerSize = align8(8 + parts.length * 4);
   const size = parts.reduce((end, part) => end + align8(part.byteLength), headerSize);
   const bytes = unfilled(size);
@@ -62,27 +71,34 @@ function unfilled(size: number): Uint8Array<ArrayBuffer> {
  *   found.
  */
 export function decodeProfileColumns(bytes: Uint8Array): ProfileColumns {
-  const aligned = bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes);
-  const reader = new ColumnReader(aligned);
+  const reader = new ColumnReader(bytes);
   const series = decodeSeries(reader.bytes());
   const rows = readRows(reader);
   const samples = readSamples(reader);
   const symbols = readSymbols(reader);
-  const summed = !reader.isAtEnd && { rowProfiles: reader.uint32(), setProfiles: reader.uint32() };
-  if (!reader.isAtEnd) throw new DataLossError("profile columns: too many columns");
-  const columns = { series, rows: summed ? { ...rows, summed } : rows, samples, symbols };
+  const columns = { series, rows: withSummedCounts(rows, reader), samples, symbols };
   checkSymbols(symbols);
   checkRows(columns);
+  checkLength("rows.first_sample", rows.firstSample[rows.count]!, samples.count);
   checkSamples(columns);
   return columns;
 }
 
 /**
- * Lists all columns in the order they are encoded. This order must match `readRows`, `readSamples`
- * and `readSymbols`.
+ * Decodes and validates the output of {@link encodeProfileRows}.
+ *
+ * @throws {DataLossError} if the columns are invalid.
  */
-function columnsOf({ series, rows, samples, symbols }: ProfileColumns): readonly Column[] {
-  const { strings, mappings, functions, locations, lines, stacktraces } = symbols;
+export function decodeProfileRows(bytes: Uint8Array): ProfileRows {
+  const reader = new ColumnReader(bytes);
+  const series = decodeSeries(reader.bytes());
+  const columns = { series, rows: withSummedCounts(readRows(reader), reader) };
+  checkRows(columns);
+  return columns;
+}
+
+/** Lists the series and the columns of the rows, in the order in which `readRows` reads them. */
+function rowColumnsOf({ series, rows }: ProfileRows): readonly Column[] {
   return [
     encodeSeries(series),
     rows.series,
@@ -94,6 +110,13 @@ function columnsOf({ series, rows, samples, symbols }: ProfileColumns): readonly
     rows.firstSample,
     rows.period,
     rows.durationNanos,
+  ];
+}
+
+/** Lists the columns in the order in which `readSamples` and `readSymbols` read them. */
+function stackColumnsOf(samples: SampleColumns, symbols: Symbols): readonly Column[] {
+  const { strings, mappings, functions, locations, lines, stacktraces } = symbols;
+  return [
     samples.stacktrace,
     samples.value.low,
     samples.value.high ?? NO_DOUBLES,
@@ -123,8 +146,19 @@ function columnsOf({ series, rows, samples, symbols }: ProfileColumns): readonly
     lines.line,
     stacktraces.parent,
     stacktraces.location,
-    ...(rows.summed ? [rows.summed.rowProfiles, rows.summed.setProfiles] : []),
   ];
+}
+
+function summedColumnsOf({ summed }: RowColumns): readonly Column[] {
+  return summed ? [summed.rowProfiles, summed.setProfiles] : [];
+}
+
+/** Reads the two optional columns at the end of the encoding. */
+function withSummedCounts(rows: RowColumns, reader: ColumnReader): RowColumns {
+  if (reader.isAtEnd) return rows;
+  const summed = { rowProfiles: reader.uint32(), setProfiles: reader.uint32() };
+  if (!reader.isAtEnd) throw new DataLossError("profile columns: too many columns");
+  return { ...rows, summed };
 }
 
 function readRows(reader: ColumnReader): RowColumns {
@@ -185,7 +219,7 @@ function readSymbols(reader: ColumnReader): Symbols {
   };
 }
 
-function checkRows({ series, rows, samples }: ProfileColumns): void {
+function checkRows({ series, rows }: ProfileRows): void {
   const { count } = rows;
   checkLength("rows.time_ms", rows.timeMs.length, count);
   checkIntegers("rows.time_ms", rows.timeMs, WORD);
@@ -199,7 +233,6 @@ function checkRows({ series, rows, samples }: ProfileColumns): void {
   checkLength("rows.row_profiles", rows.summed?.rowProfiles.length ?? count, count);
   checkLength("rows.set_profiles", rows.summed?.setProfiles.length ?? count, count);
   checkLength("rows.first_sample", rows.firstSample.length, count + 1);
-  checkLength("rows.first_sample", rows.firstSample[count]!, samples.count);
   for (let row = 0; row < count; row++) {
     if (rows.series[row]! >= series.length)
       throw new DataLossError(`profile columns: row refers to an unknown series: row=${row}`);
@@ -256,7 +289,9 @@ export class ColumnReader {
   #column = 0;
   #at: number;
 
-  constructor(bytes: Uint8Array) {
+  /** Starts at the first column. If `encoded` is not 8-byte aligned, it is copied. */
+  constructor(encoded: Uint8Array) {
+    const bytes = encoded.byteOffset % 8 === 0 ? encoded : new Uint8Array(encoded);
     if (bytes.length < 8) throw new DataLossError(`profile columns: too short: size_bytes=${bytes.length}`);
     const [magic, count] = new Uint32Array(bytes.buffer, bytes.byteOffset, 2);
     if (magic !== MAGIC || 8 + count! * 4 > bytes.length)

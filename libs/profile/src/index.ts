@@ -1,7 +1,13 @@
-export { decodeProfileColumns, encodeProfileColumns } from "./encode-profile-columns.ts";
+export {
+  decodeProfileColumns,
+  decodeProfileRows,
+  encodeProfileColumns,
+  encodeProfileRows,
+} from "./encode-profile-columns.ts";
 export { profileIdsIn, readColumnsHead, type ColumnsHead } from "./columns-head.ts";
 export { maxFrameCount, tooManyFrames } from "./frame-limit.ts";
-export type { ProfileColumns, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
+export { joinRows, joinSamples } from "./join-batches.ts";
+export type { ProfileColumns, ProfileRows, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
 export { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter.ts";
 export { ProfileMerger, type ExcludedRows } from "./profile-merger.ts";
 export { seriesKey } from "./series-key.ts";

@@ -9,12 +9,16 @@ import type { Symbols } from "@hearth/symbols";
  * A pushed profile can have several sample types, and its samples can have different labels. Each
  * combination of sample type and label set becomes one row, whose samples are stored contiguously.
  */
-export interface ProfileColumns {
-  readonly series: readonly Series[];
-  readonly rows: RowColumns;
+export interface ProfileColumns extends ProfileRows {
   readonly samples: SampleColumns;
   /** The symbols that the samples refer to. Unused symbols may be present too. */
   readonly symbols: Symbols;
+}
+
+/** The part of profile columns that says which profiles there are, and what their totals are. */
+export interface ProfileRows {
+  readonly series: readonly Series[];
+  readonly rows: RowColumns;
 }
 
 /** A series, identified by its full set of labels, including the profile type. */

@@ -1,7 +1,14 @@
 import { describe, expect, it } from "@jest/globals";
-import { buildProfileColumns, sketchRows, type RowSketch } from "@hearth/testing";
+import { Arena, exactToBigInt, heap } from "@hearth/columns";
+import { buildProfileColumns, sketchRows, stackOf, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
-import { decodeProfileColumns, encodeProfileColumns } from "./encode-profile-columns.ts";
+import {
+  decodeProfileColumns,
+  decodeProfileRows,
+  encodeProfileColumns,
+  encodeProfileRows,
+} from "./encode-profile-columns.ts";
+import { joinRows, joinSamples } from "./join-batches.ts";
 import { ProfileMerger } from "./profile-merger.ts";
 
 const podOf = (row: RowSketch): string => row.labels["pod"] ?? "";
@@ -37,14 +44,49 @@ const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   ),
 });
 
-describe("ProfileMerger", () => {
-  it("sorts a single part, and shares its symbols if it needs all of them", () => {
+const anyParts = fc.array(fc.array(anyRow, { maxLength: 4 }), { maxLength: 4 });
+
+describe("joined batches", () => {
+  it("have the rows of a merge, and samples that point into the symbols of their own batch", () => {
     fc.assert(
-      fc.property(fc.array(anyRow, { maxLength: 5 }), (rows) => {
-        const once = ProfileMerger.merge([buildProfileColumns(rows)]);
-        const twice = ProfileMerger.merge([once]);
-        expect(twice.symbols).toBe(once.symbols);
-        expect(normalized(sketchRows(twice))).toEqual(model(rows));
+      fc.property(anyParts, (parts) => {
+        const batches = parts.map((rows) => buildProfileColumns(rows));
+        const stacks = batches.flatMap(({ symbols }) =>
+          Array.from(symbols.stacktraces.parent, (_, i) => stackOf(symbols, i)),
+        );
+        const { series, rows } = joinRows(
+          batches.map((batch) => decodeProfileRows(encodeProfileRows(batch))),
+        );
+        const merged = ProfileMerger.merge(batches);
+        expect({ series, rows }).toEqual({ series: merged.series, rows: merged.rows });
+        const { stacktrace, value } = joinSamples(batches);
+        const samples = Array.from(
+          stacktrace,
+          (number, i) => [stacks[number]!, exactToBigInt(value, i)] as const,
+        );
+        const joined = sketchRows(merged).map((row, i) => ({
+          ...row,
+          samples: samples.slice(rows.firstSample[i], rows.firstSample[i + 1]),
+        }));
+        expect(normalized(joined)).toEqual(model(parts.flat()));
+      }),
+    );
+  });
+});
+
+describe("ProfileMerger", () => {
+  it("does not need a part or the scratch memory once the part is added", () => {
+    fc.assert(
+      fc.property(anyParts, (parts) => {
+        const scratch = new Arena();
+        const merger = new ProfileMerger(heap, scratch);
+        for (const rows of parts) {
+          const bytes = encodeProfileColumns(buildProfileColumns(rows));
+          merger.add(decodeProfileColumns(bytes));
+          bytes.fill(0xff);
+          scratch.reset();
+        }
+        expect(normalized(sketchRows(merger.build()))).toEqual(model(parts.flat()));
       }),
     );
   });

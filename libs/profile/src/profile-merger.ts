@@ -1,9 +1,8 @@
-import { heap, type Memory } from "@hearth/columns";
-import { isPicked, SymbolsBuilder, type Symbols } from "@hearth/symbols";
-import { copyRows, type RowSource } from "./copy-rows.ts";
-import { KeptRows } from "./kept-rows.ts";
-import type { ProfileColumns, Series } from "./profile-columns.ts";
-import { seriesKey } from "./series-key.ts";
+import { copied, heap, type ExactColumn, type Memory } from "@hearth/columns";
+import { SymbolsBuilder } from "@hearth/symbols";
+import { copySamples, type SampleSource } from "./copy-rows.ts";
+import type { ProfileColumns, RowColumns, SampleColumns } from "./profile-columns.ts";
+import { RowMerger } from "./row-merger.ts";
 
 /** Rows to leave out of a merge. */
 export interface ExcludedRows {
@@ -19,26 +18,28 @@ export interface ExcludedRows {
  */
 export class ProfileMerger {
   readonly #memory: Memory;
-  #builder: SymbolsBuilder | undefined;
-  readonly #series: Series[] = [];
-  readonly #seriesIndexes = new Map<string, number>();
-  readonly #sources: RowSource[] = [];
-  readonly #kept: KeptRows;
+  readonly #scratch: Memory;
+  readonly #rows: RowMerger;
+  readonly #symbols: SymbolsBuilder;
+  readonly #sources: SampleSource[] = [];
   #droppedRows = 0;
 
-  /** Creates a merger that allocates the merged columns from `memory`. */
-  constructor(memory: Memory = heap) {
+  /**
+   * Creates a merger that allocates the merged columns from `memory`.
+   *
+   * @param scratch - memory that is only needed during a call to {@link add}. The caller may reuse
+   *   it between calls, so that a merge of hundreds of inputs doesn't pile up their leftovers.
+   */
+  constructor(memory: Memory = heap, scratch: Memory = memory) {
     this.#memory = memory;
-    this.#kept = new KeptRows(memory);
+    this.#scratch = scratch;
+    this.#rows = new RowMerger(memory);
+    this.#symbols = new SymbolsBuilder(memory, scratch);
   }
 
-  /**
-   * Merges `parts` in one go. If there is only one part and it uses all of its symbols, the result
-   * reuses that part's symbols, including any duplicates. This saves hashing every symbol.
-   */
+  /** Merges `parts` in one go. */
   static merge(parts: readonly ProfileColumns[], memory: Memory = heap): ProfileColumns {
     const merger = new ProfileMerger(memory);
-    if (parts.length === 1) return merger.#sortAlone(parts[0]!);
     for (const part of parts) merger.add(part);
     return merger.build();
   }
@@ -49,26 +50,24 @@ export class ProfileMerger {
   }
 
   get rowCount(): number {
-    return this.#kept.count;
+    return this.#rows.rowCount;
   }
 
   /**
-   * Adds the rows of `columns` to the merge.
+   * Adds the rows of `columns` to the merge. The merger copies what it needs, so the memory of
+   * `columns` can be freed or reused afterwards.
    *
-   * @param columns - validated columns, such as the result of `decodeProfileColumns`. Their rows
-   *   and samples must not be modified before {@link build} is called.
+   * @param columns - validated columns, such as the result of `decodeProfileColumns`.
    * @param excluded - rows to leave out, if any. Series and symbols that are used only by these
    *   rows are left out too.
    * @returns the indexes of the rows that were kept, in ascending order.
    */
   add(columns: ProfileColumns, excluded?: ExcludedRows): Uint32Array {
-    const { rows, samples } = columns;
-    const kept = excluded ? this.#keepIncluded(columns, excluded) : this.#keep(columns);
+    const rows = copyOfRows(columns.rows, this.#memory);
+    const kept = this.#rows.add({ series: columns.series, rows }, excluded?.isExcluded);
     this.#droppedRows += rows.count - kept.length - (excluded?.count ?? 0);
-    if (kept.length > 0) {
-      const used = usedStacktraces(columns, kept, this.#memory);
-      this.#sources.push({ rows, samples, stacktraces: this.#symbols.merge(columns.symbols, used) });
-    }
+    const numbers = this.#symbols.merge(columns.symbols, usedStacktraces(columns, kept, this.#scratch));
+    this.#sources.push({ rows, samples: renumberedSamples(columns.samples, numbers, this.#memory) });
     return kept;
   }
 
@@ -77,78 +76,10 @@ export class ProfileMerger {
    * until the next call to {@link add}.
    */
   build(): ProfileColumns {
-    return this.#buildWith(this.#symbols.view());
+    const { series, rows, rowOrder } = this.#rows.build();
+    const samples = copySamples(this.#sources, rowOrder, rows, this.#memory);
+    return { series, rows, samples, symbols: this.#symbols.view() };
   }
-
-  get #symbols(): SymbolsBuilder {
-    return (this.#builder ??= new SymbolsBuilder(this.#memory));
-  }
-
-  #sortAlone(columns: ProfileColumns): ProfileColumns {
-    const { rows, samples, symbols } = columns;
-    const used = usedStacktraces(columns, this.#keep(columns), this.#memory);
-    const isShared = isPicked(symbols, used, this.#memory);
-    const stacktraces = isShared
-      ? identity(symbols.stacktraces.parent.length, this.#memory)
-      : this.#symbols.merge(symbols, used);
-    this.#sources.push({ rows, samples, stacktraces });
-    return isShared ? this.#buildWith(symbols) : this.build();
-  }
-
-  #buildWith(symbols: Symbols): ProfileColumns {
-    const { order, rank } = sortSeries(this.#series);
-    const rowOrder = this.#kept.order(rank);
-    return {
-      series: order.map((index) => this.#series[index]!),
-      ...copyRows(this.#sources, this.#kept, rowOrder, { rank, memory: this.#memory }),
-      symbols,
-    };
-  }
-
-  #keep({ series, rows }: ProfileColumns): Uint32Array {
-    const seriesMap = series.map((each) => this.#internSeries(each));
-    const source = this.#sources.length;
-    const kept = this.#memory.uint32(rows.count);
-    let count = 0;
-    for (let row = 0; row < rows.count; row++) {
-      const at = { source, row, series: seriesMap[rows.series[row]!]! };
-      if (this.#kept.add(rows, at)) kept[count++] = row;
-    }
-    return kept.subarray(0, count);
-  }
-
-  /**
-   * Adds the rows that are not flagged in `isExcluded`, skipping duplicates. A series is interned
-   * only when one of its rows is added, so a series whose rows are all excluded does not appear in
-   * the result.
-   */
-  #keepIncluded({ series, rows }: ProfileColumns, { isExcluded }: ExcludedRows): Uint32Array {
-    const seriesMap: (number | undefined)[] = [];
-    const source = this.#sources.length;
-    const kept = this.#memory.uint32(rows.count);
-    let count = 0;
-    for (let row = 0; row < rows.count; row++) {
-      if (isExcluded[row] === 1) continue;
-      const own = rows.series[row]!;
-      const interned = (seriesMap[own] ??= this.#internSeries(series[own]!));
-      if (this.#kept.add(rows, { source, row, series: interned })) kept[count++] = row;
-    }
-    return kept.subarray(0, count);
-  }
-
-  #internSeries(series: Series): number {
-    const key = seriesKey(series.labels);
-    const known = this.#seriesIndexes.get(key);
-    if (known !== undefined) return known;
-    this.#seriesIndexes.set(key, this.#series.length);
-    return this.#series.push(series) - 1;
-  }
-}
-
-function identity(count: number, memory: Memory): Uint32Array {
-  const indexes = memory.uint32(count);
-  for (let i = 0; i < count; i++) indexes[i] = i;
-  return indexes;
 }
 
 /** Returns the stack traces of all samples in the kept rows. */
@@ -164,14 +95,41 @@ function usedStacktraces({ rows, samples }: ProfileColumns, kept: Uint32Array, m
   return used.subarray(0, count);
 }
 
-/**
- * Sorts series by their labels. `order` lists the series indexes in sorted order, and `rank` maps
- * each series index to its position in `order`.
- */
-function sortSeries(series: readonly Series[]): { order: number[]; rank: Uint32Array } {
-  const keys = series.map(({ labels }) => seriesKey(labels));
-  const order = [...keys.keys()].sort((a, b) => (keys[a]! < keys[b]! ? -1 : 1));
-  const rank = new Uint32Array(order.length);
-  for (const [place, index] of order.entries()) rank[index] = place;
-  return { order, rank };
+function copyOfRows(rows: RowColumns, memory: Memory): RowColumns {
+  const { summed } = rows;
+  return {
+    count: rows.count,
+    series: copied(rows.series, memory),
+    timeMs: copied(rows.timeMs, memory),
+    timeRestNanos: copied(rows.timeRestNanos, memory),
+    profileId: copied(rows.profileId, memory),
+    total: copyOfExact(rows.total, memory),
+    firstSample: copied(rows.firstSample, memory),
+    period: copied(rows.period, memory),
+    durationNanos: copied(rows.durationNanos, memory),
+    ...(summed && {
+      summed: {
+        rowProfiles: copied(summed.rowProfiles, memory),
+        setProfiles: copied(summed.setProfiles, memory),
+      },
+    }),
+  };
+}
+
+/** Copies samples, and replaces each stack trace by its entry in `numbers`. */
+function renumberedSamples(samples: SampleColumns, numbers: Uint32Array, memory: Memory): SampleColumns {
+  const { count, stacktrace: own, spanId, traceId } = samples;
+  const stacktrace = memory.uint32(count);
+  for (let i = 0; i < count; i++) stacktrace[i] = numbers[own[i]!]!;
+  return {
+    count,
+    stacktrace,
+    value: copyOfExact(samples.value, memory),
+    spanId: spanId && copied(spanId, memory),
+    traceId: traceId && copied(traceId, memory),
+  };
+}
+
+function copyOfExact({ low, high }: ExactColumn, memory: Memory): ExactColumn {
+  return { low: copied(low, memory), high: high && copied(high, memory) };
 }

@@ -3,21 +3,32 @@ const MAX_BINARY_NAME_BYTES = 128;
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
+interface Address {
+  readonly low: number;
+  readonly high: number;
+}
+
 /**
  * Names a frame that has no function: `binary!0xaddress`, or `[binary]` if the address is unknown
  * too. Without a name, the frame's cost would disappear from the flame graph.
  *
  * @param path - the binary's path in UTF-8, which may be empty.
  */
-export function addressName(
-  path: Uint8Array,
-  { low, high }: { readonly low: number; readonly high: number },
-): string {
+export function addressName(path: Uint8Array, address: Address): string {
+  return frameName(binaryName(path), address);
+}
+
+/** Returns the part of an {@link addressName} that all frames of a binary have in common. */
+export function binaryName(path: Uint8Array): string {
   let start = Math.max(0, path.length - MAX_BINARY_NAME_BYTES);
   // If `start` falls in the middle of a UTF-8 character, skip ahead to the next character.
   while (start < path.length && (path[start]! & 0xc0) === 0x80) start++;
   const tail = decoder.decode(path.subarray(start));
-  const binary = tail.slice(tail.lastIndexOf("/") + 1) || "unknown";
-  const address = (BigInt(high) << 32n) | BigInt(low);
-  return address === 0n ? `[${binary}]` : `${binary}!0x${address.toString(16)}`;
+  return tail.slice(tail.lastIndexOf("/") + 1) || "unknown";
+}
+
+/** Like {@link addressName}, for a binary whose {@link binaryName} is known. */
+export function frameName(binary: string, { low, high }: Address): string {
+  if (high !== 0) return `${binary}!0x${high.toString(16)}${low.toString(16).padStart(8, "0")}`;
+  return low === 0 ? `[${binary}]` : `${binary}!0x${low.toString(16)}`;
 }

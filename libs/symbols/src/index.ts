@@ -1,4 +1,4 @@
-export { addressName } from "./address-name.ts";
+export { addressName, binaryName, frameName } from "./address-name.ts";
 export { checkBelow, checkParents, checkSymbols } from "./check-symbols.ts";
 export type {
   FunctionColumns,
@@ -10,7 +10,6 @@ export type {
   Symbols,
 } from "./columns.ts";
 export { finish, mix } from "./hash.ts";
-export { isPicked } from "./is-picked.ts";
 export { GENERATED_NAME_MARK, stableJavaName } from "./java-names.ts";
 export { pickSymbols } from "./pick-symbols.ts";
 export { PairInterner } from "./pair-interner.ts";

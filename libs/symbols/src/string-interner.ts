@@ -4,6 +4,10 @@ import { equalViews, hashView } from "./hash.ts";
 import { copyString, pickStrings, viewOf } from "./pick-strings.ts";
 import { doubledSlots, placeSlot } from "./slot-table.ts";
 
+const encoder = new TextEncoder();
+/** Room for a short string, so that `internString` does not allocate an array for each. */
+const encoded = new Uint8Array(1024);
+
 /**
  * Assigns a sequential ID to each distinct byte string. ID 0 is the empty string. The interner
  * works directly on bytes and never creates JavaScript strings.
@@ -77,7 +81,9 @@ export class StringInterner {
   }
 
   internString(text: string): number {
-    const bytes = new TextEncoder().encode(text);
+    const { read, written } = encoder.encodeInto(text, encoded);
+    if (read === text.length) return this.intern(encoded, 0, written);
+    const bytes = encoder.encode(text);
     return this.intern(bytes, 0, bytes.length);
   }
 

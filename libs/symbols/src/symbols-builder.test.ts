@@ -2,7 +2,6 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { checkSymbols } from "./check-symbols.ts";
 import type { Symbols } from "./columns.ts";
-import { isPicked } from "./is-picked.ts";
 import { pickSymbols } from "./pick-symbols.ts";
 import { stringAt } from "./string-at.ts";
 import { SymbolsBuilder } from "./symbols-builder.ts";
@@ -144,26 +143,6 @@ describe("pickSymbols", () => {
         expect(pickSymbols(distinct.view(), used)).toEqual({ symbols: builder.build(), remap });
       }),
     );
-  });
-});
-
-describe("isPicked", () => {
-  const from = symbolsOf([
-    ["a", "b"],
-    ["b", "a"],
-  ]);
-  const { symbols, remap } = pickSymbols(from.symbols, Uint32Array.from(from.stacktraces));
-  const used = Uint32Array.from(from.stacktraces, (index) => remap[index]!);
-  const { bytes, offsets } = symbols.strings;
-
-  it("holds for the result of pickSymbols", () => {
-    expect(isPicked(symbols, used)).toBe(true);
-  });
-
-  it("does not hold if a stack trace or a string is unused", () => {
-    expect(isPicked(symbols, used.subarray(1))).toBe(false);
-    const strings = { bytes, offsets: Uint32Array.of(...offsets, bytes.length) };
-    expect(isPicked({ ...symbols, strings }, used)).toBe(false);
   });
 });
 

@@ -15,15 +15,19 @@ import { SymbolsMerge, unmapped } from "./symbols-merge.ts";
  */
 export class SymbolsBuilder {
   readonly strings: StringInterner;
-  readonly #memory: Memory;
+  readonly #scratch: Memory;
   readonly #functions: FunctionTable;
   readonly #mappings: MappingTable;
   readonly #locations: LocationTable;
   readonly #stacktraces: StacktraceTable;
 
-  /** Creates an empty builder that allocates its tables and temporary arrays from `memory`. */
-  constructor(memory: Memory = heap) {
-    this.#memory = memory;
+  /**
+   * Creates an empty builder that allocates its tables from `memory`.
+   *
+   * @param scratch - the allocator for the temporary arrays and the result of each merge.
+   */
+  constructor(memory: Memory = heap, scratch: Memory = memory) {
+    this.#scratch = scratch;
     this.strings = new StringInterner(memory);
     this.#functions = new FunctionTable(memory);
     this.#mappings = new MappingTable(memory);
@@ -49,7 +53,7 @@ export class SymbolsBuilder {
    */
   merge(symbols: Symbols, used: Uint32Array): Uint32Array {
     const { parent } = symbols.stacktraces;
-    const wanted = withAncestors(parent, used, this.#memory);
+    const wanted = withAncestors(parent, used, this.#scratch);
     const merge = new SymbolsMerge(
       symbols,
       {
@@ -58,10 +62,10 @@ export class SymbolsBuilder {
         mappings: this.#mappings,
         locations: this.#locations,
       },
-      this.#memory,
+      this.#scratch,
     );
     const locations = merge.mergeLocations(wanted);
-    const remap = unmapped(parent.length, this.#memory);
+    const remap = unmapped(parent.length, this.#scratch);
     const { count: locationCount } = this.#locations;
     this.#stacktraces.internAll(symbols.stacktraces, wanted, { locations, locationCount }, remap);
     return remap;

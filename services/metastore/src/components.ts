@@ -18,6 +18,7 @@ import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import type { TierAges } from "./compaction/tier-plan.ts";
 import type { MetastoreSettings } from "./config.ts";
+import { writableBlockFormat } from "./leader/block-format.ts";
 import { recoverDeadLetters } from "./leader/dead-letters/recover-dead-letters.ts";
 import { JobBroker } from "./leader/job-broker.ts";
 import { BucketOwnership } from "./leader/ownership/bucket-ownership.ts";
@@ -82,6 +83,11 @@ export interface MetastoreServiceDeps {
    * is omitted, the node produces no rules.
    */
   readonly placement?: AdaptivePlacement;
+  /**
+   * Returns the newest block format that all query backends and compaction workers can read, or
+   * undefined if that is not known.
+   */
+  readonly readersBlockFormat?: () => number | undefined;
 }
 
 /** A node opens these resources before it creates its components. */
@@ -154,9 +160,12 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const broker = new JobBroker({ ...shared, proposer, ownership, hasBlocks, onDeletionsDone }, plan);
   const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
   const { placement, retentionMsOf, tierAgesMsOf, build = { version: "", revision: "" } } = node;
+  const blockFormat = (): number =>
+    writableBlockFormat(settings, { commandVersion: commandVersion(), readers: node.readersBlockFormat?.() });
   const services: readonly ServiceRegistration[] = [
     indexService({
       registry,
+      blockFormat,
       reader: ownerReader,
       ownership,
       async catchUpProgress(signal) {
@@ -166,7 +175,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       },
     }),
     ...(placement ? [placementService({ placement, clock, isLeader, leader })] : []),
-    compactionService({ broker }),
+    compactionService({ broker, blockFormat }),
     compactionAdminService({
       reader,
       proposer,

@@ -1,5 +1,6 @@
 import type { Transport } from "@connectrpc/connect";
 import { renderSettings, thisBuild } from "@hearth/config";
+import type { ProcessStatus } from "@hearth/console";
 import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
 import { AdaptivePlacement } from "@hearth/placement";
@@ -124,7 +125,7 @@ export class HearthProcess implements AsyncDisposable {
     const status = processStatus(this.#context, this.#currentReadiness);
     this.#context.services.push(status.service);
     const limits = await this.#context.openLimits();
-    const parts = await this.#startParts(limits);
+    const parts = await this.#startParts(limits, status);
     const ui = await processUi(this.#context, limits);
     const checks = await withDependencyChecks(
       this.#context,
@@ -250,7 +251,7 @@ export class HearthProcess implements AsyncDisposable {
    * unless the process runs every service and its metastore has no peers.
    */
   get #hasInternalListener(): boolean {
-    return !this.#settings.process.target.includes("all") || this.#context.metastoreHasPeers;
+    return !this.#context.isAlone;
   }
 
   /**
@@ -269,7 +270,7 @@ export class HearthProcess implements AsyncDisposable {
     );
   }
 
-  async #startParts(limits: LimitsSource): Promise<Part[]> {
+  async #startParts(limits: LimitsSource, status: ProcessStatus): Promise<Part[]> {
     const context = this.#context;
     const parts: Part[] = [];
     if (context.runs("metastore")) {
@@ -281,7 +282,9 @@ export class HearthProcess implements AsyncDisposable {
       const placement = new AdaptivePlacement(this.#settings.distributor.placementIntervalMs, (tenant) =>
         adaptationLimitsOf(limits.limitsFor(tenant)),
       );
-      parts.push(await startMetastore(context, { retentionMsOf, tierAgesMsOf, placement }, this.#fail));
+      const readersBlockFormat = (): number | undefined => status.readersBlockFormat();
+      const deps = { retentionMsOf, tierAgesMsOf, placement, readersBlockFormat };
+      parts.push(await startMetastore(context, deps, this.#fail));
     }
     if (context.runs("segment-writer")) parts.push(await startSegmentWriter(context));
     const backend = context.runs("query-backend") ? await startQueryBackend(context) : undefined;

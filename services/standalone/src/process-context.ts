@@ -250,6 +250,11 @@ export class ProcessContext {
     return this.runs("metastore") && hasPeers(this.settings.metastore);
   }
 
+  /** Whether this process is the whole installation, so that no other process calls it. */
+  get isAlone(): boolean {
+    return this.settings.process.target.includes("all") && !this.metastoreHasPeers;
+  }
+
   /**
    * The Raft group that the local metastore node belongs to. It is undefined if this process has
    * not started a metastore, or if the metastore has no peers.

@@ -28,6 +28,8 @@ const KINDS: ReadonlyMap<number, SectionKind> = new Map([
   [WireKind.SAMPLES, "samples"],
   [WireKind.SYMBOLS, "symbols"],
   [WireKind.ROLLUP, "rollup"],
+  [WireKind.ROWS, "rows"],
+  [WireKind.BATCHES, "batches"],
 ]);
 const CODECS: ReadonlyMap<number, SectionCodec> = new Map([
   [WireCodec.NONE, "none"],

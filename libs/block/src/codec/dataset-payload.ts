@@ -19,6 +19,8 @@ const SECTION_KINDS: readonly SectionKind[] = [
   "samples",
   "symbols",
   "rollup",
+  "rows",
+  "batches",
 ];
 const SECTION_CODECS: readonly SectionCodec[] = ["none", "zstd"];
 

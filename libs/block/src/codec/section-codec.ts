@@ -10,9 +10,12 @@ const COMPRESS_FROM_BYTES = 128;
  * Compresses a section for storage. If the section is very small or does not shrink, `raw` is
  * returned unchanged with the codec "none".
  */
-export function compressSection(raw: Uint8Array): { bytes: Uint8Array; codec: SectionCodec } {
+export function compressSection(
+  raw: Uint8Array,
+  compress = compressZstd,
+): { bytes: Uint8Array; codec: SectionCodec } {
   if (raw.length >= COMPRESS_FROM_BYTES) {
-    const bytes = compressZstd(raw);
+    const bytes = compress(raw);
     if (bytes.length < raw.length) return { bytes, codec: "zstd" };
   }
   return { bytes: raw, codec: "none" };

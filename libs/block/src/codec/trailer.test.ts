@@ -11,9 +11,9 @@ describe("the trailer of a block", () => {
     });
   });
 
-  it.each([0, 3, 2 ** 32 - 1])("is refused for version %i, naming the known versions", (formatVersion) => {
+  it.each([0, 4, 2 ** 32 - 1])("is refused for version %i, naming the known versions", (formatVersion) => {
     expect(() => decodeTrailer(encodeTrailer({ ...TRAILER, formatVersion }))).toThrow(
-      `unknown format version: version=${formatVersion} known=1 to 2`,
+      `unknown format version: version=${formatVersion} known=1 to 3`,
     );
   });
 });

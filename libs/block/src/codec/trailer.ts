@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";
+import { NEWEST_FORMAT_VERSION } from "../format-versions.ts";
 
 /*
  * Every block ends with a trailer of fixed size, little-endian:
@@ -9,10 +10,6 @@ import { DataLossError } from "@hearth/errors";
  */
 
 export const TRAILER_SIZE_BYTES = 32;
-/**
- * The format version used for new blocks. Readers support this version and all earlier versions.
- */
-export const FORMAT_VERSION = 2;
 const MAGIC = Uint8Array.from("HEARTHB\n", (character) => character.charCodeAt(0));
 
 export interface Trailer {
@@ -48,9 +45,9 @@ export function decodeTrailer(bytes: Uint8Array): Trailer {
   if (view.getUint32(20, true) !== crc32(bytes.subarray(0, 20)))
     throw new DataLossError("block: trailer is damaged");
   const formatVersion = view.getUint32(16, true);
-  if (formatVersion < 1 || formatVersion > FORMAT_VERSION) {
+  if (formatVersion < 1 || formatVersion > NEWEST_FORMAT_VERSION) {
     throw new DataLossError(
-      `block: unknown format version: version=${formatVersion} known=1 to ${FORMAT_VERSION}`,
+      `block: unknown format version: version=${formatVersion} known=1 to ${NEWEST_FORMAT_VERSION}`,
     );
   }
   return {

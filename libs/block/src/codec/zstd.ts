@@ -2,6 +2,7 @@ import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 
 /** Level 3 is Zstandard's default trade-off between speed and size. */
 const PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 3 };
+const FAST_PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 1 };
 const SMALL_INPUT_BYTES = 32 << 10;
 /**
  * Allocating and clearing the default hash tables takes a third of the time for a small input.
@@ -20,6 +21,13 @@ const SMALL_INPUT_PARAMETERS = {
 export function compressZstd(raw: Uint8Array): Uint8Array {
   const params = raw.length <= SMALL_INPUT_BYTES ? SMALL_INPUT_PARAMETERS : PARAMETERS;
   const options = { params, pledgedSrcSize: raw.length, chunkSize: Math.max(1024, raw.length) };
+  return zstdCompressSync(raw, options);
+}
+
+/** Like {@link compressZstd}, for data that is soon replaced: faster, but with a larger result. */
+export function compressZstdFast(raw: Uint8Array): Uint8Array {
+  const chunkSize = Math.max(1024, raw.length >> 1);
+  const options = { params: FAST_PARAMETERS, pledgedSrcSize: raw.length, chunkSize };
   return zstdCompressSync(raw, options);
 }
 

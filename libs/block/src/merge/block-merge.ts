@@ -7,6 +7,7 @@ import type { BlockMeta } from "../block-meta.ts";
 import { BlockWriter } from "../block-writer.ts";
 import { openSections, type RangeReader, type StoredSection } from "../dataset-reader.ts";
 import { decodeDataset } from "../decode-dataset.ts";
+import { NEWEST_FORMAT_VERSION } from "../format-versions.ts";
 import type { PartSink } from "../part-sink.ts";
 import { ConservationLedger } from "./conservation.ts";
 import { deletedRows } from "./deleted-rows.ts";
@@ -60,6 +61,8 @@ export interface MergeInput<Sink extends PartSink> {
    * rewrite, omit this field or set it to 0.
    */
   readonly outputLevel?: number;
+  /** The newest version of the format that the outputs may have. By default, any. */
+  readonly maxFormatVersion?: number;
 }
 
 /** The user-requested deletions that a merge applies. */
@@ -131,10 +134,10 @@ export class BlockMerge<Sink extends PartSink> {
    */
   readonly #arena = new Arena();
   /**
-   * Memory for the decoded symbols of the current source. The arena is reused for every source,
-   * which is safe because the symbols are merged before the next source is decoded.
+   * Memory for decoding and adding the current source. The arena is reused for every source, which
+   * is safe because each source is added to the merge before the next one is decoded.
    */
-  readonly #symbolArena = new Arena();
+  readonly #sourceArena = new Arena();
   readonly #signal: AbortSignal;
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #reads: PartReads;
@@ -145,6 +148,7 @@ export class BlockMerge<Sink extends PartSink> {
   readonly #faults = new Map<string, SourceFault>();
   readonly #deletions: readonly CompiledDeletion[];
   readonly #deletionsApplied: number;
+  readonly #maxFormatVersion: number;
   readonly #deletedRows = new Map<string, number>();
   #rowsIn = 0;
   #repeatedRows = 0;
@@ -154,6 +158,7 @@ export class BlockMerge<Sink extends PartSink> {
     const { sources, openSink, maxReads = DEFAULT_MAX_READS, deletions } = input;
     this.#deletions = (deletions?.list ?? []).map(compileDeletion);
     this.#deletionsApplied = deletions?.upTo ?? 0;
+    this.#maxFormatVersion = input.maxFormatVersion ?? NEWEST_FORMAT_VERSION;
     this.#plan = plan;
     this.#openSink = openSink;
     this.#signal = signal;
@@ -190,8 +195,8 @@ export class BlockMerge<Sink extends PartSink> {
       if (!merged) continue;
       if (!output) {
         const sink = this.#openSink(tenant);
-        const rollups = level >= ROLLUP_LEVEL;
-        const writer = new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, { rollups });
+        const options = { rollups: level >= ROLLUP_LEVEL, maxFormatVersion: this.#maxFormatVersion };
+        const writer = new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, options);
         output = { tenant, sink, writer };
       }
       output.writer.addDataset(tenant, dataset.service, merged, memory);
@@ -222,14 +227,16 @@ export class BlockMerge<Sink extends PartSink> {
     { parts }: PlannedDataset,
     memory: Memory,
   ): Promise<ProfileColumns | undefined> {
-    const merger = new ProfileMerger(memory);
+    const merger = new ProfileMerger(memory, this.#sourceArena);
     const ledger = new ConservationLedger();
     for (const part of parts) {
-      const columns = await this.#load(part);
-      if (!columns || this.#isFaulty) continue;
-      const deleted = deletedRows(columns, part.dataset, this.#deletions);
-      ledger.add(columns, merger.add(columns, deleted), deleted?.count ?? 0);
-      this.#noteDeleted(tenant, deleted?.count ?? 0);
+      const loaded = await this.#load(part);
+      if (!loaded || this.#isFaulty) continue;
+      for (const columns of loaded) {
+        const deleted = deletedRows(columns, part.dataset, this.#deletions);
+        ledger.add(columns, merger.add(columns, deleted), deleted?.count ?? 0);
+        this.#noteDeleted(tenant, deleted?.count ?? 0);
+      }
     }
     if (this.#isFaulty) return undefined;
     if (merger.rowCount === 0) return undefined;
@@ -269,13 +276,13 @@ export class BlockMerge<Sink extends PartSink> {
    *
    * @returns the decoded rows, or undefined if the source block is missing or damaged.
    */
-  async #load({ block, dataset }: PlannedPart): Promise<ProfileColumns | undefined> {
+  async #load({ block, dataset }: PlannedPart): Promise<ProfileColumns[] | undefined> {
     throwIfAborted(this.#signal);
     const read = await this.#reads.next();
     if (this.#faults.has(block)) return undefined;
-    const decode = (sections: readonly StoredSection[]): ProfileColumns => {
-      this.#symbolArena.reset();
-      return decodeDataset(dataset, openSections(sections, block), this.#symbolArena);
+    const decode = (sections: readonly StoredSection[]): ProfileColumns[] => {
+      this.#sourceArena.reset();
+      return decodeDataset(dataset, openSections(sections, block), this.#sourceArena);
     };
     try {
       if (read.type === "failed") throw read.error;

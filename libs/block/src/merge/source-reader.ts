@@ -1,6 +1,6 @@
 import type { BlockMeta, DatasetMeta } from "../block-meta.ts";
 import { fetchStoredSections, type RangeReader, type StoredSection } from "../dataset-reader.ts";
-import { DATASET_SECTIONS } from "../decode-dataset.ts";
+import { datasetSections } from "../decode-dataset.ts";
 
 /**
  * If a block is no larger than this, we fetch all of its datasets in a single request. For such a
@@ -38,13 +38,13 @@ export class SourceReader {
     const { id: block, datasets, sizeBytes } = this.#meta;
     const readsWhole = datasets.length > 1 && sizeBytes <= WHOLE_READ_BYTES;
     const reader = { read: readsWhole ? this.#readFromWhole : this.#read };
-    return fetchStoredSections(dataset, DATASET_SECTIONS, { reader, block }, signal);
+    return fetchStoredSections(dataset, datasetSections(dataset), { reader, block }, signal);
   }
 
   /** Like {@link fetch}, but bypasses the cached bytes and always reads from storage. */
   fetchAgain(dataset: DatasetMeta, signal: AbortSignal): Promise<readonly StoredSection[]> {
     const options = { reader: { read: this.#read }, block: this.#meta.id };
-    return fetchStoredSections(dataset, DATASET_SECTIONS, options, signal);
+    return fetchStoredSections(dataset, datasetSections(dataset), options, signal);
   }
 
   readonly #read = (offset: number, length: number, signal: AbortSignal): Promise<Uint8Array> => {

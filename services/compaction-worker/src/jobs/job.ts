@@ -35,6 +35,8 @@ export interface CompactionJob {
    * rewrite.
    */
   readonly outputLevel: number;
+  /** The newest block format that all readers support. */
+  readonly maxFormatVersion: number;
 }
 
 /** A job that removes unreferenced objects from the bucket. */

@@ -24,6 +24,7 @@ export interface MergeTask {
    * rewrite.
    */
   readonly outputLevel: number;
+  readonly maxFormatVersion: number;
   readonly bucket: BucketHandle;
   /** The folder for output blocks that do not fit in memory. It is created on first use. */
   readonly folder: string;
@@ -52,8 +53,8 @@ export const merge = workerTask(async (task: MergeTask) => {
 
 async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
   const sources = openSources(task);
-  const { deletions, outputLevel } = task;
-  const input = { sources, openSink: () => spool.open(), deletions, outputLevel };
+  const { deletions, outputLevel, maxFormatVersion } = task;
+  const input = { sources, openSink: () => spool.open(), deletions, outputLevel, maxFormatVersion };
   const { repeatedRows, deletedRows, summedRows, ...result } = await mergeBlocks(input, signal);
   const outputs = result.outputs.map(({ meta, sink }) => ({ meta, content: sink.finish() }));
   return { type: "merged", outputs, repeatedRows, deletedRows, summedRows };

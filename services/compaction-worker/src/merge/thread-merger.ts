@@ -53,6 +53,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       sources: job.sources,
       deletions: job.deletions,
       outputLevel: job.outputLevel,
+      maxFormatVersion: job.maxFormatVersion,
       bucket: bucket.handle,
       folder,
       memoryBytes: OUTPUT_MEMORY_BYTES,

@@ -141,6 +141,7 @@ describe("decodeAnswer", () => {
           sources: [output],
           deletions: { list: [deletion], upTo: 9, isRewrite: true },
           outputLevel: 0,
+          maxFormatVersion: 2,
         },
         {
           type: "compaction",
@@ -150,6 +151,7 @@ describe("decodeAnswer", () => {
           sources: [],
           deletions: { list: [], upTo: 0, isRewrite: false },
           outputLevel: 4,
+          maxFormatVersion: 2,
         },
         {
           type: "object removal",

@@ -1,5 +1,5 @@
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import { blockMetaFromWire, blockMetaToWire, type BlockMeta } from "@hearth/block";
+import { blockMetaFromWire, blockMetaToWire, type BlockMeta, SAFE_FORMAT_VERSION } from "@hearth/block";
 import { deletionFromWire } from "@hearth/block/deletions";
 import { assertNever, DataLossError, DomainError } from "@hearth/errors";
 import {
@@ -45,8 +45,11 @@ export function reportSizeBytes(report: JobReport): number {
  */
 export function decodeAnswer(response: PollJobsResponse): PollAnswer {
   const unreadable: Unreadable[] = [];
+  const maxFormatVersion = response.blockFormat || SAFE_FORMAT_VERSION;
   const jobs = [
-    ...response.compactions.map((job) => readable(job, decodeCompaction, unreadable)),
+    ...response.compactions.map((job) =>
+      readable(job, (wire) => decodeCompaction(wire, maxFormatVersion), unreadable),
+    ),
     ...response.deletions.map((job) => readable(job, decodeObjectRemoval, unreadable)),
   ].filter((job) => job !== undefined);
   return {
@@ -73,13 +76,13 @@ function readable<W extends WireCompactionJob | WireObjectRemovalJob>(
   }
 }
 
-function decodeCompaction(wire: WireCompactionJob): Job {
+function decodeCompaction(wire: WireCompactionJob, maxFormatVersion: number): Job {
   const { shard, level, isRewrite, outputLevel } = wire;
   const sources = wire.sources.map(blockMetaFromWire);
   const list = wire.deletions.map(deletionFromWire);
   const deletions = { list, upTo: toNumber(wire.deletionsApplied), isRewrite };
   const claim = decodeClaim(wire.claim);
-  return { type: "compaction", claim, shard, level, sources, deletions, outputLevel };
+  return { type: "compaction", claim, shard, level, sources, deletions, outputLevel, maxFormatVersion };
 }
 
 function decodeObjectRemoval(wire: WireObjectRemovalJob): Job {

@@ -28,6 +28,7 @@ export function compaction(claim: JobClaim, sketch: Partial<CompactionJob> = {})
     sources: [blockMeta({ id: "A" })],
     deletions,
     outputLevel: 0,
+    maxFormatVersion: 3,
     ...sketch,
   };
 }

@@ -1,5 +1,6 @@
 import { create } from "@bufbuild/protobuf";
-import { createClient, type Transport } from "@connectrpc/connect";
+import { createClient } from "@connectrpc/connect";
+import { SAFE_FORMAT_VERSION } from "@hearth/block/format-versions";
 import {
   LastHeartbeatSchema,
   ProcessService,
@@ -9,6 +10,7 @@ import {
 import type { Process } from "@hearth/proto/hearth/v1";
 import { untilAborted, type Clock } from "@hearth/runtime";
 import type { ReadinessScope } from "@hearth/server";
+import type { Member } from "./backend-formats.ts";
 
 const INTERVAL_MS = 5000;
 /** A process counts as unreachable when its last heartbeat is older than this. */
@@ -25,22 +27,31 @@ const MAX_SENDERS = 1000;
  */
 const LAST_TIMEOUT_MS = 250;
 
+interface Entry {
+  readonly process: Process;
+  readonly isStopping: boolean;
+  readonly blockFormat: number;
+  readonly receivedMs: number;
+}
+
 /** Keeps the last heartbeat of each sender in memory. Nothing here is replicated or stored. */
 export class HeartbeatTable {
   readonly #clock: Pick<Clock, "monotonicMs">;
   /** The heartbeats by process name, oldest first. */
-  readonly #entries = new Map<string, { process: Process; isStopping: boolean; receivedMs: number }>();
+  readonly #entries = new Map<string, Entry>();
+  readonly #startedMs: number;
   #readMs = -Infinity;
 
   constructor(clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
+    this.#startedMs = clock.monotonicMs();
   }
 
-  record({ process, isStopping }: HeartbeatRequest): { isWatched: boolean } {
+  record({ process, isStopping, blockFormat }: HeartbeatRequest): { isWatched: boolean } {
     const receivedMs = this.#clock.monotonicMs();
     if (process) {
       this.#entries.delete(process.name);
-      this.#entries.set(process.name, { process, isStopping, receivedMs });
+      this.#entries.set(process.name, { process, isStopping, blockFormat, receivedMs });
     }
     this.#trim(receivedMs);
     return { isWatched: receivedMs - this.#readMs < WATCHED_FOR_MS };
@@ -49,9 +60,26 @@ export class HeartbeatTable {
   read(): LastHeartbeat[] {
     this.#readMs = this.#clock.monotonicMs();
     this.#trim(this.#readMs);
-    return Array.from(this.#entries.values(), ({ receivedMs, ...heartbeat }) =>
-      create(LastHeartbeatSchema, { ...heartbeat, ageMs: Math.round(this.#readMs - receivedMs) }),
+    return Array.from(this.#entries.values(), ({ process, isStopping, receivedMs }) =>
+      create(LastHeartbeatSchema, { process, isStopping, ageMs: Math.round(this.#readMs - receivedMs) }),
     );
+  }
+
+  /**
+   * Returns the newest block format that all senders and their query backends can read. A silent
+   * sender counts until it is forgotten, because it may only be cut off.
+   *
+   * @returns undefined if some readers may not have been heard of: shortly after the start, and
+   *   while no query frontend reports on the backends.
+   */
+  blockFormat(): number | undefined {
+    const nowMs = this.#clock.monotonicMs();
+    this.#trim(nowMs);
+    const senders = [...this.#entries.values()].filter(({ isStopping }) => !isStopping);
+    const oldest = Math.min(...senders.map(({ blockFormat }) => blockFormat || SAFE_FORMAT_VERSION));
+    if (oldest === SAFE_FORMAT_VERSION) return oldest;
+    const hasFrontend = senders.some(({ process }) => process.parts.includes("query-frontend"));
+    return hasFrontend && nowMs - this.#startedMs > MAX_SILENCE_MS ? oldest : undefined;
   }
 
   #trim(nowMs: number): void {
@@ -63,23 +91,25 @@ export class HeartbeatTable {
 }
 
 export interface HeartbeatDeps {
-  readonly metastore: { readonly members: readonly Transport[] };
+  readonly metastores: () => readonly Pick<Member, "transport">[];
+  readonly blockFormat: (signal: AbortSignal) => Promise<number>;
   readonly describe: (scope: ReadinessScope) => Promise<Process>;
   readonly clock: Pick<Clock, "sleep">;
 }
 
 /** Sends heartbeats to every metastore node, and tells the nodes when this process stops. */
 export async function sendHeartbeatsUntil(
-  { metastore, describe, clock }: HeartbeatDeps,
+  { metastores, describe, blockFormat, clock }: HeartbeatDeps,
   stop: AbortSignal,
 ): Promise<void> {
-  const clients = () => metastore.members.map((member) => createClient(ProcessService, member));
+  const clients = () => metastores().map(({ transport }) => createClient(ProcessService, transport));
   try {
     for (let isWatched = false; ;) {
       const process: Process = await untilAborted(describe(isWatched ? "all" : "process"), stop);
+      const heartbeat = { process, blockFormat: await blockFormat(stop) };
       const options = { timeoutMs: INTERVAL_MS, signal: stop };
       const results = await Promise.allSettled(
-        clients().map((client) => client.heartbeat({ process }, options)),
+        clients().map((client) => client.heartbeat(heartbeat, options)),
       );
       isWatched = results.some((result) => result.status === "fulfilled" && result.value.isWatched);
       await clock.sleep(INTERVAL_MS, stop);

@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import { create } from "@bufbuild/protobuf";
 import type { RefusedSender } from "@hearth/auth";
+import { NEWEST_FORMAT_VERSION } from "@hearth/block/format-versions";
 import { thisBuild } from "@hearth/config";
 import { ProcessService } from "@hearth/proto/hearth/process/v1";
 import { ProcessSchema, ProcessState, type Process } from "@hearth/proto/hearth/v1";
@@ -8,7 +9,8 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { type Clock, type Random, TaskGroup } from "@hearth/runtime";
 import type { Readiness, ReadinessScope } from "@hearth/server";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { type HeartbeatDeps, HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
+import { BackendFormats, type Member } from "./backend-formats.ts";
+import { HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
 import { MetricHistory, type Reading } from "./metric-history.ts";
 import { PARTS, type PartName } from "./process-list.ts";
 
@@ -20,8 +22,12 @@ export interface ProcessStatusDeps {
   readonly readiness: Pick<Readiness, "evaluate">;
   /** Lists the senders whose pushes this process has refused because of their credentials. */
   readonly refusedSenders: () => readonly RefusedSender[];
+  /** Whether this process is the whole installation. */
+  readonly isAlone: boolean;
   /** Connects to all metastore nodes. It is called only if this process sends heartbeats. */
-  readonly openMetastores: () => Promise<HeartbeatDeps["metastore"]>;
+  readonly openMetastores: () => Promise<() => readonly Member[]>;
+  /** Connects to the query backends. It is called only if a query frontend here calls them. */
+  readonly openBackends: () => Promise<() => readonly Member[]>;
   readonly clock: Clock;
   readonly random: Random;
   readonly registry: MetricRegistry;
@@ -64,23 +70,36 @@ export class ProcessStatus implements AsyncDisposable {
         return { id: this.#id, process, history, heartbeats: this.#heartbeats.read(), refusedSenders };
       },
       heartbeat: (request) => this.#heartbeats.record(request),
+      getBlockFormat: () => ({ blockFormat: NEWEST_FORMAT_VERSION }),
     });
     return { ...registration, readMaxBytes: MAX_HEARTBEAT_BYTES };
   }
 
   /**
-   * Starts recording metrics. A process that runs only compaction workers or query frontends also
+   * Returns the newest block format that all readers of the installation support, or undefined if
+   * that is not known. Only a process that runs a metastore can tell.
+   */
+  readersBlockFormat(): number | undefined {
+    return this.#deps.isAlone ? NEWEST_FORMAT_VERSION : this.#heartbeats.blockFormat();
+  }
+
+  /**
+   * Starts recording metrics. A process that runs a compaction worker or a query frontend also
    * starts sending heartbeats, because no address setting lets other processes discover it.
    */
   async start(httpPort: number): Promise<void> {
-    const { clock, openMetastores } = this.#deps;
+    const { clock, runs, isAlone, openMetastores, openBackends } = this.#deps;
     this.#name = `${hostname()}:${httpPort}`;
     this.#tasks.spawn("metric history", (stop) => this.#history.recordUntil(stop));
-    const hasAddress = this.#parts.some((part) => part !== "compaction-worker" && part !== "query-frontend");
-    if (hasAddress || this.#parts.length === 0) return;
-    const metastore = await openMetastores();
+    if (isAlone || !(runs("compaction-worker") || runs("query-frontend"))) return;
+    const metastores = await openMetastores();
+    const callsBackends = runs("query-frontend") && !runs("query-backend");
+    const backends = callsBackends ? new BackendFormats(await openBackends()) : undefined;
+    const blockFormat = async (stop: AbortSignal) => backends?.ask(stop) ?? NEWEST_FORMAT_VERSION;
     const describe = async (scope: ReadinessScope) => this.#describe(scope, await this.#history.measure());
-    this.#tasks.spawn("heartbeats", (stop) => sendHeartbeatsUntil({ metastore, describe, clock }, stop));
+    this.#tasks.spawn("heartbeats", (stop) =>
+      sendHeartbeatsUntil({ metastores, describe, blockFormat, clock }, stop),
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {

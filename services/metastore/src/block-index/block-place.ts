@@ -16,7 +16,9 @@ export function placeOf({ id, tenant, shard, level, sizeBytes }: BlockPlace): Bl
   return { id, tenant, shard, level, sizeBytes };
 }
 
-/** What the state machine needs to know about a job's source in order to check the job's outputs. */
+/**
+ * What the state machine needs to know about a job's source in order to check the job's outputs.
+ */
 export interface BlockSummary extends BlockPlace {
   readonly minTimeMs: number;
   readonly maxTimeMs: number;

@@ -60,9 +60,9 @@ const MIB = 2 ** 20;
 
 export const defaultCompactionSettings: CompactionSettings = {
   levels: [
-    { maxBlocks: 20, maxBytes: 256 * MIB, maxAgeMs: 36 * SECOND_MS },
+    { maxBlocks: 200, maxBytes: 64 * MIB, maxAgeMs: MINUTE_MS },
     { maxBlocks: 10, maxBytes: 256 * MIB, maxAgeMs: 12 * MINUTE_MS },
-    { maxBlocks: 10, maxBytes: 512 * MIB, maxAgeMs: 180 * MINUTE_MS },
+    { maxBlocks: 4, maxBytes: 512 * MIB, maxAgeMs: 180 * MINUTE_MS },
   ],
   leaseMs: 15 * SECOND_MS,
   maxFailures: 3,

@@ -24,11 +24,17 @@ import type { JobBroker, WorkOrder } from "../leader/job-broker.ts";
 const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
 
 /** Implements `CompactionService`, which assigns jobs to compaction workers. */
-export function compactionService(deps: { broker: JobBroker }): ServiceRegistration {
+export function compactionService(deps: {
+  broker: JobBroker;
+  blockFormat: () => number;
+}): ServiceRegistration {
   return implement(
     CompactionService,
     {
-      pollJobs: async (request, context) => orderToWire(await deps.broker.poll(request, context.signal)),
+      pollJobs: async (request, context) => ({
+        ...orderToWire(await deps.broker.poll(request, context.signal)),
+        blockFormat: deps.blockFormat(),
+      }),
     },
     { readMaxBytes: READ_MAX_BYTES },
   );

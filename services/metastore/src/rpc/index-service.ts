@@ -34,6 +34,7 @@ const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
  */
 export function indexService(deps: {
   registry: BlockRegistry;
+  blockFormat: () => number;
   reader: Reader;
   ownership: Pick<BucketOwnership, "lossProblem" | "takeOver">;
   catchUpProgress: (signal: AbortSignal) => Promise<CatchUpProgress>;
@@ -41,7 +42,10 @@ export function indexService(deps: {
   return implement(
     IndexService,
     {
-      addBlocks: (request, context) => addBlocks(deps, request, context.signal),
+      addBlocks: async (request, context) => ({
+        ...(await addBlocks(deps, request, context.signal)),
+        blockFormat: deps.blockFormat(),
+      }),
       getBlocks: (request, context) => getBlocks(deps.reader, request, context.signal),
       async getCatchUp(_request, context) {
         const { hasDeletions, completeUntilMs } = await deps.catchUpProgress(context.signal);

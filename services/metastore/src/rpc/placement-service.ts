@@ -5,6 +5,9 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { notLeader } from "@hearth/raft-node";
 
+/** A log has no section of samples. This is about what a sample of a real profile takes in one. */
+const BYTES_PER_SAMPLE = 2;
+
 /**
  * Implements `PlacementService`. Distributors call it to learn which datasets need to be spread
  * over several shards.
@@ -35,8 +38,9 @@ export function observeSegments(
 ): void {
   if (!placement.isMeasuring(nowMs)) return;
   for (const { shard, datasets } of blocks.filter(({ level }) => level === 0)) {
-    for (const { tenant, service, sections } of datasets) {
-      const sizeBytes = sections.find(({ kind }) => kind === "samples")?.sizeBytes ?? 0;
+    for (const { tenant, service, sections, sampleCount } of datasets) {
+      const samples = sections.find(({ kind }) => kind === "samples");
+      const sizeBytes = samples?.sizeBytes ?? sampleCount * BYTES_PER_SAMPLE;
       placement.observe({ tenant, service, shard, sizeBytes });
     }
   }

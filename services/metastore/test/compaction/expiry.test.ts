@@ -101,7 +101,10 @@ describe("an expired block", () => {
         byteCapacity: 1e9,
         held: [],
         reports: [],
-        settings: defaultCompactionSettings,
+        settings: {
+          ...defaultCompactionSettings,
+          levels: defaultCompactionSettings.levels.map((level) => ({ ...level, maxBlocks: 20 })),
+        },
         appliesDeletions: true,
         sumsRows: true,
       },

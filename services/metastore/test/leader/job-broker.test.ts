@@ -88,7 +88,7 @@ class Fixture {
 describe("a poll for jobs", () => {
   it("returns the blocks of a job with all their metadata", async () => {
     const fixture = new Fixture();
-    fixture.register(20);
+    fixture.register(defaultCompactionSettings.levels[0]!.maxBlocks);
     const { compactions, leaseMs } = await fixture.poll();
     expect(leaseMs).toBe(defaultCompactionSettings.leaseMs);
     const [first] = compactions;
@@ -101,7 +101,7 @@ describe("a poll for jobs", () => {
     { name: "a rebuild runs", set: (f: Fixture, isOn: boolean) => f.broker.pause(isOn ? 60_000 : 0) },
   ])("neither starts nor finishes a job while $name", async ({ set }) => {
     const fixture = new Fixture();
-    fixture.register(20);
+    fixture.register(defaultCompactionSettings.levels[0]!.maxBlocks);
     set(fixture, true);
     expect((await fixture.poll()).compactions).toEqual([]);
     const report = create(PollJobsRequestSchema, {
@@ -124,7 +124,7 @@ describe("a poll for jobs", () => {
   it("is logged when a queue is ready, a lease has ended, or a response was lost", async () => {
     const fixture = new Fixture();
     fixture.register(2);
-    fixture.nowMs += 36_000;
+    fixture.nowMs += defaultCompactionSettings.levels[0]!.maxAgeMs;
     const { compactions } = await fixture.poll();
     expect(compactions.length).toBe(1);
     expect((await fixture.poll()).compactions).toEqual(compactions);

@@ -66,7 +66,9 @@ describe("the compaction report", () => {
   });
 
   it("counts the jobs that could start", () => {
-    const full = Array.from({ length: 20 }, (_, n) => blockOf(0, { afterMs: n }));
+    const full = Array.from({ length: settings.plan.levels[0]!.maxBlocks }, (_, n) =>
+      blockOf(0, { afterMs: n }),
+    );
     expect(levelOf(compactionReport(stateOf(full), settings), 0)?.readyJobCount).toBe(1);
     expect(levelOf(compactionReport(stateOf(full.slice(1)), settings), 0)?.readyJobCount).toBe(0);
   });

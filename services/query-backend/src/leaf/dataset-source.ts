@@ -1,4 +1,7 @@
 import {
+  callTreeOf,
+  decodeLogBatches,
+  decodeLogRows,
   decodeNames,
   decodeProfiles,
   decodeRollups,
@@ -7,6 +10,8 @@ import {
   decodeSymbols,
   decodeTree,
   fetchSections,
+  hasSection,
+  isLog,
   type BlockMeta,
   type DatasetCallTree,
   type DatasetMeta,
@@ -15,18 +20,29 @@ import {
   type SectionKind,
   type StoredRows,
 } from "@hearth/block";
+import { Arena } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
-import type { RowColumns, SampleColumns } from "@hearth/profile";
-import type { SeriesIndex } from "@hearth/labels";
+import {
+  joinRows,
+  joinSamples,
+  type ProfileColumns,
+  type RowColumns,
+  type SampleColumns,
+} from "@hearth/profile";
+import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
+import type { Symbols } from "@hearth/symbols";
 import type { KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
 import type { SharedSymbols } from "./shared-symbols.ts";
 import type { SharedTree } from "./shared-tree.ts";
 
+/** Memory for call trees that are only built in order to be merged into the shared tree. */
+const treeArena = new Arena({ keptBytes: 1 << 20 });
+
 /**
  * Provides access to one dataset in a block. Each part of the dataset is decoded on demand and then
- * cached.
+ * cached. A log looks like any other dataset: its rows are sorted, and each occurs only once.
  */
 export class DatasetSource {
   readonly meta: DatasetMeta;
@@ -38,6 +54,8 @@ export class DatasetSource {
   readonly #reader: RunReader;
   readonly #cache: SectionCache;
   readonly #faults: KnownFaults;
+  /** The batches of a log, from which both its samples and its stack traces are taken. */
+  #batches: readonly ProfileColumns[] | undefined;
 
   /**
    * Creates a source for the dataset at index `positions.dataset` in `block`.
@@ -72,10 +90,12 @@ export class DatasetSource {
    * once you have finished reading those datasets.
    */
   release(): void {
+    this.#batches = undefined;
     this.#reader.release(this.meta.offset + this.meta.sizeBytes);
   }
 
   async series(signal: AbortSignal): Promise<SeriesIndex> {
+    if (isLog(this.meta)) return (await this.#logRows(signal)).index;
     return this.#part(
       "series",
       ["series"],
@@ -85,7 +105,15 @@ export class DatasetSource {
   }
 
   async rows(signal: AbortSignal): Promise<RowColumns> {
-    return (await this.#storedRows(signal)).rows;
+    return (await (isLog(this.meta) ? this.#logRows(signal) : this.#storedRows(signal))).rows;
+  }
+
+  async #logRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {
+    const decode = (sections: Sections): { index: SeriesIndex; rows: RowColumns } => {
+      const { series, rows } = joinRows(decodeLogRows(sections.get("rows")!, this.meta));
+      return { index: buildSeriesIndex(series), rows };
+    };
+    return this.#part("rows", ["rows"], decode, signal);
   }
 
   async #storedRows(signal: AbortSignal): Promise<StoredRows> {
@@ -105,6 +133,7 @@ export class DatasetSource {
    *   samples.
    */
   async samples(stacktraces: number, signal: AbortSignal): Promise<SampleColumns> {
+    if (isLog(this.meta)) return this.#fromBatches("batches", joinSamples, signal);
     const counts = { samples: this.meta.sampleCount, stacktraces };
     const stored = await this.#storedRows(signal);
     return this.#part(
@@ -126,11 +155,13 @@ export class DatasetSource {
   }
 
   /**
-   * Returns the dataset's own call tree. The tree is needed only for queries that filter by call
-   * site. Other queries should use {@link nodes}.
+   * Returns the dataset's own call trees: one for each batch of a log, and otherwise just one. They
+   * are needed only for queries that filter by call site. Other queries should use {@link nodes}.
    */
-  async tree(signal: AbortSignal): Promise<DatasetCallTree> {
-    return this.#part("tree", ["names", "tree"], treeOf, signal);
+  async trees(signal: AbortSignal): Promise<readonly DatasetCallTree[]> {
+    if (hasSection(this.meta, "tree"))
+      return this.#part("tree", ["names", "tree"], (sections) => [treeOf(sections)], signal);
+    return this.#fromSymbols("tree", (all) => all.map((symbols) => callTreeOf(symbols)), signal);
   }
 
   /**
@@ -138,12 +169,14 @@ export class DatasetSource {
    * We cache this mapping rather than the dataset's own tree, which is much larger.
    */
   async nodes(shared: SharedTree, signal: AbortSignal): Promise<Uint32Array> {
-    const decode = (sections: Sections): Uint32Array => {
-      const tree = treeOf(sections);
-      const own = shared.merge(tree);
-      return tree.nodeOf.map((node) => own[node]!);
+    const part = `nodes/${shared.id}`;
+    if (hasSection(this.meta, "tree"))
+      return this.#part(part, ["names", "tree"], (sections) => sharedNodes(treeOf(sections), shared), signal);
+    const nodesOf = (symbols: Symbols): Uint32Array => {
+      treeArena.reset();
+      return sharedNodes(callTreeOf(symbols, treeArena), shared);
     };
-    return this.#part(`nodes/${shared.id}`, ["names", "tree"], decode, signal);
+    return this.#fromSymbols(part, (all) => concatenate(all.map(nodesOf)), signal);
   }
 
   /**
@@ -151,9 +184,30 @@ export class DatasetSource {
    * table. We cache this mapping rather than the dataset's own symbols.
    */
   async stacktraces(shared: SharedSymbols, signal: AbortSignal): Promise<Uint32Array> {
-    const decode = (sections: Sections): Uint32Array =>
-      shared.merge(decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!)));
-    return this.#part(`stacktraces/${shared.id}`, ["names", "symbols"], decode, signal);
+    const merge = (all: readonly Symbols[]): Uint32Array =>
+      concatenate(all.map((symbols) => shared.merge(symbols)));
+    return this.#fromSymbols(`stacktraces/${shared.id}`, merge, signal);
+  }
+
+  /** Returns a part that is derived from the symbols, of which a log has one set for each batch. */
+  async #fromSymbols<T>(part: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
+    if (isLog(this.meta))
+      return this.#fromBatches(part, (batches) => take(batches.map(({ symbols }) => symbols)), signal);
+    const decode = (sections: Sections): T =>
+      take([decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!))]);
+    return this.#part(part, ["names", "symbols"], decode, signal);
+  }
+
+  async #fromBatches<T>(
+    part: string,
+    take: (batches: readonly ProfileColumns[]) => T,
+    signal: AbortSignal,
+  ): Promise<T> {
+    const known = this.#batches;
+    if (known) return this.#part(part, [], () => take(known), signal);
+    const decode = (sections: Sections): T =>
+      take((this.#batches = decodeLogBatches(sections.get("batches")!, this.meta)));
+    return this.#part(part, ["batches"], decode, signal);
   }
 
   async #part<T>(
@@ -208,6 +262,23 @@ type Sections = ReadonlyMap<SectionKind, Uint8Array>;
 
 function treeOf(sections: Sections): DatasetCallTree {
   return decodeTree(sections.get("tree")!, decodeNames(sections.get("names")!));
+}
+
+/** Returns the node in the shared tree for each stack trace of `tree`. */
+function sharedNodes(tree: DatasetCallTree, shared: SharedTree): Uint32Array {
+  const own = shared.merge(tree);
+  return tree.nodeOf.map((node) => own[node]!);
+}
+
+function concatenate(parts: readonly Uint32Array[]): Uint32Array {
+  if (parts.length === 1) return parts[0]!;
+  const whole = new Uint32Array(parts.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
 }
 
 /**

@@ -204,12 +204,12 @@ async function readStacks(
   source: DatasetSource,
   needs: Needs,
   signal: AbortSignal,
-): Promise<Pick<Selection, "samples" | "nodes" | "stacktraces" | "tree">> {
+): Promise<Pick<Selection, "samples" | "nodes" | "stacktraces" | "trees">> {
   const numbers = await readStackNumbers(source, needs, signal);
   const count = (numbers.nodes ?? numbers.stacktraces)?.length;
   if (count === undefined) return {};
   const samples = await source.samples(count, signal);
-  return { samples, ...numbers, ...(needs.tree && { tree: await source.tree(signal) }) };
+  return { samples, ...numbers, ...(needs.tree && { trees: await source.trees(signal) }) };
 }
 
 async function readStackNumbers(

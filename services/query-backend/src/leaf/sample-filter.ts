@@ -55,8 +55,8 @@ export class SampleFilter {
   }
 
   /** Returns a 1 for each stack trace of the dataset that passes, or undefined if all do. */
-  stacks({ tree, stacktraces }: Selection): Uint8Array | undefined {
-    const below = stacktracesBelowCallSite(tree, this.#selector.callSite);
+  stacks({ trees, stacktraces }: Selection): Uint8Array | undefined {
+    const below = stacktracesBelowCallSite(trees, this.#selector.callSite);
     if (!this.#marks || !stacktraces) return below;
     const marks = this.#marks.of(stacktraces);
     // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.

@@ -48,10 +48,9 @@ export function seriesWithIds(
  * Finds the nodes at or below a call site, that is, the nodes whose path from the root starts with
  * the function names in `callSite`.
  *
- * @returns a mask with a 1 for each such node, or undefined if `callSite` is empty.
+ * @returns a mask with a 1 for each such node.
  */
-function nodesBelowCallSite(tree: DatasetCallTree, callSite: readonly string[]): Uint8Array | undefined {
-  if (callSite.length === 0) return undefined;
+function nodesBelowCallSite(tree: DatasetCallTree, callSite: readonly string[]): Uint8Array {
   const wanted = callSite.map((name) => new TextEncoder().encode(name));
   const { parent, name, names } = tree;
   /**
@@ -79,13 +78,18 @@ function nodesBelowCallSite(tree: DatasetCallTree, callSite: readonly string[]):
 /**
  * Like {@link nodesBelowCallSite}, but returns a mask indexed by stack trace instead of by node.
  *
- * @param tree - the dataset's call tree, or undefined if the query does not filter by call site.
+ * @param trees - the dataset's call trees, or undefined if the query does not filter by call site.
  */
 export function stacktracesBelowCallSite(
-  tree: DatasetCallTree | undefined,
+  trees: readonly DatasetCallTree[] | undefined,
   callSite: readonly string[],
 ): Uint8Array | undefined {
-  if (!tree) return undefined;
-  const below = nodesBelowCallSite(tree, callSite);
-  return below && Uint8Array.from(tree.nodeOf, (node) => below[node]!);
+  if (!trees || callSite.length === 0) return undefined;
+  const mask = new Uint8Array(trees.reduce((count, { nodeOf }) => count + nodeOf.length, 0));
+  let stacktrace = 0;
+  for (const tree of trees) {
+    const below = nodesBelowCallSite(tree, callSite);
+    for (const node of tree.nodeOf) mask[stacktrace++] = below[node]!;
+  }
+  return mask;
 }

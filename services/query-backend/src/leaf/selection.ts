@@ -59,5 +59,6 @@ export interface Selection {
    * `Needs.stacktracesIn`.
    */
   readonly stacktraces?: Uint32Array;
-  readonly tree?: DatasetCallTree;
+  /** The call trees of consecutive ranges of stack traces. A log has one for each batch. */
+  readonly trees?: readonly DatasetCallTree[];
 }

@@ -1,4 +1,4 @@
-import { PROFILE_TYPE_LABEL, type DatasetMeta, type DatasetRollups } from "@hearth/block";
+import { hasSection, PROFILE_TYPE_LABEL, type DatasetMeta, type DatasetRollups } from "@hearth/block";
 import { namedAsAsked, selectSeries, type SeriesIndex } from "@hearth/labels";
 import type { DatasetSource } from "./dataset-source.ts";
 import { deletedSpansOf } from "./deleted-series.ts";
@@ -42,7 +42,7 @@ export async function usableRollups(
  * only the metadata.
  */
 export function mayRollUp(dataset: DatasetMeta, range: Pick<LeafRequest, "startMs" | "endMs">): boolean {
-  return dataset.sections.some(({ kind }) => kind === "rollup") && isWithin(dataset, range);
+  return hasSection(dataset, "rollup") && isWithin(dataset, range);
 }
 
 /**

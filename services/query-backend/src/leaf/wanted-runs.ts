@@ -1,7 +1,9 @@
 import {
   type BlockMeta,
   type DatasetMeta,
+  hasSection,
   INDEXED_LABELS,
+  isLog,
   type Section,
   type SectionKind,
 } from "@hearth/block";
@@ -48,15 +50,17 @@ function mustMatch({ matchers }: RunRequest): boolean {
 
 function wantedKinds(dataset: DatasetMeta, request: RunRequest): ReadonlySet<SectionKind> {
   const { needs } = request;
+  const readsStacks = needs.nodesIn !== undefined || needs.stacktracesIn !== undefined;
+  // A log is small, so one request for all of it is better than looking at its series first.
+  if (isLog(dataset)) return new Set(readsStacks ? ["rows", "batches"] : ["rows"]);
   const kinds = new Set<SectionKind>(["series"]);
   if (!needs.rows) return kinds;
   const isRolledUp = needs.rollups === true && mustMatch(request) && mayRollUp(dataset, request);
-  const readsStacks = needs.nodesIn !== undefined || needs.stacktracesIn !== undefined;
   if (isRolledUp) kinds.add("rollup");
   if (!isRolledUp || needs.rowsWithRollups) kinds.add("profiles");
   if (readsStacks) kinds.add("names");
   if (readsStacks && !isRolledUp) kinds.add("samples");
-  if (needs.nodesIn || needs.tree) kinds.add("tree");
+  if (needs.nodesIn || needs.tree) kinds.add(hasSection(dataset, "tree") ? "tree" : "symbols");
   if (needs.stacktracesIn) kinds.add("symbols");
   return kinds;
 }

@@ -1,12 +1,14 @@
 import {
   type BlockMeta,
   BlockWriter,
+  buildSegment,
   type DatasetMeta,
+  decodeBlockMeta,
   MemoryPartSink,
   mergeBlocks,
   type SectionKind,
 } from "@hearth/block";
-import { ProfileMerger } from "@hearth/profile";
+import { encodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { systemClock, Turns } from "@hearth/runtime";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { executeLeaf, type LeafDeps } from "../../src/leaf/execute-leaf.ts";
@@ -38,18 +40,38 @@ export interface StoredBlock {
   readonly bytes: Uint8Array;
 }
 
-/** Builds a segment that stores `rows` under the tenant "acme". */
+/** Builds a segment of format 2 that stores `rows` under the tenant "acme". */
 export function segment(rows: readonly RowSketch[], number: number): StoredBlock {
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "", shard: 1, level: 0, createdBy: "test" }, sink);
+  const writer = new BlockWriter({ tenant: "", shard: 1, level: 0, createdBy: "test" }, sink, {
+    maxFormatVersion: 2,
+  });
   const services = Map.groupBy(rows, ({ labels }) => labels["service_name"]!);
   for (const [service, ofService] of services) {
     const merger = new ProfileMerger();
     merger.add(buildProfileColumns(ofService));
     writer.addDataset("acme", service, merger.build());
   }
-  const meta = writer.finish(`01J2VJ${String(number).padStart(3, "0")}DC160REPAD2VN88XN`);
+  const meta = writer.finish(segmentId(number));
   return { meta, bytes: sink.build() };
+}
+
+/** Like {@link segment}, but pushes the rows in batches of two, which are stored as logs. */
+export function logSegment(rows: readonly RowSketch[], number: number): StoredBlock {
+  const services = Map.groupBy(rows, ({ labels }) => labels["service_name"]!);
+  const datasets = Array.from(services, ([service, ofService]) => ({
+    tenant: "acme",
+    service,
+    batches: [...Map.groupBy(ofService, (_, index) => index >> 1).values()].map((pair) =>
+      encodeProfileColumns(buildProfileColumns(pair)),
+    ),
+  }));
+  const { meta, bytes } = buildSegment({ id: segmentId(number), shard: 1, createdBy: "test", datasets });
+  return { meta: decodeBlockMeta(meta), bytes };
+}
+
+function segmentId(number: number): string {
+  return `01J2VJ${String(number).padStart(3, "0")}DC160REPAD2VN88XN`;
 }
 
 /** Merges the blocks repeatedly until they reach the given compaction level. */

@@ -51,7 +51,11 @@ function analyzedMatchers(query: string): Matcher[] {
   return query === "" ? [] : labelMatchers([query], 'failed to parse "query"');
 }
 
-const PROFILE_SECTIONS: readonly SectionKind[] = [SectionKind.PROFILES, SectionKind.SAMPLES];
+const PROFILE_SECTIONS: readonly SectionKind[] = [
+  SectionKind.PROFILES,
+  SectionKind.SAMPLES,
+  SectionKind.BATCHES,
+];
 const SYMBOL_SECTIONS: readonly SectionKind[] = [SectionKind.NAMES, SectionKind.TREE, SectionKind.SYMBOLS];
 
 async function planOf(
@@ -83,7 +87,7 @@ function queryScope(componentType: string, leaves: readonly (readonly PlannedBlo
     seriesCount: BigInt(datasets.reduce((sum, { seriesCount }) => sum + seriesCount, 0)),
     profileCount: BigInt(datasets.reduce((sum, { profileCount }) => sum + profileCount, 0)),
     sampleCount: datasets.reduce((sum, { sampleCount }) => sum + sampleCount, 0n),
-    indexBytes: bytesOf([SectionKind.SERIES]),
+    indexBytes: bytesOf([SectionKind.SERIES, SectionKind.ROWS]),
     profileBytes: bytesOf(PROFILE_SECTIONS),
     symbolBytes: bytesOf(SYMBOL_SECTIONS),
   } satisfies MessageInitShape<typeof QueryScopeSchema>;

@@ -23,6 +23,17 @@ describe("BlockRegistrar", () => {
     expect(groups()).toEqual([["a"]]);
   });
 
+  it("starts with the block format that all versions read, and then follows the metastore", async () => {
+    const answers = [0, 3, 0, 2];
+    const { registrar } = harness(answers.map((blockFormat) => ({ blockFormat })));
+    const formats = [registrar.blockFormat];
+    for (const call of answers.keys()) {
+      await registrar.register(...block(`block-${call}`));
+      formats.push(registrar.blockFormat);
+    }
+    expect(formats).toEqual([2, 2, 3, 3, 2]);
+  });
+
   it("combines blocks that arrive together or during a proposal", async () => {
     const { registrar, clock, groups } = harness([{ delayMs: 30 }]);
     const first = ["a", "b", "c"].map((id) => registrar.register(...block(id)));

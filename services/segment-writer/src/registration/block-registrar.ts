@@ -5,7 +5,7 @@
  * waiting for a batch to fill.
  */
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire, unpackBlockMeta } from "@hearth/block";
+import { blockMetaToWire, SAFE_FORMAT_VERSION, unpackBlockMeta } from "@hearth/block";
 import { isRetryable, UnavailableError } from "@hearth/errors";
 import {
   AddBlocksRequestSchema,
@@ -58,6 +58,7 @@ export class BlockRegistrar {
   readonly #deps: { readonly index: BlockIndex; readonly clock: Clock; readonly random: Random };
   #pending: PendingBlock[] = [];
   #isProposing = false;
+  #blockFormat = SAFE_FORMAT_VERSION;
 
   constructor(
     settings: { readonly metadataUpdateTimeoutMs: number },
@@ -65,6 +66,11 @@ export class BlockRegistrar {
   ) {
     this.#settings = settings;
     this.#deps = deps;
+  }
+
+  /** The newest block format that all readers support, as the metastore last reported it. */
+  get blockFormat(): number {
+    return this.#blockFormat;
   }
 
   /**
@@ -114,7 +120,8 @@ export class BlockRegistrar {
   async #propose(group: readonly PendingBlock[]): Promise<void> {
     if (group.length === 0) return;
     try {
-      const { refusals } = await this.#addBlocks(group.map(({ packedMeta }) => packedMeta));
+      const { refusals, blockFormat } = await this.#addBlocks(group.map(({ packedMeta }) => packedMeta));
+      this.#blockFormat = blockFormat || this.#blockFormat;
       const reasons = new Map(refusals.map(({ block, reason }) => [block, reason]));
       for (const { id, registered } of group) {
         const reason = reasons.get(id);

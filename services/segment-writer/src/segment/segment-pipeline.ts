@@ -56,12 +56,12 @@ export class SegmentPipeline {
    * @throws {DomainError} if the whole build fails.
    */
   async build(segment: ClosedSegment): Promise<UnstoredSegment> {
-    const { builder, clock, createdBy, metrics, ulids } = this.#deps;
+    const { builder, clock, createdBy, metrics, registrar, ulids } = this.#deps;
     const { shard, datasets } = segment;
     const startedMs = clock.monotonicMs();
     const id = ulids.next();
     const built = await withTimeLimit(BUILD_LIMIT, clock, (signal) =>
-      builder.build({ id, shard, createdBy, datasets }, signal),
+      builder.build({ id, shard, createdBy, datasets, maxFormatVersion: registrar.blockFormat }, signal),
     );
     metrics.flushHeadsSeconds.observe({ shard: String(shard) }, (clock.monotonicMs() - startedMs) / 1000);
     return { ...built, location: { tenant: "", level: 0, shard, id } };

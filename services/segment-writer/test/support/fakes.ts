@@ -96,6 +96,8 @@ export interface IndexFault {
   readonly refusal?: string;
   /** If set, the call is answered by a metastore that doesn't know packed blocks. */
   readonly isOld?: boolean;
+  /** The block format that the metastore allows in its response. */
+  readonly blockFormat?: number;
 }
 
 /** A fake metastore that records which blocks have been registered. */
@@ -119,6 +121,7 @@ export class FakeIndex implements BlockIndex {
     for (const id of ids) if (id !== refused) this.registered.add(id);
     if (fault.replyIsLost) throw fault.replyIsLost;
     const refusals = refused === undefined ? [] : [{ block: refused, reason: fault.refusal ?? "" }];
-    return create(AddBlocksResponseSchema, { refusals, knowsPackedBlocks: !fault.isOld });
+    const { isOld, blockFormat = 0 } = fault;
+    return create(AddBlocksResponseSchema, { refusals, blockFormat, knowsPackedBlocks: !isOld });
   }
 }

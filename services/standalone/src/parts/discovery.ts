@@ -1,15 +1,9 @@
 /** Tells the console which processes exist, going by `-target` and the address settings. */
-import type { Transport } from "@connectrpc/connect";
-import type { Discovery, KnownProcess, PartName } from "@hearth/console";
+import type { Discovery, KnownProcess, Member, PartName } from "@hearth/console";
 import type { KnownDistributors } from "@hearth/distributor";
 import type { ServicePool } from "@hearth/rpc/clients";
 import { addressSettings } from "../address-settings.ts";
 import type { ProcessContext } from "../process-context.ts";
-
-interface Member {
-  readonly address: string;
-  readonly transport: Transport;
-}
 
 const NO_ADDRESS = "distributors in other processes were not asked; set -distributor.address";
 
@@ -58,6 +52,12 @@ export async function discoverMetastores(context: ProcessContext): Promise<() =>
   }
   const nodes = context.metastoreGroup ?? (await context.openPool(context.settings.addresses.metastore));
   return () => membersOf(nodes);
+}
+
+/** Finds the query backends at `-query-backend.address`. */
+export async function discoverBackends(context: ProcessContext): Promise<() => readonly Member[]> {
+  const pool = await context.openPool(context.settings.addresses.queryBackend);
+  return () => membersOf(pool);
 }
 
 function membersOf({ members }: Pick<ServicePool, "members">): Member[] {

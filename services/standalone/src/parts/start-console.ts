@@ -12,7 +12,12 @@ import type { Readiness, Routes } from "@hearth/server";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
 import { schemas } from "../settings.ts";
-import { discoverDistributors, discoverMetastores, discoverProcesses } from "./discovery.ts";
+import {
+  discoverBackends,
+  discoverDistributors,
+  discoverMetastores,
+  discoverProcesses,
+} from "./discovery.ts";
 import type { Part } from "./part.ts";
 
 /** Starts the status APIs and operator pages that run next to the query frontend. */
@@ -58,7 +63,9 @@ export function processStatus(
     readiness,
     refusedSenders: () => context.auth?.refusedPushes.list() ?? [],
     runs: (part) => context.runs(part),
-    openMetastores: () => context.openPool(context.settings.addresses.metastore),
+    isAlone: context.isAlone,
+    openMetastores: () => discoverMetastores(context),
+    openBackends: () => discoverBackends(context),
     logger: context.logger,
   });
 }
@@ -69,12 +76,11 @@ export async function processUi(
   limits: LimitsSource,
 ): Promise<Record<"public" | "admin", Routes>> {
   const { adminServer, auth, oidc, process, server } = context.settings;
-  const isAlone = process.target.includes("all") && !context.metastoreHasPeers;
   return uiRoutes({
     signIn: await openSignIn(oidc, {
       ...context.shared,
       auth: context.auth,
-      lacksSharedSecret: !isAlone && auth.secretFile === "",
+      lacksSharedSecret: !context.isAlone && auth.secretFile === "",
       logger: context.logger,
     }),
     limits,

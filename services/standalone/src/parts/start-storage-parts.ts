@@ -20,7 +20,10 @@ import { internalPart, type Part } from "./part.ts";
  */
 export async function startMetastore(
   context: ProcessContext,
-  deps: Pick<MetastoreServiceDeps, "placement" | "retentionMsOf" | "takesOverBucket" | "tierAgesMsOf">,
+  deps: Pick<
+    MetastoreServiceDeps,
+    "placement" | "readersBlockFormat" | "retentionMsOf" | "takesOverBucket" | "tierAgesMsOf"
+  >,
   onFatal: (problem: string, cause?: unknown) => void,
 ): Promise<Part> {
   const metastore = new MetastoreService(context.settings.metastore, {

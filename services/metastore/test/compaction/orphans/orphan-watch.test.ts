@@ -257,7 +257,9 @@ describe("a registered block", () => {
 
   it("that was compacted is acknowledged, and is not an orphan while its tombstone exists", () => {
     const bench = oldBench();
-    const segments = Array.from({ length: 20 }, () => segmentAt(bench.nowMs));
+    const segments = Array.from({ length: defaultCompactionSettings.levels[0]!.maxBlocks }, () =>
+      segmentAt(bench.nowMs),
+    );
     for (const segment of segments) bench.register(segment);
     const [claim] = bench.poll({ byteCapacity: 1n << 40n }).assigned;
     const outputs = mergedBlocks(segments, random).map((one) => blockMetaToWire(one));

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/process/v1/process.proto.
  */
 export const file_hearth_process_v1_process: GenFile = /*@__PURE__*/
-  fileDesc("Ch9oZWFydGgvcHJvY2Vzcy92MS9wcm9jZXNzLnByb3RvEhFoZWFydGgucHJvY2Vzcy52MSIRCg9EZXNjcmliZVJlcXVlc3Qi4gEKEERlc2NyaWJlUmVzcG9uc2USCgoCaWQYASABKAkSIwoHcHJvY2VzcxgCIAEoCzISLmhlYXJ0aC52MS5Qcm9jZXNzEjQKB2hpc3RvcnkYAyABKAsyIy5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlc3BvbnNlEjQKCmhlYXJ0YmVhdHMYBCADKAsyIC5oZWFydGgucHJvY2Vzcy52MS5MYXN0SGVhcnRiZWF0EjEKD3JlZnVzZWRfc2VuZGVycxgFIAMoCzIYLmhlYXJ0aC52MS5SZWZ1c2VkU2VuZGVyIlkKDUxhc3RIZWFydGJlYXQSIwoHcHJvY2VzcxgBIAEoCzISLmhlYXJ0aC52MS5Qcm9jZXNzEg4KBmFnZV9tcxgCIAEoDRITCgtpc19zdG9wcGluZxgDIAEoCCJMChBIZWFydGJlYXRSZXF1ZXN0EiMKB3Byb2Nlc3MYASABKAsyEi5oZWFydGgudjEuUHJvY2VzcxITCgtpc19zdG9wcGluZxgCIAEoCCInChFIZWFydGJlYXRSZXNwb25zZRISCgppc193YXRjaGVkGAEgASgIMsQBCg5Qcm9jZXNzU2VydmljZRJYCghEZXNjcmliZRIiLmhlYXJ0aC5wcm9jZXNzLnYxLkRlc2NyaWJlUmVxdWVzdBojLmhlYXJ0aC5wcm9jZXNzLnYxLkRlc2NyaWJlUmVzcG9uc2UiA5ACARJYCglIZWFydGJlYXQSIy5oZWFydGgucHJvY2Vzcy52MS5IZWFydGJlYXRSZXF1ZXN0GiQuaGVhcnRoLnByb2Nlc3MudjEuSGVhcnRiZWF0UmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_v1_cluster]);
+  fileDesc("Ch9oZWFydGgvcHJvY2Vzcy92MS9wcm9jZXNzLnByb3RvEhFoZWFydGgucHJvY2Vzcy52MSIRCg9EZXNjcmliZVJlcXVlc3Qi4gEKEERlc2NyaWJlUmVzcG9uc2USCgoCaWQYASABKAkSIwoHcHJvY2VzcxgCIAEoCzISLmhlYXJ0aC52MS5Qcm9jZXNzEjQKB2hpc3RvcnkYAyABKAsyIy5oZWFydGgudjEuR2V0TWV0cmljSGlzdG9yeVJlc3BvbnNlEjQKCmhlYXJ0YmVhdHMYBCADKAsyIC5oZWFydGgucHJvY2Vzcy52MS5MYXN0SGVhcnRiZWF0EjEKD3JlZnVzZWRfc2VuZGVycxgFIAMoCzIYLmhlYXJ0aC52MS5SZWZ1c2VkU2VuZGVyIlkKDUxhc3RIZWFydGJlYXQSIwoHcHJvY2VzcxgBIAEoCzISLmhlYXJ0aC52MS5Qcm9jZXNzEg4KBmFnZV9tcxgCIAEoDRITCgtpc19zdG9wcGluZxgDIAEoCCJiChBIZWFydGJlYXRSZXF1ZXN0EiMKB3Byb2Nlc3MYASABKAsyEi5oZWFydGgudjEuUHJvY2VzcxITCgtpc19zdG9wcGluZxgCIAEoCBIUCgxibG9ja19mb3JtYXQYAyABKA0iFwoVR2V0QmxvY2tGb3JtYXRSZXF1ZXN0Ii4KFkdldEJsb2NrRm9ybWF0UmVzcG9uc2USFAoMYmxvY2tfZm9ybWF0GAEgASgNIicKEUhlYXJ0YmVhdFJlc3BvbnNlEhIKCmlzX3dhdGNoZWQYASABKAgysAIKDlByb2Nlc3NTZXJ2aWNlElgKCERlc2NyaWJlEiIuaGVhcnRoLnByb2Nlc3MudjEuRGVzY3JpYmVSZXF1ZXN0GiMuaGVhcnRoLnByb2Nlc3MudjEuRGVzY3JpYmVSZXNwb25zZSIDkAIBElgKCUhlYXJ0YmVhdBIjLmhlYXJ0aC5wcm9jZXNzLnYxLkhlYXJ0YmVhdFJlcXVlc3QaJC5oZWFydGgucHJvY2Vzcy52MS5IZWFydGJlYXRSZXNwb25zZSIAEmoKDkdldEJsb2NrRm9ybWF0EiguaGVhcnRoLnByb2Nlc3MudjEuR2V0QmxvY2tGb3JtYXRSZXF1ZXN0GikuaGVhcnRoLnByb2Nlc3MudjEuR2V0QmxvY2tGb3JtYXRSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_hearth_v1_cluster]);
 
 /**
  * @generated from message hearth.process.v1.DescribeRequest
@@ -110,6 +110,14 @@ export type HeartbeatRequest = Message<"hearth.process.v1.HeartbeatRequest"> & {
    * @generated from field: bool is_stopping = 2;
    */
   isStopping: boolean;
+
+  /**
+   * The newest block format that the sender and all query backends that it calls can read. A sender
+   * that only knows format 2 leaves this field out.
+   *
+   * @generated from field: uint32 block_format = 3;
+   */
+  blockFormat: number;
 };
 
 /**
@@ -118,6 +126,38 @@ export type HeartbeatRequest = Message<"hearth.process.v1.HeartbeatRequest"> & {
  */
 export const HeartbeatRequestSchema: GenMessage<HeartbeatRequest> = /*@__PURE__*/
   messageDesc(file_hearth_process_v1_process, 3);
+
+/**
+ * @generated from message hearth.process.v1.GetBlockFormatRequest
+ */
+export type GetBlockFormatRequest = Message<"hearth.process.v1.GetBlockFormatRequest"> & {
+};
+
+/**
+ * Describes the message hearth.process.v1.GetBlockFormatRequest.
+ * Use `create(GetBlockFormatRequestSchema)` to create a new message.
+ */
+export const GetBlockFormatRequestSchema: GenMessage<GetBlockFormatRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_process_v1_process, 4);
+
+/**
+ * @generated from message hearth.process.v1.GetBlockFormatResponse
+ */
+export type GetBlockFormatResponse = Message<"hearth.process.v1.GetBlockFormatResponse"> & {
+  /**
+   * The newest block format that the process can read.
+   *
+   * @generated from field: uint32 block_format = 1;
+   */
+  blockFormat: number;
+};
+
+/**
+ * Describes the message hearth.process.v1.GetBlockFormatResponse.
+ * Use `create(GetBlockFormatResponseSchema)` to create a new message.
+ */
+export const GetBlockFormatResponseSchema: GenMessage<GetBlockFormatResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_process_v1_process, 5);
 
 /**
  * @generated from message hearth.process.v1.HeartbeatResponse
@@ -137,7 +177,7 @@ export type HeartbeatResponse = Message<"hearth.process.v1.HeartbeatResponse"> &
  * Use `create(HeartbeatResponseSchema)` to create a new message.
  */
 export const HeartbeatResponseSchema: GenMessage<HeartbeatResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_process_v1_process, 4);
+  messageDesc(file_hearth_process_v1_process, 6);
 
 /**
  * Served by every process on its internal port, so that query frontends can describe the cluster.
@@ -163,6 +203,16 @@ export const ProcessService: GenService<{
     methodKind: "unary";
     input: typeof HeartbeatRequestSchema;
     output: typeof HeartbeatResponseSchema;
+  },
+  /**
+   * Query frontends ask their backends before each heartbeat.
+   *
+   * @generated from rpc hearth.process.v1.ProcessService.GetBlockFormat
+   */
+  getBlockFormat: {
+    methodKind: "unary";
+    input: typeof GetBlockFormatRequestSchema;
+    output: typeof GetBlockFormatResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_hearth_process_v1_process, 0);

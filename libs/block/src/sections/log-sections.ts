@@ -1,0 +1,85 @@
+/**
+ * The sections of a log. `batches` holds the batches of its pushes as they arrived. `rows` repeats
+ * their series, times and totals, so that queries for labels and time series need not read them.
+ */
+import type { Memory } from "@hearth/columns";
+import { DataLossError } from "@hearth/errors";
+import {
+  decodeProfileColumns,
+  decodeProfileRows,
+  type ProfileColumns,
+  type ProfileRows,
+} from "@hearth/profile";
+import type { DatasetMeta } from "../block-meta.ts";
+
+/** Each entry follows its length and is padded to this size, so that it is decoded in place. */
+const ALIGNMENT = 8;
+
+/** Encodes one of the two sections of a log, which has one entry for each batch. */
+export function encodeLogSection(entries: readonly Uint8Array[], memory: Memory): Uint8Array {
+  const bytes = memory.uint8(entries.reduce((sum, { length }) => sum + ALIGNMENT + align(length), 0));
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  let at = 0;
+  for (const entry of entries) {
+    view.setUint32(at, entry.length, true);
+    bytes.set(entry, at + ALIGNMENT);
+    at += ALIGNMENT + align(entry.length);
+  }
+  return bytes;
+}
+
+/**
+ * Decodes the `rows` section of a log. The result points into `bytes`.
+ *
+ * @throws {DataLossError} if the section is damaged or contradicts the metadata.
+ */
+export function decodeLogRows(bytes: Uint8Array, dataset: DatasetMeta): ProfileRows[] {
+  return checkCounts(entriesOf(bytes, "rows").map(decodeProfileRows), dataset);
+}
+
+/**
+ * Decodes the `batches` section of a log. The result points into `bytes`.
+ *
+ * @throws {DataLossError} if the section is damaged or contradicts the metadata.
+ */
+export function decodeLogBatches(bytes: Uint8Array, dataset: DatasetMeta): ProfileColumns[] {
+  return checkCounts(entriesOf(bytes, "batches").map(decodeProfileColumns), dataset);
+}
+
+/** Returns the counts that the metadata of a dataset records. */
+export function countsOf(
+  batches: readonly ProfileRows[],
+): Pick<DatasetMeta, "seriesCount" | "profileCount" | "sampleCount"> {
+  const counts = { seriesCount: 0, profileCount: 0, sampleCount: 0 };
+  for (const { series, rows } of batches) {
+    counts.seriesCount += series.length;
+    counts.profileCount += rows.count;
+    counts.sampleCount += rows.firstSample[rows.count]!;
+  }
+  return counts;
+}
+
+function entriesOf(bytes: Uint8Array, section: string): Uint8Array[] {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const entries: Uint8Array[] = [];
+  for (let start = ALIGNMENT; start < bytes.length + ALIGNMENT;) {
+    const length = start <= bytes.length ? view.getUint32(start - ALIGNMENT, true) : Infinity;
+    if (start + length > bytes.length)
+      throw new DataLossError(`block: section is truncated: section=${section}`);
+    entries.push(bytes.subarray(start, start + length));
+    start += align(length) + ALIGNMENT;
+  }
+  return entries;
+}
+
+function checkCounts<Batch extends ProfileRows>(batches: Batch[], expected: DatasetMeta): Batch[] {
+  const { profileCount, sampleCount } = countsOf(batches);
+  if (profileCount === expected.profileCount && sampleCount === expected.sampleCount) return batches;
+  throw new DataLossError(
+    `block: wrong number of rows or samples: actual=${profileCount}/${sampleCount} expected=${expected.profileCount}/${expected.sampleCount}`,
+  );
+}
+
+function align(size: number): number {
+  return Math.ceil(size / ALIGNMENT) * ALIGNMENT;
+}

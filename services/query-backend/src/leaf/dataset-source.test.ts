@@ -16,7 +16,7 @@ import {
 import {
   damaged,
   logSegment,
-  mergedTo,
+  mergedOnce,
   PPROF,
   runQueries,
   segment,
@@ -56,14 +56,13 @@ describe("datasets of format 3", () => {
         const answer = async (blocks: readonly StoredBlock[]): Promise<unknown> => {
           const compiled = new Map(blocks.map((_, position) => [position, deletions.map(compileDeletion)]));
           const { reports, usage } = await runQueries(blocks, { ...scenario, ...range, deletions: compiled });
-          // Label reports are split by block, which a merge changes.
-          return [reports.filter(({ type }) => type !== "labelNames").map(contentOf), usage.profileCount];
+          return [reports.map(contentOf), usage.profileCount];
         };
         const logs = build(logSegment);
         fc.pre(logs.every(({ meta }) => meta.datasets.every(isLog)));
-        const want = await answer(build(segment));
-        expect(await answer(logs)).toEqual(want);
-        expect(await answer(await mergedTo(1, logs))).toEqual(want);
+        expect(await answer(logs)).toEqual(await answer(build(segment)));
+        const merged = [await mergedOnce(logs), await mergedOnce(build(segment), 0, 2)] as const;
+        expect(await answer(merged[0])).toEqual(await answer(merged[1]));
       }),
       { numRuns: 25 },
     );

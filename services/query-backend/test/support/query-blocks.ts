@@ -6,6 +6,7 @@ import {
   decodeBlockMeta,
   MemoryPartSink,
   mergeBlocks,
+  NEWEST_FORMAT_VERSION,
   type SectionKind,
 } from "@hearth/block";
 import { encodeProfileColumns, ProfileMerger } from "@hearth/profile";
@@ -87,13 +88,17 @@ export async function mergedTo(level: number, blocks: readonly StoredBlock[]): P
  * @param outputLevel - the level of the tier to produce, or 0 for an ordinary merge to the next
  *   level.
  */
-export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0): Promise<StoredBlock[]> {
+export async function mergedOnce(
+  blocks: readonly StoredBlock[],
+  outputLevel = 0,
+  maxFormatVersion = NEWEST_FORMAT_VERSION,
+): Promise<StoredBlock[]> {
   const sources = blocks.map(({ meta, bytes }) => ({
     meta,
     reader: { read: async (offset: number, length: number) => bytes.slice(offset, offset + length) },
   }));
   const openSink = (): MemoryPartSink => new MemoryPartSink();
-  const { outputs } = await mergeBlocks({ sources, openSink, outputLevel }, never);
+  const { outputs } = await mergeBlocks({ sources, openSink, outputLevel, maxFormatVersion }, never);
   return outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }));
 }
 

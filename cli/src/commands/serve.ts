@@ -43,7 +43,7 @@ async function serve({ argv, host, commandsText }: Invocation): Promise<number> 
     host.stdout.write(outcome.text);
     return 0;
   }
-  const { settings } = outcome;
+  const { settings, givenFlags } = outcome;
   const stop = stopSignal(host);
   stop.addEventListener("abort", () => forceExitAfter(shutdownLimitMs(settings), host));
   const tracing = settings.tracing.enabled ? planTracing(host.env) : undefined;
@@ -59,7 +59,7 @@ async function serve({ argv, host, commandsText }: Invocation): Promise<number> 
   await using maintenance = new MaintenanceSocket();
   const socketWarnings = await maintenance.open(description, host.getuid?.());
   const warnings = [...outcome.warnings, ...targetWarnings(settings.process.target), ...socketWarnings];
-  return await runServer(settings, { warnings, tracing, maintenance }, stop);
+  return await runServer(settings, { givenFlags, warnings, tracing, maintenance }, stop);
 }
 
 function shutdownLimitMs({ process, server }: HearthSettings): number {

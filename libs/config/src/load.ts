@@ -40,7 +40,13 @@ export interface LoadInput {
 }
 
 export type LoadOutcome<S extends Schemas> =
-  | { readonly type: "run"; readonly settings: AllSettings<S>; readonly warnings: readonly string[] }
+  | {
+      readonly type: "run";
+      readonly settings: AllSettings<S>;
+      /** The flags of all settings that were given in some way, even with their default values. */
+      readonly givenFlags: ReadonlySet<string>;
+      readonly warnings: readonly string[];
+    }
   /**
    * Returned for `-help` and similar flags. The caller should print the text and exit with code 0.
    */
@@ -84,7 +90,7 @@ export function loadSettings<S extends Schemas>(schemas: S, input: LoadInput): L
   loader.readEnvironment(input.env);
   loader.readFile(input);
   const settings = loader.finish() as AllSettings<S>;
-  return { type: "run", settings, warnings: loader.warnings() };
+  return { type: "run", settings, givenFlags: loader.givenFlags(), warnings: loader.warnings() };
 }
 
 /**
@@ -182,6 +188,11 @@ class Loader {
     const isExplained = this.#problems.some((problem) => problem.includes("-config.expand-env"));
     const hints = this.#variableHint === undefined || isExplained ? [] : [this.#variableHint];
     throw new SettingsError([...this.#problems, ...hints]);
+  }
+
+  givenFlags(): Set<string> {
+    const given = [...this.#values].filter(([, { rank }]) => rank !== RANK.default);
+    return new Set(given.flatMap(([entry]) => entry.setting.flag ?? []));
   }
 
   warnings(): string[] {

@@ -38,3 +38,4 @@ export {
 export { isRetryable, RETRY_AFTER_MS } from "./retryable.ts";
 export { shorten } from "./shorten.ts";
 export { isStorageFailure, storageFailure } from "./storage-failure.ts";
+export { MemoryLimitError } from "./memory-limit-error.ts";

@@ -21,8 +21,13 @@ export class FairQueue<T extends { readonly owner: string }> {
    * eligible task is waiting.
    */
   take(except?: ReadonlySet<string>): T | undefined {
+    return this.takeIf(({ owner }) => except?.has(owner) !== true);
+  }
+
+  /** Like {@link take}, but skips the owners whose next task is not eligible. */
+  takeIf(isEligible: (task: T) => boolean): T | undefined {
     for (const [owner, queue] of this.#waiting) {
-      if (except?.has(owner) === true) continue;
+      if (!isEligible(queue[0]!)) continue;
       const task = queue.shift();
       // Move this owner to the back of the line.
       this.#waiting.delete(owner);

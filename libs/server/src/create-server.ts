@@ -31,7 +31,7 @@ import { plainErrorHandler } from "./routing/plain-errors.ts";
 import { compressPlainAnswers } from "./routing/response-gzip.ts";
 import { reportCutResponses, ResponseMemory } from "./limits/response-memory.ts";
 import { requestPath } from "./routing/request-path.ts";
-import { RequestMemory } from "./limits/request-memory.ts";
+import { type MemoryShortage, RequestMemory } from "./limits/request-memory.ts";
 import { RequestTurns } from "./limits/request-turns.ts";
 import { rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
 import { traceRequests } from "./observation/trace-requests.ts";
@@ -117,6 +117,8 @@ export interface ServerDeps {
   readonly operator?: OperatorFunctions | undefined;
   /** Learns how requests end, including those that are refused before they reach a handler. */
   readonly observer?: RequestObserver | undefined;
+  /** While the process is short of memory, the requests of clients get less of it. */
+  readonly shortage?: MemoryShortage | undefined;
 }
 
 export const defaultLimits: ConnectionLimits = {
@@ -178,21 +180,20 @@ export class HearthServer implements AsyncDisposable {
     const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
     const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc, auth, declared });
     const refusesStranger = internalGuard(deps.internalToken, settings.tls !== undefined);
-    const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0);
+    const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0, deps);
     const responses =
       deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportCutResponses(deps));
     const callers = {
       multitenancyEnabled: deps.callers?.multitenancyEnabled ?? false,
       identify: auth?.identify,
     };
-    this.#app = createApp(this.#server, { ...settings, callers }, (request, response, caller) => {
+    this.#app = createApp(this.#server, { ...settings, callers, memory }, (request, response, caller) => {
       if (refusesStranger(request, response)) return true;
       this.#drain.noteRequest(request.url ?? "");
       if (this.#drain.hasBegun) closeAfterResponse(request, response);
       // Nearly every answer depends on the tenant, which shared caches know nothing about. Routes
       // with public content replace this header.
       if (deps.callers) response.setHeader("cache-control", "private, no-store");
-      memory?.follow(request, response, shareOf(caller.tenants));
       responses?.follow(request, response, shareOf(caller.tenants));
       if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
       // Skip the fast path while the server is closing, so that new requests reach Fastify, which
@@ -278,7 +279,10 @@ function closeAfterResponse(request: IncomingMessage | Http2ServerRequest, respo
  */
 function createApp(
   server: DualProtocolServer,
-  settings: ListenerSettings & { readonly callers: CallerSettings },
+  settings: ListenerSettings & {
+    readonly callers: CallerSettings;
+    readonly memory: RequestMemory | undefined;
+  },
   handleDirectly: (request: IncomingMessage, response: ServerResponse, caller: Caller) => boolean,
 ): FastifyInstance {
   const turns = new RequestTurns();
@@ -290,9 +294,13 @@ function createApp(
       server.on("request", (request, response) => {
         const caller = identifyCaller(request, settings.callers);
         request.url = requestPath(request.url ?? "/");
-        turns.add(request, response, shareOf(caller.tenants), () => {
-          if (!handleDirectly(request, response, caller)) handler(request, response);
-        });
+        const share = shareOf(caller.tenants);
+        const takeTurn = (): void =>
+          turns.add(request, response, share, () => {
+            if (!handleDirectly(request, response, caller)) handler(request, response);
+          });
+        if (settings.memory) settings.memory.admit(request, response, share, takeTurn);
+        else takeTurn();
       }),
   });
   // Remove Fastify's default body parsers, which would parse JSON even for unknown paths. Routes

@@ -19,6 +19,7 @@ export { noteFailure, type RequestObserver } from "./observation/observed-reques
 export { onlyReads, type OperatorAccess } from "./access/operator-access.ts";
 export { operationsRoutes, type ConfigPages, type OperationsDeps } from "./operations/operations-routes.ts";
 export { HttpRefusal, plainErrorHandler, sendPlainError } from "./routing/plain-errors.ts";
+export { countWork } from "./limits/request-memory.ts";
 export { readBody } from "./limits/read-body.ts";
 export { replaceReadTimeout } from "./connections/read-timeout.ts";
 export {

@@ -8,20 +8,31 @@ import { describe, expect, it } from "@jest/globals";
 import { ResourceExhaustedError } from "@hearth/errors";
 import { PusherService } from "@hearth/proto/push/v1";
 import { implement } from "@hearth/rpc";
+import { ManualClock } from "@hearth/testing";
 
-import { countBody, RequestMemory } from "../src/limits/request-memory.ts";
+import {
+  countBody,
+  countWork,
+  MAX_WAIT_MS,
+  RequestMemory,
+  RESERVATION_MS,
+} from "../src/limits/request-memory.ts";
 import { startServer } from "./support/start-server.ts";
 
-function requestOf(memory: RequestMemory, tenant: string): { request: IncomingMessage; end: () => void } {
+const MIB = 2 ** 20;
+
+function requestOf(memory: RequestMemory, tenant: string, bodyBytes = 0) {
   const request = new IncomingMessage(new Socket());
+  Object.assign(request, { httpVersionMajor: 1, headers: { "content-length": String(bodyBytes) } });
   const response: EventEmitter = new ServerResponse(request);
-  memory.follow(request, response as ServerResponse, tenant);
-  return { request, end: () => void response.emit("close") };
+  const sent = { request, hasBegun: false, end: () => void response.emit("close") };
+  memory.admit(request, response as ServerResponse, tenant, () => (sent.hasBegun = true));
+  return sent;
 }
 
 describe("RequestMemory", () => {
   it("limits a tenant to half, and reserves a quarter for small tenants", () => {
-    const memory = new RequestMemory(128);
+    const memory = new RequestMemory(128, { clock: new ManualClock() });
     const [a1, a2, b, ...others] = ["a", "a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"].map(
       (tenant) => requestOf(memory, tenant).request,
     );
@@ -37,7 +48,7 @@ describe("RequestMemory", () => {
   });
 
   it("never refuses the only request", () => {
-    const memory = new RequestMemory(100);
+    const memory = new RequestMemory(100, { clock: new ManualClock() });
     const { request, end } = requestOf(memory, "a");
     countBody(request, 60);
     countBody(request, 60);
@@ -47,7 +58,7 @@ describe("RequestMemory", () => {
   });
 
   it("releases the memory of a finished request", () => {
-    const memory = new RequestMemory(100);
+    const memory = new RequestMemory(100, { clock: new ManualClock() });
     const { request, end } = requestOf(memory, "a");
     countBody(request, 50);
     end();
@@ -56,9 +67,70 @@ describe("RequestMemory", () => {
   });
 
   it("has no limit if it is set to 0", () => {
-    const memory = new RequestMemory(0);
+    const memory = new RequestMemory(0, { clock: new ManualClock() });
     countBody(requestOf(memory, "a").request, 2 ** 40);
     expect(memory.bytes).toBe(2 ** 40);
+  });
+});
+
+describe("a burst of large bodies", () => {
+  /** A tenant may read two of these bodies at once, and 86 may wait. */
+  function burst(count: number) {
+    const clock = new ManualClock();
+    const shortage = { isShort: false, refusal: () => new Error("short") };
+    const memory = new RequestMemory(64 * MIB, { clock, shortage });
+    const sent = Array.from({ length: count }, () => requestOf(memory, "a", MIB));
+    const begun = (): number[] => sent.flatMap(({ hasBegun }, index) => (hasBegun ? index : []));
+    return { clock, shortage, memory, sent, begun };
+  }
+
+  it("is read a few at a time and in order, except for clients that have gone", () => {
+    const { sent, begun } = burst(5);
+    expect(begun()).toEqual([0, 1]);
+    sent[2]!.end();
+    sent[0]!.end();
+    expect(begun()).toEqual([0, 1, 3]);
+  });
+
+  it("delays neither small requests nor other tenants", () => {
+    const { memory } = burst(50);
+    expect([requestOf(memory, "a", 1000).hasBegun, requestOf(memory, "b", MIB).hasBegun]).toEqual([
+      true,
+      true,
+    ]);
+  });
+
+  it("passes senders that send nothing, which never cause a refusal", async () => {
+    const { clock, sent, begun } = burst(200);
+    const before = begun().length;
+    await clock.advance(RESERVATION_MS);
+    expect(begun()).toHaveLength(before + 2);
+    await clock.advance(MAX_WAIT_MS);
+    expect(begun()).toHaveLength(200);
+    countBody(sent[0]!.request, 1);
+    countBody(sent[80]!.request, 6 * MIB);
+  });
+
+  it("refuses what has no place to wait, while those that were let in can finish", () => {
+    const { sent, begun } = burst(90);
+    expect(begun()).toEqual([0, 1, 88, 89]);
+    countBody(sent[88]!.request, 16 * MIB);
+    expect(() => countBody(sent[89]!.request, 1)).toThrow(ResourceExhaustedError);
+    for (const { request } of sent.slice(0, 2)) countBody(request, 8 * MIB);
+  });
+
+  it("gets less memory while the process is short of it, but still some", () => {
+    const { shortage, sent } = burst(2);
+    shortage.isShort = true;
+    countBody(sent[0]!.request, 8 * MIB);
+    expect(() => countBody(sent[1]!.request, 1)).toThrow("short");
+  });
+
+  it("counts the work on a body, but not so much that the body could never pass", () => {
+    const { memory, sent } = burst(2);
+    countWork(sent[0]!.request, MIB);
+    countWork(sent[1]!.request, 1000 * MIB);
+    expect(memory.bytes).toBe(9 * MIB);
   });
 });
 

@@ -3,6 +3,7 @@ import { invariant } from "@hearth/errors";
 
 import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
+import { tendWorkerMemory } from "./memory/thread-garbage.ts";
 import { Transferring } from "./worker-task.ts";
 
 /**
@@ -14,6 +15,7 @@ import { Transferring } from "./worker-task.ts";
  */
 export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): void {
   invariant(parentPort, "serveCalls must run in a worker thread");
+  tendWorkerMemory();
   const port = parentPort;
   const running = new Map<number, AbortController>();
 

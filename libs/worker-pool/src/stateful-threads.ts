@@ -1,5 +1,5 @@
 import { type Transferable, Worker } from "node:worker_threads";
-import { UnavailableError } from "@hearth/errors";
+import { MemoryLimitError, UnavailableError } from "@hearth/errors";
 
 import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
@@ -129,7 +129,9 @@ class StatefulThread<Request, Output> {
     this.#worker.once("exit", (code) => {
       onExit();
       cause ??= new Error(`worker thread exited: code=${code}`);
-      for (const { reject } of this.#waiting.values()) reject(new UnavailableError(messages.died, { cause }));
+      const error =
+        cause instanceof MemoryLimitError ? cause : new UnavailableError(messages.died, { cause });
+      for (const { reject } of this.#waiting.values()) reject(error);
     });
   }
 

@@ -1,5 +1,5 @@
 import type { MessagePort } from "node:worker_threads";
-import { UnavailableError } from "@hearth/errors";
+import { MemoryLimitError, UnavailableError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
 import { Piscina } from "piscina";
 import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
@@ -149,8 +149,12 @@ export class Threads implements TaskThreads, AsyncDisposable {
       maxThreads: this.#settings.maxThreads + 1,
       idleTimeout: this.#settings.idleTimeoutMs,
       recordTiming: false,
+      // Otherwise an idle thread blocks, and can neither hear of a shortage nor collect garbage.
+      atomics: "disabled",
     });
     piscina.on("error", (error: unknown) => {
+      // The guard has ended an idle thread, which is no reason for the tasks of others to fail.
+      if (error instanceof MemoryLimitError) return;
       for (const { outcome } of this.#running) outcome.reject(error);
     });
     return piscina;

@@ -1,7 +1,7 @@
 import type { MessagePort } from "node:worker_threads";
 import { fileURLToPath } from "node:url";
 
-import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
+import { MemoryLimitError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
 
 import { decodeFailure } from "./failure.ts";
 import { OwnerRoom } from "./owner-room.ts";
@@ -72,7 +72,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
    * @param owner - who the task is run for, such as a tenant. Owners are served round-robin. Omit
    *   it for shared work that has no single owner.
    * @throws any error that the task throws. A `DomainError` keeps its code.
-   * @throws {ResourceExhaustedError} if too many tasks are queued.
+   * @throws {ResourceExhaustedError} if too many tasks are queued, or memory has run out.
    * @throws {UnavailableError} if the pool is closed or the thread has died.
    */
   async run<K extends keyof Tasks & string>(
@@ -120,6 +120,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
       return await Promise.race([task, abandoned.promise]);
     } catch (error) {
       if (signal.aborted) throw signal.reason;
+      if (error instanceof MemoryLimitError) throw error;
       // A task reports its own errors as part of its result. A rejection therefore means that the
       // thread itself failed: it ran out of memory, could not load its code, or was terminated.
       throw new UnavailableError("worker thread failed", { cause: error });

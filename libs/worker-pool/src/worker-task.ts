@@ -10,6 +10,7 @@ import { pathToFileURL } from "node:url";
 import { move, transferableSymbol, valueSymbol } from "piscina";
 
 import { encodeFailure, type Failure } from "./failure.ts";
+import { tendWorkerMemory } from "./memory/thread-garbage.ts";
 
 /** The result of a task as it is sent to the main thread. */
 export type Outcome<O> =
@@ -50,6 +51,7 @@ export function transferring<O>(value: O, buffers: readonly ArrayBufferLike[]): 
 export function workerTask<I, O>(
   task: (input: I) => O | Transferring<O> | Promise<O | Transferring<O>>,
 ): WorkerTask<I, O> {
+  tendWorkerMemory();
   return async (input) => {
     try {
       const result = await task(input);

@@ -4,11 +4,12 @@ import {
   Code,
   InvalidArgumentError,
   InvariantError,
+  MemoryLimitError,
   ResourceExhaustedError,
   UnavailableError,
 } from "@hearth/errors";
 
-import { Threads, WorkerPool } from "../src/index.ts";
+import { ProcessMemory, Threads, WorkerPool } from "../src/index.ts";
 import type * as tasks from "./example-worker.ts";
 import type * as urgentTasks from "./urgent-worker.ts";
 
@@ -32,6 +33,18 @@ describe("WorkerPool", () => {
     expect(threads.count).toBe(0);
     expect(await pool.run("double", 21, [], signal)).toBe(42);
     expect(threads.count).toBe(1);
+  });
+
+  it("fails a task with the limit if its thread is ended for lack of memory, and goes on", async () => {
+    using memory = new ProcessMemory();
+    await pool.run("double", 1, [], signal);
+    const spinning = pool.run("spin", undefined, [], signal).catch((error: unknown) => error);
+    const error = new MemoryLimitError({ usedBytes: 2, limitBytes: 1 });
+    const [thread] = memory.threads;
+    expect(await thread!.sizeBytes()).toBeGreaterThan(0);
+    await thread!.end(error);
+    expect(await spinning).toBe(error);
+    expect(await pool.run("double", 21, [], signal)).toBe(42);
   });
 
   it("transfers buffers in both directions", async () => {

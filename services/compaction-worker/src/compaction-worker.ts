@@ -57,6 +57,8 @@ export interface CompactionWorkerDeps {
   readonly random: Random;
   readonly metrics: CompactionWorkerMetrics;
   readonly logger: Logger;
+  /** While this returns true, the worker takes no new jobs. */
+  readonly isMemoryShort?: () => boolean;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;
   /** Name of this worker, unique across processes and restarts. */
@@ -190,7 +192,7 @@ export class CompactionWorker implements AsyncDisposable {
   async #poll(): Promise<void> {
     const { clock, metrics } = this.#deps;
     const sentMs = clock.monotonicMs();
-    const poll = planPoll(this.#held, sentMs < this.#rest.untilMs);
+    const poll = planPoll(this.#held, sentMs < this.#rest.untilMs || this.#deps.isMemoryShort?.() === true);
     this.#hasNews = false;
     try {
       const answer = await this.#send(poll, sentMs);

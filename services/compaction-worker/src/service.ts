@@ -29,6 +29,8 @@ export interface CompactionWorkerServiceDeps {
    * them.
    */
   readonly isShared: boolean;
+  /** While this returns true, the worker takes no new jobs. */
+  readonly isMemoryShort?: () => boolean;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;
 }

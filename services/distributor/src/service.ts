@@ -17,6 +17,7 @@ import { distributorMetrics } from "./metrics.ts";
 import { PoolPreparer } from "./prepare/worker/preparer.ts";
 import { Distributor } from "./push/distributor.ts";
 import { ArtificialDelay } from "./receive/artificial-delay.ts";
+import { countProfiles } from "./receive/count-profiles.ts";
 import { throwExplained } from "./receive/explain-error.ts";
 import { registerIngestRoutes } from "./receive/ingest/ingest-route.ts";
 import { Mirror, MIRRORED_HEADER } from "./receive/mirror/mirror.ts";
@@ -102,7 +103,12 @@ export class DistributorService implements AsyncDisposable {
       push: async (request, { values, signal, requestHeader, responseHeader }) => {
         const startMs = this.#delay.start();
         const tenant = tenantOfPush(values.get(tenantsKey));
-        const report = reportOf(values.get(incomingRequestKey));
+        const incoming = values.get(incomingRequestKey);
+        countProfiles(
+          incoming,
+          request.series.flatMap(({ samples }) => samples.map(({ rawProfile }) => rawProfile)),
+        );
+        const report = reportOf(incoming);
         await push(request, tenant, this.#distributor, signal, report).catch(throwExplained);
         if (!requestHeader.has(MIRRORED_HEADER)) this.#mirror?.send(tenant, pushCopy(request));
         const setHeader = (name: string, value: string): void => responseHeader.set(name, value);

@@ -409,7 +409,7 @@ describe("a rejection", () => {
     const sources = globSync("{libs,services}/*/src/**/*.ts", { cwd: root })
       .filter((path) => !path.endsWith(".test.ts"))
       .map((path) => readFileSync(new URL(path, root), "utf8"));
-    const existing = [limitsSettings, distributorSettings, sharedSchemas.server]
+    const existing = [limitsSettings, distributorSettings, sharedSchemas.server, sharedSchemas.process]
       .flatMap(({ fields }) => Object.values(fields))
       .map(({ flag, yaml }) => (flag === undefined ? yaml?.split(".").at(-1) : `-${flag}`));
     // A test may not import another service, so the segment writer's flags come from its source.

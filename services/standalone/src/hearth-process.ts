@@ -39,6 +39,9 @@ import {
   requireProtectedPorts,
   type Listener,
 } from "./listeners.ts";
+import { planBudget, type Budget } from "./memory/budget.ts";
+import { readContainerLimits } from "./memory/container-limits.ts";
+import { startMemoryWatch } from "./memory/start-memory-watch.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
 import type { Part } from "./parts/part.ts";
 import { addGateway } from "./parts/public-apis.ts";
@@ -56,6 +59,8 @@ import { schemas, type HearthSettings } from "./settings.ts";
 type ListenerContent = Pick<ServerDeps, "services" | "routes" | "callers" | "operator" | "observer">;
 
 export interface StartOptions {
+  /** The settings that the operator has given. The memory budget leaves them alone. */
+  readonly givenFlags: ReadonlySet<string>;
   /**
    * Warnings that were produced while parsing the settings. They are logged at the very beginning
    * of startup.
@@ -89,6 +94,7 @@ const DISK_POLL_MS = 1_000;
  */
 export class HearthProcess implements AsyncDisposable {
   readonly #settings: HearthSettings;
+  readonly #budget: Budget;
   readonly #options: StartOptions;
   readonly #logger: RootLogger;
   readonly #context: ProcessContext;
@@ -103,10 +109,11 @@ export class HearthProcess implements AsyncDisposable {
   #publicServer: HearthServer | undefined;
 
   constructor(settings: HearthSettings, options: StartOptions) {
-    this.#settings = settings;
+    this.#budget = planBudget(settings, options.givenFlags, readContainerLimits());
+    this.#settings = this.#budget.settings;
     this.#options = options;
     this.#logger = createLogger(settings.logging, { clock: systemClock, sink: process.stderr });
-    this.#context = new ProcessContext(settings, this.#logger, this.#fail);
+    this.#context = new ProcessContext(this.#settings, this.#logger, this.#fail, settings);
     registerBuildInfo(this.#context.registry, thisBuild);
     this.#context.registry.collectProcessMetrics();
   }
@@ -120,6 +127,7 @@ export class HearthProcess implements AsyncDisposable {
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
     if (this.#hasInternalListener) requireProtectedPorts(this.#context);
+    this.#context.memoryGuard = startMemoryWatch(this.#budget, this.#context);
     await this.#startTracing();
     await this.#context.openAuth();
     const status = processStatus(this.#context, this.#currentReadiness);
@@ -335,6 +343,7 @@ export class HearthProcess implements AsyncDisposable {
       logger: this.#logger.child("server"),
       metrics: this.#context.requestMetrics,
       health: isInternal ? this.#health.internal : this.#health.external,
+      shortage: this.#context.memoryGuard,
       ...content,
       ...(isInternal ? { internalToken: this.#context.internalToken } : { auth: this.#context.auth }),
       observer: isInternal ? undefined : loggingOutages(content.observer, this.#context),
@@ -358,7 +367,7 @@ export class HearthProcess implements AsyncDisposable {
 
       config: {
         current: () => renderSettings(schemas, settings, "current"),
-        diff: () => renderSettings(schemas, settings, "diff"),
+        diff: () => renderSettings(schemas, this.#context.loadedSettings, "diff"),
         defaults: () => renderSettings(schemas, settings, "default"),
       },
     });

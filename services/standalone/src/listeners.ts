@@ -28,6 +28,7 @@ export function publicListener({ server, distributor, queryFrontend, limits }: H
       requestTimeoutMs: server.httpReadTimeoutMs || defaultLimits.requestTimeoutMs,
       idleTimeoutMs: server.httpIdleTimeoutMs,
       maxConcurrentStreams: server.maxConcurrentStreams,
+      maxUnreadBytes: server.maxRequestMemoryBytes / 4 || defaultLimits.maxUnreadBytes,
     },
     readMaxBytes: limits.ingestionBodyLimitMb * 2 ** 20 || server.maxReceivedMessageBytes,
     maxRequestMemoryBytes: server.maxRequestMemoryBytes,

@@ -37,7 +37,7 @@ import { HttpTls, readInternalTls, TlsMetrics } from "@hearth/server";
 import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { RuntimeLimits } from "@hearth/tenant-config/limits";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
-import { Threads } from "@hearth/worker-pool";
+import { type MemoryGuard, Threads } from "@hearth/worker-pool";
 import type { HearthSettings } from "./settings.ts";
 
 /** The timeout for a call from one part of this process to another. */
@@ -52,7 +52,11 @@ const THREAD_IDLE_MS = 60_000;
  */
 export class ProcessContext {
   readonly settings: HearthSettings;
+  /** The settings without the values that the memory budget has chosen. */
+  readonly loadedSettings: HearthSettings;
   readonly logger: RootLogger;
+  /** It is undefined if memory has no limit. */
+  memoryGuard: MemoryGuard | undefined;
   readonly clock: Clock = systemClock;
   readonly random: Random = systemRandom;
   readonly registry: MetricRegistry;
@@ -94,8 +98,10 @@ export class ProcessContext {
     settings: HearthSettings,
     logger: RootLogger,
     onFailure: (problem: string, cause?: unknown) => void,
+    loadedSettings: HearthSettings = settings,
   ) {
     this.settings = settings;
+    this.loadedSettings = loadedSettings;
     this.logger = logger;
     this.registry = new MetricRegistry(settings.metrics);
     this.requestMetrics = requestMetrics(this.registry);

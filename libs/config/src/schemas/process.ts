@@ -79,6 +79,12 @@ export const processSettings = defineSettings(
       common: true,
       doc: "Require the header X-Scope-OrgID and separate the data of tenants. If disabled, all data belongs to the tenant anonymous.",
     }),
+    memoryLimitBytes: setting.sizeBytes({
+      flag: "memory-limit",
+      default: 0,
+      common: true,
+      doc: "Memory that the process may use, such as 2GiB. The defaults of caches, queues and thread counts follow from it. 0: the limit of the container, if it has one.",
+    }),
     shutdownDelayMs: setting.durationMs({
       flag: "shutdown-delay",
       default: "0s",

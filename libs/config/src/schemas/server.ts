@@ -68,7 +68,7 @@ export const serverSettings = defineSettings("Server", {
   maxRequestMemoryBytes: setting.sizeBytes({
     flag: "server.max-request-memory",
     default: 536_870_912,
-    doc: "Memory for the bodies of all client requests, both as received and decompressed. Each tenant may use half of it. 0: no limit.",
+    doc: "Memory for all client requests: their bodies, and what is decompressed and prepared from them. Each tenant may use half of it. 0: no limit.",
   }),
   maxResponseMemoryBytes: setting.sizeBytes({
     flag: "server.max-response-memory",

@@ -73,10 +73,14 @@ export class BodyParts {
     this.#blockEnd += part.length;
   }
 
-  /** Returns the whole body. */
+  /** Returns the whole body. Call it only once. */
   async join(): Promise<Uint8Array> {
     this.#endRun();
-    return this.#parts.length === 1 ? this.#parts[0]! : joinBytes(this.#parts, this.#sizeBytes);
+    if (this.#parts.length === 1) return this.#parts[0]!;
+    const whole = await joinBytes(this.#parts, this.#sizeBytes);
+    // Otherwise, the parts would double the memory of a body for as long as its request lives.
+    for (const part of this.#parts.splice(0)) if (this.#announcedBytes > 0) freePart(part);
+    return whole;
   }
 
   #allocateWhole(): Uint8Array {

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 
 import { CanceledError, ResourceExhaustedError } from "@hearth/errors";
 
-import { BodyParts } from "./body-parts.ts";
+import { BodyParts, freePart } from "./body-parts.ts";
 import { countBody } from "./request-memory.ts";
 
 /**
@@ -23,14 +23,15 @@ export async function readBody(
   if (announcedBytes > maxBytes) throw refuse(announcedBytes, maxBytes);
   return new Promise((resolve, reject) => {
     // The parts of an HTTP/2 body belong to the connection's read buffer, so we must not free them.
-    let parts = new BodyParts(request.httpVersionMajor === 1 ? announcedBytes : 0);
+    const ownsParts = request.httpVersionMajor === 1;
+    let parts = new BodyParts(ownsParts ? announcedBytes : 0);
     let hasFailed = false;
     let hasEnded = false;
     const cut = (error?: Error): void => {
       if (!hasEnded) reject(new CanceledError("the client disconnected", { cause: error }));
     };
     request.on("data", (chunk: Buffer) => {
-      if (hasFailed) return;
+      if (hasFailed) return ownsParts ? freePart(chunk) : undefined;
       try {
         const sizeBytes = parts.sizeBytes + chunk.length;
         if (sizeBytes > maxBytes) throw refuse(sizeBytes, maxBytes);

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
+import { type Clock, FairQueue } from "@hearth/runtime";
 
 /** The fraction of the memory limit that a single tenant may use. */
 const TENANT_SHARE = 0.5;
@@ -11,85 +12,263 @@ const TENANT_SHARE = 0.5;
 const RESERVED_SHARE = 0.25;
 /** A tenant counts as small while it uses no more than this fraction of the memory limit. */
 const SMALL_TENANT_SHARE = 1 / 32;
+/** We start to read a body while this fraction of the limit suffices, as it may need more later. */
+const READING_SHARE = 0.5;
+/** The fraction of the limit that remains while the process as a whole is short of memory. */
+const SHORTAGE_SHARE = 0.25;
 
 /**
- * Limits the total memory held by the bodies of client requests. (The size of an individual body is
- * limited elsewhere.) Both the received and the decompressed bytes count against the limit until
- * the response ends. A single tenant may use at most half of the limit.
+ * We expect no request to need more than this fraction of the limit, and count no more for the work
+ * on its body. A very large request could otherwise never pass while its tenant sends others.
+ */
+const MAX_ESTIMATED_SHARE = 1 / 8;
+
+/**
+ * What an unread request holds in the buffers of its socket and of Node. A smaller body has arrived
+ * already, so it would not help to let it wait.
+ */
+const SOCKET_BYTES = 192 * 1024;
+/** The fraction of the limit that the buffers of waiting requests may take. */
+const WAITING_SHARE = 0.5;
+/** How much memory we expect a request to need for each byte of its body. */
+const EXPECTED_GROWTH = 6;
+/** How long we keep the expected room free. After that, a slow sender holds only what it sent. */
+export const RESERVATION_MS = 1_000;
+/** The longest wait for room. Clients give up after about twice this time. */
+export const MAX_WAIT_MS = 5_000;
+
+/** Tells whether the process as a whole is short of memory, whatever uses it. */
+export interface MemoryShortage {
+  readonly isShort: boolean;
+  refusal(): Error;
+}
+
+interface Usage {
+  /** The bytes that are in memory. */
+  heldBytes: number;
+  /** The bytes that are expected in addition. */
+  reservedBytes: number;
+  waitingCount: number;
+}
+
+interface Account extends Usage {
+  /** The tenant. */
+  readonly owner: string;
+  readonly expectedBytes: number;
+  readonly begin: () => void;
+  /** The fraction of the limit beyond which the request is refused. */
+  share: number;
+  /** When the wait or the reservation ends. */
+  untilMs: number;
+}
+
+/**
+ * Limits the memory that client requests hold until their responses end: bodies, their copies, and
+ * what is decompressed from them. A single tenant may use at most half of the limit.
+ *
+ * A large body stays in its socket until there is room for it, which slows its sender down. Once we
+ * read a body, it never waits again, but is refused if it does not fit. Half-read bodies therefore
+ * cannot block each other. Reservations only delay others and never cause a refusal, so a sender
+ * cannot take more from others than it has really sent.
  *
  * A request is never refused while it is the only request in memory, because a retry would have no
  * better chance of fitting.
  */
 export class RequestMemory {
   readonly #maxBytes: number;
-  readonly #bytesOf = new Map<string, number>();
-  #bytes = 0;
+  readonly #clock: Clock;
+  readonly #shortage: MemoryShortage | undefined;
+  readonly #all: Usage = noUsage();
+  readonly #usageOf = new Map<string, Usage>();
+  readonly #waiting = new FairQueue<Account>();
+  /** The accounts that wait or have a reservation. */
+  readonly #timed = new Set<Account>();
+  #isTicking = false;
 
   /** Creates a limiter that allows `maxBytes` in total. Pass 0 to disable the limit. */
-  constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+  constructor(maxBytes: number, deps: { clock: Clock; shortage?: MemoryShortage | undefined }) {
+    this.#maxBytes = maxBytes || Infinity;
+    this.#clock = deps.clock;
+    this.#shortage = deps.shortage;
   }
 
-  /** The total size of the request bodies currently in memory. */
+  /** The memory that all requests hold. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#all.heldBytes;
   }
 
   /**
-   * Starts tracking a request, so that {@link countBody} charges the request's bytes against the
-   * memory limit. The bytes are released when the response closes.
+   * Calls `begin` when the request's body may be read, unless the response closes before. From then
+   * on, {@link countBody} charges the request's bytes, until the response closes.
    *
    * @param tenant - the result of `shareOf` for the caller's tenants.
    */
-  follow(request: IncomingMessage, response: ServerResponse, tenant: string): void {
-    let counted = 0;
-    counters.set(request, (bytes) => {
-      this.#take(tenant, bytes, counted);
-      counted += bytes;
-    });
+  admit(request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void): void {
+    // An HTTP/2 connection delivers a body whether we read it or not. See `UnreadBodies`.
+    const bodyBytes = request.httpVersionMajor === 1 ? Number(request.headers["content-length"] ?? 0) : 0;
+    const expectedBytes = bodyBytes > SOCKET_BYTES ? this.#capped(bodyBytes * EXPECTED_GROWTH) : 0;
+    const account = { ...noUsage(), owner: tenant, expectedBytes, begin, share: 1, untilMs: 0 };
+    counters.set(request, (bytes, isEstimate) =>
+      this.#take(account, isEstimate ? this.#capped(bytes) : bytes),
+    );
     response.once("close", () => {
       counters.delete(request);
-      this.#give(tenant, counted);
+      this.#end(account);
     });
+    if (expectedBytes === 0) begin();
+    else if (this.#usage(tenant).waitingCount === 0 && this.#hasRoomFor(account)) this.#reserve(account);
+    else if (this.#mayWait(tenant)) this.#wait(account);
+    else beginWithoutRoom(account);
   }
 
-  /**
-   * Charges `bytes` to the tenant, or throws if that would exceed a limit.
-   *
-   * @param counted - the number of bytes already charged for the same request.
-   */
-  #take(tenant: string, bytes: number, counted: number): void {
-    const before = this.#bytesOf.get(tenant) ?? 0;
-    const ofTenant = before + bytes;
-    const all = this.#bytes + bytes;
-    const maxOfTenant = this.#maxBytes * TENANT_SHARE;
-    const maxOfAll =
-      ofTenant > this.#maxBytes * SMALL_TENANT_SHARE ? this.#maxBytes * (1 - RESERVED_SHARE) : this.#maxBytes;
-    const isTooMuch =
-      (before > counted && ofTenant > maxOfTenant) || (this.#bytes > counted && all > maxOfAll);
-    if (this.#maxBytes > 0 && isTooMuch) throw tooMuch({ ofTenant, maxOfTenant, all, maxOfAll });
-    this.#bytesOf.set(tenant, ofTenant);
-    this.#bytes = all;
+  /** Charges `bytes` to the request, or throws if that would exceed a limit. */
+  #take(account: Account, bytes: number): void {
+    const ofTenant = this.#usage(account.owner).heldBytes + bytes;
+    const all = this.#all.heldBytes + bytes;
+    const own = account.heldBytes + bytes;
+    const limits = limitsFor(ofTenant, this.#currentMaxBytes * account.share);
+    if ((ofTenant > own && ofTenant > limits.maxOfTenant) || (all > own && all > limits.maxOfAll))
+      throw this.#shortage?.isShort ? this.#shortage.refusal() : tooMuch({ ofTenant, all, ...limits });
+    this.#add(account, "heldBytes", bytes);
+    this.#add(account, "reservedBytes", -Math.min(bytes, account.reservedBytes));
   }
 
-  #give(tenant: string, bytes: number): void {
-    if (bytes === 0) return;
-    const left = this.#bytesOf.get(tenant)! - bytes;
-    if (left > 0) this.#bytesOf.set(tenant, left);
-    else this.#bytesOf.delete(tenant);
-    this.#bytes -= bytes;
+  #hasRoomFor({ owner, expectedBytes }: Account): boolean {
+    const ofTenant = claimedBytes(this.#usage(owner));
+    const all = claimedBytes(this.#all);
+    const { maxOfTenant, maxOfAll } = limitsFor(
+      ofTenant + expectedBytes,
+      this.#currentMaxBytes * READING_SHARE,
+    );
+    return (
+      (ofTenant === 0 || ofTenant + expectedBytes <= maxOfTenant) &&
+      (all === 0 || all + expectedBytes <= maxOfAll)
+    );
+  }
+
+  #mayWait(tenant: string): boolean {
+    const places = (this.#maxBytes * WAITING_SHARE) / SOCKET_BYTES;
+    return this.#all.waitingCount < places && this.#usage(tenant).waitingCount < places * TENANT_SHARE;
+  }
+
+  #wait(account: Account): void {
+    this.#add(account, "waitingCount", 1);
+    this.#waiting.add(account);
+    this.#limitTime(account, MAX_WAIT_MS);
+  }
+
+  #reserve(account: Account): void {
+    this.#add(account, "reservedBytes", account.expectedBytes);
+    this.#limitTime(account, RESERVATION_MS);
+    account.begin();
+  }
+
+  #end(account: Account): void {
+    this.#endClaim(account);
+    this.#add(account, "heldBytes", -account.heldBytes);
+    this.#beginWaiting();
+  }
+
+  /** Ends the account's wait or its reservation. */
+  #endClaim(account: Account): void {
+    if (!this.#timed.delete(account)) return;
+    this.#waiting.drop(account);
+    this.#add(account, "waitingCount", -account.waitingCount);
+    this.#add(account, "reservedBytes", -account.reservedBytes);
+  }
+
+  /** Tenants take turns, and a tenant whose next request does not fit is passed over. */
+  #beginWaiting(): void {
+    while (!this.#waiting.isEmpty) {
+      const next = this.#waiting.takeIf((account) => this.#hasRoomFor(account));
+      if (next === undefined) return;
+      this.#add(next, "waitingCount", -1);
+      this.#reserve(next);
+    }
+  }
+
+  #limitTime(account: Account, ms: number): void {
+    account.untilMs = this.#clock.monotonicMs() + ms;
+    this.#timed.add(account);
+    if (!this.#isTicking) void this.#tick();
+  }
+
+  /** One timer serves all accounts, since their times need not be exact. */
+  async #tick(): Promise<void> {
+    this.#isTicking = true;
+    while (this.#timed.size > 0) {
+      await this.#clock.sleep(RESERVATION_MS / 4);
+      const nowMs = this.#clock.monotonicMs();
+      for (const account of [...this.#timed].filter(({ untilMs }) => untilMs <= nowMs)) {
+        const hasWaited = account.waitingCount > 0;
+        this.#endClaim(account);
+        if (hasWaited) beginWithoutRoom(account);
+      }
+      this.#beginWaiting();
+    }
+    this.#isTicking = false;
+  }
+
+  #capped(estimatedBytes: number): number {
+    return Math.min(estimatedBytes, Math.ceil(this.#maxBytes * MAX_ESTIMATED_SHARE));
+  }
+
+  get #currentMaxBytes(): number {
+    return this.#shortage?.isShort ? this.#maxBytes * SHORTAGE_SHARE : this.#maxBytes;
+  }
+
+  #usage(tenant: string): Usage {
+    return this.#usageOf.get(tenant) ?? noUsage();
+  }
+
+  #add(account: Account, field: keyof Usage, amount: number): void {
+    if (amount === 0) return;
+    const ofTenant = this.#usage(account.owner);
+    account[field] += amount;
+    ofTenant[field] += amount;
+    this.#all[field] += amount;
+    if (claimedBytes(ofTenant) + ofTenant.waitingCount > 0) this.#usageOf.set(account.owner, ofTenant);
+    else this.#usageOf.delete(account.owner);
   }
 }
 
-const counters = new WeakMap<IncomingMessage, (bytes: number) => void>();
+const counters = new WeakMap<IncomingMessage, (bytes: number, isEstimate: boolean) => void>();
 
 /**
- * Charges `bytes` of request body data against the memory limit.
+ * Charges `bytes` to a request, until its response ends.
  *
  * @throws {ResourceExhaustedError} if this exceeds the per-tenant or the overall limit.
  */
 export function countBody(request: IncomingMessage, bytes: number): void {
-  counters.get(request)?.(bytes);
+  counters.get(request)?.(bytes, false);
+}
+
+/** Like {@link countBody}, for an estimate of what will be made from the body. */
+export function countWork(request: IncomingMessage, bytes: number): void {
+  counters.get(request)?.(bytes, true);
+}
+
+/** Such a request is refused early, so that those with a reservation have room to finish. */
+function beginWithoutRoom(account: Account): void {
+  account.share = READING_SHARE;
+  account.begin();
+}
+
+function noUsage(): Usage {
+  return { heldBytes: 0, reservedBytes: 0, waitingCount: 0 };
+}
+
+function claimedBytes({ heldBytes, reservedBytes }: Usage): number {
+  return heldBytes + reservedBytes;
+}
+
+/** Returns the limits for a tenant that uses `ofTenant` bytes. */
+function limitsFor(ofTenant: number, maxBytes: number): { maxOfTenant: number; maxOfAll: number } {
+  const isSmall = ofTenant <= maxBytes * SMALL_TENANT_SHARE;
+  return {
+    maxOfTenant: maxBytes * TENANT_SHARE,
+    maxOfAll: isSmall ? maxBytes : maxBytes * (1 - RESERVED_SHARE),
+  };
 }
 
 function tooMuch(

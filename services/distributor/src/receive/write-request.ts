@@ -5,6 +5,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { BodyLimit } from "../admit/body-limit.ts";
 import type { Distributor } from "../push/distributor.ts";
 import type { ArtificialDelay } from "./artificial-delay.ts";
+import { countProfiles } from "./count-profiles.ts";
 import { type Mirror, MIRRORED_HEADER } from "./mirror/mirror.ts";
 
 /** Dependencies of the HTTP routes that receive profiles. */
@@ -56,10 +57,12 @@ export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): 
  * Returns the request body, as read by {@link readBodiesAsBytes}.
  *
  * @throws {HttpRefusal} if the body exceeds the limit.
+ * @throws {ResourceExhaustedError} if there is no memory for preparing it.
  */
 export function bodyOf(request: FastifyRequest, limit: BodyLimit): Uint8Array {
   const body = request.body instanceof Uint8Array ? request.body : new Uint8Array(0);
   checkBodySize(body.length, limit);
+  countProfiles(request.raw, [body]);
   return body;
 }
 

@@ -9,7 +9,7 @@ import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
 import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
-import { runPoolTask, serveCalls, transferring } from "@hearth/worker-pool";
+import { onMemoryShort, runPoolTask, serveCalls, transferring } from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../leaf/execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../rpc/leaf-codec.ts";
@@ -49,6 +49,7 @@ serveCalls(async (call: WorkerCall, signal) => {
       return assertNever(call);
   }
 });
+onMemoryShort(() => caches.shed());
 void makeRoomForOthers();
 
 async function answerLeaf({ request, blocks: packed }: LeafCall, signal: AbortSignal): Promise<unknown> {

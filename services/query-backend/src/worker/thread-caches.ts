@@ -39,6 +39,13 @@ export class ThreadCaches {
     this.fit();
   }
 
+  /** Gives up half of the caches, because the process is short of memory. */
+  shed(): void {
+    this.tables.shrinkTo(this.tables.sizeBytes / 2);
+    this.sections.shrinkTo(this.sections.sizeBytes / 2);
+    this.fit();
+  }
+
   #fitSections(): void {
     const otherBytes = this.tables.sizeBytes + this.blocks.sizeBytes;
     this.sections.shrinkTo(this.#budget.limitOf(this.#slot) - otherBytes);

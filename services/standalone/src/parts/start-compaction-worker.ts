@@ -22,6 +22,7 @@ export async function startCompactionWorker(
     jobs: { pollJobs: (request, signal) => compaction.pollJobs(request, { signal }) },
     logger: context.logger.child("compaction-worker"),
     isShared: !context.runsOnly("compaction-worker"),
+    isMemoryShort: () => context.memoryGuard?.isShort ?? false,
     onFatal,
   });
   context.resources.use(worker);

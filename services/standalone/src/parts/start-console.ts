@@ -25,13 +25,13 @@ export async function startConsole(
   context: ProcessContext,
   deps: Pick<ConsoleDeps, "limits" | "damagedBlocks">,
 ): Promise<Part> {
-  const { clock, settings, tenantDeletions } = context;
+  const { clock, tenantDeletions } = context;
   const distributors = await discoverDistributors(context);
   const service = new ConsoleService({
     ...deps,
     clock,
     discovery: await discoverProcesses(context),
-    changedSettings: () => changedSettings(schemas, settings),
+    changedSettings: () => changedSettings(schemas, context.loadedSettings),
   });
   const arrivals = arrivalsService({ clock, distributors, closing: service.closing }, tenantDeletions);
   return {

@@ -10,6 +10,7 @@ import { tenantOfPush } from "@hearth/tenancy";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import type { Distributor } from "../../push/distributor.ts";
 import type { ArtificialDelay } from "../artificial-delay.ts";
+import { countProfiles } from "../count-profiles.ts";
 import { throwExplained } from "../explain-error.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
@@ -39,7 +40,9 @@ export function exportService(
     const received = context.values.get(receivedMessageKey);
     const body = received?.bytes ?? toBinary(rawExportSchema, request);
     const pushed = { body, encoding: "protobuf", compression: received?.compression ?? "identity" } as const;
-    const report = reportOf(context.values.get(incomingRequestKey));
+    const incoming = context.values.get(incomingRequestKey);
+    countProfiles(incoming, [body]);
+    const report = reportOf(incoming);
     const partialSuccess = partialSuccessOf(
       await distributor.pushExport(tenant, pushed, context.signal, report).catch(throwExplained),
     );

@@ -1,0 +1,43 @@
+import { ManualClock } from "@hearth/testing";
+import { expect, it } from "@jest/globals";
+import { MemoryGuard } from "./memory-guard.ts";
+import type { WatchedThread } from "./process-memory.ts";
+
+const MIB = 2 ** 20;
+
+/** A process with a limit of 1,000 MiB. A thread without a size never answers. */
+function guarded(usedMib: number, threadsMib: readonly (number | undefined)[]) {
+  const clock = new ManualClock();
+  const events: string[] = [];
+  const threads = threadsMib.map((mib, index): WatchedThread => ({
+    sizeBytes: async () => (mib === undefined ? new Promise<number>(() => {}) : mib * MIB),
+    end: async () => void events.push(`end ${index}`),
+  }));
+  const memory = {
+    usedBytes: () => usedMib * MIB,
+    shed: () => void events.push("shed"),
+    threads: new Set(threads),
+  };
+  const guard = new MemoryGuard(1000 * MIB, { clock, memory, onAction: () => {} });
+  const checkAndWait = (ms: number): Promise<unknown> => Promise.all([guard.check(), clock.advance(ms)]);
+  return { guard, events, checkAndWait };
+}
+
+it.each([
+  { usedMib: 740, threadsMib: [500], isShort: false, events: [] },
+  { usedMib: 760, threadsMib: [500], isShort: false, events: ["shed"] },
+  { usedMib: 860, threadsMib: [500], isShort: true, events: ["shed"] },
+  { usedMib: 930, threadsMib: [100, 500, undefined], isShort: true, events: ["end 1", "shed"] },
+  { usedMib: 930, threadsMib: [20, undefined], isShort: true, events: ["end 1", "shed"] },
+  { usedMib: 930, threadsMib: [20], isShort: true, events: ["shed"] },
+])("at $usedMib MiB with threads of $threadsMib: $events", async ({ usedMib, threadsMib, ...want }) => {
+  const { guard, events, checkAndWait } = guarded(usedMib, threadsMib);
+  await checkAndWait(100);
+  expect({ isShort: guard.isShort, events }).toEqual(want);
+});
+
+it("leaves the threads time to work between sheddings", async () => {
+  const { events, checkAndWait } = guarded(800, []);
+  for (let second = 0; second < 4; second++) await checkAndWait(1_000);
+  expect(events).toEqual(["shed", "shed"]);
+});

@@ -1,0 +1,89 @@
+/**
+ * Budgets count what requests and caches hold, but not garbage or the working memory of a task. The
+ * guard is the last line of defense: it watches what the process really uses, and acts before the
+ * kernel would kill it.
+ */
+import { MemoryLimitError } from "@hearth/errors";
+import type { Clock } from "@hearth/runtime";
+import type { ProcessMemory, WatchedThread } from "./process-memory.ts";
+
+/** The share of the limit from which threads drop their caches and collect their garbage. */
+const SHED_SHARE = 0.75;
+/** The share from which the process takes on less work. */
+const SHORT_SHARE = 0.85;
+/** The share from which the largest thread is ended. */
+const CRITICAL_SHARE = 0.92;
+
+/** A thread can fill about 25 MB of new memory in this time. */
+const CHECK_MS = 25;
+/** Below half of the limit, checks can be rarer, which saves an idle process some CPU time. */
+const RELAXED_CHECK_MS = 100;
+const SHED_INTERVAL_MS = 2_000;
+/** Ending a smaller thread would not help, since its successor needs nearly as much. */
+const MIN_ENDED_BYTES = 32 * 2 ** 20;
+
+export type GuardAction = "shed" | "end_thread";
+
+export interface MemoryGuardDeps {
+  readonly clock: Clock;
+  readonly memory: Pick<ProcessMemory, "usedBytes" | "shed" | "threads">;
+  readonly onAction: (action: GuardAction, usedBytes: number) => void;
+}
+
+export class MemoryGuard {
+  readonly #limitBytes: number;
+  readonly #deps: MemoryGuardDeps;
+  #usedBytes = 0;
+  #nextShedMs = -Infinity;
+
+  constructor(limitBytes: number, deps: MemoryGuardDeps) {
+    this.#limitBytes = limitBytes;
+    this.#deps = deps;
+  }
+
+  /** Whether work that can wait should wait. */
+  get isShort(): boolean {
+    return this.#usedBytes >= this.#limitBytes * SHORT_SHARE;
+  }
+
+  /** Returns the error for work that is refused or stopped because memory is short. */
+  refusal(): MemoryLimitError {
+    return new MemoryLimitError({ usedBytes: this.#usedBytes, limitBytes: this.#limitBytes });
+  }
+
+  async watchUntil(stop: AbortSignal): Promise<void> {
+    while (!stop.aborted) {
+      await this.check();
+      await this.#deps.clock.sleep(
+        this.#usedBytes < this.#limitBytes / 2 ? RELAXED_CHECK_MS : CHECK_MS,
+        stop,
+      );
+    }
+  }
+
+  /** Measures the memory once, and acts on it. */
+  async check(): Promise<void> {
+    const { clock, memory, onAction } = this.#deps;
+    this.#usedBytes = memory.usedBytes();
+    if (this.#usedBytes >= this.#limitBytes * CRITICAL_SHARE) await this.#endLargestThread();
+    if (this.#usedBytes < this.#limitBytes * SHED_SHARE || clock.monotonicMs() < this.#nextShedMs) return;
+    this.#nextShedMs = clock.monotonicMs() + SHED_INTERVAL_MS;
+    onAction("shed", this.#usedBytes);
+    memory.shed();
+  }
+
+  async #endLargestThread(): Promise<void> {
+    const { clock, memory, onAction } = this.#deps;
+    // A thread that does not answer is ended only if no other one is large.
+    const late = clock.sleep(CHECK_MS).then(() => MIN_ENDED_BYTES);
+    const measure = async (thread: WatchedThread) => ({
+      thread,
+      sizeBytes: await Promise.race([thread.sizeBytes(), late]),
+    });
+    const measured = await Promise.all(Array.from(memory.threads, measure));
+    const [largest] = measured.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
+    if (largest === undefined || largest.sizeBytes < MIN_ENDED_BYTES) return;
+    onAction("end_thread", this.#usedBytes);
+    await largest.thread.end(this.refusal());
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * V8 sizes each heap for speed. It knows nothing of the other threads, and a thread that has
+ * finished a large task keeps its garbage until the next one. So each thread collects when it has
+ * become idle, and when the process is short of memory.
+ */
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { BroadcastChannel, isMainThread } from "node:worker_threads";
+import { systemClock, type Clock } from "@hearth/runtime";
+
+const CHANNEL = "hearth: memory is short";
+/** A thread is idle if it has worked for less than `IDLE_UTILIZATION` of this time. */
+const IDLE_MS = 3_000;
+const IDLE_UTILIZATION = 0.01;
+/** A collection takes tens of milliseconds, so it must have a chance to free this much. */
+const IDLE_GROWTH_BYTES = 16 * 2 ** 20;
+const SHORT_GROWTH_BYTES = 8 * 2 ** 20;
+/** A larger heap would stop the thread for too long. V8 shrinks it in steps, but later. */
+const MAX_IDLE_HEAP_BYTES = 96 * 2 ** 20;
+
+const sheddings: (() => void)[] = [];
+let bytesAfterCollection = 0;
+let isTended = false;
+let collect: ((options: object) => void) | undefined;
+
+/** Returns the memory of a thread, including its typed arrays. */
+export function threadBytes(heap: { total_physical_size: number; external_memory: number }): number {
+  return heap.total_physical_size + heap.external_memory;
+}
+
+/** Makes this worker thread give memory back from now on. Later calls do nothing. */
+export function tendWorkerMemory(): void {
+  if (isMainThread || isTended) return;
+  isTended = true;
+  const channel = new BroadcastChannel(CHANNEL);
+  channel.addEventListener("message", shed);
+  void collectWhenIdle(systemClock);
+}
+
+/** Registers a function that drops this thread's caches when the process is short of memory. */
+export function onMemoryShort(dropCaches: () => void): void {
+  sheddings.push(dropCaches);
+}
+
+/** Asks all threads, including this one, to drop their caches and to collect their garbage. */
+export function shedEverywhere(): void {
+  const channel = new BroadcastChannel(CHANNEL);
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- it is not a window
+  channel.postMessage(null);
+  channel.close();
+  shed();
+}
+
+/** Collects this thread's garbage whenever it has become idle, until `stop` is aborted. */
+export async function collectWhenIdle(clock: Clock, stop?: AbortSignal): Promise<void> {
+  for (;;) {
+    const before = performance.eventLoopUtilization();
+    await clock.sleep(IDLE_MS, stop);
+    const isIdle = performance.eventLoopUtilization(before).utilization < IDLE_UTILIZATION;
+    if (isIdle && getHeapStatistics().used_heap_size < MAX_IDLE_HEAP_BYTES) collectIfGrown(IDLE_GROWTH_BYTES);
+  }
+}
+
+function shed(): void {
+  for (const dropCaches of sheddings) dropCaches();
+  collectIfGrown(sheddings.length > 0 ? 0 : SHORT_GROWTH_BYTES);
+}
+
+function collectIfGrown(growthBytes: number): void {
+  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + growthBytes) return;
+  if (collect === undefined) {
+    setFlagsFromString("--expose-gc");
+    collect = runInNewContext("gc") as (options: object) => void;
+  }
+  // After an ordinary collection, V8 keeps the free pages for itself.
+  collect({ type: "major", execution: "sync", flavor: "last-resort" });
+  bytesAfterCollection = threadBytes(getHeapStatistics());
+}

@@ -1,0 +1,22 @@
+import type { IncomingMessage } from "node:http";
+import { countWork } from "@hearth/server";
+import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
+
+/**
+ * Real profiles compress far less than this. A body that claims more is most likely too large, and
+ * should get that error instead of one that invites a retry.
+ */
+const MAX_COUNTED_RATIO = 32;
+
+/**
+ * Charges a request for what its bodies turn into. A body is copied for a worker thread, which
+ * decompresses it and returns batches of about the decompressed size.
+ *
+ * @throws {ResourceExhaustedError} if requests would hold too much memory.
+ */
+export function countProfiles(request: IncomingMessage | undefined, bodies: readonly Uint8Array[]): void {
+  let sizeBytes = 0;
+  for (const body of bodies)
+    sizeBytes += body.length + Math.min(estimateDecompressedBytes(body), body.length * MAX_COUNTED_RATIO);
+  if (request) countWork(request, sizeBytes);
+}

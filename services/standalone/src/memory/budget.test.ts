@@ -1,0 +1,70 @@
+import { buildCatalog, loadSettings } from "@hearth/config";
+import { expect, it } from "@jest/globals";
+import fc from "fast-check";
+import { schemas } from "../settings.ts";
+import { planBudget, type Budget } from "./budget.ts";
+
+const MIB = 2 ** 20;
+const TARGETS = ["distributor", "segment-writer", "compaction-worker", "query-frontend", "query-backend"];
+const { byFlag } = buildCatalog(schemas);
+
+function budgetOf(memoryMib: number, cpus: number, ...argv: string[]): Budget {
+  const outcome = loadSettings(schemas, {
+    argv,
+    env: {},
+    readFile: () => "",
+    versionText: "",
+    modulesText: "",
+  });
+  if (outcome.type !== "run") throw new Error("expected settings");
+  return planBudget(outcome.settings, outcome.givenFlags, { memoryBytes: memoryMib * MIB, cpus });
+}
+
+it("keeps the default sizes without a limit, and leaves a processor to the main thread", () => {
+  const { sizes, threads } = budgetOf(Infinity, 16);
+  expect([...sizes]).toEqual([...sizes.keys()].map((flag) => [flag, byFlag.get(flag)?.setting.default]));
+  expect([...threads.values()]).toEqual([15, 15, 15, 15, 8]);
+});
+
+it("fits all budgets and threads into the limit, with settings that are valid", () => {
+  const services = fc.subarray([...TARGETS, "metastore"], { minLength: 1 });
+  const property = fc.property(
+    fc.integer({ min: 384, max: 65_536 }),
+    fc.integer({ min: 1, max: 64 }),
+    services,
+    (mib, cpus, names) => {
+      const target = `-target=${names.join()}`;
+      const { sizes, threads } = budgetOf(mib, cpus, target);
+      const held = [...sizes].filter(([flag]) => !/body-limit|recording-size|response-size/u.test(flag));
+      const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
+      expect(heldBytes).toBeLessThan((mib - 128) * MIB);
+      expect(Math.max(1, ...threads.values())).toBeLessThanOrEqual(Math.min(cpus, mib / 160));
+      const flags = [...sizes, ...threads].map(([flag, value]) => `-${flag}=${value}`);
+      expect(budgetOf(Infinity, 1, target, ...flags).sizes).toEqual(sizes);
+    },
+  );
+  fc.assert(property, { numRuns: 25 });
+});
+
+it("gives a service more when it runs alone", () => {
+  const cacheOf = (target: string): number =>
+    budgetOf(1024, 2, `-target=${target}`).settings.queryBackend.cacheBytes;
+  expect(cacheOf("query-backend")).toBeGreaterThan(3 * cacheOf("all"));
+});
+
+it("prefers -memory-limit to the container's limit", () => {
+  expect(budgetOf(4096, 8, "-memory-limit=512MiB").sizes).toEqual(budgetOf(512, 8).sizes);
+});
+
+it("leaves given settings alone, even if they equal the defaults", () => {
+  const flags = [
+    "-server.max-request-memory=512MiB",
+    "-query-backend.cache-size=0",
+    "-query-backend.worker-threads=9",
+  ];
+  expect(budgetOf(512, 8, ...flags).settings).toMatchObject({
+    server: { maxRequestMemoryBytes: 512 * MIB },
+    queryBackend: { cacheBytes: 0, workerThreads: 9 },
+    distributor: { workerThreads: 1 },
+  });
+});

@@ -1,0 +1,163 @@
+/**
+ * Divides a process's memory and processors among its services. The budget only chooses the values
+ * of settings that the operator has not given, so the services know nothing about it.
+ * docs/memory.md has the results for some sizes.
+ */
+import { buildCatalog, targetsOf, type Target } from "@hearth/config";
+import type { ThreadHeap } from "@hearth/worker-pool";
+import { schemas, type HearthSettings } from "../settings.ts";
+import type { ContainerLimits } from "./container-limits.ts";
+
+export interface Budget extends ContainerLimits {
+  /** The settings to run with. */
+  readonly settings: HearthSettings;
+  /** The values of the settings for memory and threads that this process uses, by flag. */
+  readonly sizes: ReadonlyMap<string, number>;
+  readonly threads: ReadonlyMap<string, number>;
+  readonly threadHeap: ThreadHeap;
+}
+
+const MIB = 2 ** 20;
+/** What a process takes for Node, its code and its main thread. */
+const BASE_BYTES = 128 * MIB;
+/** What a worker thread takes for its code and its heap. */
+const THREAD_BYTES = 32 * MIB;
+/** We allow a thread for this much memory, because its tasks need room too. */
+const MEMORY_PER_THREAD_BYTES = 160 * MIB;
+/** The least that is divided, so that a process with too little memory still works. */
+const MIN_DATA_BYTES = 64 * MIB;
+/** The index is not limited, so other services leave it this weight. */
+const METASTORE_WEIGHT = 1;
+
+/** Each group's settings. The distributor and the segment writer share their threads. */
+const THREAD_GROUPS: readonly (readonly { readonly flag: string; readonly service: Target }[])[] = [
+  [
+    { flag: "distributor.worker-threads", service: "distributor" },
+    { flag: "segment-writer.build-threads", service: "segment-writer" },
+  ],
+  [{ flag: "query-backend.worker-threads", service: "query-backend" }],
+  [{ flag: "query-frontend.merge-workers", service: "query-frontend" }],
+  [{ flag: "compaction-worker.job-concurrency", service: "compaction-worker" }],
+];
+
+interface Share {
+  readonly flag: string;
+  /** The share exists if the process runs one of these. */
+  readonly services: readonly Target[];
+  readonly weight: number;
+  /** The least value that the setting works with. */
+  readonly minBytes?: (settings: HearthSettings) => number;
+  /** Whether the share may exceed the setting's default. More room in a queue would not help. */
+  readonly grows?: true;
+}
+
+const SHARES: readonly Share[] = [
+  { flag: "server.max-request-memory", services: ["distributor", "query-frontend"], weight: 4 },
+  { flag: "server.max-response-memory", services: ["query-frontend"], weight: 1 },
+  { flag: "distributor.arrivals-memory", services: ["distributor"], weight: 0.5, minBytes: () => 16 * MIB },
+  { flag: "distributor.mirror.max-in-flight-bytes", services: ["distributor"], weight: 0.5 },
+  {
+    flag: "segment-writer.max-in-flight-bytes",
+    services: ["segment-writer"],
+    weight: 2,
+    minBytes: ({ segmentWriter }) => 2 * segmentWriter.maxSegmentBytes,
+  },
+  { flag: "compaction-worker.max-source-bytes", services: ["compaction-worker"], weight: 2 },
+  { flag: "query-backend.cache-size", services: ["query-backend"], weight: 3, grows: true },
+  { flag: "query-frontend.max-partial-results-size", services: ["query-frontend"], weight: 2 },
+];
+
+/** Limits on a single request or response, which must fit several times into what is divided. */
+const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; unitBytes: number }[] = [
+  { flag: "distributor.ingestion-body-limit-mb", service: "distributor", fraction: 1 / 4, unitBytes: MIB },
+  { flag: "validation.max-recording-size-bytes", service: "distributor", fraction: 1 / 4, unitBytes: 1 },
+  { flag: "query-frontend.max-response-size", service: "query-frontend", fraction: 1 / 8, unitBytes: 1 },
+];
+
+/** What cannot be counted, such as garbage and the working memory of tasks, gets this weight. */
+const UNCOUNTED_WEIGHT = 2;
+
+/**
+ * Plans the budget. Without a limit on memory, all sizes keep their defaults.
+ *
+ * @param givenFlags - the settings that the operator has given, which stay as they are.
+ */
+export function planBudget(
+  given: HearthSettings,
+  givenFlags: ReadonlySet<string>,
+  container: ContainerLimits,
+): Budget {
+  const limits = { ...container, memoryBytes: given.process.memoryLimitBytes || container.memoryBytes };
+  const targets = targetsOf(given.process.target);
+  const runs = (service: Target): boolean => targets.includes("all") || targets.includes(service);
+  const settings = new FlagValues(given);
+  const { threads, threadCount } = planThreads(limits, runs, settings);
+  const dataBytes = Math.max(MIN_DATA_BYTES, limits.memoryBytes - BASE_BYTES - threadCount * THREAD_BYTES);
+
+  const sizes = new Map<string, number>();
+  const choose = (flag: string, derived: number): void =>
+    void sizes.set(flag, givenFlags.has(flag) || derived === Infinity ? settings.get(flag) : derived);
+  const shares = SHARES.filter(({ services }) => services.some(runs));
+  const otherWeights = UNCOUNTED_WEIGHT + (runs("metastore") ? METASTORE_WEIGHT : 0);
+  const weights = shares.reduce((sum, { weight }) => sum + weight, otherWeights);
+  for (const { flag, weight, minBytes, grows } of shares) {
+    const bytes = Math.max(wholeMib((dataBytes * weight) / weights), minBytes?.(given) ?? 0);
+    choose(flag, grows ? bytes : Math.min(bytes, settings.get(flag)));
+  }
+  for (const { flag, service, fraction, unitBytes } of SINGLE_ITEMS)
+    if (runs(service)) choose(flag, Math.min(wholeMib(dataBytes * fraction) / unitBytes, settings.get(flag)));
+
+  const threadHeap = {
+    semiSpaceBytes: limits.memoryBytes < 1024 * MIB ? 4 * MIB : 8 * MIB,
+    maxOldBytes: limits.memoryBytes / 2,
+  };
+  return { ...limits, settings: settings.with([...sizes, ...threads]), sizes, threads, threadHeap };
+}
+
+/** One processor is left to the main thread. A setting of 0 asks for the derived number. */
+function planThreads(
+  { memoryBytes, cpus }: ContainerLimits,
+  runs: (service: Target) => boolean,
+  settings: FlagValues,
+): { threads: Map<string, number>; threadCount: number } {
+  const groups = THREAD_GROUPS.map((group) => group.filter(({ service }) => runs(service))).filter(
+    (group) => group.length > 0,
+  );
+  const byMemory = (memoryBytes - BASE_BYTES) / MEMORY_PER_THREAD_BYTES / groups.length;
+  const compactionCpus = groups.length > 1 || runs("metastore") ? cpus / 2 : cpus;
+  const threads = new Map<string, number>();
+  for (const { flag, service } of groups.flat()) {
+    const byCpus = service === "compaction-worker" ? compactionCpus : cpus - 1;
+    threads.set(flag, settings.get(flag) || Math.max(1, Math.floor(Math.min(byCpus, byMemory))));
+  }
+  const counts = groups.map((group) => Math.max(...group.map(({ flag }) => threads.get(flag)!)));
+  return { threads, threadCount: counts.reduce((sum, count) => sum + count, 0) };
+}
+
+function wholeMib(bytes: number): number {
+  return Math.max(1, Math.floor(bytes / MIB)) * MIB;
+}
+
+/** Reads and replaces numeric settings by their flags. */
+class FlagValues {
+  readonly #byFlag = buildCatalog(schemas).byFlag;
+  readonly #settings: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+
+  constructor(settings: HearthSettings) {
+    this.#settings = settings;
+  }
+
+  get(flag: string): number {
+    const { schema, field } = this.#byFlag.get(flag)!;
+    return this.#settings[schema]![field] as number;
+  }
+
+  with(values: readonly (readonly [string, number])[]): HearthSettings {
+    const settings = { ...this.#settings };
+    for (const [flag, value] of values) {
+      const { schema, field } = this.#byFlag.get(flag)!;
+      settings[schema] = { ...settings[schema], [field]: value };
+    }
+    return settings as HearthSettings;
+  }
+}

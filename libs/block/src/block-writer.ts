@@ -13,9 +13,8 @@ import {
 } from "./block-meta.ts";
 import { buildCallTree, functionNames, hasUnnamedFrames } from "./dataset-call-tree.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
-import { compressSection } from "./codec/section-codec.ts";
+import { compressSection, type Effort } from "./codec/section-codec.ts";
 import { encodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
-import { compressZstdFast } from "./codec/zstd.ts";
 import { LOG_FORMAT_VERSION, NEWEST_FORMAT_VERSION, SAFE_FORMAT_VERSION } from "./format-versions.ts";
 import { indexedLabelSets } from "./indexed-labels.ts";
 import type { PartSink } from "./part-sink.ts";
@@ -137,7 +136,7 @@ export class BlockWriter {
     const isCompressed = compression === "own";
     const { bytes, codec } = isCompressed
       ? { bytes: raw, codec: "none" as const }
-      : compressSection(raw, compression === "fast" ? compressZstdFast : undefined);
+      : compressSection(raw, compression);
     // If compression was skipped, `bytes` still points into temporary memory that the next dataset
     // will reuse, so the sink needs a copy.
     this.#sink.write(bytes === raw && !isCompressed ? raw.slice() : bytes);
@@ -150,8 +149,7 @@ export class BlockWriter {
 
   /**
    * Builds the block's metadata. The metadata records the total size of the block, but that size
-   * includes the encoded metadata itself. We therefore re-encode the metadata until the size stops
-   * changing.
+   * includes the encoded metadata itself, so we repeat until the size stops changing.
    */
   #meta(id: string, origin: BlockOrigin | undefined): BlockMeta {
     const draft: BlockMeta = {
@@ -167,8 +165,11 @@ export class BlockWriter {
       datasets: this.#datasets,
       ...(origin && { origin }),
     };
-    for (let sizeBytes = this.#sizeBytes; ;) {
-      const actual = this.#sizeBytes + encodeBlockMeta({ ...draft, sizeBytes }).length + TRAILER_SIZE_BYTES;
+    // The datasets don't depend on the size, and encoding them takes nearly all the time.
+    const head = { ...draft, datasets: [] };
+    const rest = this.#sizeBytes + encodeBlockMeta(draft).length - encodeBlockMeta(head).length + TRAILER_SIZE_BYTES;
+    for (let sizeBytes = rest; ;) {
+      const actual = rest + encodeBlockMeta({ ...head, sizeBytes }).length;
       if (actual === sizeBytes) return { ...draft, sizeBytes };
       sizeBytes = actual;
     }
@@ -179,7 +180,7 @@ interface EncodedSection {
   readonly kind: SectionKind;
   readonly raw: Uint8Array;
   /** Parquet sections have their `own` compression, page by page. */
-  readonly compression: "own" | "fast" | "normal";
+  readonly compression: Effort | "own";
 }
 
 /**

@@ -1,10 +1,18 @@
 import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";
 import type { Section, SectionCodec } from "../block-meta.ts";
-import { compressZstd, decompressZstd } from "./zstd.ts";
+import { compressZstd, compressZstdFast, decompressZstd } from "./zstd.ts";
 
-/** Sections below this size are not worth compressing. */
-const COMPRESS_FROM_BYTES = 128;
+/**
+ * How sections are compressed, and the size below which that is not worth it. The sections of a log
+ * are replaced within a minute, so time matters more for them than space.
+ */
+const EFFORTS = {
+  normal: { compress: compressZstd, fromBytes: 128 },
+  fast: { compress: compressZstdFast, fromBytes: 4096 },
+};
+
+export type Effort = keyof typeof EFFORTS;
 
 /**
  * Compresses a section for storage. If the section is very small or does not shrink, `raw` is
@@ -12,9 +20,10 @@ const COMPRESS_FROM_BYTES = 128;
  */
 export function compressSection(
   raw: Uint8Array,
-  compress = compressZstd,
+  effort: Effort,
 ): { bytes: Uint8Array; codec: SectionCodec } {
-  if (raw.length >= COMPRESS_FROM_BYTES) {
+  const { compress, fromBytes } = EFFORTS[effort];
+  if (raw.length >= fromBytes) {
     const bytes = compress(raw);
     if (bytes.length < raw.length) return { bytes, codec: "zstd" };
   }

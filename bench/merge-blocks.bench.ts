@@ -1,8 +1,7 @@
-import { MemoryPartSink, mergeBlocks, type MergeSource } from "@hearth/block";
-import { readBlockMeta } from "@hearth/block/testing";
+import { MemoryPartSink, mergeBlocks } from "@hearth/block";
 import { bench, group } from "mitata";
 
-import { Program, segmentsOf } from "./program-segments.ts";
+import { Program, segmentsOf, sourceOf } from "./program-segments.ts";
 
 const SEGMENTS = 20;
 const PODS = 4;
@@ -27,7 +26,7 @@ const SHAPES: readonly Shape[] = [
 const never = new AbortController().signal;
 
 /**
- * Measures two compaction jobs: a typical job that merges 20 segments into a level 1 block, and a
+ * Measures two compaction jobs: a job that merges 20 segments into a level 1 block, and a
  * small job that merges two level 1 blocks.
  */
 export async function register(): Promise<void> {
@@ -53,12 +52,6 @@ async function registerShape({ services, stacks, profiles, samples }: Shape): Pr
     bench(`${SEGMENTS} segments of ${megabytes(segments)} MB`, () => merge(segments));
     bench(`${merged.length} blocks of level 1 of ${megabytes(merged)} MB`, () => merge(merged));
   });
-}
-
-function sourceOf(bytes: Uint8Array): MergeSource {
-  const read = async (offset: number, length: number): Promise<Uint8Array> =>
-    bytes.slice(offset, offset + length);
-  return { meta: readBlockMeta(bytes), reader: { read } };
 }
 
 function megabytes(objects: readonly Uint8Array[]): string {

@@ -1,4 +1,5 @@
-import { buildSegment } from "@hearth/block";
+import { buildSegment, type MergeSource } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
 import type { ExactColumn } from "@hearth/columns";
 import { encodeProfileColumns, type ProfileColumns, ProfileMerger } from "@hearth/profile";
 import { seededRandom, type Random } from "@hearth/runtime";
@@ -100,9 +101,19 @@ export function segmentsOf({ programs, segments, profiles, samples }: SegmentsOp
       service: program.service,
       batches: Array.from({ length: profiles }, () => program.profile(samples)),
     }));
-    const id = `01J2VJQPYDC160REPAD2VN${String(index).padStart(4, "0")}`;
-    return buildSegment({ id, shard: 1, createdBy: "writer-0", datasets }).bytes;
+    return buildSegment({ id: segmentId(index), shard: 1, createdBy: "writer-0", datasets }).bytes;
   });
+}
+
+export function segmentId(index: number): string {
+  return `01J2VJQPYDC160REPAD2VN${String(index).padStart(4, "0")}`;
+}
+
+/** Lets a merge read a block from memory. */
+export function sourceOf(bytes: Uint8Array): MergeSource {
+  const read = async (offset: number, length: number): Promise<Uint8Array> =>
+    bytes.slice(offset, offset + length);
+  return { meta: readBlockMeta(bytes), reader: { read } };
 }
 
 function prepared(body: Uint8Array, service: string, pod: string): ProfileColumns {

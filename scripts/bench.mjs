@@ -46,6 +46,7 @@ const MICRO = {
   prepare: { about: "Prepares a pushed profile for storage." },
   rollups: { about: "Queries blocks that hold sums." },
   rpc: { about: "Makes concurrent calls over each transport." },
+  segments: { about: "Builds, merges and queries segments of both formats." },
   "segment-writer": { about: "Plans a flush and builds a segment." },
   telemetry: { about: "Writes log lines and updates metrics." },
   tiers: { about: "Sums old profiles into tiers." },

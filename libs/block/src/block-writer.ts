@@ -167,7 +167,8 @@ export class BlockWriter {
     };
     // The datasets don't depend on the size, and encoding them takes nearly all the time.
     const head = { ...draft, datasets: [] };
-    const rest = this.#sizeBytes + encodeBlockMeta(draft).length - encodeBlockMeta(head).length + TRAILER_SIZE_BYTES;
+    const rest =
+      this.#sizeBytes + encodeBlockMeta(draft).length - encodeBlockMeta(head).length + TRAILER_SIZE_BYTES;
     for (let sizeBytes = rest; ;) {
       const actual = rest + encodeBlockMeta({ ...head, sizeBytes }).length;
       if (actual === sizeBytes) return { ...draft, sizeBytes };

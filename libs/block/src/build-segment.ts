@@ -12,7 +12,7 @@ import { MemoryPartSink } from "./part-sink.ts";
 /**
  * With more batches of one service than this, merging them at once takes less CPU time in all than
  * storing a log and merging it later. The result is also less than half as large and as slow to
- * read. See `npm run bench -- merge-blocks`.
+ * read. See `npm run bench -- segments`.
  */
 const MAX_LOG_BATCHES = 15;
 

@@ -18,10 +18,7 @@ export type Effort = keyof typeof EFFORTS;
  * Compresses a section for storage. If the section is very small or does not shrink, `raw` is
  * returned unchanged with the codec "none".
  */
-export function compressSection(
-  raw: Uint8Array,
-  effort: Effort,
-): { bytes: Uint8Array; codec: SectionCodec } {
+export function compressSection(raw: Uint8Array, effort: Effort): { bytes: Uint8Array; codec: SectionCodec } {
   const { compress, fromBytes } = EFFORTS[effort];
   if (raw.length >= fromBytes) {
     const bytes = compress(raw);

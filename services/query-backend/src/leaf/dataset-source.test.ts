@@ -91,6 +91,22 @@ describe("datasets of format 3", () => {
     });
   });
 
+  it("are fetched from many segments at once, even if each segment has many of them", async () => {
+    const services = ["a", "b", "c", "d", "e"];
+    const blocks = Array.from({ length: 40 }, (_, number) =>
+      logSegment(
+        services.map((service) => rowOf(service, number)),
+        number,
+      ),
+    );
+    const { requestCount, roundTrips, usage } = await runQueries(blocks, {});
+    expect({ requestCount, profileCount: usage.profileCount }).toEqual({
+      requestCount: 40,
+      profileCount: 200,
+    });
+    expect(roundTrips).toBeLessThan(10);
+  });
+
   it.each(["rows", "batches"] as const)("are refused if the section %s is damaged", async (kind) => {
     const block = damaged(logSegment([rowOf("shop", 1)], 1), [kind]);
     await expect(runQueries([block], {})).rejects.toThrow(DataLossError);

@@ -1,4 +1,4 @@
-import type { DatasetRollups, RangeReader } from "@hearth/block";
+import { type DatasetRollups, isLog, type RangeReader } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { RowColumns } from "@hearth/profile";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
@@ -16,6 +16,9 @@ import type { SharedTables } from "./shared-tables.ts";
 import { type Run, RunBudget, RunReader } from "./run-reader.ts";
 import { RepeatFilter, selectRows } from "./select-rows.ts";
 import { wantedRuns } from "./wanted-runs.ts";
+
+/** The number of segments that a leaf fetches ahead of the one that it is reading. */
+const SEGMENTS_AHEAD = 24;
 
 export interface LeafDeps {
   /** Returns a reader for the block's object in the bucket. */
@@ -70,7 +73,9 @@ export async function executeLeaf(
     : NO_ROLLUPS;
   const repeats = new RepeatFilter();
   const omissions = new Omissions(request.omit, deps.faults);
+  const prefetchAfter = segmentPrefetcher(request, readers, deps, signal);
   const readOrOmit = async (source: DatasetSource): Promise<Selection | undefined> => {
+    prefetchAfter(source.blockPosition);
     try {
       return await read(source, { request, needs, rollups: rollups.get(source) }, signal);
     } catch (error) {
@@ -144,6 +149,32 @@ function openBlocks(
     return reader;
   });
   return { sources, readers };
+}
+
+/**
+ * Returns a function that starts to fetch the segments after a block. A leaf may read dozens of
+ * them, each with many small datasets, so reading a few datasets ahead would still mean waiting for
+ * one request after another.
+ */
+function segmentPrefetcher(
+  { blocks }: LeafRequest,
+  readers: readonly RunReader[],
+  { cache }: LeafDeps,
+  signal: AbortSignal,
+): (position: number) => void {
+  let next = 0;
+  return (position) => {
+    for (
+      next = Math.max(next, position + 1);
+      next <= position + SEGMENTS_AHEAD && next < blocks.length;
+      next++
+    ) {
+      const block = blocks[next]!;
+      const [first] = block.datasets;
+      // If a log has been read before, the cache probably has all that this query needs of it.
+      if (first && isLog(first) && !cache.has(partKey(block, first, "rows"))) readers[next]!.prefetch(signal);
+    }
+  };
 }
 
 const NO_ROWS = new Uint32Array(0);

@@ -31,10 +31,16 @@ const MAX_LEAF_RUN_BYTES = 16 * 1024 * 1024;
  * {@link Run}).
  */
 export class RunBudget {
+  readonly #totalBytes: number;
   #leftBytes: number;
 
-  constructor(leftBytes = MAX_LEAF_RUN_BYTES) {
-    this.#leftBytes = leftBytes;
+  constructor(totalBytes = MAX_LEAF_RUN_BYTES) {
+    this.#totalBytes = totalBytes;
+    this.#leftBytes = totalBytes;
+  }
+
+  get isHalfFree(): boolean {
+    return 2 * this.#leftBytes > this.#totalBytes;
   }
 
   /**
@@ -81,6 +87,7 @@ export class RunReader implements RangeReader {
   readonly #held = new Map<Run, Uint8Array>();
   readonly #loads = new SharedLoads<Run, Uint8Array | undefined>();
   #runs: readonly Run[] | undefined;
+  #isPrefetched = false;
   #fetchedBytes = 0;
 
   /**
@@ -107,15 +114,26 @@ export class RunReader implements RangeReader {
     this.#runs ??= this.#wantedRuns();
     const run = this.#runs.find((one) => one.offset <= offset && offset + length <= one.end);
     const isWhole = run?.offset === offset && run.end === offset + length;
-    if (!run || isWhole) return this.#fetch(offset, length, signal);
-    const bytes =
-      this.#held.get(run) ??
-      (await this.#loads.get(run, (loadSignal) => this.#hold(run, loadSignal), signal));
+    if (!run || (isWhole && !this.#isPrefetched)) return this.#fetch(offset, length, signal);
+    const bytes = this.#held.get(run) ?? (await this.#load(run, signal));
     // Return a copy rather than a view. The decoded data may end up in the cache, where a view
     // would keep the entire fetched buffer alive.
     return bytes
       ? new Uint8Array(bytes.subarray(offset - run.offset, offset - run.offset + length))
       : this.#fetch(offset, length, signal);
+  }
+
+  /**
+   * Starts to fetch the small runs before they are needed, as long as half of the budget is left
+   * for reads that are needed now. Errors are ignored, because a later read will meet them again.
+   */
+  prefetch(signal: AbortSignal): void {
+    this.#runs ??= this.#wantedRuns();
+    this.#isPrefetched = true;
+    for (const run of this.#runs) {
+      if (run.end - run.offset > MAX_RUN_BYTES || !this.#budget.isHalfFree) return;
+      this.#load(run, signal).catch(() => undefined);
+    }
   }
 
   /** Frees every buffered run that ends at or before `offset`. */
@@ -125,6 +143,10 @@ export class RunReader implements RangeReader {
       this.#budget.release(length);
       this.#held.delete(run);
     }
+  }
+
+  #load(run: Run, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    return this.#loads.get(run, (loadSignal) => this.#hold(run, loadSignal), signal);
   }
 
   /**

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import {
   type BlockMeta,
   BlockWriter,
@@ -112,6 +113,8 @@ export interface Answer {
   readonly read: ReadonlySet<SectionKind>;
   /** The number of read requests made to object storage. */
   readonly requestCount: number;
+  /** The longest chain of requests in which each started after the previous one had ended. */
+  readonly roundTrips: number;
 }
 
 /**
@@ -128,6 +131,7 @@ export async function runQueries(
 ): Promise<Answer> {
   const read = new Set<SectionKind>();
   let requestCount = 0;
+  let roundTrips = 0;
   const bytesOf = new Map(blocks.map(({ meta, bytes }) => [meta.id, bytes]));
   const deps: LeafDeps = {
     cache,
@@ -136,11 +140,14 @@ export async function runQueries(
     readAhead: 2,
     turns: new Turns(systemClock),
     openBlock: ({ id, datasets }) => ({
-      read: (offset, length) => {
+      read: async (offset, length) => {
         requestCount++;
+        const trip = roundTrips + 1;
         for (const { kind, ...section } of datasets.flatMap(({ sections }) => sections))
           if (section.offset < offset + length && offset < section.offset + section.sizeBytes) read.add(kind);
-        return Promise.resolve(bytesOf.get(id)!.slice(offset, offset + length));
+        await setImmediate();
+        roundTrips = Math.max(roundTrips, trip);
+        return bytesOf.get(id)!.slice(offset, offset + length);
       },
     }),
   };
@@ -155,7 +162,7 @@ export async function runQueries(
     omit: "nothing" as const,
     ...request,
   };
-  return { ...(await executeLeaf(whole, deps, never)), read, requestCount };
+  return { ...(await executeLeaf(whole, deps, never)), read, requestCount, roundTrips };
 }
 
 /**

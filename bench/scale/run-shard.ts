@@ -35,6 +35,7 @@ export const POLL: Poll = {
   settings: defaultCompactionSettings,
   appliesDeletions: true,
   sumsRows: true,
+  raisesWatermarks: true,
 };
 
 /**

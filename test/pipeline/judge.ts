@@ -251,6 +251,10 @@ export class Judge implements LogObserver, BucketObserver {
     this.#sinceLook = 0;
     const problems = checkCompaction(index, state);
     if (problems.length > 0) throw new Violation("P4", problems.join("; "));
+    for (const { shard, timeMs } of state.compaction.tombstones.watermarks.all()) {
+      if (timeMs > state.lastStampMs)
+        throw new Violation("P6", `a watermark of shard ${shard} is in the future`);
+    }
     const { live } = this.#ledger;
     if (index.blockCount !== live.size)
       throw new Violation("P2", `the index has ${index.blockCount} blocks instead of ${live.size}`);

@@ -1,19 +1,27 @@
-import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
+import type { BlockMeta } from "@hearth/block";
 import type { DataDeletion } from "@hearth/block/deletions";
 import { BLOCKS_PREFIX, blockObjectKey, DEAD_LETTERS_PREFIX, SEGMENTS_PREFIX } from "@hearth/object-store";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { PollJobsRequest, PollJobsResponse } from "@hearth/proto/hearth/metastore/v1";
 
-import { mustBeLookedUp, OBJECT_GONE } from "../../services/metastore/src/leader/proposals/block-registry.ts";
+import {
+  checkBlocks,
+  LOOKUP_ATTEMPTS,
+  mustBeLookedUp,
+  OBJECT_GONE,
+  type Registration,
+} from "../../services/metastore/src/leader/proposals/block-registry.ts";
 import { isSettled } from "../../services/metastore/src/leader/dead-letters/recover-dead-letters.ts";
 import type { DeletionRequest } from "../../services/metastore/src/deletions/deletion.ts";
 import {
-  encodeAddBlocks,
   encodePollJobs,
+  encodeRegistration,
   encodeRequestDeletion,
+  type ValidBlock,
 } from "../../services/metastore/src/state/command-codec.ts";
 import type { BlockRefusal } from "../../services/metastore/src/state/command-result.ts";
 import { queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
+import { LOOK_AGAIN } from "../../services/metastore/src/state/metastore-state.ts";
 import { workOrderOf } from "../../services/metastore/src/leader/job-broker.ts";
 import { orderToWire } from "../../services/metastore/src/rpc/compaction-service.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
@@ -36,6 +44,7 @@ export type Answer<T> = { readonly type: "answered"; readonly value: T } | { rea
 
 const UNAVAILABLE = { type: "unavailable" } as const;
 const LETTERS_AT_ONCE = 64;
+const MAX_STALL_MS = 30 * 60_000;
 
 /**
  * Simulates the metastore's RPC services, and the network between the metastore and its clients.
@@ -79,31 +88,69 @@ export class Metastore {
   /** Registers blocks, simulating the production `BlockRegistry`. */
   *addBlocks(
     node: MetaNode,
-    blocks: readonly WireBlockMeta[],
-    requestId: Uint8Array,
+    request: Pick<Registration, "blocks" | "packedBlocks" | "requestId">,
   ): Steps<Answer<readonly BlockRefusal[]>> {
-    const refusals: BlockRefusal[] = [];
-    const present: WireBlockMeta[] = [];
-    const now = { wallMs: node.clock.nowMs(), logMs: node.state.lastStampMs };
-    const old = blocks.filter(({ id }) => mustBeLookedUp(id, now));
-    for (const wire of old) {
-      const object = yield* this.#bucket.retried(() => this.#bucket.get(keyOf(blockMetaFromWire(wire))));
-      if (object === IN_DOUBT) return UNAVAILABLE;
-      if (object) continue;
-      this.#world.seen.note("late registration found no object");
-      refusals.push({ block: wire.id, reason: OBJECT_GONE });
+    const { valid, refusals } = checkBlocks(request);
+    for (let left = valid, attempt = 1; left.length > 0; attempt++) {
+      const refused =
+        attempt > LOOKUP_ATTEMPTS ? undefined : yield* this.#attempt(node, left, request.requestId);
+      if (!refused) return UNAVAILABLE;
+      const again = new Set(refused.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
+      if (again.size > 0) this.#world.seen.note("lookup overtaken by a removal");
+      refusals.push(...refused.filter(({ reason }) => reason !== LOOK_AGAIN));
+      left = left.filter(({ block }) => again.has(block.id));
     }
-    const gone = new Set(refusals.map(({ block }) => block));
-    present.push(...blocks.filter(({ id }) => !gone.has(id)));
-    if (present.length === 0) return { type: "answered", value: refusals };
-    const about = { type: "blocks" as const, ids: present.map(({ id }) => id) };
-    const proposed = yield* this.#log.propose(node, about, (envelope) =>
-      encodeAddBlocks(present, { ...envelope, requestId }),
+    return { type: "answered", value: refusals };
+  }
+
+  /** Returns undefined if the outcome is unknown. */
+  *#attempt(
+    node: MetaNode,
+    valid: readonly ValidBlock[],
+    requestId: Uint8Array,
+  ): Steps<BlockRefusal[] | undefined> {
+    const { seen } = this.#world;
+    const { state } = node;
+    const { watermarks } = state.compaction.tombstones;
+    const { forgottenCount } = watermarks;
+    const facts = { wallMs: node.clock.nowMs(), objectsWereRead: false };
+    const gone = new Set<string>();
+    for (const { block } of valid.filter((one) => mustBeLookedUp(one.block, state, facts))) {
+      const object = yield* this.#bucket.retried(() => this.#bucket.get(keyOf(block)));
+      if (object === IN_DOUBT) return undefined;
+      if (!object) {
+        seen.note("late registration found no object");
+        gone.add(block.id);
+      }
+      if (watermarks.covers(block))
+        seen.note(
+          object ? "block below a watermark had its object" : "block below a watermark had no object",
+        );
+    }
+    const refusals = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
+    const blocks = valid.filter(({ block }) => !gone.has(block.id));
+    if (blocks.length === 0) return refusals;
+    const ids = blocks.map(({ block }) => block.id);
+    yield* this.#stall(node, ids);
+    const proposed = yield* this.#log.propose(node, { type: "blocks", ids }, (envelope) =>
+      encodeRegistration({ blocks, forgottenCount }, { ...envelope, requestId }),
     );
-    if (proposed.type !== "applied") return UNAVAILABLE;
+    if (proposed.type !== "applied") return undefined;
     if (proposed.result.type !== "blocks-added")
       throw new Error(`unexpected result of a registration: type=${proposed.result.type}`);
-    return { type: "answered", value: [...refusals, ...proposed.result.refusals] };
+    return [...refusals, ...proposed.result.refusals];
+  }
+
+  /**
+   * Holds up a repeated registration between the lookups and the proposal, so that the block's
+   * object can be removed in between. Only watermarks are safe against a delay of any length.
+   */
+  *#stall({ state }: MetaNode, ids: readonly string[]): Steps<void> {
+    const { isRough, queue, streams, swarm } = this.#world;
+    const isRepeated = ids.some((id) => state.compaction.tombstones.has(id));
+    if (!isRough || !isRepeated || queue.nowMs < swarm.upgradeMs || !streams.net.chance(swarm.stallRate))
+      return;
+    yield* wait<void>((resume) => queue.after(streams.net.between(0, MAX_STALL_MS), resume));
   }
 
   /** Handles a worker's poll for jobs, simulating the production `JobBroker`. */
@@ -193,11 +240,11 @@ export class Metastore {
       if (letter?.type === "letter") letters.push({ key, block: letter.block });
     }
     if (letters.length === 0) return true;
-    const answer = yield* this.addBlocks(
-      node,
-      letters.map(({ block }) => block),
-      new Uint8Array(),
-    );
+    const answer = yield* this.addBlocks(node, {
+      blocks: letters.map(({ block }) => block),
+      packedBlocks: [],
+      requestId: new Uint8Array(),
+    });
     if (answer.type === "unavailable") return false;
     const reasons = new Map(answer.value.map(({ block, reason }) => [block, reason]));
     for (const { key, block } of letters) {

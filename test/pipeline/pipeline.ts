@@ -123,7 +123,7 @@ export class Pipeline implements Clients {
     if (jobs.count > 0) return `there are unfinished jobs: ${JSON.stringify([...jobs.all()])}`;
     if (tombstones.presentCount > 0)
       return `the objects of ${tombstones.presentCount} tombstones have not been removed`;
-    const ready = state.compaction.scheduler.readyJobs(this.world.swarm.compaction, logMs);
+    const ready = [...state.compaction.scheduler.readyJobs(this.world.swarm.compaction, logMs)];
     if (ready.length > 0) return `${ready.length} queues still have jobs`;
     const plan = tierPlanOf(state, this.world.swarm);
     if (plan && !isPlanned(state, plan)) return "there are days to sum";

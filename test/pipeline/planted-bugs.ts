@@ -1,6 +1,7 @@
 import type { SourceEdit } from "../../libs/raft-node/test/simulation/source-edit.ts";
 import { BLOCK_INDEX, bug, COMPACTION, ORPHANS, type PlantedBug } from "./bug.ts";
 import { DELETION_BUGS } from "./planted-deletion-bugs.ts";
+import { WATERMARK_BUGS } from "./planted-watermark-bugs.ts";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
@@ -23,9 +24,9 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "tombstones forgotten after the removal",
-    `${COMPACTION}/compaction.ts`,
-    "this.tombstones.forgetRemoved(nowMs - REMEMBERED_MS);",
-    "this.tombstones.forgetRemoved(nowMs);",
+    `${BLOCK_INDEX}/tombstones.ts`,
+    "const beforeMs = nowMs - REMEMBERED_MS;",
+    "const beforeMs = nowMs;",
   ),
   bug(
     "old blocks registered without a lookup",
@@ -36,8 +37,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "age for lookups by the node's clock only",
     "services/metastore/src/leader/proposals/block-registry.ts",
-    "Math.max(now.wallMs, now.logMs)",
-    "now.wallMs",
+    "Math.max(wallMs, state.lastStampMs)",
+    "wallMs",
   ),
   bug(
     "tombstones with future ids forgotten",
@@ -72,14 +73,20 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "jobs in order of queue creation",
     `${COMPACTION}/waiting-blocks.ts`,
-    "return ready.sort((a, b) => a.level - b.level || (a.blocks[0]!.id < b.blocks[0]!.id ? -1 : 1));",
-    "return ready;",
+    "for (const job of this.#ready.items) if (job.dueMs <= view.nowMs) yield job;",
+    "for (const { next } of [...this.#queues.values()]) if (next && next.dueMs <= view.nowMs) yield next;",
   ),
   bug(
     "queues in order of registration",
     `${COMPACTION}/waiting-blocks.ts`,
-    "    const position = positionOf(queue, block.id);\n    invariant(queue[position]?.id !== block.id, `block ${block.id} waits twice`);\n    queue.splice(position, 0, block);",
-    "    queue.push(block);",
+    "    const position = positionOf(blocks, block.id);\n    invariant(blocks[position]?.id !== block.id, `block ${block.id} waits twice`);\n    blocks.splice(position, 0, block);",
+    "    blocks.push(block);",
+  ),
+  bug(
+    "queue not planned again after a registration",
+    `${COMPACTION}/waiting-blocks.ts`,
+    "blocks.splice(position, 0, block);\n    this.#changed.add(queue);",
+    "blocks.splice(position, 0, block);\n    if (!queue.next) this.#changed.add(queue);",
   ),
   bug(
     "leases never end",
@@ -118,7 +125,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "tombstones marked as removed after a failed removal",
     `${COMPACTION}/compaction.ts`,
     "for (const id of job.blocks) this.tombstones.release(id);",
-    "for (const id of job.blocks) this.tombstones.noteRemoved(id, 1);",
+    "for (const id of job.blocks) this.tombstones.noteRemoved(id, { nowMs: 1, raisesWatermarks: false });",
   ),
   bug(
     "tombstones stay taken after a failed removal",
@@ -193,6 +200,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "return refusal !== OBJECT_GONE;",
   ),
   ...DELETION_BUGS,
+  ...WATERMARK_BUGS,
   bug(
     "grace period by the node's clock",
     `${ORPHANS}/orphan-watch.ts`,
@@ -352,14 +360,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "age of lone blocks by the node's clock",
     `${COMPACTION}/waiting-blocks.ts`,
-    "const isLone = view.loneAgeMs > 0 && ageMs >= view.loneAgeMs;",
-    "const isLone = view.loneAgeMs > 0 && Date.now() - ulidTimeMs(first.id) >= view.loneAgeMs;",
+    "const loneAgeMs = view.loneAgeMs > 0 ? view.loneAgeMs : Infinity;",
+    "const loneAgeMs = view.loneAgeMs > 0 ? view.loneAgeMs + view.nowMs - Date.now() : Infinity;",
   ),
   bug(
     "lone blocks merged too early",
     `${COMPACTION}/waiting-blocks.ts`,
-    "const isLone = view.loneAgeMs > 0 && ageMs >= view.loneAgeMs;",
-    "const isLone = ageMs >= level.maxAgeMs;",
+    "const loneAgeMs = view.loneAgeMs > 0 ? view.loneAgeMs : Infinity;",
+    "const loneAgeMs = level.maxAgeMs;",
   ),
   {
     name: "time goes back after a change of leader",

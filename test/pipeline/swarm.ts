@@ -40,6 +40,15 @@ export interface Swarm {
    * rows differently from the other workers.
    */
   readonly newCodeRate: number;
+  /** When the last metastore node is upgraded. Until then, commands have the version before. */
+  readonly upgradeMs: number;
+  /**
+   * The probability that the answer to a registration comes too late, so that the writer leaves a
+   * dead letter for a block that is registered.
+   */
+  readonly lateAnswerRate: number;
+  /** The probability that the leader takes minutes to propose a block that has a tombstone. */
+  readonly stallRate: number;
 
   readonly rpcLossRate: number;
   readonly rpcDelayMs: number;
@@ -115,6 +124,9 @@ export const RATES = [
   "repeatRate",
   "poisonRate",
   "newCodeRate",
+  "upgradeMs",
+  "lateAnswerRate",
+  "stallRate",
   "rpcLossRate",
   "bucketErrorRate",
   "writerSkewMs",
@@ -136,7 +148,12 @@ export function drawSwarm(seed: number): Swarm {
   const swarm = drawRun(dice);
   const loneAgeMs = dice.chance(0.3) ? 0 : Math.round(dice.between(0.5, 4) * HOUR);
   const calm = { ...swarm, compaction: { ...swarm.compaction, loneAgeMs } };
-  return dice.chance(0.4) ? calm : withTiers(calm, dice);
+  return {
+    ...(dice.chance(0.4) ? calm : withTiers(calm, dice)),
+    upgradeMs: dice.pick([0, 0, 0, dice.between(0, swarm.hours * HOUR), 1_000 * HOUR]),
+    lateAnswerRate: dice.pick([0, 0.1, 0.4]),
+    stallRate: dice.pick([0, 0.8]),
+  };
 }
 
 /**
@@ -192,6 +209,9 @@ function drawRun(dice: Dice): Swarm {
     oldRate: 0,
     sumsDeletedRate: 0,
     oldCodeRate: 0,
+    upgradeMs: 0,
+    lateAnswerRate: 0,
+    stallRate: 0,
     tiers: NO_TIERS,
     nodes: dice.pick([1, 2, 3, 3]),
     writers: dice.integer(1, 4),

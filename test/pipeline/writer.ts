@@ -1,4 +1,4 @@
-import { blockMetaToWire } from "@hearth/block";
+import { blockMetaToWire, packBlockMeta } from "@hearth/block";
 import { deadLetterKey } from "@hearth/object-store";
 import { UlidFactory } from "@hearth/runtime";
 
@@ -163,11 +163,12 @@ export class Writer {
     const { metastore, world } = this.#deps;
     const { queue, swarm } = world;
     const requestId = Uint8Array.from({ length: 16 }, () => this.#dice.integer(0, 255));
-    const wire = blockMetaToWire(meta);
+    const request = { blocks: [], packedBlocks: [packBlockMeta(meta)], requestId };
     const untilMs = queue.nowMs + swarm.registerTimeoutMs;
     do {
-      const answer = yield* metastore.call((node) => metastore.addBlocks(node, [wire], requestId));
+      const answer = yield* metastore.call((node) => metastore.addBlocks(node, request));
       if (answer.type === "answered") {
+        if (this.#dice.chance(swarm.lateAnswerRate)) break;
         return answer.value.some(({ block }) => block === meta.id) ? "refused" : "registered";
       }
       yield* wait<void>((resume) => queue.after(this.#dice.between(50, 500), resume));

@@ -134,6 +134,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const registry = new BlockRegistry({
     ...shared,
     proposer,
+    state,
     objectStore,
     onRegistered: (blocks) => node.placement && observeSegments(node.placement, blocks, clock.monotonicMs()),
   });

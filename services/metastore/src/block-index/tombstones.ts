@@ -1,58 +1,63 @@
 import { ulidTimeMs } from "@hearth/runtime";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
-import { placeOf, type BlockPlace } from "./block-place.ts";
+import type { BlockPlace } from "./block-place.ts";
+import { type Tombstone, type TombstoneRecord, TombstoneRecords, tombstonesIn } from "./tombstone-records.ts";
+import { type Watermark, Watermarks } from "./watermarks.ts";
 
 /**
- * The record of a block that has left the index. The block's object is either awaiting removal from
- * the bucket or has already been removed.
+ * How long a tombstone that is not forgotten at once is kept after its object is removed. If the
+ * time in the block's ID is later than the removal, the period starts then instead.
  */
-export interface Tombstone extends BlockPlace {
-  /**
-   * The log time at which a worker reported that it had removed the object, or undefined if no
-   * worker has done so yet.
-   */
-  readonly removedMs: number | undefined;
-  /** The log time at which the block left the index. */
-  readonly sinceMs: number;
-  /** Whether the object has been assigned to a removal job. */
-  readonly isTaken: boolean;
-  /**
-   * Whether the block is an orphan, meaning that it was never registered. An orphan's profiles are
-   * not stored anywhere else, whereas a compacted block's profiles live on in the compaction
-   * output.
-   */
-  readonly isOrphan: boolean;
+const REMEMBERED_MS = 2 * 60 * 60 * 1_000;
+
+/** The tombstones as they are saved in a snapshot. */
+export interface TombstonesCapture {
+  readonly count: number;
+  readonly watermarks: readonly Watermark[];
+  /** Yields the tombstones in the order of {@link Tombstones.all}. */
+  all(): Iterable<Tombstone>;
+}
+
+/** The poll that changes the tombstones. */
+export interface PollTime {
+  readonly nowMs: number;
+  /** False for commands from before there were watermarks. */
+  readonly raisesWatermarks: boolean;
 }
 
 /**
- * Tracks the blocks that have left the index. A tombstone is kept for a while even after its object
- * is removed, so that a late registration cannot resurrect the block.
+ * Tracks the blocks that have left the index, so that their objects are removed, and a late
+ * registration cannot bring them back. Once an object is removed, a watermark takes the place of
+ * its tombstone. See docs/compaction.md.
  */
 export class Tombstones {
-  /** Tombstones whose objects still exist, in the order in which the blocks left the index. */
-  readonly #present = new Map<string, Tombstone>();
+  readonly watermarks = new Watermarks();
+  readonly #present = new TombstoneRecords();
   /**
-   * Tombstones whose objects have been removed, in the order in which workers reported the
-   * removals.
+   * The few tombstones that are remembered although their objects have been removed, in the order
+   * in which workers reported the removals.
    */
   readonly #removed = new Map<string, Tombstone>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
 
   get digest(): HashWords {
-    return this.#digest;
+    const sum = new DigestSum();
+    sum.add(this.#digest);
+    sum.add(this.watermarks.digest);
+    return sum;
   }
 
   get count(): number {
-    return this.#present.size + this.#removed.size;
+    return this.#present.count + this.#removed.size;
   }
 
   get presentCount(): number {
-    return this.#present.size;
+    return this.#present.count;
   }
 
   has(id: string): boolean {
-    return this.#present.has(id) || this.#removed.has(id);
+    return this.get(id) !== undefined;
   }
 
   get(id: string): Tombstone | undefined {
@@ -63,13 +68,48 @@ export class Tombstones {
    * Yields all tombstones. Those whose objects still exist come first, followed by those whose
    * objects have been removed. Each group is ordered oldest first.
    */
-  *all(): Generator<Tombstone> {
-    yield* this.#present.values();
-    yield* this.#removed.values();
+  all(): Iterable<Tombstone> {
+    return this.capture().all();
   }
 
-  add(block: BlockPlace, sinceMs: number, { isOrphan } = { isOrphan: false }): void {
-    this.restore({ ...placeOf(block), sinceMs, removedMs: undefined, isTaken: false, isOrphan });
+  /** Returns the records of the objects that still exist, oldest first. */
+  presentRecords(): IterableIterator<TombstoneRecord> {
+    return this.#present.all();
+  }
+
+  removed(): IterableIterator<Tombstone> {
+    return this.#removed.values();
+  }
+
+  capture(): TombstonesCapture {
+    const records = [...this.#present.all()];
+    const removed = [...this.#removed.values()];
+    return {
+      count: this.count,
+      watermarks: [...this.watermarks.all()],
+      *all() {
+        yield* tombstonesIn(records);
+        yield* removed;
+      },
+    };
+  }
+
+  add(
+    { id, tenant, shard, level, sizeBytes }: BlockPlace,
+    sinceMs: number,
+    { isOrphan } = { isOrphan: false },
+  ): void {
+    this.restore({
+      id,
+      tenant,
+      shard,
+      level,
+      sizeBytes,
+      sinceMs,
+      removedMs: undefined,
+      isTaken: false,
+      isOrphan,
+    });
   }
 
   /**
@@ -77,8 +117,8 @@ export class Tombstones {
    * all} yields them.
    */
   restore(tombstone: Tombstone): void {
-    const map = tombstone.removedMs === undefined ? this.#present : this.#removed;
-    map.set(tombstone.id, tombstone);
+    if (tombstone.removedMs === undefined) this.#present.add(tombstone);
+    else this.#removed.set(tombstone.id, tombstone);
     this.#digest.add(hashTombstone(this.#hash, tombstone));
   }
 
@@ -88,21 +128,14 @@ export class Tombstones {
    */
   take(count: number, beforeMs: number): string[] {
     const ids: string[] = [];
-    for (const { id, sinceMs, isTaken } of this.#present.values()) {
-      if (sinceMs > beforeMs || ids.length >= count) break;
-      if (!isTaken) ids.push(id);
-    }
+    for (const id of this.#present.waitingUntil(beforeMs)) if (ids.push(id) >= count) break;
     for (const id of ids) this.#setTaken(id, true);
     return ids;
   }
 
   /** Returns whether {@link take} would find any tombstones that are due for removal. */
   hasDue(beforeMs: number): boolean {
-    for (const { sinceMs, isTaken } of this.#present.values()) {
-      if (sinceMs > beforeMs) return false;
-      if (!isTaken) return true;
-    }
-    return false;
+    return !this.#present.waitingUntil(beforeMs).next().done;
   }
 
   /**
@@ -118,13 +151,13 @@ export class Tombstones {
    * hasPresentOf}, only blocks that left the index at or before `untilMs` are considered.
    */
   countPresentOf(tenant: string, untilMs: number): number {
-    return [...this.#presentOf(tenant, untilMs)].length;
+    return [...this.#presentOf(tenant, untilMs)].reduce((sum, { storedCount }) => sum + storedCount, 0);
   }
 
-  *#presentOf(tenant: string, untilMs: number): Generator<Tombstone> {
-    for (const tombstone of this.#present.values()) {
-      if (tombstone.sinceMs > untilMs) return;
-      if (tombstone.tenant === tenant || tombstone.level === 0) yield tombstone;
+  *#presentOf(tenant: string, untilMs: number): Generator<TombstoneRecord> {
+    for (const record of this.#present.all()) {
+      if (record.sinceMs > untilMs) return;
+      if (record.tenant === tenant || record.level === 0) yield record;
     }
   }
 
@@ -133,27 +166,30 @@ export class Tombstones {
     this.#setTaken(id, false);
   }
 
-  noteRemoved(id: string, nowMs: number): void {
+  /**
+   * Notes that a block's object has been removed, and forgets its tombstone. There are two
+   * exceptions. A late registration of an orphan must be told that its data is lost. And an ID from
+   * the future would raise the watermark so high that all new blocks had to be looked up.
+   */
+  noteRemoved(id: string, { nowMs, raisesWatermarks }: PollTime): void {
     const tombstone = this.#present.get(id);
     if (!tombstone) return;
     this.#digest.subtract(hashTombstone(this.#hash, tombstone));
     this.#present.delete(id);
-    this.restore({ ...tombstone, removedMs: nowMs, isTaken: false });
+    const isKept = !raisesWatermarks || tombstone.isOrphan || ulidTimeMs(id) > nowMs;
+    if (isKept) this.restore({ ...tombstone, removedMs: nowMs, isTaken: false });
+    else this.watermarks.raise(tombstone);
   }
 
-  /**
-   * Drops the tombstones whose objects were removed at or before `beforeMs`.
-   *
-   * However, we keep a tombstone if the timestamp in its block ID is later than `beforeMs`. When
-   * such a recent block is registered, the metastore assumes that its object exists. Without the
-   * tombstone, the removed block could therefore be registered again.
-   */
-  forgetRemoved(beforeMs: number): void {
+  /** Forgets the tombstones that {@link noteRemoved} has kept for {@link REMEMBERED_MS}. */
+  forgetRemoved({ nowMs, raisesWatermarks }: PollTime): void {
+    const beforeMs = nowMs - REMEMBERED_MS;
     for (const tombstone of this.#removed.values()) {
       if (tombstone.removedMs! > beforeMs) break;
       if (ulidTimeMs(tombstone.id) > beforeMs) continue;
       this.#digest.subtract(hashTombstone(this.#hash, tombstone));
       this.#removed.delete(tombstone.id);
+      if (raisesWatermarks) this.watermarks.raise(tombstone);
     }
   }
 
@@ -161,9 +197,8 @@ export class Tombstones {
     const tombstone = this.#present.get(id);
     if (!tombstone) return;
     this.#digest.subtract(hashTombstone(this.#hash, tombstone));
-    const changed = { ...tombstone, isTaken };
-    this.#present.set(id, changed);
-    this.#digest.add(hashTombstone(this.#hash, changed));
+    this.#present.setTaken(id, isTaken);
+    this.#digest.add(hashTombstone(this.#hash, { ...tombstone, isTaken }));
   }
 }
 

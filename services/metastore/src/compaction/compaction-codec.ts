@@ -2,10 +2,11 @@ import { DataLossError } from "@hearth/errors";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockNote } from "./block-notes.ts";
 import type { Job } from "./job-table.ts";
-import type { Tombstone } from "../block-index/tombstones.ts";
+import type { Tombstone } from "../block-index/tombstone-records.ts";
+import type { Watermark } from "../block-index/watermarks.ts";
 
 /**
- * Encodes and decodes the jobs, block notes and tombstones that are stored in snapshots. The
+ * Encodes and decodes the jobs, block notes, tombstones and watermarks in snapshots. The
  * decoders throw {@link DataLossError} if the data is truncated or has an unknown type tag.
  */
 
@@ -113,4 +114,17 @@ export function decodeTombstone(bytes: ByteReader): Tombstone {
   const isOrphan = (flags & TOMBSTONE.isOrphan) !== 0;
   const removedMs = removed === 0 ? undefined : removed - 1;
   return { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, isOrphan };
+}
+
+export function encodeWatermark({ shard, level, timeMs, forgottenCount }: Watermark, out: ByteWriter): void {
+  for (const number of [shard, level, timeMs, forgottenCount]) out.integer(number);
+}
+
+export function decodeWatermark(bytes: ByteReader): Watermark {
+  return {
+    shard: bytes.integer(),
+    level: bytes.integer(),
+    timeMs: bytes.integer(),
+    forgottenCount: bytes.integer(),
+  };
 }

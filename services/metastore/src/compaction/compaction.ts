@@ -22,16 +22,9 @@ import {
 import type { JobReport, Poll, PollResult, SourceFault } from "./poll.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
-import { Tombstones, type Tombstone } from "../block-index/tombstones.ts";
+import { Tombstones, type TombstonesCapture } from "../block-index/tombstones.ts";
 import { coveredBlocks } from "./rewrites.ts";
 import { WaitingBlocks } from "./waiting-blocks.ts";
-
-/**
- * How long a tombstone is kept after its object is removed. If the timestamp in the block's ID is
- * later than the removal, the period is measured from that timestamp instead. See
- * docs/compaction.md.
- */
-const REMEMBERED_MS = 2 * 60 * 60 * 1_000;
 
 /** The compaction state that is saved in a snapshot. */
 export interface CompactionCapture {
@@ -42,7 +35,7 @@ export interface CompactionCapture {
    * compacted alone.
    */
   readonly notes: readonly (readonly [id: string, note: BlockNote])[];
-  readonly tombstones: readonly Tombstone[];
+  readonly tombstones: TombstonesCapture;
   readonly orphans: WatchCapture;
 }
 
@@ -87,8 +80,8 @@ export class Compaction {
   }
 
   /**
-   * Registers a block. This is a no-op if the block was registered before, even if it has since
-   * left the index.
+   * Registers a block. This is a no-op if the block is in the index or has a tombstone. The caller
+   * must check the watermarks, unless the block is the output of a job.
    *
    * @returns the reason for refusing the block, or undefined on success (including the no-op case).
    */
@@ -114,7 +107,7 @@ export class Compaction {
     }
     const revoked = this.#renew(poll, nowMs);
     this.#expireLeases(nowMs);
-    this.tombstones.forgetRemoved(nowMs - REMEMBERED_MS);
+    this.tombstones.forgetRemoved({ nowMs, raisesWatermarks: poll.raisesWatermarks });
     this.#removeBlocks(coveredBlocks(this.#deletions.touched), nowMs);
     const keepMs = poll.settings.deletionKeepMs;
     const deletionsDone = this.#deletions.advance(this.tombstones, { nowMs, keepMs });
@@ -188,7 +181,7 @@ export class Compaction {
       lastNumber: this.scheduler.lastNumber,
       jobs: [...this.jobs.all()],
       notes: this.notes.all(),
-      tombstones: [...this.tombstones.all()],
+      tombstones: this.tombstones.capture(),
       orphans: this.orphans.capture(),
     };
   }
@@ -256,7 +249,11 @@ export class Compaction {
    *
    * @returns the reason for refusing the report, or undefined if it was accepted.
    */
-  #settle({ worker, settings }: Poll, { claim, outcome }: JobReport, nowMs: number): string | undefined {
+  #settle(
+    { worker, settings, raisesWatermarks }: Poll,
+    { claim, outcome }: JobReport,
+    nowMs: number,
+  ): string | undefined {
     const job = this.#heldJob(claim, worker);
     // If the outputs have already been registered, the worker is resending its report because our
     // first response was lost. Treat that as success.
@@ -272,7 +269,7 @@ export class Compaction {
         return undefined;
       case "removed":
         if (job.type !== "removal") return "the job does not remove objects";
-        for (const id of job.blocks) this.tombstones.noteRemoved(id, nowMs);
+        for (const id of job.blocks) this.tombstones.noteRemoved(id, { nowMs, raisesWatermarks });
         this.#complete(job);
         return undefined;
       case "compacted": {

@@ -57,12 +57,12 @@ export class JobScheduler {
       this.#state.deletions.isMoving ||
       this.#state.deletions.touched.coveredCount > 0 ||
       hasDueRewrite(this.#rewriteView(settings, nowMs)) ||
-      this.readyJobs(settings, nowMs).length > 0
+      this.readyJobs(settings, nowMs).next().done !== true
     );
   }
 
-  /** Returns the jobs that could start at `nowMs`, at most one per queue. */
-  readyJobs({ levels, loneAgeMs }: CompactionSettings, nowMs: number): ReadyJob[] {
+  /** Yields the jobs that could start at `nowMs`, at most one per queue. */
+  readyJobs({ levels, loneAgeMs }: CompactionSettings, nowMs: number): Generator<ReadyJob, undefined> {
     return this.#state.waiting.readyJobs({
       levels,
       loneAgeMs,
@@ -114,6 +114,7 @@ export class JobScheduler {
         if (!canDo(ready.blocks.map(({ id }) => id)) || !tryReserve(room, ready.sizeBytes)) continue;
         hold(this.#beginCompaction(ready));
         isNew = true;
+        if (room.jobs === 0) break;
       }
     }
     const rewrites = appliesDeletions && room.jobs > 0 ? dueRewrites(this.#rewriteView(settings, nowMs)) : [];

@@ -26,7 +26,10 @@ const MAX_COUNT = 100_000;
  *
  * @returns the poll, or an error message if the command is invalid.
  */
-export function pollFromWire({ request, settings }: PollJobsCommand): Poll | string {
+export function pollFromWire({
+  request,
+  settings,
+}: PollJobsCommand): Omit<Poll, "raisesWatermarks"> | string {
   if (!request || !settings) return "the poll is incomplete";
   if (request.worker === "" || request.worker.length > MAX_NAME_LENGTH)
     return "the worker's name is empty or too long";

@@ -26,6 +26,8 @@ export interface Poll {
    * job.
    */
   readonly sumsRows: boolean;
+  /** Whether watermarks replace the tombstones of removed objects, as in all but old commands. */
+  readonly raisesWatermarks: boolean;
 }
 
 export interface JobReport {

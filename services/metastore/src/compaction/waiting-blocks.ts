@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from "node:util";
 import { invariant } from "@hearth/errors";
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import { MAX_LEVEL, type LevelSettings } from "./compaction-settings.ts";
+import { SortedList } from "./sorted-list.ts";
 
 /** The source blocks for a compaction job that is ready to start. */
 export interface ReadyJob {
@@ -24,8 +26,21 @@ export interface PlanView {
   readonly nowMs: number;
   /**
    * Returns whether a block must be compacted on its own because it was part of a job that failed.
+   * The answer must not change while the block is in a queue.
    */
   isSolo(id: string): boolean;
+}
+
+/** The job that the blocks at the head of a queue would make. */
+interface NextJob extends ReadyJob {
+  /** The log time from which the job is ready. It is -Infinity if the job is full. */
+  readonly dueMs: number;
+}
+
+interface Queue {
+  readonly blocks: BlockPlace[];
+  /** The job as it was last planned. It is in either `#ready` or `#later`. */
+  next: NextJob | undefined;
 }
 
 /**
@@ -34,58 +49,81 @@ export interface PlanView {
  * The queues are not saved in snapshots, because they can be rebuilt from the index, the jobs and
  * the list of quarantined blocks. Each queue is sorted by block ID so that its order is the same on
  * every node.
+ *
+ * There can be thousands of queues and hundreds of polls per second. So we keep the next job of
+ * each queue, and a poll looks only at the queues that have changed and the jobs that are due.
  */
 export class WaitingBlocks {
-  readonly #queues = new Map<string, BlockPlace[]>();
+  readonly #queues = new Map<string, Queue>();
+  readonly #changed = new Set<Queue>();
+  /** The jobs that were due at some call of {@link readyJobs}, in the order in which they start. */
+  readonly #ready = new SortedList<NextJob>((a, b) => a.level - b.level || oldestFirst(a, b));
+  /** All other jobs. The one that is due first comes last, where it is cheap to remove. */
+  readonly #later = new SortedList<NextJob>((a, b) => b.dueMs - a.dueMs || oldestFirst(a, b));
+  /** The settings with which the jobs were planned. */
+  #settings: Pick<PlanView, "levels" | "loneAgeMs"> | undefined;
 
   add(block: BlockPlace): void {
     if (block.level >= MAX_LEVEL) return;
     const key = keyOf(block);
-    const queue = this.#queues.get(key);
-    if (!queue) {
-      this.#queues.set(key, [block]);
-      return;
-    }
-    const position = positionOf(queue, block.id);
-    invariant(queue[position]?.id !== block.id, `block ${block.id} waits twice`);
-    queue.splice(position, 0, block);
+    let queue = this.#queues.get(key);
+    if (!queue) this.#queues.set(key, (queue = { blocks: [], next: undefined }));
+    const { blocks } = queue;
+    const position = positionOf(blocks, block.id);
+    invariant(blocks[position]?.id !== block.id, `block ${block.id} waits twice`);
+    blocks.splice(position, 0, block);
+    this.#changed.add(queue);
   }
 
   /** Removes a block from its queue. Returns false if the block was not queued. */
   remove(block: BlockPlace): boolean {
     const key = keyOf(block);
     const queue = this.#queues.get(key);
-    const position = queue ? positionOf(queue, block.id) : 0;
-    if (queue?.[position]?.id !== block.id) return false;
-    queue.splice(position, 1);
-    if (queue.length === 0) this.#queues.delete(key);
+    const position = queue ? positionOf(queue.blocks, block.id) : 0;
+    if (queue?.blocks[position]?.id !== block.id) return false;
+    queue.blocks.splice(position, 1);
+    if (queue.blocks.length === 0) this.#queues.delete(key);
+    this.#changed.add(queue);
     return true;
   }
 
   /**
-   * Returns the jobs that are ready to start, at most one per queue. They are sorted by ascending
-   * level, and oldest first within a level.
+   * Yields the jobs that are ready to start, at most one per queue. They are sorted by ascending
+   * level, and oldest first within a level. The caller may start the jobs as they are yielded, but
+   * must not continue after another call.
    */
-  readyJobs(view: PlanView): ReadyJob[] {
-    const ready: ReadyJob[] = [];
-    for (const queue of this.#queues.values()) {
-      const job = readyJob(queue, view);
-      if (job) ready.push(job);
+  *readyJobs(view: PlanView): Generator<ReadyJob, undefined> {
+    this.#planChanged(view);
+    for (let job; (job = this.#later.items.at(-1)) && job.dueMs <= view.nowMs;) {
+      this.#later.delete(job);
+      this.#ready.add(job);
     }
-    return ready.sort((a, b) => a.level - b.level || (a.blocks[0]!.id < b.blocks[0]!.id ? -1 : 1));
+    // An earlier call may have had a later time, since the leader also asks with its wall clock.
+    for (const job of this.#ready.items) if (job.dueMs <= view.nowMs) yield job;
   }
 
-  /** Returns all queues, in no particular order. */
-  queues(): IterableIterator<readonly BlockPlace[]> {
-    return this.#queues.values();
+  /** Yields all queues, in no particular order. */
+  *queues(): Generator<readonly BlockPlace[]> {
+    for (const { blocks } of this.#queues.values()) yield blocks;
+  }
+
+  #planChanged(view: PlanView): void {
+    const settings = { levels: view.levels, loneAgeMs: view.loneAgeMs };
+    if (!isDeepStrictEqual(settings, this.#settings))
+      for (const queue of this.#queues.values()) this.#changed.add(queue);
+    this.#settings = settings;
+    // A block can have left one queue object and joined another, so remove all old jobs first.
+    for (const { next } of this.#changed) if (next && !this.#later.delete(next)) this.#ready.delete(next);
+    for (const queue of this.#changed) {
+      queue.next = nextJob(queue.blocks, view);
+      if (queue.next) this.#later.add(queue.next);
+    }
+    this.#changed.clear();
   }
 }
 
-/**
- * Builds a job from the blocks at the head of a queue, or returns undefined if the queue should
- * wait for more blocks.
- */
-function readyJob(queue: readonly BlockPlace[], view: PlanView): ReadyJob | undefined {
+/** Builds a job from the blocks at the head of a queue. */
+function nextJob(queue: readonly BlockPlace[], view: PlanView): NextJob | undefined {
   const [first] = queue;
   const level = first && view.levels[first.level];
   if (!first || !level) return undefined;
@@ -103,11 +141,14 @@ function readyJob(queue: readonly BlockPlace[], view: PlanView): ReadyJob | unde
     sizeBytes += block.sizeBytes;
   }
   isFull ||= blocks.length >= level.maxBlocks;
-  const ageMs = view.nowMs - ulidTimeMs(first.id);
-  const isStale = blocks.length > 1 && ageMs >= level.maxAgeMs;
-  const isLone = view.loneAgeMs > 0 && ageMs >= view.loneAgeMs;
-  if (!isFull && !isStale && !isLone) return undefined;
-  return { tenant: first.tenant, shard: first.shard, level: first.level, blocks, sizeBytes };
+  const staleAgeMs = blocks.length > 1 ? level.maxAgeMs : Infinity;
+  const loneAgeMs = view.loneAgeMs > 0 ? view.loneAgeMs : Infinity;
+  const dueMs = isFull ? -Infinity : ulidTimeMs(first.id) + Math.min(staleAgeMs, loneAgeMs);
+  return { tenant: first.tenant, shard: first.shard, level: first.level, blocks, sizeBytes, dueMs };
+}
+
+function oldestFirst({ blocks: [a] }: ReadyJob, { blocks: [b] }: ReadyJob): number {
+  return a!.id === b!.id ? 0 : a!.id < b!.id ? -1 : 1;
 }
 
 function keyOf({ tenant, shard, level }: BlockPlace): string {

@@ -147,6 +147,7 @@ export const ELEMENT = {
   deletions: 16,
   deletion: 17,
   ownerClaim: 18,
+  watermark: 19,
 } as const;
 
 function mixHigh(hash: number, word: number): number {

@@ -8,7 +8,7 @@ import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { CompactionJob, JobClaim } from "../compaction/job-table.ts";
 import type { PollResult } from "../compaction/poll.ts";
 import { claimFromWire } from "../compaction/poll-codec.ts";
-import type { Tombstone } from "../block-index/tombstones.ts";
+import type { Tombstone } from "../block-index/tombstone-records.ts";
 import { COMPACTION_VERSION, encodePollJobs, settingsInVersion } from "../state/command-codec.ts";
 import type { CommandResult } from "../state/command-result.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";

@@ -77,9 +77,13 @@ export class CompactionMetrics {
   #publishTombstones({ tombstones }: Compaction): void {
     const gauge = this.#metrics.tombstones;
     gauge.reset();
-    for (const { tenant, removedMs } of tombstones.all()) {
-      const type = removedMs === undefined ? "stored" : "deleted";
-      gauge.inc({ tenant: this.#tenants.of(tenant), type }, 1);
-    }
+    // There can be hundreds of thousands of records, and adding to a metric is slow.
+    const stored = new Map<string, number>();
+    for (const { tenant, storedCount } of tombstones.presentRecords())
+      stored.set(tenant, (stored.get(tenant) ?? 0) + storedCount);
+    for (const [tenant, count] of stored)
+      gauge.inc({ tenant: this.#tenants.of(tenant), type: "stored" }, count);
+    for (const { tenant } of tombstones.removed())
+      gauge.inc({ tenant: this.#tenants.of(tenant), type: "deleted" }, 1);
   }
 }

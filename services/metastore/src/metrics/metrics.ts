@@ -144,7 +144,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     tombstones: gauge(
       "metastore_index_tombstones",
-      "Blocks that have left the index, by tenant and by state of their objects: stored (to be removed) or deleted (removed; remembered so that the block cannot come back).",
+      "Blocks that have left the index, by tenant and by state of their objects: stored (to be removed) or deleted (removed, but still remembered, as only orphans and blocks with IDs from the future are).",
       ["tenant", "type"],
     ),
     deletionsInForce: gauge("metastore_deletions_current", "User-requested deletions in force."),

@@ -108,6 +108,8 @@ export type DecodedCommand =
       readonly requestId: string;
       readonly bodyCrc: number;
       readonly blocks: readonly CheckedBlock<NewBlock>[];
+      /** How many tombstones had been forgotten before the leader looked up the blocks' objects. */
+      readonly forgottenCount: number;
     }
   | {
       readonly type: "poll-jobs";
@@ -174,18 +176,20 @@ export interface ValidBlock {
   readonly packed?: Uint8Array;
 }
 
-/** Encodes a command that registers blocks, in the cheapest form that its version allows. */
-export function encodeRegistration(blocks: readonly ValidBlock[], envelope: CommandEnvelope): Uint8Array {
-  if (envelope.version < SCALE_VERSION)
-    return encodeAddBlocks(
-      blocks.map(({ block }) => blockMetaToWire(block)),
-      envelope,
-    );
-  const packedBlocks = blocks.map(({ block, packed }) => packed ?? packBlockMeta(block));
-  return encodeCommand(
-    { case: "addBlocks", value: create(AddBlocksCommandSchema, { packedBlocks }) },
-    envelope,
-  );
+/**
+ * Encodes a command that registers blocks, in the cheapest form that its version allows.
+ *
+ * `forgottenCount` is part of every version, because a new leader writes old commands until all
+ * members have responded. It is 0 as long as there may be nodes that don't know it.
+ */
+export function encodeRegistration(
+  { blocks, forgottenCount }: { blocks: readonly ValidBlock[]; forgottenCount: number },
+  envelope: CommandEnvelope,
+): Uint8Array {
+  const value = create(AddBlocksCommandSchema, { forgottenCount: BigInt(forgottenCount) });
+  if (envelope.version < SCALE_VERSION) value.blocks = blocks.map(({ block }) => blockMetaToWire(block));
+  else value.packedBlocks = blocks.map(({ block, packed }) => packed ?? packBlockMeta(block));
+  return encodeCommand({ case: "addBlocks", value }, envelope);
 }
 
 /**
@@ -343,13 +347,22 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
       if (command.version >= SCALE_VERSION)
         for (const packed of command.body.value.packedBlocks)
           blocks.push(checkPackedBlock(packed, openBlockMeta));
-      return { type: "add-blocks", ...envelope, blocks };
+      return {
+        type: "add-blocks",
+        ...envelope,
+        blocks,
+        forgottenCount: Number(command.body.value.forgottenCount),
+      };
     }
     case "pollJobs": {
       const poll = pollFromWire(command.body.value);
       return typeof poll === "string"
         ? { type: "invalid", reason: poll }
-        : { type: "poll-jobs", ...envelope, poll };
+        : {
+            type: "poll-jobs",
+            ...envelope,
+            poll: { ...poll, raisesWatermarks: command.version >= SCALE_VERSION },
+          };
     }
     case "expireBlocks": {
       const { cutoffs, maxBlocks } = command.body.value;

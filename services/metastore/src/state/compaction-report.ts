@@ -179,10 +179,9 @@ function quarantinedBlocks({ index, compaction }: MetastoreState): QuarantinedBl
 function tombstoneReport({ tombstones }: Compaction): TombstoneReport {
   let storedBytes = 0;
   let oldestSinceMs: number | undefined;
-  for (const { sizeBytes, sinceMs, removedMs } of tombstones.all()) {
-    if (removedMs !== undefined) break;
-    storedBytes += sizeBytes;
-    oldestSinceMs ??= sinceMs;
+  for (const record of tombstones.presentRecords()) {
+    storedBytes += record.storedBytes;
+    oldestSinceMs ??= record.sinceMs;
   }
   const storedCount = tombstones.presentCount;
   return { storedCount, storedBytes, oldestSinceMs, removedCount: tombstones.count - storedCount };

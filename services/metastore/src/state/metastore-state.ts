@@ -39,6 +39,12 @@ export interface StateParts {
   readonly ownerClaim?: OwnerClaim;
 }
 
+/**
+ * The reason for refusing a block whose object may have been removed after the leader looked for
+ * it. This message is part of the replicated state, so changing it needs a new `STATE_VERSION`.
+ */
+export const LOOK_AGAIN = "its object may have been removed meanwhile";
+
 const NONE_REFUSED: RememberedResult = { type: "blocks-added", refusals: [] };
 const NANOS_PER_MS = 1_000_000n;
 
@@ -90,7 +96,7 @@ export class MetastoreState {
     this.#advanceTime(command.stampNanos);
     switch (command.type) {
       case "add-blocks": {
-        const result = this.#addBlocks(command.blocks);
+        const result = this.#addBlocks(command.blocks, command.forgottenCount);
         if (requestId !== "") this.#results.remember({ requestId, bodyCrc, result });
         return result;
       }
@@ -165,15 +171,20 @@ export class MetastoreState {
     };
   }
 
-  #addBlocks(blocks: readonly CheckedBlock<NewBlock>[]): RememberedResult {
+  #addBlocks(blocks: readonly CheckedBlock<NewBlock>[], forgottenCount: number): RememberedResult {
     const refusals: BlockRefusal[] = [];
     for (const checked of blocks) {
       const id = checked.type === "valid" ? checked.block.id : checked.id;
       const reason =
-        checked.type === "valid" ? this.compaction.addBlock(checked.block, this.lastStampMs) : checked.reason;
+        checked.type === "valid" ? this.#addBlock(checked.block, forgottenCount) : checked.reason;
       if (reason !== undefined) refusals.push({ block: id, reason });
     }
     return refusals.length === 0 ? NONE_REFUSED : { type: "blocks-added", refusals };
+  }
+
+  #addBlock(block: NewBlock, forgottenCount: number): string | undefined {
+    if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return LOOK_AGAIN;
+    return this.compaction.addBlock(block, this.lastStampMs);
   }
 
   /**

@@ -3,9 +3,11 @@ import {
   decodeJob,
   decodeNote,
   decodeTombstone,
+  decodeWatermark,
   encodeJob,
   encodeNote,
   encodeTombstone,
+  encodeWatermark,
 } from "../compaction/compaction-codec.ts";
 import { Compaction, type CompactionCapture } from "../compaction/compaction.ts";
 import { decodeCandidate, encodeCandidate } from "../compaction/orphans/orphan-codec.ts";
@@ -64,6 +66,8 @@ const FRAME = {
   deletions: 17,
   /** Holds the metastore's claim to the bucket. This frame is omitted if there is no claim. */
   ownerClaim: 18,
+  /** There are none before command version 7, so older nodes can read snapshots until then. */
+  watermarks: 19,
 } as const;
 
 const RESULT = { blocksAdded: 1, rejected: 2 } as const;
@@ -158,6 +162,9 @@ export class StateDecoder {
       case FRAME.tombstones:
         this.#compaction.tombstones.restore(decodeTombstone(bytes));
         return;
+      case FRAME.watermarks:
+        this.#compaction.tombstones.watermarks.set(decodeWatermark(bytes));
+        return;
       case FRAME.orphanWatch:
         this.#compaction.orphans.restoreSince(bytes.integer());
         return;
@@ -232,11 +239,12 @@ function* encodeCompaction({
   notes,
   tombstones,
 }: CompactionCapture): Generator<Uint8Array> {
-  if (lastNumber === 0 && tombstones.length === 0) return;
+  if (lastNumber === 0 && tombstones.count === 0) return;
   yield* frames(FRAME.compaction, [lastNumber], (value, out) => out.integer(value));
   yield* frames(FRAME.jobs, jobs, encodeJob);
   yield* frames(FRAME.blockNotes, notes, encodeNote);
-  yield* frames(FRAME.tombstones, tombstones, encodeTombstone);
+  yield* frames(FRAME.tombstones, tombstones.all(), encodeTombstone);
+  yield* frames(FRAME.watermarks, tombstones.watermarks, encodeWatermark);
 }
 
 function* encodePartition(number: number, capture: PartitionCapture): Generator<Uint8Array> {

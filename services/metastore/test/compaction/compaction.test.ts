@@ -17,12 +17,14 @@ import {
   encodeAddBlocks,
   encodePollJobs,
   encodeReleaseBlocks,
+  SCALE_VERSION,
   STATE_VERSION,
 } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { block, START_MS, ulidAt } from "../support/blocks.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";
+import { slowDigest } from "../support/slow-digest.ts";
 
 const MINUTE_MS = 60_000;
 const settings: CompactionSettings = {
@@ -38,6 +40,7 @@ const random = seededRandom(7);
 class Bench {
   state = new MetastoreState();
   nowMs = START_MS;
+  version = STATE_VERSION;
 
   register(blocks: readonly BlockMeta[]): void {
     this.state.apply(
@@ -121,7 +124,7 @@ class Bench {
 
   #envelope() {
     const stampNanos = BigInt(this.nowMs) * 1_000_000n;
-    return { version: STATE_VERSION, stampNanos, requestId: new Uint8Array() };
+    return { version: this.version, stampNanos, requestId: new Uint8Array() };
   }
 }
 
@@ -362,8 +365,22 @@ describe("a tombstone", () => {
     expect(bench.poll({ worker: "w2" }).assigned.length).toBe(1);
   });
 
-  it("prevents its block from being registered again until long after the object was removed", () => {
+  it("gives way to a watermark once the object is removed, which keeps its block out", () => {
     const { bench, sources } = compactedBench();
+    const { live } = bench;
+    bench.nowMs += settings.tombstoneDelayMs;
+    bench.report(bench.poll().assigned[0]!, deleted);
+    const digest = bench.state.digest();
+    bench.restart();
+    expect([bench.state.digest(), slowDigest(bench.state)]).toEqual([digest, digest]);
+    expect(bench.state.compaction.tombstones.count).toBe(0);
+    bench.register(sources);
+    expect(bench.live).toEqual(live);
+  });
+
+  it("is remembered for two hours after the removal, if the commands are of an older version", () => {
+    const { bench, sources } = compactedBench();
+    bench.version = SCALE_VERSION - 1;
     const { live } = bench;
     const comesBack = (): boolean => {
       bench.register(sources);
@@ -378,12 +395,12 @@ describe("a tombstone", () => {
     expect(comesBack()).toBe(false);
     bench.nowMs += 2 * MINUTE_MS;
     bench.poll();
-    expect([...bench.state.compaction.tombstones.all()]).toEqual([]);
+    expect(bench.state.compaction.tombstones.capture()).toMatchObject({ count: 0, watermarks: [] });
   });
 });
 
 describe("a tombstone of a segment whose writer's clock was hours ahead", () => {
-  it("is remembered until the segment looks old enough to be checked in the bucket", () => {
+  it("raises no watermark until that time has passed", () => {
     const bench = new Bench();
     const aheadMs = 300 * MINUTE_MS;
     const sources = [1, 2].map((n) => block(ulidAt(bench.nowMs + aheadMs + n, random)));
@@ -396,10 +413,12 @@ describe("a tombstone of a segment whose writer's clock was hours ahead", () => 
     bench.poll();
     const { live } = bench;
     bench.register(sources);
-    expect(bench.live).toEqual(live);
+    expect(bench.state.compaction.tombstones.capture()).toMatchObject({ count: 2, watermarks: [] });
     bench.nowMs += 2 * MINUTE_MS;
     bench.poll();
-    expect([...bench.state.compaction.tombstones.all()]).toEqual([]);
+    expect(bench.state.compaction.tombstones.count).toBe(0);
+    bench.register(sources);
+    expect(bench.live).toEqual(live);
   });
 });
 

@@ -107,6 +107,7 @@ describe("an expired block", () => {
         },
         appliesDeletions: true,
         sumsRows: true,
+        raisesWatermarks: true,
       },
       at(10),
     );

@@ -28,7 +28,7 @@ function ready(
   for (const block of blocks) waiting.add(block);
   const isSolo = (id: string): boolean => solo.some((block) => block.id === id);
   const loneAgeMs = loneAfter * 1_000;
-  return waiting.readyJobs({ levels: LEVELS, loneAgeMs, nowMs: START_MS + second * 1_000, isSolo });
+  return [...waiting.readyJobs({ levels: LEVELS, loneAgeMs, nowMs: START_MS + second * 1_000, isSolo })];
 }
 
 const idsOf = (jobs: readonly ReadyJob[]): string[][] => jobs.map(({ blocks }) => blocks.map(({ id }) => id));
@@ -82,6 +82,42 @@ describe("a queue of waiting blocks", () => {
     expect(
       ready([at(0, { level: 3 }), at(1, { level: 3 }), at(2, { level: 3 })], { second: 99_999 }),
     ).toEqual([]);
+  });
+
+  it("has the same jobs as a queue that is planned anew, whatever changed since the last call", () => {
+    const below = (count: number): number => Math.floor(random.next() * count);
+    const blocks = Array.from({ length: 30 }, () =>
+      at(below(20), { shard: below(5), level: below(2), sizeBytes: below(50) }),
+    );
+    const waiting = new WaitingBlocks();
+    const queued = new Set<BlockPlace>();
+    let loneAfter = 0;
+    for (let step = 0; step < 2_000; step++) {
+      const block = blocks[below(blocks.length)]!;
+      if (waiting.remove(block)) queued.delete(block);
+      else {
+        waiting.add(block);
+        queued.add(block);
+      }
+      if (below(4) > 0) continue;
+      if (below(10) === 0) loneAfter = below(3) * 15;
+      const second = below(90);
+      const view = { levels: LEVELS, loneAgeMs: loneAfter * 1_000, nowMs: START_MS + second * 1_000 };
+      const jobs = [...waiting.readyJobs({ ...view, isSolo: () => false })];
+      expect(idsOf(jobs)).toEqual(idsOf(ready([...queued], { second, loneAfter })));
+    }
+  });
+
+  it("is not looked at again until it changes", () => {
+    const waiting = new WaitingBlocks();
+    const seen: string[] = [];
+    const isSolo = (id: string): boolean => seen.push(id) < 0;
+    const jobsAt = (nowMs: number) => [...waiting.readyJobs({ levels: LEVELS, loneAgeMs: 0, nowMs, isSolo })];
+    for (const block of [a, b]) waiting.add(block);
+    jobsAt(START_MS);
+    waiting.add({ ...c, shard: 2 });
+    expect(idsOf(jobsAt(START_MS + 10_000))).toEqual([[a.id, b.id]]);
+    expect(seen).toEqual([a.id, b.id, c.id]);
   });
 
   it("removes a block only once", () => {

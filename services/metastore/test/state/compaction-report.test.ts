@@ -96,7 +96,7 @@ describe("the compaction report", () => {
     state.compaction.tombstones.add(gone, START_MS);
     state.compaction.tombstones.add(first, START_MS + 1);
     state.compaction.tombstones.add(second, START_MS + 2);
-    state.compaction.tombstones.noteRemoved(gone.id, START_MS + 3);
+    state.compaction.tombstones.noteRemoved(gone.id, { nowMs: START_MS + 3, raisesWatermarks: false });
     expect(compactionReport(state, settings).tombstones).toEqual({
       storedCount: 2,
       storedBytes: first.sizeBytes + second.sizeBytes,

@@ -14,7 +14,10 @@ const random = seededRandom(1);
 const id = ulidAt(START_MS, random);
 
 function command(blocks: readonly ValidBlock[], version = SCALE_VERSION): Uint8Array {
-  return encodeRegistration(blocks, { version, stampNanos: 1n, requestId: new Uint8Array() });
+  return encodeRegistration(
+    { blocks, forgottenCount: 0 },
+    { version, stampNanos: 1n, requestId: new Uint8Array() },
+  );
 }
 
 function withDamagedPayload(meta: BlockMeta): Uint8Array {

@@ -13,10 +13,10 @@ import { checkCompaction } from "./compaction-invariants.ts";
 import type { PollResult } from "../../src/compaction/poll.ts";
 import type { DeletionRequest } from "../../src/deletions/deletion.ts";
 import {
-  encodeAddBlocks,
   encodeExpireBlocks,
   encodePlanTiers,
   encodePollJobs,
+  encodeRegistration,
   encodeRequestDeletion,
   STATE_VERSION,
 } from "../../src/state/command-codec.ts";
@@ -48,8 +48,10 @@ export class DeletingState {
   }
 
   register(...blocks: readonly BlockMeta[]): void {
-    const wire = blocks.map((one) => blockMetaToWire(one));
-    this.#apply(encodeAddBlocks(wire, this.#envelope()));
+    const { forgottenCount } = this.state.compaction.tombstones.watermarks;
+    this.#apply(
+      encodeRegistration({ blocks: blocks.map((one) => ({ block: one })), forgottenCount }, this.#envelope()),
+    );
   }
 
   request(sketch: Partial<DeletionRequest> = {}): CommandResult {

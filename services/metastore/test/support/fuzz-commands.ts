@@ -48,7 +48,7 @@ export function randomCommand(random: Random): Uint8Array {
   const requestId = random.next() < 0.5 ? new Uint8Array(16).fill(random.next() * 20) : new Uint8Array();
   const stampNanos = BigInt(START_MS + Math.floor(random.next() * 1e9)) * 1_000_000n;
   const version = random.next() < 0.5 ? 1 : STATE_VERSION;
-  return encodeRegistration(blocks, { version, stampNanos, requestId });
+  return encodeRegistration({ blocks, forgottenCount: 0 }, { version, stampNanos, requestId });
 }
 
 function checkRepeat(state: MetastoreState, command: Uint8Array, seed: number): void {

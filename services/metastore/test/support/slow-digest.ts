@@ -2,6 +2,7 @@ import { ByteReader, ByteWriter } from "@hearth/columns";
 import { hashNote } from "../../src/compaction/block-notes.ts";
 import { hashJob } from "../../src/compaction/job-table.ts";
 import { hashTombstone } from "../../src/block-index/tombstones.ts";
+import { hashWatermark } from "../../src/block-index/watermarks.ts";
 import { hashCandidate } from "../../src/compaction/orphans/orphan-watch.ts";
 import { hashDeletion } from "../../src/deletions/deletion.ts";
 import { hashClaim, isClaim } from "../../src/state/owner-claim.ts";
@@ -53,13 +54,18 @@ function orphansOf({ sinceMs, candidates }: StateCapture["compaction"]["orphans"
 }
 
 function jobsOf({ lastNumber, jobs, notes, tombstones }: StateCapture["compaction"]): HashWords[] {
-  if (lastNumber === 0 && tombstones.length === 0) return [];
+  if (lastNumber === 0 && tombstones.count === 0) return [];
   const fresh = (): ElementHash => new ElementHash();
   const whole = element(ELEMENT.compaction)
     .integer(lastNumber)
     .words(sumOf(jobs.map((job) => hashJob(fresh(), job))))
     .words(sumOf(notes.map(([id, note]) => hashNote(fresh(), id, note))))
-    .words(sumOf(tombstones.map((tombstone) => hashTombstone(fresh(), tombstone))));
+    .words(
+      sumOf([
+        ...Array.from(tombstones.all(), (tombstone) => hashTombstone(fresh(), tombstone)),
+        ...tombstones.watermarks.map((watermark) => hashWatermark(fresh(), watermark)),
+      ]),
+    );
   return [whole.end()];
 }
 

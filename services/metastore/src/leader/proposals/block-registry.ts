@@ -1,4 +1,4 @@
-import { InvalidArgumentError, invariant } from "@hearth/errors";
+import { InvalidArgumentError, invariant, UnavailableError } from "@hearth/errors";
 import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { type BlockMeta, unpackBlockMeta } from "@hearth/block";
@@ -7,10 +7,13 @@ import type { CommandProposer } from "./command-proposer.ts";
 import { checkPackedBlock, checkWireBlock, type CheckedBlock } from "../../block-index/check-wire-block.ts";
 import { encodeRegistration, REQUEST_ID_BYTES, type ValidBlock } from "../../state/command-codec.ts";
 import type { BlockRefusal } from "../../state/command-result.ts";
+import { LOOK_AGAIN, type MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 
 export interface BlockRegistryDeps {
-  readonly proposer: CommandProposer;
+  readonly proposer: Pick<CommandProposer, "propose">;
+  /** Returns this node's local copy of the metastore state. */
+  readonly state: () => MetastoreState;
   readonly objectStore: Pick<ObjectStore, "head">;
   readonly clock: Clock;
   readonly metrics: MetastoreMetrics;
@@ -22,26 +25,27 @@ export interface BlockRegistryDeps {
 export const OBJECT_GONE = "the object does not exist: it was compacted and removed, or never stored";
 
 /**
- * Before registering a block older than this, we check that its object still exists. This prevents
- * a block that was compacted and removed from being registered again. Younger blocks need no check,
- * because they would still have a tombstone if they had been removed. A block's age is derived from
- * its ID. See docs/compaction.md.
+ * Before registering a block older than this, we check that its object still exists. Watermarks
+ * don't cover the tombstones that older versions have forgotten, or that were lost together with an
+ * index. A block's age is derived from its ID. See docs/compaction.md.
  */
 const TRUSTED_AGE_MS = 60 * 60 * 1_000;
 const LOOKUPS = 16;
+/** How often we look up an object before we leave it to the caller to try again. */
+export const LOOKUP_ATTEMPTS = 4;
 
 /**
- * Returns whether a block is older than {@link TRUSTED_AGE_MS}. Before registering such a block, we
- * must check that its object is still in the bucket.
+ * Returns whether we must check that a block's object is in the bucket before registering it.
  *
- * @param now.logMs - the current log time. It matters because tombstones expire by log time, which
- *   can be hours ahead of the wall clock.
+ * @param state - its log time matters because it can be hours ahead of the wall clock.
  */
 export function mustBeLookedUp(
-  id: string,
-  now: { readonly wallMs: number; readonly logMs: number },
+  block: BlockMeta,
+  state: MetastoreState,
+  { wallMs, objectsWereRead }: { readonly wallMs: number; readonly objectsWereRead: boolean },
 ): boolean {
-  return Math.max(now.wallMs, now.logMs) - ulidTimeMs(id) > TRUSTED_AGE_MS;
+  if (state.compaction.tombstones.watermarks.covers(block)) return true;
+  return !objectsWereRead && Math.max(wallMs, state.lastStampMs) - ulidTimeMs(block.id) > TRUSTED_AGE_MS;
 }
 
 export interface Registration {
@@ -55,8 +59,8 @@ export interface Registration {
   readonly requestId: Uint8Array;
   /**
    * Whether the caller has read the blocks' objects within the last few minutes. If so, we do not
-   * check that the objects exist. This is safe because any object that was removed in the meantime
-   * would still have a tombstone in the metastore.
+   * look up an object just because it is old. This is safe because any object that was removed in
+   * the meantime would have a tombstone or be below a watermark.
    */
   readonly objectsWereRead: boolean;
 }
@@ -78,34 +82,53 @@ export class BlockRegistry {
    * @throws {UnavailableError} if the blocks may not have been registered. The caller should retry.
    */
   async register(registration: Registration, signal: AbortSignal): Promise<readonly BlockRefusal[]> {
-    const { requestId, objectsWereRead } = registration;
+    const { requestId } = registration;
     if (requestId.length !== 0 && requestId.length !== REQUEST_ID_BYTES) {
       throw new InvalidArgumentError(`the request id must be 16 bytes long: length=${requestId.length}`);
     }
     const { valid, refusals } = checkBlocks(registration);
-    const gone = objectsWereRead ? new Set<string>() : await this.#findGone(valid, signal);
-    for (const id of gone) refusals.push({ block: id, reason: OBJECT_GONE });
+    for (let left = valid, attempt = 1; left.length > 0; attempt++) {
+      if (attempt > LOOKUP_ATTEMPTS)
+        throw new UnavailableError(
+          "objects were removed during each attempt to register a late block; retry",
+        );
+      const refused = await this.#attempt(left, registration, signal);
+      const again = new Set(refused.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
+      refusals.push(...refused.filter(({ reason }) => reason !== LOOK_AGAIN));
+      left = left.filter(({ block }) => again.has(block.id));
+    }
     if (refusals.length > 0) this.#deps.metrics.refusedBlocks.inc(refusals.length);
-    const present = valid.filter(({ block }) => !gone.has(block.id));
-    if (present.length === 0) return refusals;
-    const result = await this.#deps.proposer.propose(
-      (envelope) => encodeRegistration(present, { ...envelope, requestId }),
-      signal,
-    );
-    invariant(result.type === "blocks-added", `unexpected result of registering: type=${result.type}`);
-    refusals.push(...result.refusals);
-    if (refusals.length === 0) this.#deps.onRegistered?.(valid.map(({ block }) => block));
+    else this.#deps.onRegistered?.(valid.map(({ block }) => block));
     return refusals;
   }
 
-  /**
-   * Returns the IDs of the blocks whose objects are missing from the bucket. Only blocks older than
-   * {@link TRUSTED_AGE_MS} (one hour) are checked.
-   */
+  async #attempt(
+    valid: readonly ValidBlock[],
+    { requestId, objectsWereRead }: Registration,
+    signal: AbortSignal,
+  ): Promise<BlockRefusal[]> {
+    const state = this.#deps.state();
+    // Read the count before the bucket, so that it includes no removal that the lookups missed.
+    const { forgottenCount } = state.compaction.tombstones.watermarks;
+    const facts = { wallMs: this.#deps.clock.nowMs(), objectsWereRead };
+    const gone = await this.#findGone(
+      valid.filter(({ block }) => mustBeLookedUp(block, state, facts)),
+      signal,
+    );
+    const refusals = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
+    const blocks = valid.filter(({ block }) => !gone.has(block.id));
+    if (blocks.length === 0) return refusals;
+    const result = await this.#deps.proposer.propose(
+      (envelope) => encodeRegistration({ blocks, forgottenCount }, { ...envelope, requestId }),
+      signal,
+    );
+    invariant(result.type === "blocks-added", `unexpected result of registering: type=${result.type}`);
+    return [...refusals, ...result.refusals];
+  }
+
+  /** Returns the IDs of the blocks whose objects are missing from the bucket. */
   async #findGone(blocks: readonly ValidBlock[], signal: AbortSignal): Promise<ReadonlySet<string>> {
-    const { clock, objectStore, proposer } = this.#deps;
-    const now = { wallMs: clock.nowMs(), logMs: proposer.logMs };
-    const old = blocks.filter(({ block }) => mustBeLookedUp(block.id, now));
+    const { objectStore } = this.#deps;
     const gone = new Set<string>();
     const lookups = new Semaphore(LOOKUPS);
     const look = async ({ block }: ValidBlock): Promise<void> => {
@@ -116,7 +139,7 @@ export class BlockRegistry {
         gone.add(block.id);
       }
     };
-    await Promise.all(old.map(look));
+    await Promise.all(blocks.map(look));
     return gone;
   }
 }

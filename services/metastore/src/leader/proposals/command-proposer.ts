@@ -60,11 +60,6 @@ export class CommandProposer {
     return false;
   }
 
-  /** The current log time on this node, in Unix milliseconds. */
-  get logMs(): number {
-    return this.#deps.stateMachine.state.lastStampMs;
-  }
-
   /**
    * Proposes a command, waits for it to be applied, and returns the result.
    *

@@ -42,9 +42,13 @@ export const POLL: Poll = {
  * Returns how long a segment stays open under the given load. We find out by advancing time one
  * millisecond at a time until the segment writer's planner decides to flush.
  */
-export function segmentDurationMs(streams: readonly Stream[], settings: FlushSettings): number {
+export function segmentDurationMs(
+  streams: readonly Stream[],
+  settings: FlushSettings & { readonly uploadsPerHour: number },
+): number {
   const bytesPerMs = (sum(streams.map((stream) => stream.profilesPerSecond)) * WIRE_BYTES_PER_PROFILE) / 1000;
-  const shard = { openedAtMs: 0, lastClosedAtMs: 0, isBuilding: false, isDraining: false };
+  const spareAtMs = HOUR_MS / settings.uploadsPerHour;
+  const shard = { openedAtMs: 0, lastClosedAtMs: 0, spareAtMs, isBuilding: false, isDraining: false };
   let nowMs = 1;
   while (
     planFlush({ ...shard, bufferedBytes: nowMs * bytesPerMs, largestPushBytes: 0 }, nowMs, settings).type !==

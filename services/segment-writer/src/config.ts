@@ -13,12 +13,19 @@ export const segmentWriterSettings = defineSettings(
       min: "1ms",
       max: "1m",
       common: true,
-      doc: "Time after which a segment is flushed. A busy shard writes one segment per duration.",
+      doc: "Time after which a segment is flushed at the latest. A busy shard writes at least one segment per duration, and more within -segment-writer.uploads-per-hour.",
+    }),
+    uploadsPerHour: setting.int({
+      flag: "segment-writer.uploads-per-hour",
+      default: 14_400,
+      min: 0,
+      common: true,
+      doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. 0: never flush early, which halves the requests of a busy writer and doubles the wait.",
     }),
     lingerMs: setting.durationMs({
       flag: "segment-writer.linger",
       default: "10ms",
-      doc: "How long a segment stays open if its shard has been idle for the segment duration.",
+      doc: "How long a segment stays open at least, unless it is full, so that pushes that arrive together share it.",
     }),
     maxSegmentBytes: setting.sizeBytes({
       flag: "segment-writer.max-segment-bytes",

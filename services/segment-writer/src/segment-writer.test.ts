@@ -38,19 +38,51 @@ describe("SegmentWriter", () => {
     expect([...index.registered]).toEqual(segments.map(({ id }) => id));
   });
 
-  it("writes two segments per second for a busy shard, whatever the number of pushes", async () => {
-    const { writer, clock, bucket, index } = makeHarness();
-    const answers: Promise<unknown>[] = [];
-    for (let ms = 0; ms < 3000; ms += 5) {
-      answers.push(writer.push(push(`p${ms}`), signal));
-      await clock.advance(5);
+  it.each([
+    { uploadsPerHour: 14_400, shards: 1, perSecond: 4, longestMs: 250 },
+    { uploadsPerHour: 28_800, shards: 2, perSecond: 8, longestMs: 500 },
+    { uploadsPerHour: 14_400, shards: 2, perSecond: 4, longestMs: 500 },
+    { uploadsPerHour: 14_400, shards: 3, perSecond: 6, longestMs: 500 },
+    { uploadsPerHour: 3600, shards: 1, perSecond: 2, longestMs: 500 },
+    { uploadsPerHour: 0, shards: 1, perSecond: 2, longestMs: 500 },
+  ])(
+    "writes $perSecond segments per second for $shards busy shards and $uploadsPerHour uploads per hour",
+    async ({ uploadsPerHour, shards, perSecond, longestMs }) => {
+      const { writer, clock, builder } = makeHarness({ settings: { uploadsPerHour } });
+      const waitsMs: Promise<number>[] = [];
+      const pushFor = async (durationMs: number): Promise<void> => {
+        for (let step = 0; step < durationMs / 25; step++) {
+          const startMs = clock.monotonicMs();
+          const answer = writer.push(push(`p${startMs}`, { shard: 1 + (step % shards) }), signal);
+          waitsMs.push(answer.then(() => clock.monotonicMs() - startMs));
+          await clock.advance(25);
+        }
+      };
+      await pushFor(2000);
+      const before = builder.inputs.length;
+      await pushFor(4000);
+      expect(builder.inputs.length - before).toBe(4 * perSecond);
+      await clock.advance(500);
+      expect(Math.max(...(await Promise.all(waitsMs)))).toBeLessThanOrEqual(longestMs);
+    },
+  );
+
+  it("answers a few pushes in a row after the linger, and then says when it will flush next", async () => {
+    const { writer, clock } = makeHarness();
+    const gapsMs = [];
+    for (let i = 0; i < 4; i++) {
+      gapsMs.push(writer.untilFlushMs());
+      await Promise.all([writer.push(push(`p${i}`), signal), clock.advance(10)]);
     }
-    await clock.advance(500);
-    await Promise.all(answers);
-    const { segments } = await readBucket(bucket);
-    expect(segments.length).toBe(7);
-    expect(segments.flatMap(({ batches }) => batches)).toHaveLength(600);
-    expect(index.calls).toHaveLength(7);
+    expect([...gapsMs, writer.untilFlushMs()]).toEqual([0, 0, 0, 0, 210]);
+  });
+
+  it("flushes early again soon after a peak of full segments", async () => {
+    const { writer, clock } = makeHarness({ settings: { maxSegmentBytes: 2000 } });
+    const peak = Array.from({ length: 100 }, (_, i) => writer.push(push("x".repeat(2000) + i), signal));
+    await Promise.all([...peak, clock.advance(4000)]);
+    await Promise.all([writer.push(push("p"), signal), clock.advance(10)]);
+    expect(writer.untilFlushMs()).toBe(0);
   });
 
   it("stores 200 concurrent pushes in one object", async () => {

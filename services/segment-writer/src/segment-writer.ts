@@ -24,7 +24,8 @@ import { Semaphore, TaskGroup, throwIfAborted, untilAborted, type Clock } from "
 import { withSpan, type Logger } from "@hearth/telemetry";
 
 import { flushConcurrency, type SegmentWriterSettings } from "./config.ts";
-import { planFlush, type FlushReason } from "./flush/plan-flush.ts";
+import { FlushBudget } from "./flush/flush-budget.ts";
+import { nextTurnMs, planFlush, type FlushReason, type ShardState } from "./flush/plan-flush.ts";
 import { Shard } from "./flush/shard.ts";
 import type { SegmentWriterMetrics } from "./metrics.ts";
 import {
@@ -52,6 +53,7 @@ export class SegmentWriter implements AsyncDisposable {
   readonly #deps: SegmentWriterDeps;
   readonly #shards = new Map<number, Shard>();
   readonly #flushSlots: Semaphore;
+  readonly #budget: FlushBudget;
   /**
    * The timers that wake each shard to check whether it should flush. They are safe to cancel at
    * any time.
@@ -72,6 +74,7 @@ export class SegmentWriter implements AsyncDisposable {
     this.#settings = settings;
     this.#deps = deps;
     this.#flushSlots = new Semaphore(flushConcurrency(settings));
+    this.#budget = new FlushBudget(settings.uploadsPerHour);
     const onFailure = (task: string, error: unknown): void =>
       deps.logger.error("task failed", { task, error });
     this.#alarms = new TaskGroup(onFailure);
@@ -81,6 +84,17 @@ export class SegmentWriter implements AsyncDisposable {
   /** The total size of the pushes that are waiting to be stored. */
   get inFlightBytes(): number {
     return this.#inFlightBytes;
+  }
+
+  /**
+   * Returns how much later a small push could arrive without being stored any later. A distributor
+   * in the same process uses this time to gather pushes.
+   */
+  untilFlushMs(): number {
+    let atMs = this.#shards.size === 0 ? -Infinity : Infinity;
+    for (const shard of this.#shards.values())
+      atMs = Math.min(atMs, nextTurnMs(this.#stateOf(shard), this.#settings));
+    return Math.max(0, atMs - this.#settings.lingerMs - this.#deps.clock.monotonicMs());
   }
 
   /**
@@ -181,7 +195,7 @@ export class SegmentWriter implements AsyncDisposable {
    * shutdown begins.
    */
   #decideFlush(shard: Shard): void {
-    const plan = planFlush(shard.state(this.#isDraining), this.#deps.clock.monotonicMs(), this.#settings);
+    const plan = planFlush(this.#stateOf(shard), this.#deps.clock.monotonicMs(), this.#settings);
     switch (plan.type) {
       case "flush":
         this.#close(shard, plan.reason);
@@ -196,6 +210,10 @@ export class SegmentWriter implements AsyncDisposable {
     }
   }
 
+  #stateOf(shard: Shard): ShardState {
+    return shard.state({ isDraining: this.#isDraining, spareAtMs: this.#budget.spareAtMs });
+  }
+
   #setAlarm(shard: Shard, atMs: number): void {
     if (shard.alarmAtMs === atMs) return;
     shard.alarmAtMs = atMs;
@@ -207,8 +225,10 @@ export class SegmentWriter implements AsyncDisposable {
   }
 
   #close(shard: Shard, reason: FlushReason): void {
-    const segment = shard.close(this.#deps.clock.monotonicMs());
+    const nowMs = this.#deps.clock.monotonicMs();
+    const segment = shard.close(nowMs);
     if (!segment) return;
+    this.#budget.spend(nowMs);
     this.#deps.metrics.flushes.inc({ reason });
     this.#flushes.spawn("flush", () =>
       withSpan("segment_writer.flush", { shard: shard.id, reason }, () => this.#flush(shard, segment)),

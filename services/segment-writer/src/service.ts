@@ -81,6 +81,11 @@ export class SegmentWriterService implements AsyncDisposable {
     }
   }
 
+  /** See {@link SegmentWriter.untilFlushMs}. */
+  untilFlushMs(): number {
+    return this.#writer.untilFlushMs();
+  }
+
   /** Starts a worker thread now, so that the first push does not have to wait for it. */
   startThread(): Promise<void> {
     return this.#builder.startThread();

@@ -9,6 +9,7 @@ const open: ShardState = {
   bufferedBytes: 1,
   largestPushBytes: 1,
   lastClosedAtMs: undefined,
+  spareAtMs: Infinity,
   isBuilding: false,
   isDraining: false,
 };
@@ -38,6 +39,30 @@ describe("planFlush", () => {
     {
       name: "a busy shard flushes when its segment duration is over",
       shard: { lastClosedAtMs: 9_999 },
+      nowMs: 10_499,
+      want: { type: "flush", reason: "duration" },
+    },
+    {
+      name: "a busy shard waits for the budget",
+      shard: { lastClosedAtMs: 9_999, spareAtMs: 10_249 },
+      nowMs: 10_100,
+      want: { type: "awaitTime", atMs: 10_249 },
+    },
+    {
+      name: "a busy shard flushes early when the budget allows it",
+      shard: { lastClosedAtMs: 9_999, spareAtMs: 10_249 },
+      nowMs: 10_249,
+      want: { type: "flush", reason: "early" },
+    },
+    {
+      name: "an early flush waits for the linger",
+      shard: { lastClosedAtMs: 9_999, spareAtMs: 0 },
+      nowMs: 10_000,
+      want: { type: "awaitTime", atMs: 10_010 },
+    },
+    {
+      name: "an overdrawn budget does not delay a flush",
+      shard: { lastClosedAtMs: 9_999, spareAtMs: 13_000 },
       nowMs: 10_499,
       want: { type: "flush", reason: "duration" },
     },
@@ -99,7 +124,7 @@ describe("planFlush", () => {
     expect(planFlush({ ...open, ...shard }, nowMs, settings)).toEqual(want);
   });
 
-  it("delays no push longer than the segment duration, and flushes at most one partial segment in that time", () => {
+  it("without a budget, delays no push longer than the segment duration, and flushes at most one partial segment in that time", () => {
     const ms = fc.nat(5_000);
     fc.assert(
       fc.property(ms, fc.option(ms, { nil: undefined }), ms, (openedAtMs, lastClosedAgoMs, waitedMs) => {

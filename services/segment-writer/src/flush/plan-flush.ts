@@ -6,7 +6,8 @@
  *
  * - An idle shard flushes after a short delay (the linger), so that pushes that arrive together
  *   share a segment.
- * - A busy shard flushes once per segment duration, or sooner if the segment fills up.
+ * - A busy shard flushes as often as the writer's budget of uploads allows (`flush-budget.ts`), and
+ *   at least once per segment duration. A full segment is flushed at once.
  * - A push that is large enough to justify a segment of its own only waits for the linger.
  * - While the shard's previous segment is still being built, the open segment keeps growing,
  *   because building is the bottleneck in a busy writer. We cap this delay so that one tenant's
@@ -48,13 +49,15 @@ export interface ShardState {
   readonly largestPushBytes: number;
   /** When the previous segment was closed, or undefined if there was no previous segment. */
   readonly lastClosedAtMs: number | undefined;
+  /** When the writer's budget allows an early flush. */
+  readonly spareAtMs: number;
   /** Whether a closed segment is still being built. */
   readonly isBuilding: boolean;
   /** Whether the writer is shutting down. */
   readonly isDraining: boolean;
 }
 
-export type FlushReason = "full" | "duration" | "linger" | "shutdown";
+export type FlushReason = "full" | "duration" | "early" | "linger" | "shutdown";
 
 export type FlushPlan =
   /** There is no open segment. */
@@ -79,12 +82,20 @@ export function planFlush(shard: ShardState, nowMs: number, settings: FlushSetti
   if (shard.isBuilding && nowMs < buildWaitEndMs) return { type: "awaitTime", atMs: buildWaitEndMs };
   const lingerEndMs = shard.openedAtMs + settings.lingerMs;
   const hasLargePush = shard.largestPushBytes >= LARGE_PUSH_SHARE * settings.maxSegmentBytes;
-  const nextTurnMs =
-    shard.lastClosedAtMs === undefined || hasLargePush
-      ? -Infinity
-      : shard.lastClosedAtMs + settings.segmentDurationMs;
+  const turnMs = hasLargePush ? -Infinity : nextTurnMs(shard, settings);
   const latestMs = shard.openedAtMs + settings.segmentDurationMs;
-  const atMs = Math.min(latestMs, Math.max(lingerEndMs, nextTurnMs));
+  const atMs = Math.min(latestMs, Math.max(lingerEndMs, turnMs));
   if (nowMs < atMs) return { type: "awaitTime", atMs };
-  return { type: "flush", reason: nextTurnMs > lingerEndMs ? "duration" : "linger" };
+  const regularMs = regularTurnMs(shard, settings);
+  if (hasLargePush || regularMs <= lingerEndMs) return { type: "flush", reason: "linger" };
+  return { type: "flush", reason: nowMs < regularMs ? "early" : "duration" };
+}
+
+/** Returns the time before which the shard flushes only for the sake of a full or large segment. */
+export function nextTurnMs(shard: ShardState, settings: FlushSettings): number {
+  return Math.min(regularTurnMs(shard, settings), shard.spareAtMs);
+}
+
+function regularTurnMs({ lastClosedAtMs = -Infinity }: ShardState, settings: FlushSettings): number {
+  return lastClosedAtMs + settings.segmentDurationMs;
 }

@@ -42,14 +42,14 @@ export class Shard {
     this.#buildingCount--;
   }
 
-  state(isDraining: boolean): ShardState {
+  state(writer: Pick<ShardState, "isDraining" | "spareAtMs">): ShardState {
     return {
       openedAtMs: this.#open?.openedAtMs,
       bufferedBytes: this.#open?.sizeBytes ?? 0,
       largestPushBytes: this.#open?.largestPushBytes ?? 0,
       lastClosedAtMs: this.#lastClosedAtMs,
       isBuilding: this.#buildingCount > 0,
-      isDraining,
+      ...writer,
     };
   }
 

@@ -13,6 +13,11 @@ export const distributorSettings = defineSettings(
       min: "1ms",
       doc: "Time limit for storing a push. When it is exceeded, the request fails with an error that clients retry.",
     }),
+    maxGroupWaitMs: setting.durationMs({
+      flag: "distributor.push.max-group-wait",
+      default: "250ms",
+      doc: "Longest time that a push waits to be processed together with others of its tenant, which saves CPU. Pushes wait for at most 50 ms, unless the segment writer is in the same process and would not flush them any sooner. 0: process each push on its own.",
+    }),
     maxProfilesPerPush: setting.int({
       flag: "distributor.push.max-profiles",
       default: 3000,

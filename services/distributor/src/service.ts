@@ -28,6 +28,8 @@ import { push } from "./receive/push-rpc.ts";
 
 export interface DistributorServiceDeps {
   readonly router: Router;
+  /** See `SegmentWriterService.untilFlushMs`. It is absent if the writers are other processes. */
+  readonly untilFlushMs?: (() => number) | undefined;
   /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
   readonly limits: LimitsSource;
@@ -92,7 +94,7 @@ export class DistributorService implements AsyncDisposable {
     this.#preparer = preparer;
     this.#sender = sender;
     this.#aggregator = aggregator;
-    this.#distributor = new Distributor(settings, { ...parts, onBinaries: deps.onBinaries });
+    this.#distributor = new Distributor(settings, { ...deps, ...parts });
     this.#mirror = settings.mirrorUrl === "" ? undefined : new Mirror(settings, { clock, logger, metrics });
     this.#delay = new ArtificialDelay({ ...deps, stopping: this.#stopping.signal });
   }

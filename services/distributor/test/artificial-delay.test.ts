@@ -125,7 +125,7 @@ describe("the distributor with an artificial delay", () => {
   const start = (): { service: DistributorService; clock: ManualClock } => {
     const clock = new ManualClock();
     const service = new DistributorService(
-      { ...defaultsOf(distributorSettings), ...settings, workerThreads: 1 },
+      { ...defaultsOf(distributorSettings), ...settings, workerThreads: 1, maxGroupWaitMs: 0 },
       {
         router: fakeRouter([new FakeWriter()]),
         limits: fixedLimits({ ...defaultTenantLimits, ...limits }),

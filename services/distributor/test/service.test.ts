@@ -28,7 +28,7 @@ describe("DistributorService", () => {
   beforeEach(() => {
     writer = new FakeWriter();
     service = new DistributorService(
-      { ...defaultsOf(distributorSettings), workerThreads: 1, pushTimeoutMs: 60_000 },
+      { ...defaultsOf(distributorSettings), workerThreads: 1, maxGroupWaitMs: 0, pushTimeoutMs: 60_000 },
       {
         router: fakeRouter([writer]),
         limits: fixedLimits(defaultsOf(limitsSettings)),

@@ -294,11 +294,11 @@ export class HearthProcess implements AsyncDisposable {
       const deps = { retentionMsOf, tierAgesMsOf, placement, readersBlockFormat };
       parts.push(await startMetastore(context, deps, this.#fail));
     }
-    if (context.runs("segment-writer")) parts.push(await startSegmentWriter(context));
+    const writer = context.runs("segment-writer") ? await startSegmentWriter(context) : undefined;
     const backend = context.runs("query-backend") ? await startQueryBackend(context) : undefined;
     if (context.runs("compaction-worker")) parts.push(await startCompactionWorker(context, this.#fail));
     if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
-    if (context.runs("distributor")) parts.push(await startDistributor(context, limits));
+    if (context.runs("distributor")) parts.push(await startDistributor(context, limits, writer));
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));
     addGateway(context, parts);
     if (context.runs("monitor")) parts.push(await startMonitor(context));

@@ -6,59 +6,47 @@ import {
   UnavailableError,
   type ThrottledError,
 } from "@hearth/errors";
-import { deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
+import { deadline, type Random } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { Admission, estimateChargedBytes, type Push } from "../admit/admission.ts";
 import { bodyLimitOf, pprofFormLimitOf, type BodyLimit } from "../admit/body-limit.ts";
 import { IngestionQuota } from "../admit/ingestion-quota.ts";
 import { MeteringGate } from "../admit/metering-gate.ts";
 import { ProfileCounters } from "../admit/profile-counters.ts";
-import { SeriesLimits } from "../admit/series-limits.ts";
 import type { ArrivalReport } from "../arrivals/report.ts";
 import type { DistributorSettings } from "../config.ts";
-import type { Aggregator } from "../deliver/aggregation/aggregator.ts";
-import { isAggregated, keyedBatches } from "../deliver/aggregation/keyed-batch.ts";
-import type { BatchSender } from "../deliver/batch-sender.ts";
 import type { DistributorMetrics } from "../metrics.ts";
-import type { StoreOutcome } from "../prepare/batch.ts";
 import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
-import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
-import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
-import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import { seriesLabels, type PushedRecording } from "../prepare/recording/pushed-recording.ts";
 import type { Preparer } from "../prepare/worker/preparer.ts";
+import { Delivery, settled, type Checked, type DeliveryDeps, type PendingOutcome } from "./delivery.ts";
 import { copyEnds, EqualProfiles, type NumberProfiles, type TrackedPush } from "./equal-profiles.ts";
-import { Preparation } from "./preparation.ts";
+import { Preparation, type ProfilesPush } from "./preparation.ts";
 import { pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared } from "./prepared.ts";
+import { PushGroups, type Groupable } from "./push-groups.ts";
 import type { ExportOutcome, PushOutcomes, RecordingOutcome } from "./push-outcome.ts";
-import { defectWarnings, reportBatches, reportedProfile, reportRecording } from "./reported-profile.ts";
+import { defectWarnings, reportedProfile, reportRecording } from "./reported-profile.ts";
+import { workBytesOf } from "./split-tasks.ts";
 
-export interface DistributorDeps {
+export interface DistributorDeps extends DeliveryDeps {
   readonly preparer: Preparer;
-  readonly sender: BatchSender;
-  readonly aggregator: Aggregator;
-  /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
-  readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
+  /** See `PushGroupsDeps`. Only a segment writer in the same process can tell this. */
+  readonly untilFlushMs?: (() => number) | undefined;
   readonly limits: LimitsSource;
-  readonly clock: Clock;
   readonly random: Random;
   readonly metrics: DistributorMetrics;
 }
 
-/** A prepared profile that is within all limits. */
-interface Accepted {
-  /** The index of the profile within the push. */
-  readonly index: number;
-  readonly profile: Prepared["profile"];
-  readonly encoded: EncodedProfile;
+/** A push of pprof profiles that waits for the outcome of its group. */
+interface WaitingPush extends ProfilesPush, Groupable {
+  readonly numberProfiles: NumberProfiles;
+  readonly report: ArrivalReport;
+  /** Aborts when the client leaves. */
+  readonly signal: AbortSignal;
+  readonly answer: PromiseWithResolvers<PendingOutcome[]>;
 }
-
-/**
- * The outcome of storing a profile. It is a promise if one of the profile's batches is still being
- * held for aggregation.
- */
-type PendingOutcome = StoreOutcome | Promise<StoreOutcome>;
 
 const MIB = 2 ** 20;
 /** The time that is added to the push timeout for each MiB of a decompressed recording. */
@@ -76,11 +64,12 @@ export class Distributor {
   readonly #admission: Admission;
   readonly #metering: MeteringGate;
   readonly #preparation: Preparation;
-  readonly #seriesLimits: SeriesLimits;
+  readonly #delivery: Delivery;
+  readonly #groups: PushGroups<WaitingPush>;
   readonly #equalProfiles: EqualProfiles;
 
   constructor(
-    settings: Pick<DistributorSettings, "pushTimeoutMs" | "maxProfilesPerPush">,
+    settings: Pick<DistributorSettings, "pushTimeoutMs" | "maxProfilesPerPush" | "maxGroupWaitMs">,
     deps: DistributorDeps,
   ) {
     this.#deps = deps;
@@ -89,7 +78,6 @@ export class Distributor {
     this.#counters = new ProfileCounters(deps.metrics);
     const quota = new IngestionQuota(deps);
     this.#admission = new Admission({ clock: deps.clock, counters: this.#counters, quota });
-    this.#seriesLimits = new SeriesLimits(deps);
     this.#equalProfiles = new EqualProfiles(deps);
     this.#metering = new MeteringGate({ quota, random: deps.random });
     this.#preparation = new Preparation({
@@ -97,6 +85,12 @@ export class Distributor {
       counters: this.#counters,
       metering: this.#metering,
       maxProfiles: this.#maxProfiles,
+    });
+    this.#delivery = new Delivery({ ...deps, counters: this.#counters, metering: this.#metering });
+    this.#groups = new PushGroups(settings.maxGroupWaitMs, {
+      clock: deps.clock,
+      untilFlushMs: deps.untilFlushMs ?? (() => 0),
+      release: (group) => void this.#storeGroup(group),
     });
   }
 
@@ -145,13 +139,50 @@ export class Distributor {
       receivedBytes: sum(profiles, ({ body }) => body.length),
       estimatedBytes: sum(profiles, ({ body }) => estimateChargedBytes(body, push.limits)),
     });
-    const outcomes = await this.#withTimeLimit(signal, async (limited) => {
-      const prepared = await this.#preparation.profiles(push, profiles, limited);
-      report.profiles = prepared.map(reportedProfile);
-      this.#admission.charge(push, pushSizeOf(prepared));
-      return this.#deliver(push, prepared, numberProfiles, limited);
-    });
-    return settled(outcomes, signal);
+    const answer = Promise.withResolvers<PendingOutcome[]>();
+    const workBytes = sum(profiles, workBytesOf);
+    const waiting = { ...push, profiles, workBytes, numberProfiles, report, signal, answer };
+    // With `async_ingest`, the client does not wait for a flush, so a group would delay it.
+    if (push.limits.asyncIngest) void this.#storeGroup([waiting]);
+    else this.#groups.add(waiting);
+    return settled(await answer.promise, signal);
+  }
+
+  /** Stores the pushes of one tenant together, and answers each of them. It never rejects. */
+  async #storeGroup(group: readonly WaitingPush[]): Promise<void> {
+    using clients = untilAllLeave(group);
+    try {
+      await this.#withTimeLimit(clients.signal, async (limited) => {
+        limited.throwIfAborted();
+        const present = group.filter(({ signal }) => !signal.aborted);
+        const startMs = this.#deps.clock.monotonicMs();
+        const results = await this.#preparation.pushes(present, limited);
+        this.#groups.notePrepared(this.#deps.clock.monotonicMs() - startMs);
+        const admitted = present.flatMap((push, index) => this.#admit(push, results[index]!));
+        const outcomes = await this.#delivery.send(group[0]!, admitted, limited);
+        for (const [index, { answer }] of admitted.entries()) answer.resolve(outcomes[index]!);
+      });
+    } catch (error) {
+      for (const { answer } of group) answer.reject(error);
+    }
+  }
+
+  /** Charges and checks a prepared push. If it fails as a whole, answers it and returns nothing. */
+  #admit(
+    push: WaitingPush,
+    result: PromiseSettledResult<Prepared[]>,
+  ): (Checked & Pick<WaitingPush, "answer">)[] {
+    const { report, signal, numberProfiles, answer } = push;
+    try {
+      signal.throwIfAborted();
+      if (result.status === "rejected") throw result.reason;
+      report.profiles = result.value.map(reportedProfile);
+      this.#admission.charge(push, pushSizeOf(result.value));
+      return [{ ...this.#delivery.check(push, result.value, numberProfiles), answer }];
+    } catch (error) {
+      answer.reject(error);
+      return [];
+    }
   }
 
   /**
@@ -199,12 +230,13 @@ export class Distributor {
     reportRecording(report, { prepared, format, warnings });
     this.#admission.chargeRecording(push, sizeBytes, pushSizeOf(prepared));
     const outcomes: PendingOutcome[] = [];
-    for (const round of splitIntoRounds(prepared))
-      outcomes.push(
-        ...(await this.#withTimeLimit(signal, (limited) =>
-          this.#deliver(push, round, numberProfiles, limited),
-        )),
+    for (const round of splitIntoRounds(prepared)) {
+      const checked = [this.#delivery.check(push, round, numberProfiles)];
+      const sent = await this.#withTimeLimit(signal, (limited) =>
+        this.#delivery.send(push, checked, limited),
       );
+      outcomes.push(...sent.flat());
+    }
     report.outcomes = await settled(outcomes, signal);
     return { outcomes: report.outcomes, warnings };
   }
@@ -252,7 +284,7 @@ export class Distributor {
       });
       const refused = this.#metering.chargeExport(push, prepared.judged);
       if (!prepared.hasUploadIds) numberProfiles(prepared.batches, prepared.isUnique);
-      await this.#sendExport(push, prepared.batches, report, limited);
+      await this.#delivery.sendExport(push, prepared.batches, report, limited);
       return exportOutcome(prepared, refused);
     });
   }
@@ -287,106 +319,28 @@ export class Distributor {
     this.#counters.request(tenant, profileCount);
     return { tenant, profileCount, receivedNanos, limits: this.#deps.limits.limitsFor(tenant) };
   }
+}
 
-  /** Sends the prepared profiles that are within the tenant's limits. */
-  #deliver(
-    push: Push,
-    prepared: readonly Prepared[],
-    numberProfiles: NumberProfiles,
-    signal: AbortSignal,
-  ): Promise<PendingOutcome[]> {
-    const errors = this.#applyLimits(push, prepared);
-    const accepted = prepared.flatMap(({ profile, outcome }, index): Accepted[] =>
-      outcome.type === "rejected" || errors[index] ? [] : [{ index, profile, encoded: outcome }],
-    );
-    for (const { profile, encoded } of accepted)
-      if (uploadIdOf(profile) === undefined) numberProfiles(encoded.batches, encoded.isUnique === true);
-    return this.#send(push, accepted, errors, signal);
-  }
-
-  /**
-   * Checks each prepared profile against the usage group quotas and the series limits. Returns one
-   * entry per profile: an error if the profile is rejected, or undefined if it may be stored.
-   */
-  #applyLimits(push: Push, prepared: readonly Prepared[]): StoreOutcome[] {
-    const checkQuota = this.#metering.quotaCheckOf(push);
-    return prepared.map(({ outcome, error }) => {
-      if (outcome.type === "rejected") return error;
-      const quotaError = checkQuota(outcome.metering);
-      if (quotaError) return this.#refuse(quotaError, push, outcome);
-      const limitError = this.#seriesLimits.admit(push.tenant, push.limits, outcome.batches);
-      return limitError && this.#refuse(limitError, push, outcome);
-    });
-  }
-
-  #refuse(error: ThrottledError, { tenant }: Push, { counts, metering }: EncodedProfile): Error {
-    this.#counters.discardedProfile(error.rejection.reason, tenant, counts.decompressedSizeBytes, metering);
-    return error;
-  }
-
-  /**
-   * Sends the batches of all accepted profiles together, so that each shard receives a single
-   * request.
-   *
-   * @param errors - the rejection error for each profile in the push, or undefined if the profile
-   *   was accepted.
-   * @returns the outcome of each profile in the push.
-   */
-  async #send(
-    { tenant, limits }: Push,
-    accepted: readonly Accepted[],
-    errors: readonly StoreOutcome[],
-    signal: AbortSignal,
-  ): Promise<PendingOutcome[]> {
-    const { aggregator, sender } = this.#deps;
-    for (const { encoded } of accepted) this.#noteBinaries(tenant, encoded.batches);
-    const stored: PendingOutcome[] = isAggregated(limits)
-      ? await aggregator.send(
-          tenant,
-          accepted.flatMap(({ encoded, profile }) => keyedBatches(tenant, encoded, profile.labels, limits)),
-          limits,
-          signal,
-        )
-      : await sender.send(
-          tenant,
-          accepted.flatMap(({ encoded }) => encoded.batches),
-          limits,
-          signal,
-        );
-    const outcomes: PendingOutcome[] = [...errors];
-    const indexes = accepted.flatMap(({ index, encoded }) => encoded.batches.map(() => index));
-    for (const [position, index] of indexes.entries())
-      outcomes[index] = firstError(outcomes[index], stored[position]);
-    return outcomes;
-  }
-
-  #noteBinaries(tenant: string, batches: readonly PreparedBatch[]): void {
-    for (const { buildIds } of batches) if (buildIds.length > 0) this.#deps.onBinaries?.(tenant, buildIds);
-  }
-
-  /**
-   * Checks an export's batches against the series limits, and sends the batches that pass.
-   *
-   * @throws the first error if any batch was rejected or could not be stored. The remaining batches
-   *   are still stored.
-   */
-  async #sendExport(
-    push: Push,
-    batches: readonly PreparedBatch[],
-    report: ArrivalReport,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { tenant, limits } = push;
-    const limitErrors = batches.map((batch) => this.#seriesLimits.admit(tenant, limits, [batch]));
-    const accepted = batches.filter((_, index) => !limitErrors[index]);
-    const refused = batches.filter((_, index) => limitErrors[index]);
-    this.#noteBinaries(tenant, accepted);
-    const stored = await this.#deps.sender.send(tenant, accepted, limits, signal);
-    this.#counters.refusedBatches("series_limit", tenant, refused);
-    reportBatches(report, [...accepted, ...refused], [...stored, ...limitErrors.filter(Boolean)]);
-    const error = [...stored, ...limitErrors].find((outcome) => outcome !== undefined);
-    if (error) throw error;
-  }
+/**
+ * Returns a signal that aborts when the clients of all pushes have left. A push whose client leaves
+ * earlier fails at once. Dispose the result when the group is stored.
+ */
+function untilAllLeave(group: readonly WaitingPush[]): { readonly signal: AbortSignal } & Disposable {
+  if (group.length === 1) return { signal: group[0]!.signal, [Symbol.dispose]() {} };
+  const all = new AbortController();
+  const onLeave = (): void => {
+    const gone = group.filter(({ signal }) => signal.aborted);
+    for (const { answer, signal } of gone) answer.reject(signal.reason);
+    if (gone.length === group.length) all.abort(gone[0]!.signal.reason);
+  };
+  for (const { signal } of group) signal.addEventListener("abort", onLeave);
+  onLeave();
+  return {
+    signal: all.signal,
+    [Symbol.dispose]() {
+      for (const { signal } of group) signal.removeEventListener("abort", onLeave);
+    },
+  };
 }
 
 /**
@@ -408,25 +362,6 @@ function exportOutcome(
     unlistedRejections,
     warnings,
   };
-}
-
-/** Combines the outcomes of two batches from the same profile, keeping the first error. */
-function firstError(a: PendingOutcome, b: PendingOutcome): PendingOutcome {
-  if (a === undefined) return b;
-  return a instanceof Promise ? a.then(async (error) => error ?? (await b)) : a;
-}
-
-/** Waits for batches that are held for aggregation. The push timeout does not apply to them. */
-function settled(
-  outcomes: readonly PendingOutcome[],
-  signal: AbortSignal,
-): PushOutcomes | Promise<PushOutcomes> {
-  if (outcomes.every(isKnown)) return outcomes;
-  return untilAborted(Promise.all(outcomes.map(async (outcome) => outcome)), signal);
-}
-
-function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {
-  return !(outcome instanceof Promise);
 }
 
 function tooManyProfiles(count: number, limit: number): RejectedError {

@@ -1,3 +1,4 @@
+import { Code, DomainError } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import { childController, type Clock } from "@hearth/runtime";
@@ -24,6 +25,11 @@ export interface PreparationDeps {
   readonly maxProfiles: number;
 }
 
+/** A push of pprof profiles. */
+export interface ProfilesPush extends Push {
+  readonly profiles: readonly PushedProfile[];
+}
+
 /** Turns pushes into tasks for the worker threads, and records the results in metrics. */
 export class Preparation {
   readonly #deps: PreparationDeps;
@@ -33,36 +39,61 @@ export class Preparation {
   }
 
   /**
-   * Prepares the profiles in worker threads, splitting the work into tasks. The main thread builds
-   * the inputs and records the metrics one task at a time, because handling thousands of profiles
-   * at once would block other requests.
+   * Prepares a group of pushes of one tenant together.
+   *
+   * @returns for each push, its profiles or the reason why it is refused as a whole.
+   * @throws an error that is not the fault of any push, such as a timeout or a full queue.
    */
-  async profiles(push: Push, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<Prepared[]> {
+  async pushes(
+    group: readonly ProfilesPush[],
+    signal: AbortSignal,
+  ): Promise<PromiseSettledResult<Prepared[]>[]> {
+    try {
+      const prepared = await this.#profiles(group, signal);
+      return group.map(({ profiles }) => ({
+        status: "fulfilled",
+        value: prepared.splice(0, profiles.length),
+      }));
+    } catch (reason) {
+      if (signal.aborted || (reason instanceof DomainError && reason.code !== Code.InvalidArgument))
+        throw reason;
+      if (group.length === 1) return [{ status: "rejected", reason }];
+      // One push can fail a whole task, for example by expanding too much. Find out which it is.
+      return (await Promise.all(group.map((push) => this.pushes([push], signal)))).flat();
+    }
+  }
+
+  /**
+   * Prepares the profiles in worker threads, splitting the work into tasks. The main thread records
+   * the metrics one task at a time, because handling thousands of profiles at once would block
+   * other requests.
+   */
+  async #profiles(group: readonly ProfilesPush[], signal: AbortSignal): Promise<Prepared[]> {
     const { clock, preparer } = this.#deps;
+    const push = group[0]!;
+    const { tenant, limits } = this.#prepareRulesOf(push);
     const relabel = relabelConfigOf(push.limits);
-    const rules = this.#prepareRulesOf(push);
     const metering = this.#deps.metering.taskOf(push);
     const budget = new ExpansionBudget();
+    const received = group.flatMap(({ profiles, receivedNanos: nowNanos }) =>
+      profiles.map((profile): PrepareInput => ({ ...profile, tenant, limits, nowNanos })),
+    );
     using stop = childController(signal);
-    const prepareTask = async (task: readonly PushedProfile[]): Promise<Prepared[]> => {
-      const inputs = task.map((profile): PrepareInput => ({
-        ...profile,
-        ...rules,
-        body: truncateOversized(profile.body, rules.limits),
-      }));
+    const prepareTask = async (task: readonly PrepareInput[]): Promise<Prepared[]> => {
+      const inputs = task.map(truncateOversized);
       const startMs = clock.monotonicMs();
       const outcomes = await preparer.prepareProfiles({ inputs, relabel, metering }, stop.signal);
       const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / task.length;
       return outcomes.map((outcome, index) => {
         const { labels, body } = task[index]!;
-        this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elapsedSeconds });
+        this.#countPrepared(tenant, outcome, { labels, sizeBytes: body.length, elapsedSeconds });
         if (outcome.type === "prepared")
           budget.addProfile(outcome.counts.decompressedSizeBytes, outcome.batches);
         return preparedOf(task[index]!, outcome);
       });
     };
     try {
-      return (await runInLanes(splitIntoTasks(profiles), concurrencyOf(push.limits), prepareTask)).flat();
+      return (await runInLanes(splitIntoTasks(received), concurrencyOf(push.limits), prepareTask)).flat();
     } catch (error) {
       stop.abort(error);
       throw error;
@@ -146,6 +177,8 @@ export class Preparation {
  * still one byte over the limit, even allowing for gzip overhead, so the worker rejects it as too
  * large.
  */
-function truncateOversized(body: Uint8Array, { maxProfileSizeBytes }: PrepareInput["limits"]): Uint8Array {
-  return maxProfileSizeBytes > 0 ? body.subarray(0, maxProfileSizeBytes + MAX_GZIP_OVERHEAD_BYTES + 1) : body;
+function truncateOversized(input: PrepareInput): PrepareInput {
+  const { body, limits } = input;
+  const keptBytes = (limits.maxProfileSizeBytes || Infinity) + MAX_GZIP_OVERHEAD_BYTES + 1;
+  return body.length > keptBytes ? { ...input, body: body.subarray(0, keptBytes) } : input;
 }

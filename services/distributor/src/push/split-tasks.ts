@@ -3,17 +3,11 @@ import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 import type { PushedProfile } from "../prepare/pprof/index.ts";
 
 /**
- * The target size of a task, chosen to be large enough to justify the round trip to a worker
- * thread. Profiles below this size are batched together.
+ * The largest decompressed size of a task with several profiles. Such a task takes about 20 ms,
+ * which justifies the round trip to a worker thread and does not keep other tenants waiting.
  */
-const TASK_BYTES = 128 * 1024;
+const TASK_BYTES = 2 ** 20;
 const TASK_PROFILES = 64;
-/**
- * The typical compression ratio of a profile. We measure tasks in compressed bytes, but that
- * understates the work for a highly compressed profile. We therefore also divide each profile's
- * estimated decompressed size by this ratio, and use whichever size is larger.
- */
-const USUAL_RATIO = 8;
 
 /**
  * Returns the maximum number of tasks that a single push may run concurrently on the worker
@@ -24,14 +18,13 @@ export function concurrencyOf({ pushMaxConcurrency }: TenantLimits): number {
 }
 
 /** Groups profiles, in order, into tasks for worker threads. */
-export function splitIntoTasks(profiles: readonly PushedProfile[]): PushedProfile[][] {
-  const tasks: PushedProfile[][] = [];
+export function splitIntoTasks<T extends Pick<PushedProfile, "body">>(profiles: readonly T[]): T[][] {
+  const tasks: T[][] = [];
   let taskBytes = 0;
   for (const profile of profiles) {
-    const { body } = profile;
     const last = tasks.at(-1);
-    const sizeBytes = Math.max(body.length, estimateDecompressedBytes(body) / USUAL_RATIO);
-    if (last && taskBytes + sizeBytes <= TASK_BYTES && last.length < TASK_PROFILES) {
+    const sizeBytes = workBytesOf(profile);
+    if (last && fitsOneTask(last.length + 1, taskBytes + sizeBytes)) {
       last.push(profile);
       taskBytes += sizeBytes;
     } else {
@@ -40,4 +33,13 @@ export function splitIntoTasks(profiles: readonly PushedProfile[]): PushedProfil
     }
   }
   return tasks;
+}
+
+/** Estimates the number of bytes that a worker thread has to process for a profile. */
+export function workBytesOf({ body }: Pick<PushedProfile, "body">): number {
+  return Math.max(body.length, estimateDecompressedBytes(body));
+}
+
+export function fitsOneTask(profileCount: number, workBytes: number): boolean {
+  return profileCount <= TASK_PROFILES && workBytes <= TASK_BYTES;
 }

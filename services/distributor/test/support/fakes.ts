@@ -148,6 +148,8 @@ export interface Setup {
   readonly settings?: Partial<DistributorSettings>;
   readonly writers?: readonly FakeWriter[];
   readonly shards?: Record<string, number>;
+  readonly untilFlushMs?: (clock: Clock) => number;
+  readonly preparer?: Partial<Preparer>;
 }
 
 export interface TestBench {
@@ -178,13 +180,14 @@ export function testBench(setup: Setup = {}): TestBench {
   const { logger, events } = memoryLogger();
   const writers = setup.writers ?? [new FakeWriter()];
   const limits = { ...defaultTenantLimits, ...setup.limits };
-  const settings = { ...defaultsOf(distributorSettings), ...setup.settings };
+  const settings = { ...defaultsOf(distributorSettings), maxGroupWaitMs: 0, ...setup.settings };
   const router = fakeRouter(writers, setup.shards);
   const sender = new BatchSender({ router, clock, metrics, logger, timeLimitMs: settings.pushTimeoutMs });
   const aggregator = new Aggregator({ preparer: inlinePreparer, sender, clock, logger, metrics });
   const distributor = new Distributor(settings, {
     aggregator,
-    preparer: inlinePreparer,
+    preparer: { ...inlinePreparer, ...setup.preparer },
+    untilFlushMs: () => setup.untilFlushMs?.(clock) ?? 0,
     sender,
     limits: { limitsFor: () => limits },
     clock,

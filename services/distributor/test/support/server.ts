@@ -63,7 +63,7 @@ export function testServer(): TestServer {
   const tenants = new Map<string, { limits: TenantLimits; writer: FakeWriter }>();
   let ended = Promise.withResolvers<void>();
   const service = new DistributorService(
-    { ...defaultsOf(distributorSettings), workerThreads: 1 },
+    { ...defaultsOf(distributorSettings), workerThreads: 1, maxGroupWaitMs: 0 },
     {
       router: fakeRouter([
         { push: (request, signal) => tenants.get(request.tenant!)!.writer.push(request, signal) },

@@ -31,9 +31,13 @@ const SEGMENT_WRITER = {
  * Starts the distributor. Profiles are sent to this process's own segment writer if there is one,
  * and otherwise to the segment writers at `-segment-writer.address`.
  */
-export async function startDistributor(context: ProcessContext, limits: LimitsSource): Promise<Part> {
+export async function startDistributor(
+  context: ProcessContext,
+  limits: LimitsSource,
+  writer: { untilFlushMs(): number } | undefined,
+): Promise<Part> {
   const address = context.settings.addresses.segmentWriter;
-  const pool = context.runs("segment-writer") ? undefined : await context.openPool(address);
+  const pool = writer ? undefined : await context.openPool(address);
   const knownWriters = pool ? remoteWriters(pool) : ownWriter(context);
   const router = new PlacementRouter(knownWriters, { limits });
   if (pool) await followRules(context, router, pool);
@@ -49,6 +53,7 @@ export async function startDistributor(context: ProcessContext, limits: LimitsSo
     ...context.ingestThreads(),
     limits,
     router,
+    untilFlushMs: writer && (() => writer.untilFlushMs()),
     onBinaries: (tenant, buildIds) => debugInfo.noteBinaries(tenant, buildIds),
     logger: context.logger.child("distributor"),
   });

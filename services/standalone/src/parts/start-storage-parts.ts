@@ -46,7 +46,7 @@ export async function startMetastore(
   };
 }
 
-export async function startSegmentWriter(context: ProcessContext): Promise<Part> {
+export async function startSegmentWriter(context: ProcessContext): Promise<SegmentWriterService> {
   const objectStore = await context.openObjectStore();
   const transport = await context.transportTo("metastore", context.settings.addresses.metastore);
   const { index } = metastoreClients(transport);
@@ -63,7 +63,7 @@ export async function startSegmentWriter(context: ProcessContext): Promise<Part>
   // in other processes would time out in the meantime.
   if (!context.runs("distributor")) await writer.startThread();
   context.services.push(...writer.services);
-  return internalPart();
+  return writer;
 }
 
 export async function startQueryBackend(context: ProcessContext): Promise<QueryBackendService> {

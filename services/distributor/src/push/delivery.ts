@@ -1,0 +1,173 @@
+import type { ThrottledError } from "@hearth/errors";
+import { untilAborted, type Clock } from "@hearth/runtime";
+import type { Push } from "../admit/admission.ts";
+import type { MeteringGate } from "../admit/metering-gate.ts";
+import type { ProfileCounters } from "../admit/profile-counters.ts";
+import { SeriesLimits } from "../admit/series-limits.ts";
+import type { ArrivalReport } from "../arrivals/report.ts";
+import type { Aggregator } from "../deliver/aggregation/aggregator.ts";
+import { isAggregated, keyedBatches } from "../deliver/aggregation/keyed-batch.ts";
+import type { BatchSender } from "../deliver/batch-sender.ts";
+import type { StoreOutcome } from "../prepare/batch.ts";
+import { uploadIdOf } from "../prepare/pprof/prepare-input.ts";
+import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
+import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+import type { NumberProfiles } from "./equal-profiles.ts";
+import type { Prepared } from "./prepared.ts";
+import type { PushOutcomes } from "./push-outcome.ts";
+import { reportBatches } from "./reported-profile.ts";
+
+export interface DeliveryDeps {
+  readonly sender: BatchSender;
+  readonly aggregator: Aggregator;
+  /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
+  readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
+  readonly clock: Clock;
+}
+
+/** A prepared profile that is within all limits. */
+interface Accepted {
+  /** The index of the profile within the push. */
+  readonly index: number;
+  readonly profile: Prepared["profile"];
+  readonly encoded: EncodedProfile;
+}
+
+/**
+ * The outcome of storing a profile. It is a promise if one of the profile's batches is still being
+ * held for aggregation.
+ */
+export type PendingOutcome = StoreOutcome | Promise<StoreOutcome>;
+
+/** The profiles of one push, after the limits have been applied. */
+export interface Checked {
+  readonly accepted: readonly Accepted[];
+  /** The error for each profile of the push, or undefined if it is accepted. */
+  readonly errors: readonly StoreOutcome[];
+}
+
+/** Applies the limits that depend on a profile's content, and sends the batches that pass. */
+export class Delivery {
+  readonly #deps: DeliveryDeps;
+  readonly #counters: ProfileCounters;
+  readonly #metering: MeteringGate;
+  readonly #seriesLimits: SeriesLimits;
+
+  constructor(deps: DeliveryDeps & { counters: ProfileCounters; metering: MeteringGate }) {
+    this.#deps = deps;
+    this.#counters = deps.counters;
+    this.#metering = deps.metering;
+    this.#seriesLimits = new SeriesLimits(deps);
+  }
+
+  /** Selects the profiles that are within the tenant's limits, and gives them their final IDs. */
+  check(push: Push, prepared: readonly Prepared[], numberProfiles: NumberProfiles): Checked {
+    const errors = this.#applyLimits(push, prepared);
+    const accepted = prepared.flatMap(({ profile, outcome }, index): Accepted[] =>
+      outcome.type === "rejected" || errors[index] ? [] : [{ index, profile, encoded: outcome }],
+    );
+    for (const { profile, encoded } of accepted)
+      if (uploadIdOf(profile) === undefined) numberProfiles(encoded.batches, encoded.isUnique === true);
+    return { accepted, errors };
+  }
+
+  /**
+   * Sends the accepted profiles of a tenant's pushes together, so that each shard receives a single
+   * request.
+   *
+   * @returns for each push, the outcome of each of its profiles.
+   */
+  async send(
+    { tenant, limits }: Push,
+    pushes: readonly Checked[],
+    signal: AbortSignal,
+  ): Promise<PendingOutcome[][]> {
+    const { aggregator, sender } = this.#deps;
+    const all = pushes.flatMap(({ accepted }) => accepted);
+    const batches = all.flatMap(({ encoded }) => encoded.batches);
+    this.#noteBinaries(tenant, batches);
+    const stored: PendingOutcome[] = isAggregated(limits)
+      ? await aggregator.send(
+          tenant,
+          all.flatMap(({ encoded, profile }) => keyedBatches(tenant, encoded, profile.labels, limits)),
+          limits,
+          signal,
+        )
+      : await sender.send(tenant, batches, limits, signal);
+    let position = 0;
+    return pushes.map(({ accepted, errors }) => {
+      const outcomes: PendingOutcome[] = [...errors];
+      for (const { index, encoded } of accepted)
+        for (const end = position + encoded.batches.length; position < end; position++)
+          outcomes[index] = firstError(outcomes[index], stored[position]);
+      return outcomes;
+    });
+  }
+
+  /**
+   * Checks an export's batches against the series limits, and sends the batches that pass.
+   *
+   * @throws the first error if any batch was rejected or could not be stored. The remaining batches
+   *   are still stored.
+   */
+  async sendExport(
+    push: Push,
+    batches: readonly PreparedBatch[],
+    report: ArrivalReport,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { tenant, limits } = push;
+    const limitErrors = batches.map((batch) => this.#seriesLimits.admit(tenant, limits, [batch]));
+    const accepted = batches.filter((_, index) => !limitErrors[index]);
+    const refused = batches.filter((_, index) => limitErrors[index]);
+    this.#noteBinaries(tenant, accepted);
+    const stored = await this.#deps.sender.send(tenant, accepted, limits, signal);
+    this.#counters.refusedBatches("series_limit", tenant, refused);
+    reportBatches(report, [...accepted, ...refused], [...stored, ...limitErrors.filter(Boolean)]);
+    const error = [...stored, ...limitErrors].find((outcome) => outcome !== undefined);
+    if (error) throw error;
+  }
+
+  /**
+   * Checks each prepared profile against the usage group quotas and the series limits. Returns one
+   * entry per profile: an error if the profile is rejected, or undefined if it may be stored.
+   */
+  #applyLimits(push: Push, prepared: readonly Prepared[]): StoreOutcome[] {
+    const checkQuota = this.#metering.quotaCheckOf(push);
+    return prepared.map(({ outcome, error }) => {
+      if (outcome.type === "rejected") return error;
+      const quotaError = checkQuota(outcome.metering);
+      if (quotaError) return this.#refuse(quotaError, push, outcome);
+      const limitError = this.#seriesLimits.admit(push.tenant, push.limits, outcome.batches);
+      return limitError && this.#refuse(limitError, push, outcome);
+    });
+  }
+
+  #refuse(error: ThrottledError, { tenant }: Push, { counts, metering }: EncodedProfile): Error {
+    this.#counters.discardedProfile(error.rejection.reason, tenant, counts.decompressedSizeBytes, metering);
+    return error;
+  }
+
+  #noteBinaries(tenant: string, batches: readonly PreparedBatch[]): void {
+    for (const { buildIds } of batches) if (buildIds.length > 0) this.#deps.onBinaries?.(tenant, buildIds);
+  }
+}
+
+/** Combines the outcomes of two batches from the same profile, keeping the first error. */
+function firstError(a: PendingOutcome, b: PendingOutcome): PendingOutcome {
+  if (a === undefined) return b;
+  return a instanceof Promise ? a.then(async (error) => error ?? (await b)) : a;
+}
+
+/** Waits for batches that are held for aggregation. The push timeout does not apply to them. */
+export function settled(
+  outcomes: readonly PendingOutcome[],
+  signal: AbortSignal,
+): PushOutcomes | Promise<PushOutcomes> {
+  if (outcomes.every(isKnown)) return outcomes;
+  return untilAborted(Promise.all(outcomes.map(async (outcome) => outcome)), signal);
+}
+
+function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {
+  return !(outcome instanceof Promise);
+}

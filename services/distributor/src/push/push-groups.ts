@@ -1,0 +1,94 @@
+/*
+ * A deadline, a round trip to a worker thread and a call to a segment writer cost more than a small
+ * profile itself. So the pushes of a tenant form groups that share them.
+ *
+ * A push waits for its segment's flush anyway, and may as well spend that time in a group. We
+ * release all groups when there is just enough time left to prepare them before the next flush.
+ * Pushes that arrive right after a release gather for a moment. That is also how groups form if the
+ * time of the flush is unknown. A push to an idle server never waits.
+ */
+import type { Clock } from "@hearth/runtime";
+import { fitsOneTask } from "./split-tasks.ts";
+
+/** The time between two releases, in addition to the time that preparing takes. */
+const PAUSE_MS = 20;
+const MAX_PAUSE_MS = 50;
+/** The expected time for preparing rises at once, and shrinks by this factor with each group. */
+const DECAY = 0.8;
+
+/** What decides about the group of a push. */
+export interface Groupable {
+  readonly tenant: string;
+  readonly profileCount: number;
+  /** The sum of `workBytesOf` for its profiles. */
+  readonly workBytes: number;
+}
+
+export interface PushGroupsDeps<T> {
+  readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
+  /** Returns how much later a batch could reach its segment writer without being stored later. */
+  readonly untilFlushMs: () => number;
+  /** Starts storing a group. It must not throw. */
+  readonly release: (group: readonly T[]) => void;
+}
+
+interface OpenGroup<T> {
+  readonly pushes: T[];
+  profileCount: number;
+  workBytes: number;
+}
+
+/** Gathers pushes in groups. A group has one tenant, and fits into one task of a worker thread. */
+export class PushGroups<T extends Groupable> {
+  readonly #maxWaitMs: number;
+  readonly #deps: PushGroupsDeps<T>;
+  readonly #open = new Map<string, OpenGroup<T>>();
+  #isWaiting = false;
+  #releasedAtMs = -Infinity;
+  #preparingMs = 0;
+
+  constructor(maxWaitMs: number, deps: PushGroupsDeps<T>) {
+    this.#maxWaitMs = maxWaitMs;
+    this.#deps = deps;
+  }
+
+  add(push: T): void {
+    const { tenant, profileCount, workBytes } = push;
+    if (!fitsOneTask(profileCount, workBytes)) return this.#deps.release([push]);
+    const group = this.#open.get(tenant);
+    if (group && fitsOneTask(group.profileCount + profileCount, group.workBytes + workBytes)) {
+      group.pushes.push(push);
+      group.profileCount += profileCount;
+      group.workBytes += workBytes;
+      return;
+    }
+    if (group) this.#deps.release(group.pushes);
+    this.#open.set(tenant, { pushes: [push], profileCount, workBytes });
+    if (!this.#isWaiting) void this.#releaseWhenDue();
+  }
+
+  /** Reports how long it took from the release of a group until its profiles were prepared. */
+  notePrepared(elapsedMs: number): void {
+    this.#preparingMs = Math.max(elapsedMs, DECAY * this.#preparingMs);
+  }
+
+  async #releaseWhenDue(): Promise<void> {
+    const { clock, release } = this.#deps;
+    const latestMs = clock.monotonicMs() + this.#maxWaitMs;
+    this.#isWaiting = true;
+    // If the flush happens during a pause, the groups go on to wait for the next one.
+    for (let ms = this.#waitMs(latestMs); ms >= 1; ms = this.#waitMs(latestMs)) await clock.sleep(ms);
+    this.#isWaiting = false;
+    this.#releasedAtMs = clock.monotonicMs();
+    const groups = [...this.#open.values()];
+    this.#open.clear();
+    for (const { pushes } of groups) release(pushes);
+  }
+
+  #waitMs(latestMs: number): number {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const pauseEndMs = this.#releasedAtMs + Math.min(this.#preparingMs + PAUSE_MS, MAX_PAUSE_MS);
+    const slackMs = this.#deps.untilFlushMs() - this.#preparingMs;
+    return Math.min(Math.max(pauseEndMs - nowMs, slackMs), latestMs - nowMs);
+  }
+}

@@ -3,8 +3,7 @@ import { isRetryable } from "@hearth/errors";
 import {
   FaultySourcesError,
   mergeBlocks,
-  type BlockMeta,
-  type MergeDeletions,
+  unpackBlockMeta, type MergeDeletions,
   type MergeSource,
 } from "@hearth/block";
 import { blockObjectKey, openBucketHandle, type BucketHandle } from "@hearth/object-store";
@@ -17,7 +16,8 @@ import type { Merged } from "./merger.ts";
 import { OutputSpool } from "./output-spool.ts";
 
 export interface MergeTask {
-  readonly sources: readonly BlockMeta[];
+  /** The metadata of the sources. As objects, thousands of datasets are slow to send to a thread. */
+  readonly packedSources: readonly Uint8Array[];
   readonly deletions: MergeDeletions;
   /**
    * The level of the output block if the job builds a tier, or 0 for an ordinary merge or a
@@ -60,10 +60,10 @@ async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
   return { type: "merged", outputs, repeatedRows, deletedRows, summedRows };
 }
 
-function openSources({ sources, bucket, maxBytesPerSecond }: MergeTask): MergeSource[] {
+function openSources({ packedSources, bucket, maxBytesPerSecond }: MergeTask): MergeSource[] {
   const store = openBucketHandle(bucket);
   const limit = new RateLimit(maxBytesPerSecond || Infinity, systemClock);
-  return sources.map((meta) => {
+  return packedSources.map(unpackBlockMeta).map((meta) => {
     const key = blockObjectKey(meta);
     const read = async (offset: number, length: number, stop: AbortSignal): Promise<Uint8Array> => {
       await limit.take(length, stop);

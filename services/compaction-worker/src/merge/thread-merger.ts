@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 
+import { packBlockMeta } from "@hearth/block";
 import { shareBucket, type BucketSource } from "@hearth/object-store";
 import { Threads, WorkerPool } from "@hearth/worker-pool";
 
@@ -50,7 +51,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
     using bucket = shareBucket(this.#settings.bucket);
     const folder = this.#files.folder(`${job.claim.job}-${job.claim.token}`);
     const task = {
-      sources: job.sources,
+      packedSources: job.sources.map(packBlockMeta),
       deletions: job.deletions,
       outputLevel: job.outputLevel,
       maxFormatVersion: job.maxFormatVersion,

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire } from "@hearth/block";
+import { type BlockMeta, blockMetaToWire } from "@hearth/block";
 import { deletionToWire } from "@hearth/block/deletions";
 import {
   CompactionJobSchema,
@@ -53,7 +53,7 @@ export function orderToWire({
         claim: claimToWire({ job: job.number, token: job.token }),
         shard: job.shard,
         level: job.level,
-        sources: sources.map(blockMetaToWire),
+        sources: sources.map((source) => blockMetaToWire(withoutLabels(source))),
         deletions: deletions.map(deletionToWire),
         deletionsApplied: BigInt(job.deletionsUpTo),
         isRewrite: job.isRewrite,
@@ -74,6 +74,11 @@ export function orderToWire({
     ),
     leaseMs: BigInt(leaseMs),
   });
+}
+
+/** Labels are most of the metadata, and a merge takes them from the series instead. */
+function withoutLabels(block: BlockMeta): BlockMeta {
+  return { ...block, datasets: block.datasets.map((dataset) => ({ ...dataset, labelSets: [] })) };
 }
 
 function claimToWire({ job, token }: JobClaim): WireClaim {

@@ -11,6 +11,10 @@ export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
   readonly sizes: Partial<Record<Part, number>>;
   /** Flags passed to every process. They must include the bucket configuration. */
   readonly flags: readonly string[];
+  /**
+   * A clone with an earlier version, which the first processes run. Their successors run this one.
+   */
+  readonly earlierClone?: string | undefined;
 }
 
 /** The process counts for a small cluster that can survive the loss of any one process. */
@@ -57,6 +61,7 @@ export class Cluster implements AsyncDisposable {
   readonly #usedPorts = new Set<number>();
   readonly #raftPeers: string[] = [];
   #names: NameServer | undefined;
+  #isStarted = false;
 
   static async start(options: ClusterOptions): Promise<Cluster> {
     const cluster = new Cluster(options);
@@ -116,6 +121,7 @@ export class Cluster implements AsyncDisposable {
       this.#raftPeers.push(`127.0.0.1:${await this.#newPort()}`);
     for (const part of PARTS) for (let n = 0; n < (sizes[part] ?? 1); n++) await this.#launch(part, n);
     for (const member of this.#history.keys()) await member.waitUntilReady();
+    this.#isStarted = true;
   }
 
   async #launch(part: Part, index: number): Promise<ServerProcess> {
@@ -134,6 +140,7 @@ export class Cluster implements AsyncDisposable {
       flags: [...goldenFlags, `-target=${part}`, ...addresses, ...raft, ...this.#options.flags],
       ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
       isTuned: this.#options.isTuned,
+      clone: this.#isStarted ? undefined : this.#options.earlierClone,
       env: { ...this.#names?.env },
     });
     members[index] = member;

@@ -62,7 +62,7 @@ const WORK: Partial<Record<Part, string>> = {
   "query-backend": "pyroscope_query_backend_read_duration_seconds_count",
 };
 
-async function restartEach(cluster: Cluster, part: Part): Promise<void> {
+export async function restartEach(cluster: Cluster, part: Part): Promise<void> {
   for (const index of cluster.members(part).keys()) {
     await cluster.restart(part, index, "SIGTERM");
     await systemClock.sleep(MIN_READY_MS);

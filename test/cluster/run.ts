@@ -2,11 +2,12 @@
  * Tests a cluster of 14 processes. The cluster runs behind haproxy and stores its data on the S3
  * test server.
  *
- *   npm run suite -- cluster [--only PATTERN] [--tls] [--logs]
+ *   npm run suite -- cluster [--only PATTERN] [--upgrade-from CLONE] [--tls] [--logs]
  *
  * The test replays the `core-*` golden cases, and then restarts, kills, freezes and scales the
  * processes under steady load. `--only` selects steps by name, `--tls` encrypts internal calls, and
- * `--logs` prints the output of the processes. The exit code is 1 if any check fails.
+ * `--logs` prints the output of the processes. With `--upgrade-from`, the cluster starts from
+ * another clone, and is first upgraded under load. The exit code is 1 if any check fails.
  */
 import { parseArgs } from "node:util";
 
@@ -21,10 +22,18 @@ import { describeLoad, judgeLoad } from "./load-report.ts";
 import { print } from "./print.ts";
 import { trySlowBucket } from "./slow-bucket.ts";
 import { SteadyLoad } from "./steady-load.ts";
+import { upgradeSteps } from "./upgrade.ts";
 
 const { values } = parseArgs({
-  options: { only: { type: "string", default: "" }, tls: { type: "boolean" }, logs: { type: "boolean" } },
+  options: {
+    only: { type: "string", default: "" },
+    "upgrade-from": { type: "string" },
+    tls: { type: "boolean" },
+    logs: { type: "boolean" },
+  },
 });
+const earlierClone = values["upgrade-from"];
+const steps = [...(earlierClone === undefined ? [] : upgradeSteps), ...disruptions];
 const selection = new RegExp(values.only, "u");
 
 async function run(dir: string): Promise<string[]> {
@@ -33,7 +42,7 @@ async function run(dir: string): Promise<string[]> {
     return ["haproxy was not found; install it, for example with apt-get install haproxy"];
   await using s3 = await S3TestServer.start();
   const flags = [...s3.flags, "-compaction-worker.start-delay=0s", ...(values.tls ? mutualTlsFlags : [])];
-  await using cluster = await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags });
+  await using cluster = await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, earlierClone });
   await using proxy = await startHaproxy(cluster, { command, dir });
   print("the cluster is ready");
   try {
@@ -53,7 +62,7 @@ async function disruptUnderLoad(cluster: Cluster, url: string): Promise<string[]
   await using load = SteadyLoad.start({ url, agentCount: 12, pauseMs: 500 });
   await load.during("start", async () => {});
   const failures: string[] = [];
-  for (const disruption of disruptions.filter(({ name }) => selection.test(name))) {
+  for (const disruption of steps.filter(({ name }) => selection.test(name))) {
     print(disruption.name);
     try {
       await load.during(disruption.name, () => disruption.run(cluster));
@@ -64,7 +73,7 @@ async function disruptUnderLoad(cluster: Cluster, url: string): Promise<string[]
   }
   const report = await load.finish();
   print(`\n${describeLoad(report)}`);
-  const graceful = new Set(disruptions.filter(({ isGraceful }) => isGraceful).map(({ name }) => name));
+  const graceful = new Set(steps.filter(({ isGraceful }) => isGraceful).map(({ name }) => name));
   const avoidable = report.requests.filter(({ phase, errors }) => graceful.has(phase) && errors.length > 0);
   return [
     ...failures,

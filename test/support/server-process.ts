@@ -46,6 +46,8 @@ export interface ServerOptions {
    * for benchmarks.
    */
   readonly isTuned?: boolean | undefined;
+  /** Another clone of the repository to run instead of this one. Its packages must be installed. */
+  readonly clone?: string | undefined;
 }
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -117,7 +119,7 @@ export class ServerProcess implements AsyncDisposable {
     this.rpcAddress = `127.0.0.1:${ports.rpc}`;
     const flags = [...ownFlags(options.dir, ports), ...(options.flags ?? [])];
     const { program } = options;
-    const script = options.isTuned ? START_ARGUMENTS : [entryPoint()];
+    const script = options.isTuned ? START_ARGUMENTS : [entryPoint(options.clone)];
     this.#child = spawn(program ?? process.execPath, program ? flags : [...script, ...flags], {
       cwd: program ? options.dir : undefined,
       env: { ...cleanEnvironment(), ...options.env },
@@ -210,7 +212,8 @@ async function readyStatus(url: string): Promise<number | undefined> {
  * `npm test` and the browser tests build a fresh bundle and set `SERVER_BUNDLE`. Other commands
  * start as `npm start` does, which first checks whether the sources have changed.
  */
-function entryPoint(): string {
+function entryPoint(clone: string | undefined): string {
+  if (clone !== undefined) return join(clone, "scripts", "start.mjs");
   return process.env["SERVER_BUNDLE"] ?? join(ROOT, "scripts", "start.mjs");
 }
 

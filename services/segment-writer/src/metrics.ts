@@ -80,6 +80,10 @@ export function segmentWriterMetrics(registry: MetricRegistry) {
       "Number of datasets that could not be built.",
       ["tenant"],
     ),
+    blockFormat: gauge(
+      "segment_writer_block_format",
+      "The newest block format that the last segment was allowed to have.",
+    ),
     inFlightBytes: gauge("segment_writer_in_flight_bytes", "Size of pushes that wait to be stored."),
   });
 }

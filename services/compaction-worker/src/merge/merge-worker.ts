@@ -3,7 +3,8 @@ import { isRetryable } from "@hearth/errors";
 import {
   FaultySourcesError,
   mergeBlocks,
-  unpackBlockMeta, type MergeDeletions,
+  unpackBlockMeta,
+  type MergeDeletions,
   type MergeSource,
 } from "@hearth/block";
 import { blockObjectKey, openBucketHandle, type BucketHandle } from "@hearth/object-store";
@@ -16,7 +17,9 @@ import type { Merged } from "./merger.ts";
 import { OutputSpool } from "./output-spool.ts";
 
 export interface MergeTask {
-  /** The metadata of the sources. As objects, thousands of datasets are slow to send to a thread. */
+  /**
+   * The metadata of the sources. As objects, thousands of datasets are slow to send to a thread.
+   */
   readonly packedSources: readonly Uint8Array[];
   readonly deletions: MergeDeletions;
   /**

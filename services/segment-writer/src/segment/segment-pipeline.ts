@@ -60,8 +60,10 @@ export class SegmentPipeline {
     const { shard, datasets } = segment;
     const startedMs = clock.monotonicMs();
     const id = ulids.next();
+    const maxFormatVersion = registrar.blockFormat;
+    metrics.blockFormat.set(maxFormatVersion);
     const built = await withTimeLimit(BUILD_LIMIT, clock, (signal) =>
-      builder.build({ id, shard, createdBy, datasets, maxFormatVersion: registrar.blockFormat }, signal),
+      builder.build({ id, shard, createdBy, datasets, maxFormatVersion }, signal),
     );
     metrics.flushHeadsSeconds.observe({ shard: String(shard) }, (clock.monotonicMs() - startedMs) / 1000);
     return { ...built, location: { tenant: "", level: 0, shard, id } };

@@ -901,7 +901,7 @@ export type CompactionJob = Message<"hearth.metastore.v1.CompactionJob"> & {
   level: number;
 
   /**
-   * The blocks to merge, sorted by ID.
+   * The blocks to merge, sorted by ID. The labels of their datasets may be left out.
    *
    * @generated from field: repeated hearth.block.v1.BlockMeta sources = 4;
    */

@@ -51,6 +51,7 @@ export {
   type SnapshotLocation,
   type TenantFolder,
 } from "./object-keys.ts";
+export { type ObjectContent } from "./object-content.ts";
 export {
   ObjectExistsError,
   ObjectNotFoundError,

@@ -9,6 +9,7 @@ import {
   type MetricRegistry,
 } from "@hearth/telemetry";
 
+import type { ObjectContent } from "./object-content.ts";
 import {
   ObjectExistsError,
   ObjectNotFoundError,
@@ -86,7 +87,7 @@ export class InstrumentedObjectStore implements ObjectStore {
     this.#logBudget = new TokenBucket(LOG_BUDGET, deps.clock);
   }
 
-  put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
+  put(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void> {
     return this.#measure("upload", key, () => this.#inner.put(key, bytes, options, signal));
   }
 

@@ -1,4 +1,5 @@
 import { AlreadyExistsError, DataLossError, NotFoundError } from "@hearth/errors";
+import type { ObjectContent } from "./object-content.ts";
 
 /**
  * The interface to an object storage bucket. Objects are always written whole, and can be read
@@ -15,13 +16,14 @@ export interface ObjectStore {
    * object is durable and visible to all later reads. If the promise rejects, the write may or may
    * not have happened, but it never leaves a partial object.
    *
-   * @param bytes - the object's contents, which must not be modified until the promise settles.
+   * @param bytes - the object's contents, or a file with them. They must not be modified until the
+   *   promise settles.
    * @throws {ObjectExistsError} if `ifNoneMatch` is `"*"` and the key already exists. The existing
    *   object is left unchanged.
    * @throws {UnavailableError} if the storage backend fails. The call can be retried.
    * @throws {InvalidArgumentError} if the key is invalid.
    */
-  put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void>;
+  put(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void>;
   /**
    * Reads the whole object. The result has its own `ArrayBuffer`, so it can be transferred to a
    * worker.

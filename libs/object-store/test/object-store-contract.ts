@@ -1,4 +1,7 @@
 /** Contract tests for object stores, run against every implementation. */
+import { mkdtempDisposable, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { CanceledError, DataLossError, InvalidArgumentError } from "@hearth/errors";
 import { Semaphore } from "@hearth/runtime";
@@ -213,6 +216,14 @@ export function describeObjectStore(name: string, open: () => Promise<StoreUnder
     it("checks access without leaving an object behind", async () => {
       await store.checkAccess(signal);
       expect(await names(store, "", {})).toEqual([]);
+    });
+
+    it("stores an object from a file", async () => {
+      await using folder = await mkdtempDisposable(join(tmpdir(), "hearth-content-"));
+      const [path, bytes] = [join(folder.path, "file"), Buffer.alloc(5 << 19, pattern(65_521))];
+      await writeFile(path, bytes);
+      await store.put("from-file", { path, length: bytes.length }, {}, signal);
+      expect(bytes.equals(await store.get("from-file", signal))).toBe(true);
     });
 
     it("stores a large object", async () => {

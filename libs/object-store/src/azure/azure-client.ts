@@ -2,8 +2,9 @@ import { Readable } from "node:stream";
 import type { BlobItem, BlobPrefix, ContainerClient } from "@azure/storage-blob";
 import type { AzureSettings } from "@hearth/config";
 
+import { type ObjectContent, slicesOf } from "../object-content.ts";
 import type { ByteRange, ListEntry, ObjectInfo, PutOptions } from "../object-store.ts";
-import { rangeOfResponse, readBody, slicesOf } from "../remote/body.ts";
+import { rangeOfResponse, readBody } from "../remote/body.ts";
 import {
   asRequestError,
   expectGenuine,
@@ -53,7 +54,12 @@ class AzureClient implements BucketClient {
     this.#identity = identity;
   }
 
-  async put(key: string, bytes: Uint8Array, conditions: PutOptions, abortSignal: AbortSignal): Promise<void> {
+  async put(
+    key: string,
+    bytes: ObjectContent,
+    conditions: PutOptions,
+    abortSignal: AbortSignal,
+  ): Promise<void> {
     await this.#container
       .getBlockBlobClient(key)
       .upload(() => Readable.from(slicesOf(bytes)), bytes.length, { conditions, abortSignal })

@@ -4,13 +4,24 @@
  * old or the new version of an object, and never loses an acknowledged write. All operations are
  * asynchronous, and several processes may share the folder.
  */
-import { link, open, readdir, rename, rmdir, stat, unlink, type FileHandle } from "node:fs/promises";
+import {
+  link,
+  open,
+  readdir,
+  rename,
+  rmdir,
+  stat,
+  unlink,
+  type FileHandle,
+  writeFile,
+} from "node:fs/promises";
 import { hostname } from "node:os";
 import { dirname, join, resolve } from "node:path";
 
 import { makeFolders, throwIfAborted, untilAborted, type Clock, type Random } from "@hearth/runtime";
 
 import { checkKey, checkPrefix, STAGING_FOLDER } from "../key.ts";
+import { type ObjectContent, slicesOf } from "../object-content.ts";
 import {
   ObjectExistsError,
   type ByteRange,
@@ -96,7 +107,7 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
     while (this.#pending.size > 0) await Promise.allSettled(this.#pending);
   }
 
-  async put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
+  async put(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void> {
     checkKey(key);
     throwIfAborted(signal);
     await this.#run(this.#write(key, bytes, options, signal).catch(this.#explainWrite(key)), signal);
@@ -152,7 +163,7 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
     }
   }
 
-  async #write(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
+  async #write(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void> {
     const path = join(this.#root, key);
     const staged = this.#stagedPath();
     try {
@@ -171,7 +182,7 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
    * Writes a temporary file to the staging folder. If the staging folder has been removed, we
    * recreate it and retry once.
    */
-  async #stage(staged: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+  async #stage(staged: string, bytes: ObjectContent, signal: AbortSignal): Promise<void> {
     try {
       await writeDurably(staged, bytes, signal);
     } catch (error) {
@@ -303,10 +314,10 @@ async function createRoot(root: string): Promise<void> {
   for (let path = root; path !== dirname(first); path = dirname(path)) await syncFolder(dirname(path));
 }
 
-async function writeDurably(path: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+async function writeDurably(path: string, bytes: ObjectContent, signal: AbortSignal): Promise<void> {
   const handle = await open(path, "wx", 0o640);
   try {
-    await handle.writeFile(bytes, { signal });
+    await writeFile(handle, "path" in bytes ? slicesOf(bytes) : bytes, { signal });
     await handle.datasync();
   } catch (error) {
     throwIfAborted(signal);

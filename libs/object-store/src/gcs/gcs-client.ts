@@ -1,6 +1,7 @@
 import type { GcsSettings } from "@hearth/config";
 import { GoogleAuth, type JWTInput } from "google-auth-library";
 
+import type { ObjectContent } from "../object-content.ts";
 import type { ByteRange, ListEntry, ObjectInfo, PutOptions } from "../object-store.ts";
 import { md5Of, rangeOfResponse } from "../remote/body.ts";
 import {
@@ -74,7 +75,12 @@ export class GcsClient implements BucketClient {
     this.#http = new HttpClient(this.#origin);
   }
 
-  async put(key: string, body: Uint8Array, { ifNoneMatch }: PutOptions, signal: AbortSignal): Promise<void> {
+  async put(
+    key: string,
+    body: ObjectContent,
+    { ifNoneMatch }: PutOptions,
+    signal: AbortSignal,
+  ): Promise<void> {
     const query = queryString({ uploadType: "media", name: key, ifGenerationMatch: ifNoneMatch && "0" });
     const headers = {
       "content-type": "application/octet-stream",

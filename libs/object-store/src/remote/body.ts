@@ -3,13 +3,12 @@
  * that they do not block the event loop.
  */
 import { createHash, subtle } from "node:crypto";
-import { scheduler } from "node:timers/promises";
 import { joinBytes } from "@hearth/runtime";
 
+import { type ObjectContent, slicesOf } from "../object-content.ts";
 import type { ByteRange } from "../object-store.ts";
 import { RequestError } from "./bucket-client.ts";
 
-const SLICE_BYTES = 1 << 20;
 /**
  * The maximum size of a body that we hash with Web Crypto. Although Web Crypto hashes in the thread
  * pool, it first copies the input on the calling thread. Copying a larger body would block the
@@ -17,25 +16,16 @@ const SLICE_BYTES = 1 << 20;
  */
 const MAX_COPIED_BYTES = 16 << 20;
 
-/** Splits a body into slices, yielding to the event loop between slices. */
-export async function* slicesOf(bytes: Uint8Array): AsyncGenerator<Buffer> {
-  const whole = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let start = 0; start < whole.length; start += SLICE_BYTES) {
-    if (start > 0) await scheduler.yield();
-    yield whole.subarray(start, start + SLICE_BYTES);
-  }
-}
-
-export async function sha256Of(bytes: Uint8Array): Promise<Buffer> {
-  if (bytes.length > MAX_COPIED_BYTES) return hashInSlices("sha256", bytes);
+export async function sha256Of(bytes: ObjectContent): Promise<Buffer> {
+  if ("path" in bytes || bytes.length > MAX_COPIED_BYTES) return hashInSlices("sha256", bytes);
   return Buffer.from(await subtle.digest("SHA-256", bytes));
 }
 
-export function md5Of(bytes: Uint8Array): Promise<Buffer> {
+export function md5Of(bytes: ObjectContent): Promise<Buffer> {
   return hashInSlices("md5", bytes);
 }
 
-async function hashInSlices(algorithm: string, bytes: Uint8Array): Promise<Buffer> {
+async function hashInSlices(algorithm: string, bytes: ObjectContent): Promise<Buffer> {
   const hash = createHash(algorithm);
   for await (const slice of slicesOf(bytes)) hash.update(slice);
   return hash.digest();

@@ -1,3 +1,4 @@
+import type { ObjectContent } from "../object-content.ts";
 import type { ByteRange, ListEntry, ListOptions, ObjectInfo, PutOptions } from "../object-store.ts";
 
 /**
@@ -6,7 +7,7 @@ import type { ByteRange, ListEntry, ListOptions, ObjectInfo, PutOptions } from "
  * prefix.
  */
 export interface BucketClient extends AsyncDisposable {
-  put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void>;
+  put(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void>;
   /**
    * Reads exactly the bytes in `range`, or the whole object if no range is given. The result has
    * its own `ArrayBuffer`.

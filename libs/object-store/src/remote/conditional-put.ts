@@ -12,6 +12,7 @@ import { hash } from "node:crypto";
 import { UnavailableError } from "@hearth/errors";
 import { retry, withTimeLimit, type RetryPolicy } from "@hearth/runtime";
 
+import type { ObjectContent } from "../object-content.ts";
 import { ObjectExistsError } from "../object-store.ts";
 import type { RemoteDeps, RetryingBucket } from "./retrying-bucket.ts";
 import { SCRATCH_BYTES, withScratchObject, type ScratchObject } from "./scratch-object.ts";
@@ -48,7 +49,7 @@ export class ConditionalPuts {
    *
    * @throws {ObjectExistsError} if the object already exists.
    */
-  async put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+  async put(key: string, bytes: ObjectContent, signal: AbortSignal): Promise<void> {
     this.#isNative ??= await this.#probe(signal);
     if (this.#isNative) return this.#bucket.put(key, bytes, { ifNoneMatch: "*" }, signal);
     const attempt = (): Promise<void> =>
@@ -82,7 +83,7 @@ export class ConditionalPuts {
     return withScratchObject(this.#bucket, { ...this.#deps, folder: "checks" }, overwrite, signal);
   }
 
-  #putWithLock(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+  #putWithLock(key: string, bytes: ObjectContent, signal: AbortSignal): Promise<void> {
     const put = async (marker: ScratchObject): Promise<void> => {
       const isAlone = await this.#isOnlyMarker(marker, signal);
       if (await this.#bucket.exists(key, signal)) throw new ObjectExistsError(key);

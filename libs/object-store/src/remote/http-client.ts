@@ -1,8 +1,9 @@
 import { Readable } from "node:stream";
 import { Agent, EnvHttpProxyAgent, type buildConnector, type Dispatcher } from "undici";
 
+import { type ObjectContent, slicesOf } from "../object-content.ts";
 import type { ByteRange } from "../object-store.ts";
-import { readBody, slicesOf } from "./body.ts";
+import { readBody } from "./body.ts";
 
 /** HTTP header values, keyed by lowercase header name. */
 export type HeaderMap = Readonly<Record<string, string>>;
@@ -13,7 +14,7 @@ export interface HttpRequest {
   /** The URL-encoded path and query string. */
   readonly path: string;
   readonly headers: HeaderMap;
-  readonly body?: Uint8Array | undefined;
+  readonly body?: ObjectContent | undefined;
 }
 
 export interface HttpResponse {

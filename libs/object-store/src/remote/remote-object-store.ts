@@ -2,6 +2,7 @@ import { CanceledError } from "@hearth/errors";
 import { throwIfAborted, untilAborted } from "@hearth/runtime";
 
 import { checkKey, checkPrefix, isValidKey, STAGING_FOLDER } from "../key.ts";
+import type { ObjectContent } from "../object-content.ts";
 import type {
   ByteRange,
   ListEntry,
@@ -45,7 +46,7 @@ export class RemoteObjectStore implements ObjectStore, AsyncDisposable {
     this.#conditionalPuts = new ConditionalPuts(this.#bucket, this.#deps);
   }
 
-  async put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
+  async put(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void> {
     checkKey(key);
     if (options.ifNoneMatch === "*")
       await untilAborted(this.#conditionalPuts.put(key, bytes, signal), signal);

@@ -13,6 +13,7 @@ import {
 } from "@hearth/runtime";
 
 import { compareKeys, keyPrefixOf } from "../key.ts";
+import { bytesOf, type ObjectContent } from "../object-content.ts";
 import {
   ObjectExistsError,
   ObjectNotFoundError,
@@ -91,7 +92,7 @@ export class RetryingBucket {
     };
   }
 
-  async put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
+  async put(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void> {
     let attemptCount = 0;
     try {
       await this.#send({ operation: "put", key, sizeBytes: bytes.length }, signal, (stop) => {
@@ -102,7 +103,7 @@ export class RetryingBucket {
       // If a conditional put succeeds but its response is lost, the retry fails because the object
       // now exists. We count that as success if the object contains exactly our bytes.
       const mayBeOurs = error instanceof ObjectExistsError && attemptCount > 1;
-      if (!mayBeOurs || Buffer.compare(await this.get(key, signal), bytes) !== 0) throw error;
+      if (!mayBeOurs || Buffer.compare(await this.get(key, signal), await bytesOf(bytes)) !== 0) throw error;
     }
   }
 

@@ -3,6 +3,7 @@ import type { S3Settings } from "@hearth/config";
 import { FailedPreconditionError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 
+import type { ObjectContent } from "../object-content.ts";
 import type { ByteRange, ObjectInfo, PutOptions } from "../object-store.ts";
 import { md5Of, placeOfResponse, rangeOfResponse } from "../remote/body.ts";
 import {
@@ -50,7 +51,12 @@ class S3Client implements BucketClient {
     this.#encryption = encryptionHeaders(settings);
   }
 
-  async put(key: string, body: Uint8Array, { ifNoneMatch }: PutOptions, signal: AbortSignal): Promise<void> {
+  async put(
+    key: string,
+    body: ObjectContent,
+    { ifNoneMatch }: PutOptions,
+    signal: AbortSignal,
+  ): Promise<void> {
     // Version 2 signatures don't cover the request body, so we protect the body with an MD5
     // checksum.
     const needsMd5 = this.#settings.s3SendContentMd5 || this.#settings.s3SignatureVersion === "v2";

@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import type { S3Settings } from "@hearth/config";
 import type { Clock } from "@hearth/runtime";
 
+import type { ObjectContent } from "../object-content.ts";
 import { sha256Of } from "../remote/body.ts";
 import { RequestError } from "../remote/bucket-client.ts";
 import { encode, HttpClient, queryString, type HeaderMap, type HttpResponse } from "../remote/http-client.ts";
@@ -18,7 +19,7 @@ export interface S3Request {
   /** The query parameters. Parameters without a value are omitted from the URL. */
   readonly query?: Readonly<Record<string, string | undefined>>;
   readonly headers?: HeaderMap;
-  readonly body?: Uint8Array;
+  readonly body?: ObjectContent;
 }
 
 export interface S3Deps {

@@ -1,6 +1,7 @@
 import { UnavailableError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 
+import type { ObjectContent } from "../../src/object-content.ts";
 import type {
   ByteRange,
   ListEntry,
@@ -59,7 +60,7 @@ export class FaultyObjectStore implements ObjectStore {
     this.#plan = deps.plan;
   }
 
-  async put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
+  async put(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void> {
     await this.#inject("put", key, signal, () => this.#inner.put(key, bytes, options, signal));
   }
 

@@ -1,6 +1,7 @@
 import { throwIfAborted, type Clock } from "@hearth/runtime";
 
 import { checkKey, checkPrefix, compareKeys } from "../../src/key.ts";
+import { bytesOf, type ObjectContent } from "../../src/object-content.ts";
 import {
   ObjectExistsError,
   ObjectNotFoundError,
@@ -27,11 +28,13 @@ export class MemoryObjectStore implements ObjectStore {
     this.#clock = deps.clock;
   }
 
-  async put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
+  async put(key: string, bytes: ObjectContent, options: PutOptions, signal: AbortSignal): Promise<void> {
     checkKey(key);
     throwIfAborted(signal);
+    // Bytes are stored without waiting, which keeps the order of simulated events.
+    const content = "path" in bytes ? await bytesOf(bytes) : bytes;
     if (options.ifNoneMatch === "*" && this.#objects.has(key)) throw new ObjectExistsError(key);
-    this.#objects.set(key, { bytes: new Uint8Array(bytes), modifiedUnixMs: this.#clock.nowMs() });
+    this.#objects.set(key, { bytes: new Uint8Array(content), modifiedUnixMs: this.#clock.nowMs() });
   }
 
   async get(key: string, signal: AbortSignal): Promise<Uint8Array> {

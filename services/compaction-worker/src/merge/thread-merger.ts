@@ -21,7 +21,7 @@ export interface ThreadMergerSettings {
  * The memory limit for the output blocks of one job. Outputs that do not fit are spilled to
  * temporary files.
  */
-const OUTPUT_MEMORY_BYTES = 32 << 20;
+const OUTPUT_MEMORY_BYTES = 16 << 20;
 const IDLE_MS = 60_000;
 
 /** Runs merges in worker threads. Canceling a job terminates its thread. */

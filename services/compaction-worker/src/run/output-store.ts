@@ -1,6 +1,6 @@
-import { readFile } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 
-import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
+import { blockObjectKey, type ObjectContent, type ObjectStore } from "@hearth/object-store";
 import { type Clock, type Random, type RateLimit, retry, Semaphore } from "@hearth/runtime";
 
 import type { Content, MergedOutput } from "../merge/merger.ts";
@@ -14,10 +14,7 @@ export interface OutputStoreDeps {
   readonly random: Random;
 }
 
-/**
- * The maximum number of concurrent uploads across all jobs. This bounds memory usage, because an
- * output that was spilled to a file must be read back into memory in full to be uploaded.
- */
+/** The maximum number of concurrent uploads across all jobs. */
 const MAX_CONCURRENT_PUTS = 4;
 
 export class OutputStore {
@@ -54,23 +51,22 @@ export class OutputStore {
   async #put({ meta, content }: MergedOutput, signal: AbortSignal): Promise<void> {
     const { clock, objectStore, random, writeLimit } = this.#deps;
     const key = blockObjectKey(meta);
-    const bytes = await bytesOf(content, signal);
+    const bytes = await uploadOf(content);
     await writeLimit.take(bytes.length, signal);
     await retry(() => objectStore.put(key, bytes, {}, signal), STORAGE_RETRIES, { clock, random }, signal);
   }
 }
 
 /**
- * Returns the bytes of an output block, reading them from its temporary file if necessary.
+ * Returns what to upload for an output block. A temporary file is never read into memory whole.
  *
  * @throws {UnavailableError} if the file cannot be read.
  */
-async function bytesOf(content: Content, signal: AbortSignal): Promise<Uint8Array> {
+async function uploadOf(content: Content): Promise<ObjectContent> {
   if (content.type === "memory") return content.bytes;
   try {
-    return await readFile(content.path, { signal });
+    return { path: content.path, length: (await stat(content.path)).size };
   } catch (error) {
-    signal.throwIfAborted();
     throw tempFileError(error);
   }
 }

@@ -48,6 +48,11 @@ export const compactionFields = {
     max: NEWEST_FORMAT_VERSION,
     doc: "The newest block format that segment writers and compaction workers may write. They use it once all readers support it. Lower it to keep new blocks readable for an older version of Hearth.",
   }),
+  maxJobBytes: setting.sizeBytes({
+    flag: "metastore.compaction-max-job-size",
+    default: 0,
+    doc: "Lowers the size of the blocks that one job merges, at all levels and tiers, to suit workers with little memory. 0: no such limit.",
+  }),
   jobLeaseMs: setting.durationMs({
     flag: "metastore.compaction-job-lease-duration",
     default: "15s",
@@ -117,7 +122,8 @@ export function compactionSettingsOf(settings: Settings): CompactionSettings {
   return {
     levels: defaultCompactionSettings.levels.map((byDefault, position) => {
       const given = settings.levels[position];
-      return given === undefined ? byDefault : levelOf(given, byDefault);
+      const chosen = given === undefined ? byDefault : levelOf(given, byDefault);
+      return { ...chosen, maxBytes: Math.min(chosen.maxBytes, settings.maxJobBytes || Infinity) };
     }),
     leaseMs: settings.jobLeaseMs,
     maxFailures: settings.maxFailures,

@@ -35,7 +35,9 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
     (mib, cpus, names) => {
       const target = `-target=${names.join()}`;
       const { sizes, threads } = budgetOf(mib, cpus, target);
-      const held = [...sizes].filter(([flag]) => !/body-limit|recording-size|response-size/u.test(flag));
+      const held = [...sizes].filter(
+        ([flag]) => !/body-limit|recording-size|response-size|job-size/u.test(flag),
+      );
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
       expect(heldBytes).toBeLessThan((mib - 128) * MIB);
       expect(Math.max(1, ...threads.values())).toBeLessThanOrEqual(Math.min(cpus, mib / 160));

@@ -74,6 +74,9 @@ const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; 
   { flag: "query-frontend.max-response-size", service: "query-frontend", fraction: 1 / 8, unitBytes: 1 },
 ];
 
+/** A merge takes several times the size of its blocks. */
+const JOB_FRACTION = 1 / 8;
+
 /** What cannot be counted, such as garbage and the working memory of tasks, gets this weight. */
 const UNCOUNTED_WEIGHT = 2;
 
@@ -106,6 +109,9 @@ export function planBudget(
   }
   for (const { flag, service, fraction, unitBytes } of SINGLE_ITEMS)
     if (runs(service)) choose(flag, Math.min(wholeMib(dataBytes * fraction) / unitBytes, settings.get(flag)));
+  // Only a metastore in the same process knows how much memory the worker has.
+  if (runs("metastore") && runs("compaction-worker"))
+    choose("metastore.compaction-max-job-size", wholeMib(dataBytes * JOB_FRACTION));
 
   const threadHeap = {
     semiSpaceBytes: limits.memoryBytes < 1024 * MIB ? 4 * MIB : 8 * MIB,

@@ -54,7 +54,6 @@ export {
 } from "./former-name.ts";
 export { buildSeriesIndex, type SeriesIndex, type LabelColumn } from "./series-index/series-index.ts";
 export {
-  distinctLabelSets,
   labelNames,
   labelValues,
   labelsOf,

@@ -149,6 +149,7 @@ export function levelOf(total: number, { profileCount, coveredMs }: Coverage, is
 const MAX_SAMPLED_INTERVALS = 64;
 
 function intervalsOf({ timesMs }: SeriesProfiles): number[] {
+  if (timesMs.length < 2) return [];
   const sorted = new Float64Array(timesMs).sort().slice(-MAX_SAMPLED_INTERVALS - 1);
   return Array.from(sorted.subarray(1), (timeMs, i) => timeMs - sorted[i]!).filter((ms) => ms > 0);
 }

@@ -3,6 +3,7 @@ import { MAX_VARINT_BYTES, MAX_VARINT32_BYTES, writeVarint } from "../varint.ts"
 import { bytesTag, numberTag } from "./wire-type.ts";
 
 const TWO_32 = 2 ** 32;
+const encoder = new TextEncoder();
 
 /**
  * Writes the protobuf wire format into a growable buffer. As in proto3, numeric fields with the
@@ -62,6 +63,36 @@ export class WireWriter {
     this.#varint(content.length, 0);
     this.#bytes.set(content, this.#position);
     this.#position += content.length;
+  }
+
+  /** Writes a string field, or nothing if the string is empty. */
+  string(field: number, text: string): void {
+    if (text === "") return;
+    const start = this.begin(field);
+    this.#reserve(text.length);
+    const bytes = this.#bytes;
+    let allBits = 0;
+    // Most strings are short and ASCII. Copying them is much faster than calling the encoder.
+    for (let i = 0; i < text.length; i++) allBits |= bytes[start + i] = text.charCodeAt(i);
+    if (allBits < 0x80) this.#position += text.length;
+    else {
+      const utf8 = encoder.encode(text);
+      this.#reserve(utf8.length);
+      this.#bytes.set(utf8, start);
+      this.#position += utf8.length;
+    }
+    this.end(start);
+  }
+
+  /** Writes a packed field of doubles, or nothing if there are none. */
+  doubles(field: number, values: readonly number[]): void {
+    if (values.length === 0) return;
+    this.#reserve(2 * MAX_VARINT_BYTES + 8 * values.length);
+    this.#varint(bytesTag(field), 0);
+    this.#varint(8 * values.length, 0);
+    const view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset + this.#position);
+    for (const [index, value] of values.entries()) view.setFloat64(8 * index, value, true);
+    this.#position += 8 * values.length;
   }
 
   /**

@@ -21,16 +21,17 @@ export function selectSeries(index: SeriesIndex, matchers: readonly LabelMatcher
     if (column) excludeByColumn(selected, column, matcher);
     else if (!matcher.matches("")) return new Uint32Array(0);
   }
-  const series: number[] = [];
-  for (let i = 0; i < selected.length; i++) if (selected[i] === 1) series.push(i);
-  return Uint32Array.from(series);
+  const series = new Uint32Array(index.count);
+  let count = 0;
+  for (let i = 0; i < selected.length; i++) if (selected[i] === 1) series[count++] = i;
+  return series.slice(0, count);
 }
 
 function excludeByColumn(selected: Uint8Array, column: LabelColumn, matcher: LabelMatcher): void {
-  const accepted = Uint8Array.of(
-    matcher.matches("") ? 1 : 0,
-    ...column.values.map((value) => (matcher.matches(value) ? 1 : 0)),
-  );
+  const { values } = column;
+  const accepted = new Uint8Array(values.length + 1);
+  for (let i = 0; i < accepted.length; i++)
+    accepted[i] = matcher.matches(i === 0 ? "" : values[i - 1]!) ? 1 : 0;
   for (let i = 0; i < selected.length; i++) selected[i]! &= accepted[column.valueOf[i]!]!;
 }
 
@@ -43,9 +44,9 @@ export function labelNames(index: SeriesIndex, series: Uint32Array): string[] {
 export function labelValues(index: SeriesIndex, name: string, series: Uint32Array): string[] {
   const column = index.columns.find((candidate) => candidate.name === name);
   if (!column) return [];
-  const seen = new Set<number>();
-  for (const i of series) if (column.valueOf[i] !== 0) seen.add(column.valueOf[i]!);
-  return Array.from(seen, (number) => column.values[number - 1]!);
+  const isUsed = new Uint8Array(column.values.length + 1);
+  for (const i of series) isUsed[column.valueOf[i]!] = 1;
+  return column.values.filter((_, position) => isUsed[position + 1] === 1);
 }
 
 /**
@@ -55,29 +56,6 @@ export function labelValues(index: SeriesIndex, name: string, series: Uint32Arra
 export function labelsOf(index: SeriesIndex, series: number, names?: readonly string[]): Labels {
   const columns = names?.flatMap((name) => index.columns.find((column) => column.name === name) ?? []);
   return (columns ?? index.columns).flatMap((column) => labelOf(column, series));
-}
-
-/**
- * Reduces each of the given series to the labels listed in `names`, and returns the distinct label
- * sets. Within a set, labels follow the order of `names`. Labels that a series does not have are
- * omitted.
- */
-export function distinctLabelSets(
-  index: SeriesIndex,
-  series: Uint32Array,
-  names: readonly string[],
-): Labels[] {
-  const columns = names.flatMap((name) => index.columns.find((column) => column.name === name) ?? []);
-  const sets = new Map<string, Labels>();
-  for (const i of series) {
-    const key = columns.map(({ valueOf }) => valueOf[i]).join(",");
-    if (!sets.has(key))
-      sets.set(
-        key,
-        columns.flatMap((column) => labelOf(column, i)),
-      );
-  }
-  return [...sets.values()];
 }
 
 function labelOf({ name, values, valueOf }: LabelColumn, series: number): Label[] {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { buildSeriesIndex } from "./series-index.ts";
-import { distinctLabelSets, labelNames, labelsOf, labelValues, selectSeries } from "./select-series.ts";
+import { labelNames, labelsOf, labelValues, selectSeries } from "./select-series.ts";
 
 const anyLabels = fc
   .dictionary(fc.constantFrom("pod", "env", "zone", "__proto__"), fc.constantFrom("a", "b", "ü"))
@@ -47,14 +47,14 @@ describe("series index", () => {
         expect(new Set(labelValues(index, "pod", some))).toEqual(
           new Set(labels.map((set) => valueOf(set, "pod")).filter((value) => value !== "")),
         );
-        expect(distinctLabelSets(index, some, ["env", "pod"]).map((set) => JSON.stringify(set))).toEqual([
-          ...new Set(
-            labels.map((set) =>
-              JSON.stringify(["env", "pod"].flatMap((name) => set.filter((label) => label.name === name))),
-            ),
-          ),
-        ]);
       }),
     );
+  });
+
+  it("matches a label with more values than a call may have arguments", () => {
+    const values = Array.from({ length: 300_000 }, (_, i) => String(i));
+    const column = { name: "pod", values, valueOf: Uint32Array.of(1, values.length) };
+    const index = { count: 2, columns: [column], fingerprints: new BigUint64Array(2) };
+    expect([...selectSeries(index, [{ name: "pod", matches: (value) => value !== "0" }])]).toEqual([1]);
   });
 });

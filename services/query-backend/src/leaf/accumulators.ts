@@ -1,9 +1,9 @@
 import { assertNever } from "@hearth/errors";
-import { LabelSetKeys, distinctLabelSets, labelNames, labelValues } from "@hearth/labels";
+import { labelNames, labelValues } from "@hearth/labels";
+import { LabelSetTable } from "@hearth/labels/sets";
 import type {
   CellsQuery,
   HeatmapQuery,
-  LabelSet,
   LeafQuery,
   LeafReport,
   PprofQuery,
@@ -91,18 +91,18 @@ function labelValuesAccumulator(name: string, blockCount: number): Accumulator {
 }
 
 function seriesAccumulator(names: readonly string[]): Accumulator {
-  const keys = new LabelSetKeys();
-  const sets = new Map<string, LabelSet>();
+  const table = new LabelSetTable();
+  const sets = new Set<number>();
   return {
     needs: {},
     add({ index, series }) {
       const wanted = names.length > 0 ? names : index.columns.map((column) => column.name);
-      // Sort the names so that a label set produces the same map key in every dataset.
-      const sorted = [...new Set(wanted)].sort();
-      for (const set of distinctLabelSets(index, series, sorted)) sets.set(keys.of(set), set);
+      // Sort the names so that a label set gets the same number in every dataset.
+      const numberOf = table.numberer(index, [...new Set(wanted)].sort());
+      for (const one of series) sets.add(numberOf(one));
       return 0;
     },
-    report: () => ({ type: "series", labelSets: [...sets.values()] }),
+    report: () => ({ type: "series", labelSets: Array.from(sets, (set) => table.labelsOf(set)) }),
   };
 }
 

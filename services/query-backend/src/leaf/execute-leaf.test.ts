@@ -6,7 +6,7 @@ import { ResponseLimit, systemClock, Turns } from "@hearth/runtime";
 import type { LabelMatcher } from "@hearth/labels";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import fc from "fast-check";
-import { selfByPath } from "../../test/support/read-reports.ts";
+import { built, selfByPath } from "../../test/support/read-reports.ts";
 import { leafResponseToWire } from "../rpc/leaf-codec.ts";
 import { executeLeaf, type LeafDeps } from "./execute-leaf.ts";
 import type { LeafQuery, LeafReport, LeafRequest, SampleSelector } from "./leaf-request.ts";
@@ -87,7 +87,7 @@ async function runQueries(
     ...request,
   };
   const { reports } = await executeLeaf(whole, deps, never);
-  return reports[0]!;
+  return built(reports[0]!);
 }
 
 const timeNanos = (row: RowSketch): bigint =>
@@ -281,6 +281,15 @@ describe("executeLeaf", () => {
     expect(report).toMatchObject({ series: [{ labels: [{ name: "pod", value: "a" }], sums: [7, 12] }] });
   });
 
+  it("time series: breaks ties at the limit by labels, as the frontend does", async () => {
+    const rows = ["c", "a", "b"].map((pod, id): RowSketch[] => [
+      { labels: { service_name: "shop", pod }, timeMs: START, id, samples: [["main", 1n]] },
+    ]);
+    const pods = { type: "timeSeries", originMs: START, stepMs: 3, groupBy: ["pod"] } as const;
+    const report = await runQueries(rows, { ...pods, callSite: [], exemplars: false, maxSeries: 2 });
+    expect(report).toMatchObject({ series: [{ labels: [{ value: "a" }] }, { labels: [{ value: "b" }] }] });
+  });
+
   it("time series: refuses exemplars that repeat long labels too often", async () => {
     const labels = { service_name: "shop", long: "x".repeat(60_000) };
     const rows = Array.from({ length: 600 }, (_, id): RowSketch => ({
@@ -319,7 +328,7 @@ describe("executeLeaf", () => {
       maxSeries: 0,
     } as const;
     const report = (await runQueries(blocks, query)) as Extract<LeafReport, { type: "timeSeries" }>;
-    expect(report.series[0]!.exemplars).toMatchObject([
+    expect([...report.series][0]!.exemplars).toMatchObject([
       {
         bucket: 0,
         timeMs: START + 5,

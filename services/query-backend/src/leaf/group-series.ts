@@ -28,11 +28,13 @@ function byLabels<Series extends { readonly labels: LabelSet }>(
   series: readonly Series[],
   names: readonly string[],
 ): Map<string, Series[]> {
-  return Map.groupBy(series, ({ labels }) =>
-    JSON.stringify(
-      Object.fromEntries(
-        labels.filter(({ name }) => names.includes(name)).map(({ name, value }) => [name, value]),
-      ),
-    ),
-  );
+  // Many series share one array of labels, whose key is then only worked out once.
+  const keys = new Map<LabelSet, string>();
+  return Map.groupBy(series, ({ labels }) => {
+    if (!keys.has(labels)) {
+      const named = labels.filter(({ name }) => names.includes(name));
+      keys.set(labels, JSON.stringify(Object.fromEntries(named.map(({ name, value }) => [name, value]))));
+    }
+    return keys.get(labels)!;
+  });
 }

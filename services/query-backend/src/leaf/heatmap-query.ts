@@ -1,5 +1,5 @@
 import { ResourceExhaustedError } from "@hearth/errors";
-import type { HeatmapQuery, LabelSet, LeafReport, TimeSeries } from "./leaf-request.ts";
+import type { HeatmapQuery, LeafReport, TimeSeries } from "./leaf-request.ts";
 import type { Observations } from "./observations.ts";
 import { timeBucket } from "./time-series-query.ts";
 
@@ -23,25 +23,33 @@ export function heatmapReport(observations: Observations, query: HeatmapQuery): 
     const min = values.reduce((a, b) => Math.min(a, b), Infinity);
     return { type: "valueRange", min, max: values.reduce((a, b) => Math.max(a, b), -Infinity) };
   }
-  const series = Array.from(cellsByGroup(observations, query), ([labels, cells]): TimeSeries => {
+  return { type: "timeSeries", series: seriesOf(cellsByGroup(observations, query), observations, query) };
+}
+
+function* seriesOf(
+  groups: ReadonlyMap<number, Map<number, Cell>>,
+  observations: Observations,
+  query: HeatmapQuery,
+): Generator<TimeSeries> {
+  for (const [group, cells] of groups) {
     const ascending = [...cells].sort(([a], [b]) => a - b);
     const counts = ascending.map(([, { count }]) => count);
     const exemplars = query.exemplars
       ? ascending.map(([number, { best }]) => observations.exemplar(best, number))
       : [];
-    return { labels, buckets: ascending.map(([number]) => number), sums: counts, counts, exemplars };
-  });
-  return { type: "timeSeries", series };
+    const labels = observations.labelsOf(group);
+    yield { labels, buckets: ascending.map(([number]) => number), sums: counts, counts, exemplars };
+  }
 }
 
-function cellsByGroup(observations: Observations, query: HeatmapQuery): Map<LabelSet, Map<number, Cell>> {
+function cellsByGroup(observations: Observations, query: HeatmapQuery): Map<number, Map<number, Cell>> {
   const { lowerBounds } = query;
-  const groups = new Map<LabelSet, Map<number, Cell>>();
+  const groups = new Map<number, Map<number, Cell>>();
   let cellCount = 0;
   for (const [observation, value] of observations.values.entries()) {
-    const labels = observations.groupOf(observation);
-    let cells = groups.get(labels);
-    if (!cells) groups.set(labels, (cells = new Map()));
+    const group = observations.groupOf(observation);
+    let cells = groups.get(group);
+    if (!cells) groups.set(group, (cells = new Map()));
     // A profile that arrived between the two rounds may be below the lowest bound.
     const row = Math.max(
       0,

@@ -72,7 +72,7 @@ export interface TimeSeriesQuery {
   readonly exemplars: ObservationKind | false;
   /**
    * The maximum number of series to report, or 0 for no limit. The series with the largest sums are
-   * kept.
+   * kept, and labels break ties.
    */
   readonly maxSeries: number;
   /** Saves the work of counting profiles, which only averages need. All counts are then 0. */
@@ -191,7 +191,8 @@ export type LeafReport =
   | { readonly type: "labelNames"; readonly names: readonly string[]; readonly byBlock: readonly number[] }
   | { readonly type: "labelValues"; readonly values: readonly string[]; readonly byBlock: readonly number[] }
   | { readonly type: "series"; readonly labelSets: readonly LabelSet[] }
-  | { readonly type: "timeSeries"; readonly series: readonly TimeSeries[] }
+  /** The series may be built one at a time, while they are encoded. */
+  | { readonly type: "timeSeries"; readonly series: Iterable<TimeSeries> }
   | { readonly type: "valueRange"; readonly min: number; readonly max: number }
   /** A tree encoded by `@hearth/tree`. */
   | { readonly type: "tree"; readonly tree: Uint8Array }

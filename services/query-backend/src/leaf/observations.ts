@@ -6,7 +6,8 @@
  */
 import { grown, WORD, type ExactColumn } from "@hearth/columns";
 import { ResourceExhaustedError } from "@hearth/errors";
-import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
+import type { SeriesIndex } from "@hearth/labels";
+import { LabelSetTable } from "@hearth/labels/sets";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { Exemplar, LabelSet, ObservationKind } from "./leaf-request.ts";
@@ -30,7 +31,7 @@ export interface ObservedDataset {
   readonly includes: SamplePredicate;
 }
 
-/** The label sets that are derived from one series, as indexes into `#labelSets`. */
+/** The label sets that are derived from one series, as numbers in `#labelSets`. */
 interface Origin {
   readonly group: number;
   readonly service: number;
@@ -42,9 +43,7 @@ export class Observations {
   readonly #kind: ObservationKind;
   readonly #groupBy: readonly string[];
   readonly #table = new SlotTable();
-  readonly #labelSets: LabelSet[] = [];
-  readonly #labelSetKeys = new LabelSetKeys();
-  readonly #labelSetNumbers = new Map<string, number>();
+  readonly #labelSets = new LabelSetTable();
   /** The key that is being looked up. */
   readonly #key = new Int32Array(KEY_WORDS);
   readonly #keyBytes = new Uint8Array(this.#key.buffer);
@@ -66,21 +65,22 @@ export class Observations {
     return this.#timesMs[observation]!;
   }
 
-  /**
-   * Returns an observation's `groupBy` labels. The result is the same array for all observations of
-   * a group, so it can serve as a map key.
-   */
-  groupOf(observation: number): LabelSet {
-    return this.#labelSets[this.#keys[observation * KEY_WORDS + GROUP_WORD]!]!;
+  /** Returns a number that stands for an observation's `groupBy` labels. */
+  groupOf(observation: number): number {
+    return this.#keys[observation * KEY_WORDS + GROUP_WORD]!;
+  }
+
+  labelsOf(group: number): LabelSet {
+    return this.#labelSets.labelsOf(group);
   }
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
     const { index, rows } = dataset;
-    const origins = new Map<number, Origin | undefined>();
+    const originOf = this.#originsIn(index);
+    let series = -1;
+    let origin: Origin | undefined;
     for (const row of selected) {
-      const series = rows.series[row]!;
-      if (!origins.has(series)) origins.set(series, this.#originOf(index, series));
-      const origin = origins.get(series);
+      if (rows.series[row] !== series) origin = originOf((series = rows.series[row]!));
       if (!origin) continue;
       this.#key.fill(0);
       this.#key[GROUP_WORD] = origin.group;
@@ -108,7 +108,7 @@ export class Observations {
   exemplar(observation: number, bucket: number): Exemplar {
     const ids = this.#idsOf(observation);
     const [longId, spanId] = [ids.slice(0, SPAN_OFFSET), ids.slice(SPAN_OFFSET)];
-    const labels = this.#labelSets[this.#labels[observation]!]!;
+    const labels = this.#labelSets.labelsOf(this.#labels[observation]!);
     return {
       bucket,
       timeMs: this.timeMsOf(observation),
@@ -125,17 +125,19 @@ export class Observations {
   }
 
   /**
-   * Returns the label sets of a series, or undefined if sampling has stripped its stack traces.
-   * Such profiles are useless as exemplars.
+   * Returns a function that finds the label sets of a series. It returns undefined if sampling has
+   * stripped the series' stack traces, because such profiles are useless as exemplars.
    */
-  #originOf(index: SeriesIndex, series: number): Origin | undefined {
-    const all = labelsOf(index, series);
-    if (all.some(({ name, value }) => name === "__sampled__" && value === "true")) return undefined;
-    return {
-      group: this.#numberOf(labelsOf(index, series, this.#groupBy)),
-      service: this.#numberOf(labelsOf(index, series, ["service_name"])),
-      labels: this.#numberOf(all.filter(({ name }) => !this.#groupBy.includes(name))),
-    };
+  #originsIn(index: SeriesIndex): (series: number) => Origin | undefined {
+    const sampled = index.columns.find(({ name }) => name === "__sampled__");
+    const others = index.columns.map(({ name }) => name).filter((name) => !this.#groupBy.includes(name));
+    const groupOf = this.#labelSets.numberer(index, this.#groupBy);
+    const serviceOf = this.#labelSets.numberer(index, ["service_name"]);
+    const othersOf = this.#labelSets.numberer(index, others);
+    return (series) =>
+      sampled?.values[sampled.valueOf[series]! - 1] === "true"
+        ? undefined
+        : { group: groupOf(series), service: serviceOf(series), labels: othersOf(series) };
   }
 
   #addSpans({ rows, samples, includes }: ObservedDataset, row: number, origin: Origin): void {
@@ -192,16 +194,9 @@ export class Observations {
 
   #commonLabels(a: number, b: number): number {
     if (a === b) return a;
-    const left = this.#labelSets[a]!;
-    const common = commonLabels(left, this.#labelSets[b]!);
-    return common.length === left.length ? a : this.#numberOf(common);
-  }
-
-  #numberOf(labels: LabelSet): number {
-    const key = this.#labelSetKeys.of(labels);
-    let number = this.#labelSetNumbers.get(key);
-    if (number === undefined) this.#labelSetNumbers.set(key, (number = this.#labelSets.push(labels) - 1));
-    return number;
+    const left = this.#labelSets.labelsOf(a);
+    const common = commonLabels(left, this.#labelSets.labelsOf(b));
+    return common.length === left.length ? a : this.#labelSets.numberOf(common);
   }
 }
 

@@ -71,8 +71,8 @@ async function measure(blocks: readonly StoredBlock[], groupBy: string[], job?: 
     ],
   });
   const { usage } = reports[0] as { usage: UsageReport };
-  const { series } = reports[1] as { series: readonly TimeSeries[] };
-  const counts = series.map(
+  const { series } = reports[1] as { series: Iterable<TimeSeries> };
+  const counts = [...series].map(
     (each) => [each.labels[0]?.value ?? "", each.counts.reduce((a, b) => a + b)] as const,
   );
   return { ...mergeUsage(usage.groups, GRID), tallies: usage.tallies, seriesCounts: new Map(counts) };

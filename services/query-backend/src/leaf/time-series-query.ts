@@ -1,119 +1,147 @@
-import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
+import { grown } from "@hearth/columns";
+import { LabelSetTable, largestSeries } from "@hearth/labels/sets";
 import { ProfileCounter } from "@hearth/profile";
-import type { LabelSet, TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
+import { PairInterner } from "@hearth/symbols";
+import type { TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
 import { Observations, rowValue, valueAt, type ObservedDataset } from "./observations.ts";
-
-interface Bucket {
-  sum: number;
-  count: number;
-  /** The observation that serves as the bucket's exemplar. */
-  best?: number;
-  /** The sum for each of the query's functions. */
-  byFunction?: Float64Array;
-}
-
-interface Group {
-  readonly labels: LabelSet;
-  readonly buckets: Map<number, Bucket>;
-  /** For each service, the scope in which the group's profiles are counted. */
-  readonly scopes: Map<string, number>;
-}
-
-/** Where the rows of one series are summed and counted. */
-interface Place {
-  readonly buckets: Group["buckets"];
-  readonly scope: number;
-}
 
 /**
  * Builds time series by grouping rows by the query's `groupBy` labels and summing their values in
- * each time bucket.
+ * each time bucket. Groups and points are numbers that index typed arrays. Only the series that are
+ * reported become objects, one at a time.
  */
 export class TimeSeriesSum {
   readonly #query: TimeSeriesQuery;
-  readonly #keys = new LabelSetKeys();
-  readonly #groups = new Map<string, Group>();
+  readonly #functionCount: number;
+  /** Numbers the groups, and also the services. */
+  readonly #labelSets = new LabelSetTable();
+  /** The groups that have a row. */
+  readonly #groups = new Set<number>();
+  /** The time buckets that have a row. They get small numbers, because they may exceed 32 bits. */
+  readonly #buckets: number[] = [];
+  readonly #bucketNumbers = new Map<number, number>();
+  /** A point is a pair of a group and the number of a time bucket. */
+  readonly #points = new PairInterner();
+  #sums = new Float64Array(0);
+  /** For each point in turn, the sum of each of the query's functions. */
+  #functionSums = new Float64Array(0);
   readonly #candidates: Observations | undefined;
+  /** Profiles are counted separately for each pair of a point and a service. */
+  readonly #scopes = new PairInterner();
   readonly #profiles = new ProfileCounter();
-  /** The bucket that each set of `#profiles` belongs to. */
-  readonly #bucketOfSet: Bucket[] = [];
-  #scopeCount = 0;
+  /** The point that each set of `#profiles` belongs to. */
+  readonly #pointOfSet: number[] = [];
 
   constructor(query: TimeSeriesQuery) {
     this.#query = query;
+    this.#functionCount = query.functions?.length ?? 0;
     if (query.exemplars) this.#candidates = new Observations(query.exemplars, query.groupBy);
   }
 
   /** @param marks - for each stack trace, bit `i` tells whether it has the query's function `i`. */
   add(dataset: ObservedDataset, selected: Uint32Array, marks?: Int32Array): void {
     const { index, rows } = dataset;
-    const { selector, functions = [] } = this.#query;
-    const places = new Map<number, Place>();
+    const { selector, groupBy, sumsOnly } = this.#query;
+    const groupOf = this.#labelSets.numberer(index, groupBy);
+    const serviceOf = this.#labelSets.numberer(index, sumsOnly ? [] : ["service_name"]);
     this.#candidates?.add(dataset, selected);
+    // Rows are sorted by series, so the group rarely changes from one row to the next.
+    let [series, group, service] = [-1, 0, 0];
     for (const row of selected) {
-      const series = rows.series[row]!;
-      let place = places.get(series);
-      if (!place) places.set(series, (place = this.#placeOf(index, series)));
+      if (rows.series[row] !== series) {
+        series = rows.series[row]!;
+        this.#groups.add((group = groupOf(series)));
+        service = serviceOf(series);
+      }
       const value = rowValue(dataset, row);
       if (value === 0 && !selector) continue;
-      const number = timeBucket(rows.timeMs[row]!, this.#query);
-      let bucket = place.buckets.get(number);
-      if (!bucket) place.buckets.set(number, (bucket = { sum: 0, count: 0 }));
-      bucket.sum += value;
-      if (marks)
-        addFunctions((bucket.byFunction ??= new Float64Array(functions.length)), dataset, row, marks);
-      if (!this.#query.sumsOnly)
-        this.#bucketOfSet[this.#profiles.add(rows, row, place.scope, number)] = bucket;
+      const point = this.#pointAt(group, rows.timeMs[row]!);
+      this.#sums[point]! += value;
+      if (marks) addFunctions(this.#functionSumsOf(point), dataset, row, marks);
+      if (!sumsOnly)
+        this.#pointOfSet[this.#profiles.add(rows, row, this.#scopes.intern(point, service))] = point;
     }
   }
 
-  report(): TimeSeries[] {
-    const candidates = this.#candidates;
-    for (const [set, bucket] of this.#bucketOfSet.entries()) bucket.count += this.#profiles.profilesIn(set);
-    if (candidates) this.#chooseExemplars(candidates);
-    return Array.from(this.#reported(), ({ labels, buckets }) => {
-      const ascending = [...buckets].sort(([a], [b]) => a - b);
-      return {
-        labels,
-        buckets: ascending.map(([index]) => index),
-        sums: ascending.map(([, bucket]) => bucket.sum),
-        counts: ascending.map(([, bucket]) => bucket.count),
-        ...(this.#query.functions?.length && {
-          functionSums: ascending.flatMap(([, bucket]) => [...bucket.byFunction!]),
+  *report(): Generator<TimeSeries> {
+    const counts = new Float64Array(this.#points.count);
+    for (const [set, point] of this.#pointOfSet.entries()) counts[point]! += this.#profiles.profilesIn(set);
+    const exemplars = this.#chooseExemplars();
+    const pointsOf = this.#pointsByGroup();
+    const bucketOf = (point: number): number => this.#buckets[this.#points.second[point]!]!;
+    for (const group of this.#reportedGroups()) {
+      const points = pointsOf(group).sort((a, b) => bucketOf(a) - bucketOf(b));
+      yield {
+        labels: this.#labelSets.labelsOf(group),
+        buckets: points.map(bucketOf),
+        sums: points.map((point) => this.#sums[point]!),
+        counts: points.map((point) => counts[point]!),
+        ...(this.#functionCount > 0 && {
+          functionSums: points.flatMap((point) => [...this.#functionSumsOf(point)]),
         }),
-        exemplars: ascending.flatMap(([index, { best }]) =>
-          candidates && best !== undefined ? [candidates.exemplar(best, index)] : [],
-        ),
+        exemplars: points
+          .filter((point) => exemplars.has(point))
+          .map((point) => this.#candidates!.exemplar(exemplars.get(point)!, bucketOf(point))),
       };
-    });
-  }
-
-  #reported(): Iterable<Group> {
-    const { maxSeries } = this.#query;
-    if (maxSeries === 0 || this.#groups.size <= maxSeries) return this.#groups.values();
-    const ranked = Array.from(this.#groups.values(), (group) => ({ group, sum: sumOf(group) }));
-    return ranked
-      .sort((a, b) => b.sum - a.sum)
-      .slice(0, maxSeries)
-      .map(({ group }) => group);
-  }
-
-  #placeOf(index: SeriesIndex, series: number): Place {
-    const labels = labelsOf(index, series, this.#query.groupBy);
-    const key = this.#keys.of(labels);
-    let group = this.#groups.get(key);
-    if (!group) this.#groups.set(key, (group = { labels, buckets: new Map(), scopes: new Map() }));
-    const service = labelsOf(index, series, ["service_name"])[0]?.value ?? "";
-    if (!group.scopes.has(service)) group.scopes.set(service, this.#scopeCount++);
-    return { buckets: group.buckets, scope: group.scopes.get(service)! };
-  }
-
-  #chooseExemplars(candidates: Observations): void {
-    for (const candidate of candidates.values.keys()) {
-      const { buckets } = this.#groups.get(this.#keys.of(candidates.groupOf(candidate)))!;
-      const bucket = buckets.get(timeBucket(candidates.timeMsOf(candidate), this.#query))!;
-      bucket.best = candidates.better(bucket.best ?? candidate, candidate);
     }
+  }
+
+  #pointAt(group: number, timeMs: number): number {
+    const bucket = timeBucket(timeMs, this.#query);
+    let number = this.#bucketNumbers.get(bucket);
+    if (number === undefined) this.#bucketNumbers.set(bucket, (number = this.#buckets.push(bucket) - 1));
+    const point = this.#points.intern(group, number);
+    if (point === this.#sums.length) {
+      this.#sums = grown(this.#sums, point + 1);
+      this.#functionSums = grown(this.#functionSums, this.#sums.length * this.#functionCount);
+    }
+    return point;
+  }
+
+  #functionSumsOf(point: number): Float64Array {
+    return this.#functionSums.subarray(point * this.#functionCount, (point + 1) * this.#functionCount);
+  }
+
+  /** Links the points of each group, and returns a function that lists them. */
+  #pointsByGroup(): (group: number) => number[] {
+    const { first: groupOf, count } = this.#points;
+    const head = new Int32Array(this.#labelSets.count).fill(-1);
+    const next = new Int32Array(count);
+    for (let point = count - 1; point >= 0; point--) {
+      next[point] = head[groupOf[point]!]!;
+      head[groupOf[point]!] = point;
+    }
+    return (group) => {
+      const points: number[] = [];
+      for (let point = head[group]!; point >= 0; point = next[point]!) points.push(point);
+      return points;
+    };
+  }
+
+  #reportedGroups(): Iterable<number> {
+    const { maxSeries } = this.#query;
+    if (maxSeries === 0 || this.#groups.size <= maxSeries) return this.#groups;
+    const totals = new Float64Array(this.#labelSets.count);
+    for (let point = 0; point < this.#points.count; point++)
+      totals[this.#points.first[point]!]! += this.#sums[point]!;
+    return largestSeries(
+      Uint32Array.from(this.#groups),
+      { totals, labelsOf: (group) => this.#labelSets.labelsOf(group) },
+      maxSeries,
+    );
+  }
+
+  /** Returns the best observation of each point. */
+  #chooseExemplars(): Map<number, number> {
+    const best = new Map<number, number>();
+    const candidates = this.#candidates;
+    if (!candidates) return best;
+    for (const candidate of candidates.values.keys()) {
+      const group = this.#labelSets.numberOf(candidates.labelsOf(candidates.groupOf(candidate)));
+      const point = this.#pointAt(group, candidates.timeMsOf(candidate));
+      best.set(point, candidates.better(best.get(point) ?? candidate, candidate));
+    }
+    return best;
   }
 }
 
@@ -127,12 +155,6 @@ function addFunctions(sums: Float64Array, dataset: ObservedDataset, row: number,
     // Each round takes the lowest bit that is set.
     for (; bits !== 0; bits &= bits - 1) sums[31 - Math.clz32(bits & -bits)]! += amount;
   }
-}
-
-function sumOf({ buckets }: Group): number {
-  let total = 0;
-  for (const { sum } of buckets.values()) total += sum;
-  return total;
 }
 
 /** Returns the index of the time bucket that contains `timeMs`. */

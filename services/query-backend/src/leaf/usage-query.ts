@@ -8,13 +8,8 @@ import {
 } from "@hearth/analysis/usage";
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
-import {
-  checkLabelListSize,
-  labelListEntrySize,
-  labelsOf,
-  namedAsAsked,
-  type SeriesIndex,
-} from "@hearth/labels";
+import { checkLabelListSize, labelListEntrySize, namedAsAsked } from "@hearth/labels";
+import { LabelSetTable } from "@hearth/labels/sets";
 import { ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { groupSeries } from "./group-series.ts";
 import type { LabelSet, UsageQuery, UsageReport } from "./leaf-request.ts";
@@ -29,17 +24,23 @@ interface Rows {
   readonly inRows: number[];
 }
 
-interface Series extends Rows {
+interface Series {
   readonly number: number;
+  /** The labels to group by. The series of a group share this array. */
   readonly labels: LabelSet;
   readonly durationMs: number;
   /** Stands for the series' service and profile type. */
   readonly scope: number;
-  readonly isTallied: boolean;
+  /** The number of its public labels in the `LabelSetTable`, if the series is tallied. */
+  readonly tallied: number | undefined;
+  /** The positions of its first and last row among all rows. */
+  readonly firstRow: number;
+  lastRow: number;
 }
 
 /** The limit on the number of steps in all groups together. A step takes 16 bytes. */
 const MAX_REPORTED_STEPS = 4_000_000;
+const NO_ROW = -1;
 
 /**
  * Collects the times and totals of profiles. No samples are read unless the query filters them.
@@ -50,7 +51,12 @@ const MAX_REPORTED_STEPS = 4_000_000;
 export class UsageSum {
   readonly #query: UsageQuery;
   readonly #series = new Map<bigint, Series>();
-  readonly #scopes = new Map<string, number>();
+  readonly #labelSets = new LabelSetTable();
+  readonly #groupLabels = new Map<number, LabelSet>();
+  /** The rows of all series. Arrays for each series would be too large for many short series. */
+  readonly #rows = noRows();
+  /** For each row, the position of the next row of its series. */
+  readonly #nextRows: number[] = [];
   readonly #profiles = new ProfileCounter();
   readonly #shared = new SharedProfiles();
   readonly #tallies = new Map<string, LabelTally>();
@@ -61,22 +67,22 @@ export class UsageSum {
   }
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
-    const { index: stored, rows, includes } = dataset;
-    // The tallied type is not among the query's matchers, but it may be a former name too.
-    const isTallied = (type: string): boolean => type === this.#query.talliedType;
-    const index = namedAsAsked(stored, [{ name: PROFILE_TYPE_LABEL, operator: "=", matches: isTallied }]);
+    const { rows, includes } = dataset;
+    const seriesOf = this.#seriesIn(dataset);
     const known: (Series | undefined)[] = [];
     for (const row of selected) {
       const total = rowValue(dataset, row);
       if (includes && total === 0) continue;
-      const position = rows.series[row]!;
-      const series = (known[position] ??= this.#seriesAt(index, position, rows.durationNanos[row]! / 1e6));
+      const series = (known[rows.series[row]!] ??= seriesOf(row));
       const set = this.#profiles.add(rows, row, series.scope);
       this.#shared.link(series.number, set);
-      series.timesMs.push(rows.timeMs[row]!);
-      series.totals.push(total);
-      series.sets.push(set);
-      series.inRows.push(profilesInRow(rows, row));
+      const position = this.#nextRows.push(NO_ROW) - 1;
+      if (position !== series.firstRow) this.#nextRows[series.lastRow] = position;
+      series.lastRow = position;
+      this.#rows.timesMs.push(rows.timeMs[row]!);
+      this.#rows.totals.push(total);
+      this.#rows.sets.push(set);
+      this.#rows.inRows.push(profilesInRow(rows, row));
     }
   }
 
@@ -91,33 +97,59 @@ export class UsageSum {
       );
     }
     const groups = Array.from(byGroup, ([key, series]) => {
-      const sources = this.#sourcesOf(series).map((source) => this.#shareOf(joinRows(source)));
+      const sources = this.#sourcesOf(series).map((source) => this.#shareOf(this.#rowsOf(source)));
       const labels = JSON.parse(key) as Record<string, string>;
       return { labels, ...measureUsage(sources, grid, series[0]!.durationMs) };
     });
-    for (const source of this.#sourcesOf(all.filter(({ isTallied }) => isTallied))) this.#tallySource(source);
+    for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
+      this.#tallySource(source);
     return { groups, tallies: [...this.#tallies.values()] };
   }
 
-  #seriesAt(index: SeriesIndex, position: number, durationMs: number): Series {
-    const fingerprint = index.fingerprints[position]!;
-    const known = this.#series.get(fingerprint);
-    if (known) return known;
-    const { groupBy, talliedType } = this.#query;
-    const kind = labelsOf(index, position, [PROFILE_TYPE_LABEL, "service_name"]);
-    const key = JSON.stringify(kind);
-    if (!this.#scopes.has(key)) this.#scopes.set(key, this.#scopes.size);
-    const isTallied = kind.some(({ name, value }) => name === PROFILE_TYPE_LABEL && value === talliedType);
-    const series = {
-      number: this.#series.size,
-      labels: labelsOf(index, position, isTallied ? undefined : groupBy),
-      durationMs,
-      scope: this.#scopes.get(key)!,
-      isTallied,
-      ...noRows(),
+  /** Returns a function that finds or creates the series of a row. */
+  #seriesIn({ index: stored, rows }: ObservedDataset): (row: number) => Series {
+    // The tallied type is not among the query's matchers, but it may be a former name too.
+    const isTallied = (type: string | undefined): boolean => type === this.#query.talliedType;
+    const index = namedAsAsked(stored, [{ name: PROFILE_TYPE_LABEL, operator: "=", matches: isTallied }]);
+    const types = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);
+    const table = this.#labelSets;
+    const groupOf = table.numberer(index, this.#query.groupBy);
+    const scopeOf = table.numberer(index, [PROFILE_TYPE_LABEL, "service_name"]);
+    const allOf = table.numberer(
+      index,
+      index.columns.map(({ name }) => name).filter((name) => !name.startsWith("__")),
+    );
+    return (row) => {
+      const position = rows.series[row]!;
+      const fingerprint = index.fingerprints[position]!;
+      const known = this.#series.get(fingerprint);
+      if (known) return known;
+      const group = groupOf(position);
+      if (!this.#groupLabels.has(group)) this.#groupLabels.set(group, table.labelsOf(group));
+      const series = {
+        number: this.#series.size,
+        labels: this.#groupLabels.get(group)!,
+        durationMs: rows.durationNanos[row]! / 1e6,
+        scope: scopeOf(position),
+        tallied: isTallied(types?.values[types.valueOf[position]! - 1]) ? allOf(position) : undefined,
+        firstRow: this.#nextRows.length,
+        lastRow: this.#nextRows.length,
+      };
+      this.#series.set(fingerprint, series);
+      return series;
     };
-    this.#series.set(fingerprint, series);
-    return series;
+  }
+
+  /** Returns the rows of some series, in which those that belong to the same set are summed. */
+  #rowsOf(series: readonly Series[]): Rows {
+    const { timesMs, totals, sets, inRows } = this.#rows;
+    const parts = series.map(({ firstRow }) => {
+      const own = [firstRow];
+      for (let row = this.#nextRows[firstRow]!; row !== NO_ROW; row = this.#nextRows[row]!) own.push(row);
+      const pick = (column: readonly number[]): number[] => own.map((row) => column[row]!);
+      return { timesMs: pick(timesMs), totals: pick(totals), sets: pick(sets), inRows: pick(inRows) };
+    });
+    return joinRows(parts);
   }
 
   #sourcesOf(series: readonly Series[]): Series[][] {
@@ -137,13 +169,13 @@ export class UsageSum {
   }
 
   #tallySource(source: readonly Series[]): void {
-    const whole = tallyOf(this.#shareOf(joinRows(source)));
-    for (const [name, values] of seriesByLabel(source)) {
+    const whole = tallyOf(this.#shareOf(this.#rowsOf(source)));
+    for (const [name, values] of seriesByLabel(source, this.#labelSets)) {
       const taken = new Map<number, number>();
       for (const [value, series] of values) {
         const tally = this.#tallyOf(name, value);
         if (series.length === source.length) addTally(tally, whole);
-        else this.#tallyPart(tally, joinRows(series), taken);
+        else this.#tallyPart(tally, this.#rowsOf(series), taken);
       }
     }
   }
@@ -200,11 +232,10 @@ function joinRows(parts: readonly Rows[]): Rows {
 }
 
 /** Lists the series under the name and the value of each of their public labels. */
-function seriesByLabel(all: readonly Series[]): Map<string, Map<string, Series[]>> {
+function seriesByLabel(all: readonly Series[], table: LabelSetTable): Map<string, Map<string, Series[]>> {
   const byName = new Map<string, Map<string, Series[]>>();
   for (const series of all) {
-    for (const { name, value } of series.labels) {
-      if (name.startsWith("__")) continue;
+    for (const { name, value } of table.labelsOf(series.tallied!)) {
       let byValue = byName.get(name);
       if (!byValue) byName.set(name, (byValue = new Map()));
       const known = byValue.get(value);

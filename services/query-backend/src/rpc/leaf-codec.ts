@@ -8,13 +8,13 @@ import {
 } from "@hearth/block/deletions";
 import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import { createMatchers, MatchingLimit } from "@hearth/labels";
+import { encodeLabelSets } from "@hearth/labels/sets";
 import {
   InvokeResponseSchema,
   AllowedOmissions,
   ProfilesReportSchema,
   ReportSchema,
   SeriesReportSchema,
-  TimeSeriesReportSchema,
   UsageReportSchema,
   type CellsQuery as WireCellsQuery,
   type InvokeRequest,
@@ -27,15 +27,14 @@ import type { ResponseLimit } from "@hearth/runtime";
 import type { LeafAnswer } from "../leaf/execute-leaf.ts";
 import { MAX_MARKED_GROUPS } from "../leaf/function-marks.ts";
 import type {
-  LabelSet,
   LeafQuery,
   LeafReport,
   LeafRequest,
   ProfilesReport,
   SampleSelector,
-  TimeSeries,
   UsageReport,
 } from "../leaf/leaf-request.ts";
+import { encodeTimeSeries } from "./encode-time-series.ts";
 
 /**
  * Validates a protobuf request and converts it to a {@link LeafRequest}.
@@ -79,12 +78,14 @@ export function leafResponseToWire(
   limit: ResponseLimit,
 ): InvokeResponse {
   // Reports with stacks are exempt, because they hold each name once and are truncated later.
+  // Series and time series are checked while they are encoded.
+  const exempt = new Set(["tree", "pprof", "cells", "series", "timeSeries"]);
   limit.checkValue(
-    reports.filter(({ type }) => type !== "tree" && type !== "pprof" && type !== "cells"),
+    reports.filter(({ type }) => !exempt.has(type)),
     "binary",
   );
   return create(InvokeResponseSchema, {
-    reports: reports.map((report) => create(ReportSchema, reportToWire(report))),
+    reports: reports.map((report) => create(ReportSchema, reportToWire(report, limit))),
     usage: {
       fetchedBytes: BigInt(usage.fetchedBytes),
       profileCount: BigInt(usage.profileCount),
@@ -183,7 +184,7 @@ function checkIds(name: string, ids: readonly Uint8Array[], size: number): reado
   return ids;
 }
 
-function reportToWire(report: LeafReport): MessageInitShape<typeof ReportSchema> {
+function reportToWire(report: LeafReport, limit: ResponseLimit): MessageInitShape<typeof ReportSchema> {
   switch (report.type) {
     case "labelNames":
       return {
@@ -193,10 +194,12 @@ function reportToWire(report: LeafReport): MessageInitShape<typeof ReportSchema>
       return {
         report: { case: "labelValues", value: { values: [...report.values], byBlock: [...report.byBlock] } },
       };
-    case "series":
-      return { report: { case: "series", value: encodeLabelSets(report.labelSets) } };
+    case "series": {
+      const field = SeriesReportSchema.field.labelSets.number;
+      return { report: { case: "series", value: encodeLabelSets(report.labelSets, field, limit.check) } };
+    }
     case "timeSeries":
-      return { report: { case: "timeSeries", value: encodeTimeSeries(report.series) } };
+      return { report: { case: "timeSeries", value: encodeTimeSeries(report.series, limit) } };
     case "valueRange":
       return { report: { case: "valueRange", value: { min: report.min, max: report.max } } };
     case "tree":
@@ -219,11 +222,6 @@ function reportToWire(report: LeafReport): MessageInitShape<typeof ReportSchema>
   }
 }
 
-function encodeLabelSets(labelSets: readonly LabelSet[]): Uint8Array<ArrayBuffer> {
-  const report = create(SeriesReportSchema, { labelSets: labelSets.map((set) => ({ labels: [...set] })) });
-  return toBinary(SeriesReportSchema, report);
-}
-
 function encodeUsage({ groups, tallies }: UsageReport): Uint8Array<ArrayBuffer> {
   const report = create(UsageReportSchema, {
     groups: groups.map((group) => ({ ...group, sums: [...group.sums], counts: [...group.counts] })),
@@ -238,25 +236,4 @@ function encodeProfiles({ profiles, profileCount }: ProfilesReport): Uint8Array<
     profileCount,
   });
   return toBinary(ProfilesReportSchema, report);
-}
-
-function encodeTimeSeries(series: readonly TimeSeries[]): Uint8Array<ArrayBuffer> {
-  const report = create(TimeSeriesReportSchema, { series: series.map(timeSeriesToWire) });
-  return toBinary(TimeSeriesReportSchema, report);
-}
-
-function timeSeriesToWire(series: TimeSeries) {
-  return {
-    labels: [...series.labels],
-    bucket: series.buckets.map(BigInt),
-    sum: [...series.sums],
-    count: series.counts.map(BigInt),
-    functionSum: [...(series.functionSums ?? [])],
-    exemplars: series.exemplars.map((exemplar) => ({
-      ...exemplar,
-      bucket: BigInt(exemplar.bucket),
-      timeMs: BigInt(exemplar.timeMs),
-      labels: [...exemplar.labels],
-    })),
-  };
 }

@@ -24,6 +24,7 @@ import type {
 import { KnownFaults } from "../../src/leaf/known-faults.ts";
 import { SectionCache } from "../../src/leaf/section-cache.ts";
 import { SharedTables } from "../../src/leaf/shared-tables.ts";
+import { built } from "./read-reports.ts";
 
 const never = new AbortController().signal;
 export const ALL: SampleSelector = {
@@ -162,7 +163,8 @@ export async function runQueries(
     omit: "nothing" as const,
     ...request,
   };
-  return { ...(await executeLeaf(whole, deps, never)), read, requestCount, roundTrips };
+  const { reports, usage } = await executeLeaf(whole, deps, never);
+  return { reports: reports.map(built), usage, read, requestCount, roundTrips };
 }
 
 /**

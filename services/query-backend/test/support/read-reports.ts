@@ -35,6 +35,11 @@ export function sumsByStack(report: LeafReport): { total: bigint; stacks: Map<st
   return { total: exactToBigInt(decoded.rows.total, 0), stacks };
 }
 
+/** Builds the series of a report, so that a test can look at them more than once. */
+export function built(report: LeafReport): LeafReport {
+  return report.type === "timeSeries" ? { ...report, series: [...report.series] } : report;
+}
+
 /** Normalizes a report so that comparisons ignore the order of its nodes and symbols. */
 export function contentOf(report: LeafReport): unknown {
   switch (report.type) {

@@ -13,6 +13,7 @@ import type { QueryRange } from "../request/time-range.ts";
  * every series.
  */
 const MAX_GROUP_LABELS = 1000;
+const MAX_UINT32 = 2 ** 32 - 1;
 
 export interface TimeSeriesQuery {
   readonly range: QueryRange;
@@ -56,7 +57,7 @@ export async function fetchTimeSeries(
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
       sections: callSite.length > 0 || exemplars === "span" ? TREE_SECTIONS : TIME_SERIES_SECTIONS,
     },
-    {
+    (leafCount) => ({
       case: "timeSeries",
       value: {
         originMs: BigInt(range.startMs),
@@ -65,10 +66,12 @@ export async function fetchTimeSeries(
         callSite: [...callSite],
         exemplars: exemplars !== false,
         spanExemplars: exemplars === "span",
-        maxSeries: maxReported,
+        // Only a backend that sees all profiles can tell which series have the largest sums.
+        maxSeries:
+          leafCount === 1 && aggregation === "sum" && limit > 0 ? Math.min(limit, MAX_UINT32) : maxReported,
         sumsOnly: aggregation === "sum",
       },
-    },
+    }),
     call,
   );
   return {

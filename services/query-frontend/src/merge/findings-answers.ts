@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { fromBinary } from "@bufbuild/protobuf";
 import {
   type CheckRecord,
   compareProfiles,
@@ -9,7 +8,6 @@ import {
   reportChanges,
   type Subject,
 } from "@hearth/analysis";
-import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
@@ -20,7 +18,7 @@ import { decodeComparison } from "./decode-comparison.ts";
 import { decodeUsage } from "./decode-usage.ts";
 import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
 import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
-import { labelsOf } from "./labels/label-sets.ts";
+import { reportedLabelSets } from "./labels/label-sets.ts";
 
 /** Limits the message to the main thread. No call has the time to run more checks than this. */
 const MAX_DUE_CHECKS = 1000;
@@ -59,9 +57,8 @@ export function review({ usage, options, known, ownCode, format }: ReviewTask, l
 
 /** Returns a hash of each service's label sets, which holds for any order and any repeats. */
 export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
-  const sets = reports.flatMap((report) => fromBinary(SeriesReportSchema, report).labelSets).map(labelsOf);
   const byService = Map.groupBy(
-    sets,
+    reportedLabelSets(reports),
     (labels) => labels.find(({ name }) => name === SERVICE_NAME_LABEL)?.value ?? "",
   );
   return new Map(

@@ -13,8 +13,8 @@ import { type EncodedAnswer, encodeJson } from "@hearth/render/message";
 import type { ResponseLimit } from "@hearth/runtime";
 
 import { MAX_GROUPS, timeline, type TimelineGrid } from "./time-series/timeline.ts";
-import { type EncodedTimeSeries, mergeReports } from "./time-series/series-answer.ts";
-import type { MergedSeries, TimeSeriesOptions } from "./time-series/time-series.ts";
+import type { EncodedTimeSeries } from "./time-series/series-answer.ts";
+import { type MergedSeries, mergeTimeSeries, type TimeSeriesOptions } from "./time-series/time-series.ts";
 
 /** The backends' partial results and the options needed to build a `/pyroscope/render` response. */
 export interface RenderParts {
@@ -39,8 +39,11 @@ export interface RenderDiffParts {
 export function encodeRender(parts: RenderParts, limit: ResponseLimit): EncodedAnswer {
   const drawn = drawFlameGraph(parts.trees, parts.maxNodes, "binary", limit);
   const graph = fromBinary(FlameGraphSchema, drawn.bytes);
-  const { series, isCut } = mergeReports(parts.reports, parts.options, limit);
-  const bytes = encodeJson(singleFlamebearer(parts.profileType, graph, timelinesOf(series, parts)), limit);
+  const { series, isCut } = mergeTimeSeries(parts.reports, parts.options, limit);
+  const bytes = encodeJson(
+    singleFlamebearer(parts.profileType, graph, timelinesOf([...series], parts)),
+    limit,
+  );
   return { bytes, isCut: drawn.isCut || isCut };
 }
 

@@ -1,12 +1,12 @@
-import { create, fromBinary } from "@bufbuild/protobuf";
 import { isClassicLabelName, type Label, profileTypeOrNone } from "@hearth/labels";
-import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
+import { encodeLabelSets } from "@hearth/labels/sets";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
-import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import type { EncodedAnswer } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { labelsOf, distinctLabelSets } from "./label-sets.ts";
+import { encodeJsonList } from "../json-list.ts";
+import { distinctLabelSets, reportedLabelSets } from "./label-sets.ts";
 
 /** The label sets reported by the query backends. Each element is an encoded `SeriesReport`. */
 export type EncodedLabelSets = readonly Uint8Array[];
@@ -39,9 +39,25 @@ export function encodeLabelSetsAnswer(
   { reports, options, format }: LabelSetsInput,
   limit: ResponseLimit,
 ): EncodedAnswer {
-  const labelsSet = mergeLabelSets(reports, options, limit).map((labels) => ({ labels }));
-  const answer = create(SeriesResponseSchema, { labelsSet });
-  return { bytes: encodeMessage(SeriesResponseSchema, answer, format, limit), isCut: false };
+  const sets = mergeLabelSets(reports, options, limit);
+  const field = SeriesResponseSchema.field.labelsSet.number;
+  const bytes =
+    format === "json"
+      ? encodeJsonList("labelsSet", jsonOf(sets), limit)
+      : encodeLabelSets(sets, field, limit.check);
+  return { bytes, isCut: false };
+}
+
+/** Yields the JSON of each set. Protobuf's JSON omits empty lists and strings. */
+function* jsonOf(sets: readonly Label[][]): Generator<string> {
+  const texts = new Map<Label, string>();
+  const textOf = (label: Label): string => {
+    let text = texts.get(label);
+    if (!text)
+      texts.set(label, (text = JSON.stringify({ name: label.name, value: label.value || undefined })));
+    return text;
+  };
+  for (const set of sets) yield set.length === 0 ? "{}" : `{"labels":[${set.map(textOf).join()}]}`;
 }
 
 function mergeLabelSets(
@@ -56,16 +72,13 @@ function mergeLabelSets(
   return isEmpty || options.onlyLabelled ? united.filter((labels) => labels.length > 0) : united;
 }
 
-/** Decodes one report at a time, so that the repeated sets of all reports are never in memory. */
 function* shownLabelSets(
   reports: EncodedLabelSets,
   { onlyClassicNames, withTypeParts }: LabelSetOptions,
 ): Generator<Label[]> {
-  for (const report of reports) {
-    for (const set of fromBinary(SeriesReportSchema, report).labelSets) {
-      const labels = withTypeParts ? withParts(labelsOf(set)) : labelsOf(set);
-      yield onlyClassicNames ? labels.filter(({ name }) => isClassicLabelName(name)) : labels;
-    }
+  for (const set of reportedLabelSets(reports)) {
+    const labels = withTypeParts ? withParts(set) : set;
+    yield onlyClassicNames ? labels.filter(({ name }) => isClassicLabelName(name)) : labels;
   }
 }
 

@@ -1,29 +1,29 @@
-import { compareBytes, compareLabels, type Label, LabelSetKeys } from "@hearth/labels";
-import { type ResponseLimit, sizeOf } from "@hearth/runtime";
+import { compareBytes, compareLabels, type Label } from "@hearth/labels";
+import { decodeLabelSets, LabelSetTable } from "@hearth/labels/sets";
+import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 
-/** Deduplicates and sorts label sets. The labels within each set are sorted by name. */
-export function distinctLabelSets(sets: Iterable<readonly Label[]>, limit: ResponseLimit): Label[][] {
-  const keys = new LabelSetKeys();
-  const byKey = new Map<string, Label[]>();
-  let sizeBytes = 0;
-  for (const set of sets) {
-    const sorted = set
-      .map(({ name, value }) => ({ name, value }))
-      .sort((a, b) => compareBytes(a.name, b.name));
-    const key = keys.of(sorted);
-    if (byKey.has(key)) continue;
-    limit.check((sizeBytes += sizeOf(sorted)));
-    byKey.set(key, sorted);
-  }
-  return [...byKey.values()].sort(compareLabels);
+/** Yields the label sets of encoded `SeriesReport` messages, one at a time. */
+export function* reportedLabelSets(reports: readonly Uint8Array[]): Generator<Label[]> {
+  for (const report of reports) yield* decodeLabelSets(report, SeriesReportSchema.field.labelSets.number);
 }
 
 /**
- * Copies a message's labels into plain objects, dropping protobuf bookkeeping fields such as
- * `$typeName`.
+ * Deduplicates and sorts label sets. The labels within each set are sorted by name, and equal labels
+ * are the same object in all sets.
  */
-export function labelsOf({ labels }: { readonly labels: readonly Label[] }): Label[] {
-  return labels.map(({ name, value }) => ({ name, value }));
+export function distinctLabelSets(sets: Iterable<Label[]>, limit: ResponseLimit): Label[][] {
+  const table = new LabelSetTable();
+  const numbers = new Set<number>();
+  let sizeBytes = 0;
+  for (const set of sets) {
+    const number = table.numberOf(set.sort((a, b) => compareBytes(a.name, b.name)));
+    if (numbers.has(number)) continue;
+    for (const { name, value } of set) sizeBytes += name.length + value.length;
+    limit.check(sizeBytes);
+    numbers.add(number);
+  }
+  return Array.from(numbers, (number) => table.labelsOf(number)).sort(compareLabels);
 }
 
 /** Returns a string that uniquely identifies a list of labels, for use as a map key. */

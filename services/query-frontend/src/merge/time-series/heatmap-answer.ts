@@ -4,8 +4,8 @@ import { SelectHeatmapResponseSchema } from "@hearth/proto/querier/v1";
 import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import { type EncodedTimeSeries, mergeReports, wireExemplar } from "./series-answer.ts";
-import type { MergedPoint, TimeSeriesOptions } from "./time-series.ts";
+import { type EncodedTimeSeries, wireExemplar } from "./series-answer.ts";
+import { type MergedPoint, mergeTimeSeries, type TimeSeriesOptions } from "./time-series.ts";
 
 const ROW_COUNT = 20;
 /**
@@ -37,9 +37,9 @@ export function encodeHeatmapAnswer(
 ): EncodedAnswer {
   // The backends report cells as time series points, so we can merge them the same way. With an
   // origin of 0 and a step of 1, each point's timestamp is its cell number.
-  const merged = mergeReports(reports, { ...options, aggregation: "sum", originMs: 0, stepMs: 1 }, limit);
+  const merged = mergeTimeSeries(reports, { ...options, aggregation: "sum", originMs: 0, stepMs: 1 }, limit);
   let slotCount = 0;
-  const series = merged.series.map(({ labels, points }) => {
+  const series = Array.from(merged.series, ({ labels, points }) => {
     const slots = Map.groupBy(points, ({ timestampMs: cell }) => Math.floor(cell / ROW_COUNT));
     slotCount += slots.size;
     if (slotCount > MAX_SLOTS) {

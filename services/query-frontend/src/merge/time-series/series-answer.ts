@@ -1,11 +1,12 @@
-import { create, fromBinary, type MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape, toJsonString } from "@bufbuild/protobuf";
 import { LARGEST } from "@hearth/columns";
-import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
+import { WireWriter } from "@hearth/columns/protobuf";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
-import type { ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";
+import { type ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";
 import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
+import { encodeJsonList } from "../json-list.ts";
 import {
   type MergedExemplar,
   type MergedSeries,
@@ -23,31 +24,29 @@ export interface TimeSeriesParts {
 }
 
 /**
- * Decodes and merges the backends' time series reports.
- *
- * @returns the series, sorted by descending total, and an `isCut` flag. The flag is true if any
- *   point may include a value that was clamped to prevent overflow.
+ * Merges time series into an encoded `querier.v1.SelectSeriesResponse`. The series are encoded one
+ * at a time, because their objects take many times as much memory as their bytes.
  */
-export function mergeReports(
-  reports: EncodedTimeSeries,
-  options: TimeSeriesOptions,
-  limit: ResponseLimit,
-): { series: MergedSeries[]; isCut: boolean } {
-  const parts = reports.flatMap((report) => fromBinary(TimeSeriesReportSchema, report).series);
-  // A profile total that overflows is clamped to 2^63 - 1, which rounds to 2^63 as a double. Any
-  // sum that large may therefore include a clamped total.
-  const isCut = parts.some(({ sum }) => sum.some((value) => value >= 2 ** 63));
-  return { series: mergeTimeSeries(parts, options, limit), isCut };
-}
-
-/** Merges time series into an encoded `querier.v1.SelectSeriesResponse`. */
 export function encodeSeriesAnswer(
   { reports, options, format }: TimeSeriesParts & { readonly format: Encoding },
   limit: ResponseLimit,
 ): EncodedAnswer {
-  const { series, isCut } = mergeReports(reports, options, limit);
-  const answer = create(SelectSeriesResponseSchema, { series: series.map(wireSeries) });
-  return { bytes: encodeMessage(SelectSeriesResponseSchema, answer, format, limit), isCut };
+  const { series, isCut } = mergeTimeSeries(reports, options, limit);
+  if (format === "json") return { bytes: encodeJsonList("series", jsonOf(series, limit), limit), isCut };
+  const writer = new WireWriter(1024, limit.check);
+  for (const one of series) {
+    const bytes = encodeMessage(SeriesSchema, create(SeriesSchema, wireSeries(one)), format, limit);
+    writer.bytes(SelectSeriesResponseSchema.field.series.number, bytes);
+  }
+  return { bytes: writer.finish(), isCut };
+}
+
+function* jsonOf(series: Iterable<MergedSeries>, limit: ResponseLimit): Generator<string> {
+  for (const one of series) {
+    const message = create(SeriesSchema, wireSeries(one));
+    limit.checkValue(message, "json");
+    yield toJsonString(SeriesSchema, message);
+  }
 }
 
 function wireSeries({ labels, points }: MergedSeries): MessageInitShape<typeof SeriesSchema> {

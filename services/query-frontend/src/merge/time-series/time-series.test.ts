@@ -1,9 +1,10 @@
-import { create } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
-import { type TimeSeries, TimeSeriesSchema } from "@hearth/proto/hearth/query/v1";
+import fc from "fast-check";
+import { type TimeSeries, TimeSeriesReportSchema, TimeSeriesSchema } from "@hearth/proto/hearth/query/v1";
 import { ResponseLimit } from "@hearth/runtime";
 
-import { mergeTimeSeries, type TimeSeriesOptions } from "./time-series.ts";
+import { type MergedSeries, mergeTimeSeries, type TimeSeriesOptions } from "./time-series.ts";
 
 const options: TimeSeriesOptions = {
   originMs: 1000,
@@ -31,13 +32,19 @@ function series(a: string | undefined, ...buckets: readonly string[]): TimeSerie
   });
 }
 
-function summary(parts: readonly TimeSeries[], overrides: Partial<TimeSeriesOptions> = {}): string[] {
-  return mergeTimeSeries(parts, { ...options, ...overrides }, ResponseLimit.NONE).map(
-    ({ labels, points }) => {
-      const values = points.map(({ timestampMs, value }) => `${timestampMs}:${value}`);
-      return [labels[0]?.value ?? "-", ...values].join(" ");
-    },
+/** Merges the parts, each of which comes in a report of its own. */
+function merge(parts: readonly TimeSeries[], overrides: Partial<TimeSeriesOptions> = {}): MergedSeries[] {
+  const reports = parts.map((part) =>
+    toBinary(TimeSeriesReportSchema, create(TimeSeriesReportSchema, { series: [part] })),
   );
+  return [...mergeTimeSeries(reports, { ...options, ...overrides }, ResponseLimit.NONE).series];
+}
+
+function summary(parts: readonly TimeSeries[], overrides: Partial<TimeSeriesOptions> = {}): string[] {
+  return merge(parts, overrides).map(({ labels, points }) => {
+    const values = points.map(({ timestampMs, value }) => `${timestampMs}:${value}`);
+    return [labels[0]?.value ?? "-", ...values].join(" ");
+  });
 }
 
 describe("mergeTimeSeries", () => {
@@ -77,6 +84,30 @@ describe("mergeTimeSeries", () => {
     expect(summary(parts, options)).toEqual(want);
   });
 
+  it("returns the start of the whole ranking for any limit, however the series are divided", () => {
+    const anyPoint = fc.tuple(fc.nat(2), fc.nat(3), fc.integer({ min: 1, max: 2 }));
+    const anyPart = fc
+      .tuple(
+        fc.constantFrom(undefined, "w", "x", "yy", "z"),
+        fc.uniqueArray(anyPoint, { selector: ([bucket]) => bucket }),
+      )
+      .map(([a, points]) => series(a, ...points.map(([bucket, sum, count]) => `${bucket}:${sum}/${count}`)));
+    const anyAggregation = fc.constantFrom("sum" as const, "average" as const);
+    fc.assert(
+      fc.property(
+        fc.array(anyPart),
+        anyAggregation,
+        fc.integer({ min: 1, max: 6 }),
+        (parts, aggregation, limit) => {
+          const all = merge(parts, { aggregation });
+          const totals = all.map(({ points }) => points.reduce((sum, { value }) => sum + value, 0));
+          expect(totals).toEqual(totals.toSorted((a, b) => b - a));
+          expect(merge(parts.toReversed(), { aggregation, limit })).toEqual(all.slice(0, limit));
+        },
+      ),
+    );
+  });
+
   it("returns each annotation once per point", () => {
     const part = create(TimeSeriesSchema, {
       bucket: [1n],
@@ -84,7 +115,7 @@ describe("mergeTimeSeries", () => {
       count: [1n],
       annotations: [{ bucket: 1n, key: "throttled", value: "{}" }],
     });
-    const [merged] = mergeTimeSeries([part, part], options, ResponseLimit.NONE);
+    const [merged] = merge([part, part]);
     expect(merged?.points[0]?.annotations).toEqual([{ key: "throttled", value: "{}" }]);
   });
 
@@ -105,9 +136,7 @@ describe("mergeTimeSeries", () => {
         ],
       });
     const exemplarsOf = (...parts: readonly TimeSeries[]) =>
-      mergeTimeSeries(parts, options, ResponseLimit.NONE).flatMap(({ points }) =>
-        points.flatMap(({ exemplars }) => exemplars),
-      );
+      merge(parts).flatMap(({ points }) => points.flatMap(({ exemplars }) => exemplars));
 
     it("keeps the highest of each point, without the grouping labels", () => {
       const [exemplar, ...others] = exemplarsOf(

@@ -1,8 +1,10 @@
-import { compareLabels, type Label, LabelSetKeys } from "@hearth/labels";
-import type { TimeSeries } from "@hearth/proto/hearth/query/v1";
+import type { Label } from "@hearth/labels";
+import { largestSeries } from "@hearth/labels/sets";
+import type { Annotation, Exemplar } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
 import { labelKey } from "../labels/label-sets.ts";
+import { type ReportedPoints, ReportedSeries } from "./reported-series.ts";
 
 /** How the values of several profiles are combined into one point. */
 export type Aggregation = "sum" | "average";
@@ -46,29 +48,47 @@ export interface MergedExemplar {
   readonly labels: readonly Label[];
 }
 
+export interface MergedTimeSeries {
+  /** The series, sorted by descending total and then by labels. Each is built when it is reached. */
+  readonly series: Iterable<MergedSeries>;
+  /** Whether any point may include a value that was clamped to prevent overflow. */
+  readonly isCut: boolean;
+}
+
 /**
- * Merges series that have the same labels. The result is sorted by descending total, with ties
- * broken by labels.
+ * Merges the series that have the same labels in encoded `TimeSeriesReport` messages. A series may
+ * be small in every report and still among the largest, so all are ranked by their whole total. Only
+ * those within the limit are decoded.
  */
 export function mergeTimeSeries(
-  series: Iterable<TimeSeries>,
+  reports: readonly Uint8Array[],
   options: TimeSeriesOptions,
   limit: ResponseLimit,
-): MergedSeries[] {
-  const keys = new LabelSetKeys();
-  const byLabels = new Map<string, SeriesSums>();
-  for (const part of series) {
-    const key = keys.of(part.labels);
-    let sums = byLabels.get(key);
-    if (!sums) byLabels.set(key, (sums = new SeriesSums(part.labels)));
-    sums.add(part);
+): MergedTimeSeries {
+  const reported = new ReportedSeries(reports);
+  const numbers = reported.numbers();
+  const totals = new Float64Array((numbers.at(-1) ?? 0) + 1);
+  const pointCounts = new Uint32Array(totals.length);
+  let isCut = false;
+  for (const series of numbers) {
+    const points = reported.pointsOf(series);
+    // A profile total that overflows is clamped to 2^63 - 1, which rounds to 2^63 as a double. Any
+    // sum that large may therefore include a clamped total.
+    isCut ||= points.sums.some((sum) => sum >= 2 ** 63);
+    const { values } = mergePoints(points, options.aggregation);
+    totals[series] = values.reduce((total, value) => total + value, 0);
+    pointCounts[series] = values.length;
   }
-  const ranked = [...byLabels.values()]
-    .map((sums) => ({ sums, total: sums.total(options.aggregation) }))
-    .sort((a, b) => b.total - a.total || compareLabels(a.sums.labels, b.sums.labels));
-  const kept = options.limit > 0 ? ranked.slice(0, options.limit) : ranked;
-  limit.check(kept.reduce((count, { sums }) => count + sums.pointCount, 0) * POINT_BYTES);
-  return kept.map(({ sums }) => sums.build(options));
+  const kept = largestSeries(
+    numbers,
+    { totals, labelsOf: (series) => reported.labelsOf(series) },
+    options.limit,
+  );
+  limit.check(kept.reduce((count, series) => count + pointCounts[series]!, 0) * POINT_BYTES);
+  function* build(): Generator<MergedSeries> {
+    for (const series of kept) yield buildSeries(reported, series, options);
+  }
+  return { series: build(), isCut };
 }
 
 /**
@@ -77,71 +97,63 @@ export function mergeTimeSeries(
  */
 const POINT_BYTES = 48;
 
-interface PointSums {
-  sum: number;
-  count: number;
-  /** The point's annotations, keyed by their (key, value) pair so that duplicates are removed. */
-  annotations?: Map<string, { readonly key: string; readonly value: string }>;
-  /** The point's candidate exemplars, keyed by timestamp and ID. */
-  exemplars?: Map<string, MergedExemplar>;
+/** Sums the points that have the same bucket, and returns their values in the order of time. */
+function mergePoints(
+  points: ReportedPoints,
+  aggregation: Aggregation,
+): { buckets: number[]; values: number[] } {
+  const order = points.buckets
+    .map((_, index) => index)
+    .sort((a, b) => points.buckets[a]! - points.buckets[b]!);
+  const buckets: number[] = [];
+  const values: number[] = [];
+  let [sum, count] = [0, 0];
+  for (const [position, index] of order.entries()) {
+    sum += points.sums[index] ?? 0;
+    count += points.counts[index]!;
+    const next = order[position + 1];
+    if (next !== undefined && points.buckets[next] === points.buckets[index]) continue;
+    buckets.push(points.buckets[index]!);
+    values.push(aggregation === "average" && count > 0 ? sum / count : sum);
+    [sum, count] = [0, 0];
+  }
+  return { buckets, values };
 }
 
-class SeriesSums {
-  readonly labels: Label[];
-  readonly #points = new Map<number, PointSums>();
-
-  constructor(labels: readonly Label[]) {
-    this.labels = labels.map(({ name, value }) => ({ name, value }));
-  }
-
-  get pointCount(): number {
-    return this.#points.size;
-  }
-
-  total(aggregation: Aggregation): number {
-    return this.#ascending().reduce((total, [, point]) => total + valueOf(point, aggregation), 0);
-  }
-
-  add(part: TimeSeries): void {
-    for (const [index, bucket] of part.bucket.entries()) {
-      const point = this.#point(bucket);
-      point.sum += part.sum[index] ?? 0;
-      point.count += Number(part.count[index] ?? 0n);
-    }
-    for (const { bucket, key, value } of part.annotations) {
-      (this.#point(bucket).annotations ??= new Map()).set(JSON.stringify([key, value]), { key, value });
-    }
-    for (const { bucket, timeMs, ...exemplar } of part.exemplars) {
-      addExemplar((this.#point(bucket).exemplars ??= new Map()), { ...exemplar, timeMs: Number(timeMs) });
-    }
-  }
-
-  build({ originMs, stepMs, aggregation, groupBy }: TimeSeriesOptions): MergedSeries {
-    const points = this.#ascending().map(([bucket, point]) => ({
-      timestampMs: originMs + bucket * stepMs,
-      value: valueOf(point, aggregation),
-      annotations: [...(point.annotations?.values() ?? [])],
-      exemplars: highest([...(point.exemplars?.values() ?? [])]).map((exemplar) =>
-        withoutLabels(exemplar, groupBy),
-      ),
-    }));
-    return { labels: this.labels, points };
-  }
-
-  #ascending(): [bucket: number, point: PointSums][] {
-    return [...this.#points].sort(([a], [b]) => a - b);
-  }
-
-  #point(wireBucket: bigint): PointSums {
-    const bucket = Number(wireBucket);
-    let point = this.#points.get(bucket);
-    if (!point) this.#points.set(bucket, (point = { sum: 0, count: 0 }));
-    return point;
-  }
+function buildSeries(reported: ReportedSeries, series: number, options: TimeSeriesOptions): MergedSeries {
+  const { buckets, values } = mergePoints(reported.pointsOf(series), options.aggregation);
+  const parts = reported.partsOf(series);
+  const annotations = Map.groupBy(
+    parts.flatMap((part) => part.annotations),
+    ({ bucket }) => Number(bucket),
+  );
+  const exemplars = Map.groupBy(
+    parts.flatMap((part) => part.exemplars),
+    ({ bucket }) => Number(bucket),
+  );
+  const points = buckets.map((bucket, index) => ({
+    timestampMs: options.originMs + bucket * options.stepMs,
+    value: values[index]!,
+    annotations: annotations.has(bucket) ? distinctAnnotations(annotations.get(bucket)!) : [],
+    exemplars: exemplars.has(bucket) ? [bestExemplar(exemplars.get(bucket)!, options.groupBy)] : [],
+  }));
+  return { labels: reported.labelsOf(series), points };
 }
 
-function valueOf({ sum, count }: PointSums, aggregation: Aggregation): number {
-  return aggregation === "average" && count > 0 ? sum / count : sum;
+function distinctAnnotations(annotations: readonly Annotation[]): MergedPoint["annotations"] {
+  return [
+    ...new Map(annotations.map(({ key, value }) => [JSON.stringify([key, value]), { key, value }])).values(),
+  ];
+}
+
+/** Returns the exemplar with the highest value. Ties are broken by time, then by ID. */
+function bestExemplar(reported: readonly Exemplar[], groupBy: readonly string[]): MergedExemplar {
+  const distinct = new Map<string, MergedExemplar>();
+  for (const exemplar of reported) addExemplar(distinct, { ...exemplar, timeMs: Number(exemplar.timeMs) });
+  const [best] = [...distinct.values()].sort(
+    (a, b) => b.value - a.value || a.timeMs - b.timeMs || idsOf(a).compare(idsOf(b)),
+  );
+  return withoutLabels(best!, groupBy);
 }
 
 /**
@@ -159,13 +171,6 @@ function addExemplar(exemplars: Map<string, MergedExemplar>, added: MergedExempl
   const shared = new Set(added.labels.map(({ name, value }) => labelKey([{ name, value }])));
   const labels = known.labels.filter(({ name, value }) => shared.has(labelKey([{ name, value }])));
   exemplars.set(key, { ...(added.value > known.value ? added : known), labels });
-}
-
-/** Returns the exemplar with the highest value. Ties are broken by time, then by ID. */
-function highest(exemplars: readonly MergedExemplar[]): MergedExemplar[] {
-  return exemplars
-    .toSorted((a, b) => b.value - a.value || a.timeMs - b.timeMs || idsOf(a).compare(idsOf(b)))
-    .slice(0, 1);
 }
 
 function idsOf({ profileId, traceId, spanId }: MergedExemplar): Buffer {

@@ -268,7 +268,7 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
 
   /**
    * The maximum number of series to report, or 0 for no limit. The series with the largest sums are
-   * kept.
+   * kept, and labels break ties.
    *
    * @generated from field: uint32 max_series = 6;
    */

@@ -1,0 +1,132 @@
+import { fromBinary } from "@bufbuild/protobuf";
+import { grown } from "@hearth/columns";
+import { bytesTag, WireReader } from "@hearth/columns/protobuf";
+import type { Label } from "@hearth/labels";
+import { readLabel } from "@hearth/labels/sets";
+import { type TimeSeries, TimeSeriesReportSchema, TimeSeriesSchema } from "@hearth/proto/hearth/query/v1";
+import { StringInterner } from "@hearth/symbols";
+
+const SERIES = bytesTag(TimeSeriesReportSchema.field.series.number);
+const LABELS = bytesTag(TimeSeriesSchema.field.labels.number);
+const BUCKETS = bytesTag(TimeSeriesSchema.field.bucket.number);
+const SUMS = bytesTag(TimeSeriesSchema.field.sum.number);
+const COUNTS = bytesTag(TimeSeriesSchema.field.count.number);
+
+/** The words of a part: its report, its start and end there, and the series' next part or 0. */
+const PART_WORDS = 4;
+const START = 1;
+const END = 2;
+const NEXT = 3;
+
+/** The points of a series in the order of the reports. A bucket may occur several times. */
+export interface ReportedPoints {
+  readonly buckets: number[];
+  readonly sums: number[];
+  readonly counts: number[];
+}
+
+/**
+ * An index of the series in encoded `TimeSeriesReport` messages. Series with the same labels get
+ * one number, without being decoded, so that the few largest of very many are cheap to find. This
+ * relies on how backends write a series: labels come first, and numbers are packed.
+ */
+export class ReportedSeries {
+  readonly #readers: readonly WireReader[];
+  readonly #views: readonly DataView[];
+  /** Numbers the series by their encoded labels. */
+  readonly #labels = new StringInterner();
+  /** A part is what one report has of one series. Parts are numbered from 1. */
+  #parts = new Uint32Array(0);
+  #partCount = 0;
+  #firstParts = new Uint32Array(0);
+  #lastParts = new Uint32Array(0);
+
+  constructor(reports: readonly Uint8Array[]) {
+    this.#readers = reports.map((report) => new WireReader(report, { subject: "time series report" }));
+    this.#views = reports.map(({ buffer, byteOffset, length }) => new DataView(buffer, byteOffset, length));
+    for (const [report, reader] of this.#readers.entries()) {
+      while (reader.position < reader.bytes.length) {
+        const tag = reader.uint32();
+        if (tag === SERIES) this.#addPart(report, reader.nestedEnd(reader.bytes.length));
+        else reader.skip(tag, reader.bytes.length);
+      }
+    }
+  }
+
+  /** Returns the numbers of all series, in ascending order. */
+  numbers(): Uint32Array {
+    return Uint32Array.from(this.#firstParts.keys()).filter((series) => this.#firstParts[series] !== 0);
+  }
+
+  labelsOf(series: number): Label[] {
+    const { reader, end } = this.#open(this.#firstParts[series]!);
+    const labels: Label[] = [];
+    while (reader.position < end && reader.uint32() === LABELS)
+      labels.push(readLabel(reader, reader.nestedEnd(end)));
+    return labels;
+  }
+
+  pointsOf(series: number): ReportedPoints {
+    const points: ReportedPoints = { buckets: [], sums: [], counts: [] };
+    for (let part = this.#firstParts[series]!; part !== 0; part = this.#parts[part * PART_WORDS + NEXT]!) {
+      const { reader, view, end } = this.#open(part);
+      while (reader.position < end) {
+        const tag = reader.uint32();
+        if (tag === BUCKETS) readIntegers(reader, reader.nestedEnd(end), points.buckets);
+        else if (tag === COUNTS) readIntegers(reader, reader.nestedEnd(end), points.counts);
+        else if (tag === SUMS) readDoubles(reader, view, reader.nestedEnd(end), points.sums);
+        else reader.skip(tag, end);
+      }
+      while (points.counts.length < points.buckets.length) points.counts.push(0);
+    }
+    return points;
+  }
+
+  /** Decodes what each report has of a series. */
+  partsOf(series: number): TimeSeries[] {
+    const parts: TimeSeries[] = [];
+    for (let part = this.#firstParts[series]!; part !== 0; part = this.#parts[part * PART_WORDS + NEXT]!) {
+      const { reader, end } = this.#open(part);
+      parts.push(fromBinary(TimeSeriesSchema, reader.bytes.subarray(reader.position, end)));
+    }
+    return parts;
+  }
+
+  #addPart(report: number, end: number): void {
+    const reader = this.#readers[report]!;
+    const start = reader.position;
+    let labelsEnd = start;
+    while (reader.position < end && reader.uint32() === LABELS)
+      reader.position = labelsEnd = reader.nestedEnd(end);
+    reader.position = end;
+    const series = this.#labels.intern(reader.bytes, start, labelsEnd);
+    const part = ++this.#partCount;
+    this.#parts = grown(this.#parts, (part + 1) * PART_WORDS);
+    this.#parts.set([report, start, end], part * PART_WORDS);
+    this.#firstParts = grown(this.#firstParts, series + 1);
+    this.#lastParts = grown(this.#lastParts, series + 1);
+    if (this.#firstParts[series] === 0) this.#firstParts[series] = part;
+    else this.#parts[this.#lastParts[series]! * PART_WORDS + NEXT] = part;
+    this.#lastParts[series] = part;
+  }
+
+  /** Moves the reader of a part's report to the start of that part. */
+  #open(part: number): { reader: WireReader; view: DataView; end: number } {
+    const at = part * PART_WORDS;
+    const report = this.#parts[at]!;
+    const reader = this.#readers[report]!;
+    reader.position = this.#parts[at + START]!;
+    return { reader, view: this.#views[report]!, end: this.#parts[at + END]! };
+  }
+}
+
+function readIntegers(reader: WireReader, end: number, target: number[]): void {
+  while (reader.position < end) target.push(Number(reader.exactInt64()));
+  reader.closeAt(end);
+}
+
+function readDoubles(reader: WireReader, view: DataView, end: number, target: number[]): void {
+  for (; reader.position + 8 <= end; reader.position += 8)
+    target.push(view.getFloat64(reader.position, true));
+  reader.closeAt(end);
+}

@@ -14,11 +14,13 @@ import type {
   UsageQuery,
 } from "./leaf-request.ts";
 import { CellSums } from "./cells-query.ts";
+import type { Summarizer } from "./dataset-results.ts";
 import { DistinctByBlock } from "./distinct-by-block.ts";
 import { FunctionMarks } from "./function-marks.ts";
 import { heatmapReport } from "./heatmap-query.ts";
 import { Observations, type ObservedDataset } from "./observations.ts";
 import { ProfileList } from "./profiles-query.ts";
+import { rowSummarizer } from "./row-sums.ts";
 import { ALL_SAMPLES, SampleFilter } from "./sample-filter.ts";
 import type { Needs, Selection } from "./selection.ts";
 import type { SharedTables } from "./shared-tables.ts";
@@ -31,6 +33,8 @@ export interface Accumulator {
   readonly needs: Needs;
   /** Adds one dataset's selected data to the result and returns the number of samples read. */
   add(selection: Selection): number;
+  /** Replaces `add` where the result of a dataset can be cached. */
+  readonly summarizer?: Summarizer;
   report(): LeafReport;
 }
 
@@ -109,19 +113,29 @@ function seriesAccumulator(names: readonly string[]): Accumulator {
 function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Accumulator {
   const sum = new TimeSeriesSum(query);
   const filter = new SampleFilter(query.selector ?? { ...ALL_SAMPLES, callSite: query.callSite }, tables);
-  const functions = query.functions?.map((name) => [name]) ?? [];
+  const { functions = [] } = query;
   const stacktracesIn = functions.length > 0 ? tables.symbols() : undefined;
-  const marks = stacktracesIn && new FunctionMarks(stacktracesIn, functions);
+  const marks =
+    stacktracesIn &&
+    new FunctionMarks(
+      stacktracesIn,
+      functions.map((name) => [name]),
+    );
+  const readsSpans = query.exemplars === "span";
   const needs = stacktracesIn
     ? { ...filter.needs, rows: true, stacktracesIn }
-    : rowNeeds(filter.dropsSamples || query.exemplars === "span", tables, filter);
+    : rowNeeds(filter.dropsSamples || readsSpans, tables, filter);
+  const summarizer = rowSummarizer(sum, { filter, functions, marks });
+  const isSummarized = (filter.dropsSamples || marks !== undefined) && !readsSpans;
   return {
     needs,
+    ...(isSummarized && { summarizer }),
     add(selection) {
-      const { index, rows, samples, stacktraces } = selection;
-      if (!rows) return 0;
+      const { index, rows, samples, selected } = selection;
+      if (!rows || selected.length === 0) return 0;
+      if (isSummarized) return summarizer.add(selection, summarizer.summarize(selection));
       const dataset = { index, rows, samples, includes: filter.samples(selection) };
-      sum.add(dataset, filter.rows(selection), stacktraces && marks?.of(stacktraces));
+      sum.add(dataset, filter.rows(selection), marks && summarizer.summarize(selection).byFunction);
       return 0;
     },
     report: () => ({ type: "timeSeries", series: sum.report() }),
@@ -150,10 +164,11 @@ function rowNeeds(readsSamples: boolean, tables: SharedTables, filter?: SampleFi
 function treeAccumulator({ selector }: TreeQuery, tables: SharedTables): Accumulator {
   const nodesIn = tables.tree();
   const filter = new SampleFilter(selector, tables);
-  const sum = new StackSum(nodesIn, filter);
+  const sum = new StackSum(nodesIn, "nodes", filter);
   return {
     needs: { ...filter.needs, rows: true, rollups: filter.allowsRollups, nodesIn },
-    add: (selection) => sum.add(selection, selection.nodes),
+    add: (selection) => sum.add(selection),
+    summarizer: sum.summarizer(),
     report: () => ({ type: "tree", tree: sum.encode() }),
   };
 }
@@ -195,15 +210,12 @@ function rowReader(
 function pprofAccumulator({ selector }: PprofQuery, tables: SharedTables): Accumulator {
   const stacktracesIn = tables.symbols();
   const filter = new SampleFilter(selector, tables);
-  const sum = new StackSum(stacktracesIn, filter);
-  let hasSeries = false;
+  const sum = new StackSum(stacktracesIn, "stacktraces", filter);
   return {
     needs: { ...filter.needs, rows: true, rollups: filter.allowsRollups, stacktracesIn },
-    add(selection) {
-      hasSeries = true;
-      return sum.add(selection, selection.stacktraces);
-    },
-    report: () => ({ type: "pprof", columns: hasSeries ? sum.encode() : new Uint8Array(0) }),
+    add: (selection) => sum.add(selection),
+    summarizer: sum.summarizer(),
+    report: () => ({ type: "pprof", columns: sum.hasDatasets ? sum.encode() : new Uint8Array(0) }),
   };
 }
 

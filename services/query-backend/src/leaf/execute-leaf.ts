@@ -5,6 +5,7 @@ import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
 import { accumulatorOf } from "./accumulators.ts";
 import { chooseRollups } from "./choose-rollups.ts";
+import { DatasetResults, type ResultSlot } from "./dataset-results.ts";
 import { DatasetSource, partKey } from "./dataset-source.ts";
 import type { KnownFaults } from "./known-faults.ts";
 import type { LeafReport, LeafRequest, LeafUsage, Omission } from "./leaf-request.ts";
@@ -74,20 +75,17 @@ export async function executeLeaf(
   const repeats = new RepeatFilter();
   const omissions = new Omissions(request.omit, deps.faults);
   const prefetchAfter = segmentPrefetcher(request, readers, deps, signal);
-  const readOrOmit = async (source: DatasetSource): Promise<Selection | undefined> => {
-    prefetchAfter(source.blockPosition);
-    try {
-      return await read(source, { request, needs, rollups: rollups.get(source) }, signal);
-    } catch (error) {
-      omissions.add(source, error);
-      return undefined;
-    }
-  };
+  // Several queries would all need a result before we could skip the samples. Frontends send one.
+  const summarizer = accumulators.length === 1 ? accumulators[0]!.summarizer : undefined;
+  const results = summarizer && new DatasetResults(summarizer, request, deps.cache);
+  const orOmit = <T>(source: DatasetSource, reading: Promise<T>): Promise<T | undefined> =>
+    reading.catch((error: unknown) => void omissions.add(source, error));
   const reads = new PendingReads();
-  const selections = mapAhead(sources, deps.readAhead, async (source) => ({
-    source,
-    selection: await reads.track(readOrOmit(source)),
-  }));
+  const selections = mapAhead(sources, deps.readAhead, async (source) => {
+    prefetchAfter(source.blockPosition);
+    const reading = read(source, { request, needs, rollups: rollups.get(source), results }, signal);
+    return { source, selection: await reads.track(orOmit(source, reading)) };
+  });
   let profileCount = 0;
   let sampleCount = 0;
   for await (const { source, selection } of selections) {
@@ -95,9 +93,18 @@ export async function executeLeaf(
     await turns.pass(() => reads.settled());
     throwIfAborted(signal);
     if (!selection) continue;
-    const distinct = withoutRepeats(selection, source, repeats);
+    const { slot } = selection;
+    let distinct = withoutRepeats(selection, source, repeats);
+    if (results && slot?.found && !results.fits(slot, distinct.selected)) {
+      // Other rows are repeats than when the result was made, so we need the samples after all.
+      const stacks = await orOmit(source, readStacks(source, needs, signal));
+      source.release();
+      if (!stacks) continue;
+      distinct = { ...distinct, ...stacks };
+    }
     profileCount += distinct.rows ? distinct.selected.length : rowCountOf(distinct);
-    for (const accumulator of accumulators) sampleCount += accumulator.add(distinct);
+    if (results && slot) sampleCount += results.add(distinct, slot);
+    else for (const accumulator of accumulators) sampleCount += accumulator.add(distinct);
   }
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   return {
@@ -180,15 +187,22 @@ function segmentPrefetcher(
 const NO_ROWS = new Uint32Array(0);
 const NO_ROLLUPS: ReadonlyMap<DatasetSource, DatasetRollups> = new Map();
 
+interface ReadPlan {
+  readonly request: LeafRequest;
+  readonly needs: Needs;
+  readonly rollups: DatasetRollups | undefined;
+  readonly results: DatasetResults | undefined;
+}
+
 /**
  * Reads the parts of a dataset that the queries need. The series index is read first, and if no
- * series matches, the rest of the dataset is skipped.
+ * series matches, the rest of the dataset is skipped. So are the samples if a result is cached.
  */
 async function read(
   source: DatasetSource,
-  { request, needs, rollups }: { request: LeafRequest; needs: Needs; rollups: DatasetRollups | undefined },
+  { request, needs, rollups, results }: ReadPlan,
   signal: AbortSignal,
-): Promise<Selection | undefined> {
+): Promise<(Selection & { readonly slot?: ResultSlot | undefined }) | undefined> {
   const stored = await source.series(signal);
   const index = namedAsAsked(stored, request.matchers);
   const block = source.blockPosition;
@@ -210,7 +224,9 @@ async function read(
   const inRange = selectRows(rows, series, index.count, request);
   const selected = spans ? visibleRows(rows, inRange, spans) : inRange;
   const selection = { block, index, series, rows, selected };
-  return selected.length === 0 ? selection : { ...selection, ...(await readStacks(source, needs, signal)) };
+  if (selected.length === 0) return selection;
+  const slot = results?.lookUp(source, selection);
+  return { ...selection, slot, ...(!slot?.found && (await readStacks(source, needs, signal))) };
 }
 
 /**

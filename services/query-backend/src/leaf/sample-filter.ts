@@ -30,7 +30,7 @@ export class SampleFilter {
    * functions can be filtered, but IDs cannot.
    */
   readonly allowsRollups: boolean;
-  readonly #selector: SampleSelector;
+  readonly selector: SampleSelector;
   readonly #marks: FunctionMarks | undefined;
 
   constructor(selector: SampleSelector, tables: SharedTables) {
@@ -38,7 +38,7 @@ export class SampleFilter {
     const hasSpans = spanIds.length + traceIds.length > 0;
     const hasCallSite = callSite.length > 0;
     const stacktracesIn = withFunctions.length + withoutFunctions.length > 0 ? tables.symbols() : undefined;
-    this.#selector = selector;
+    this.selector = selector;
     this.#marks =
       stacktracesIn &&
       new FunctionMarks(stacktracesIn, [...withFunctions.map((name) => [name]), withoutFunctions]);
@@ -49,18 +49,18 @@ export class SampleFilter {
 
   /** Returns the selected rows that belong to the wanted profiles. */
   rows({ index, rows, selected }: Selection): Uint32Array {
-    const { profileIds, idsInLabels } = this.#selector;
+    const { profileIds, idsInLabels } = this.selector;
     const labeled = idsInLabels ? seriesWithIds(index, ["profile_id"], profileIds) : undefined;
     return rows ? selectProfiles(rows, selected, profileIds, labeled) : selected;
   }
 
   /** Returns a 1 for each stack trace of the dataset that passes, or undefined if all do. */
   stacks({ trees, stacktraces }: Selection): Uint8Array | undefined {
-    const below = stacktracesBelowCallSite(trees, this.#selector.callSite);
+    const below = stacktracesBelowCallSite(trees, this.selector.callSite);
     if (!this.#marks || !stacktraces) return below;
     const marks = this.#marks.of(stacktraces);
     // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
-    const wanted = 2 ** this.#selector.withFunctions.length - 1;
+    const wanted = 2 ** this.selector.withFunctions.length - 1;
     const kept = new Uint8Array(marks.length);
     for (let i = 0; i < kept.length; i++) kept[i] = marks[i] === wanted && below?.[i] !== 0 ? 1 : 0;
     return kept;
@@ -68,7 +68,7 @@ export class SampleFilter {
 
   /** Tests only the span and trace of a sample. Use it together with {@link stacks}. */
   spans(selection: Selection): SamplePredicate {
-    const { spanIds, traceIds } = this.#selector;
+    const { spanIds, traceIds } = this.selector;
     const bySpan = idPredicate(selection.samples?.spanId, spanIds, 8);
     const byTrace = idPredicate(selection.samples?.traceId, traceIds, 16);
     return both(
@@ -92,7 +92,7 @@ export class SampleFilter {
     names: readonly string[],
     ids: readonly Uint8Array[],
   ): SamplePredicate {
-    const labeled = this.#selector.idsInLabels && seriesWithIds(index, names, ids);
+    const labeled = this.selector.idsInLabels && seriesWithIds(index, names, ids);
     if (!labeled || !rows || !samples) return hasId;
     const mask = new Uint8Array(samples.count);
     for (const row of selected)

@@ -22,6 +22,13 @@ export interface SampledDataset {
   readonly inSpan: SamplePredicate;
 }
 
+/** Some sums, as parallel arrays: the index in the shared table, and the parts of the value. */
+export type TakenSums = {
+  readonly numbers: Uint32Array;
+  readonly low: Float64Array;
+  readonly high: Float64Array | undefined;
+};
+
 /**
  * Accumulates the sample values for one query. It keeps one sum for each entry in a shared table,
  * where an entry is either a `SharedTree` node or a `SharedSymbols` stack trace.
@@ -79,6 +86,30 @@ export class SampleSums {
     return count;
   }
 
+  /** Adds sums that were taken earlier, and returns their number. Call {@link reserve} first. */
+  addTaken({ numbers, low, high }: TakenSums): number {
+    for (let i = 0; i < numbers.length; i++) this.add(numbers[i]!, low[i]!, high ? high[i]! : 0);
+    return numbers.length;
+  }
+
+  /**
+   * Returns the sums that have been added, and starts again from zero.
+   *
+   * @param candidates - includes the index of every sum that has been added.
+   */
+  take(candidates: Uint32Array): TakenSums {
+    const touched = this.#touched;
+    const found = new Uint32Array(candidates.length);
+    let count = 0;
+    for (let i = 0; i < candidates.length; i++) {
+      const number = candidates[i]!;
+      if (touched[number] === 1) found[count++] = number;
+      touched[number] = 0;
+    }
+    const numbers = found.slice(0, count);
+    return { numbers, low: takeValues(this.low, numbers), high: this.high && takeValues(this.high, numbers) };
+  }
+
   /**
    * Adds the value `high · 2^52 + low` to the sum at index `number`. As in `ExactSums`, the sum is
    * clamped to the largest signed 64-bit integer. Call {@link reserve} first.
@@ -116,6 +147,15 @@ export class SampleSums {
     for (let node = 1, at = 1; node < touched.length; node++) if (touched[node] === 1) used[at++] = node;
     return used;
   }
+}
+
+function takeValues(values: Float64Array, numbers: Uint32Array): Float64Array {
+  const taken = new Float64Array(numbers.length);
+  for (let i = 0; i < numbers.length; i++) {
+    taken[i] = values[numbers[i]!]!;
+    values[numbers[i]!] = 0;
+  }
+  return taken;
 }
 
 function addSamples(sums: SampleSums, dataset: SampledDataset, start: number, end: number): void {

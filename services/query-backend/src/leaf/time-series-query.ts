@@ -3,7 +3,7 @@ import { LabelSetTable, largestSeries } from "@hearth/labels/sets";
 import { ProfileCounter } from "@hearth/profile";
 import { PairInterner } from "@hearth/symbols";
 import type { TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
-import { Observations, rowValue, valueAt, type ObservedDataset } from "./observations.ts";
+import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
 
 /**
  * Builds time series by grouping rows by the query's `groupBy` labels and summing their values in
@@ -38,8 +38,8 @@ export class TimeSeriesSum {
     if (query.exemplars) this.#candidates = new Observations(query.exemplars, query.groupBy);
   }
 
-  /** @param marks - for each stack trace, bit `i` tells whether it has the query's function `i`. */
-  add(dataset: ObservedDataset, selected: Uint32Array, marks?: Int32Array): void {
+  /** @param functionSums - for each selected row in turn, the sum of each of the query's functions. */
+  add(dataset: ObservedDataset, selected: Uint32Array, functionSums?: Float64Array): void {
     const { index, rows } = dataset;
     const { selector, groupBy, sumsOnly } = this.#query;
     const groupOf = this.#labelSets.numberer(index, groupBy);
@@ -47,7 +47,8 @@ export class TimeSeriesSum {
     this.#candidates?.add(dataset, selected);
     // Rows are sorted by series, so the group rarely changes from one row to the next.
     let [series, group, service] = [-1, 0, 0];
-    for (const row of selected) {
+    for (let position = 0; position < selected.length; position++) {
+      const row = selected[position]!;
       if (rows.series[row] !== series) {
         series = rows.series[row]!;
         this.#groups.add((group = groupOf(series)));
@@ -57,7 +58,8 @@ export class TimeSeriesSum {
       if (value === 0 && !selector) continue;
       const point = this.#pointAt(group, rows.timeMs[row]!);
       this.#sums[point]! += value;
-      if (marks) addFunctions(this.#functionSumsOf(point), dataset, row, marks);
+      for (let i = 0, count = this.#functionCount; functionSums && i < count; i++)
+        this.#functionSums[point * count + i]! += functionSums[position * count + i]!;
       if (!sumsOnly)
         this.#pointOfSet[this.#profiles.add(rows, row, this.#scopes.intern(point, service))] = point;
     }
@@ -142,18 +144,6 @@ export class TimeSeriesSum {
       best.set(point, candidates.better(best.get(point) ?? candidate, candidate));
     }
     return best;
-  }
-}
-
-function addFunctions(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Int32Array): void {
-  const { rows, includes } = dataset;
-  const { stacktrace, value } = dataset.samples!;
-  for (let sample = rows.firstSample[row]!; sample < rows.firstSample[row + 1]!; sample++) {
-    let bits = marks[stacktrace[sample]!]!;
-    if (bits === 0 || includes?.(sample) === false) continue;
-    const amount = valueAt(value, sample);
-    // Each round takes the lowest bit that is set.
-    for (; bits !== 0; bits &= bits - 1) sums[31 - Math.clz32(bits & -bits)]! += amount;
   }
 }
 

@@ -118,17 +118,20 @@ export interface Answer {
   readonly roundTrips: number;
 }
 
-/**
- * Executes a leaf against in-memory blocks and records which sections it reads.
- *
- * @param options.hidden - if true, the rollups are removed from the metadata, so the queries have
- *   to read rows.
- * @param options.cache - the section cache to use. By default, nothing is cached.
- */
+interface RunOptions {
+  /** If true, the rollups are removed from the metadata, so the queries have to read rows. */
+  readonly hidden?: boolean;
+  /** By default, nothing is cached. */
+  readonly cache?: SectionCache;
+  /** Runs that share a cache must share the tables too. */
+  readonly tables?: SharedTables;
+}
+
+/** Executes a leaf against in-memory blocks and records which sections it reads. */
 export async function runQueries(
   blocks: readonly StoredBlock[],
   request: Partial<LeafRequest>,
-  { hidden = false, cache = new SectionCache(0) }: { hidden?: boolean; cache?: SectionCache } = {},
+  { hidden = false, cache = new SectionCache(0), tables = new SharedTables() }: RunOptions = {},
 ): Promise<Answer> {
   const read = new Set<SectionKind>();
   let requestCount = 0;
@@ -137,7 +140,7 @@ export async function runQueries(
   const deps: LeafDeps = {
     cache,
     faults: new KnownFaults(systemClock),
-    tables: new SharedTables(),
+    tables,
     readAhead: 2,
     turns: new Turns(systemClock),
     openBlock: ({ id, datasets }) => ({

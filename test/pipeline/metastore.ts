@@ -44,6 +44,8 @@ export type Answer<T> = { readonly type: "answered"; readonly value: T } | { rea
 
 const UNAVAILABLE = { type: "unavailable" } as const;
 const LETTERS_AT_ONCE = 64;
+/** The probability that a metadata query lets other work go first before its next step. */
+const PAUSE_RATE = 0.2;
 const MAX_STALL_MS = 30 * 60_000;
 
 /**
@@ -190,17 +192,24 @@ export class Metastore {
    */
   *blocksOf(node: MetaNode, tenant: string): Steps<Answer<readonly FoundBlock[]>> {
     const { committed } = this.#log;
-    const { queue, swarm } = this.#world;
+    const { queue, seen, streams, swarm } = this.#world;
     for (let attempt = 0; node.applied < committed; attempt++) {
       if (attempt === 10) return UNAVAILABLE;
       yield* wait<void>((resume) => queue.after(swarm.applyLagMs, resume));
     }
     const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
     const { index, deletions } = node.state;
-    const found = queryMetadata(index, deletions.scopes, query);
+    const steps = queryMetadata(index, deletions.scopes, query);
+    const { applied } = node;
+    let step = steps.next();
+    for (; !step.done; step = steps.next()) {
+      if (streams.queries.chance(PAUSE_RATE))
+        yield* wait<void>((resume) => queue.after(swarm.rpcTimeoutMs / 4, resume));
+    }
+    if (node.applied > applied) seen.note("commands applied during a metadata query");
     return {
       type: "answered",
-      value: found.map((block) => ({ meta: block.read(), deletions: block.deletions })),
+      value: step.value.map((block) => ({ meta: block.read(), deletions: block.deletions })),
     };
   }
 

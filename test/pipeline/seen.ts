@@ -34,6 +34,7 @@ export const MUST_BE_SEEN = {
   "repeated rows merged": 200,
   "worker stopped jobs after its leases ended": 50,
   "log ran ahead of the leader's clock": 50,
+  "commands applied during a metadata query": 100,
   "query ran during a compaction": 100,
   "deletion acknowledged": 400,
   "deletion request repeated": 50,

@@ -17,5 +17,5 @@ export { Semaphore } from "./semaphore.ts";
 export { TaskGroup } from "./task-group.ts";
 export { withTimeLimit } from "./time-limit.ts";
 export { TokenBucket, type TokenRate } from "./token-bucket.ts";
-export { nextRound, Turns } from "./turns.ts";
+export { atOnce, nextRound, type Stepwise, Turns } from "./turns.ts";
 export { UlidFactory, isUlid, ulidFrom, ulidTimeMs } from "./ulid.ts";

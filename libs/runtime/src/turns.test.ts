@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { Turns } from "./turns.ts";
+import { type Stepwise, Turns } from "./turns.ts";
 
 /**
  * Runs a computation made up of 20 parts, each of which takes `partMs`.
@@ -22,6 +22,40 @@ async function partsWithTurn(partMs: number): Promise<number[]> {
   }
   return found;
 }
+
+describe("Turns.finish", () => {
+  /** Runs seven steps of 4 ms each, and records them together with the pauses. */
+  function run(onPause: () => void, signal: AbortSignal) {
+    const events: string[] = [];
+    let nowMs = 0;
+    function* steps(): Stepwise<string> {
+      for (; nowMs < 28; yield) {
+        nowMs += 4;
+        events.push("step");
+      }
+      return "result";
+    }
+    const giveWay = async (): Promise<void> => {
+      events.push("pause");
+      onPause();
+    };
+    const turns = new Turns({ monotonicMs: () => nowMs }, { turnMs: 10, giveWay });
+    return { events, result: turns.finish(steps(), signal) };
+  }
+
+  it("pauses whenever a turn is over, and returns the result", async () => {
+    const { events, result } = run(() => {}, new AbortController().signal);
+    expect(await result).toBe("result");
+    expect(events.join(" ")).toBe("step step step pause step step step pause step");
+  });
+
+  it("stops if the signal was aborted during a pause", async () => {
+    const stop = new AbortController();
+    const { events, result } = run(() => stop.abort(new Error("stopped")), stop.signal);
+    await expect(result).rejects.toThrow("stopped");
+    expect(events.join(" ")).toBe("step step step pause");
+  });
+});
 
 describe("Turns", () => {
   it.each([

@@ -4,6 +4,12 @@ import type { Clock } from "./clock.ts";
 const TURN_MS = 10;
 
 /**
+ * A computation that can be interrupted wherever it yields. A step costs far less than an `await`,
+ * and the computation needs no clock. Run it with {@link Turns.finish} or {@link atOnce}.
+ */
+export type Stepwise<Result> = Generator<void, Result, void>;
+
+/**
  * Makes a long computation yield to the event loop at regular intervals. A plain `await` is not
  * enough, because awaiting an already resolved promise does not return to the event loop. I/O,
  * timers and other computations would be blocked until the computation finished.
@@ -40,9 +46,24 @@ export class Turns {
    *   this function before yielding.
    */
   async pass(rest?: () => Promise<unknown>): Promise<void> {
-    if (this.#clock.monotonicMs() - this.#startMs < this.#turnMs) return;
+    if (!this.#isOver) return;
     // If several concurrent parts of the computation get here, they all wait for the same pause.
     await (this.#pause ??= this.#letOthers(rest));
+  }
+
+  /** Runs a computation to its end, and yields to the event loop whenever its time is up. */
+  async finish<Result>(steps: Stepwise<Result>, signal: AbortSignal): Promise<Result> {
+    for (;;) {
+      const step = steps.next();
+      if (step.done) return step.value;
+      if (!this.#isOver) continue;
+      await this.pass();
+      signal.throwIfAborted();
+    }
+  }
+
+  get #isOver(): boolean {
+    return this.#clock.monotonicMs() - this.#startMs >= this.#turnMs;
   }
 
   async #letOthers(rest?: () => Promise<unknown>): Promise<void> {
@@ -50,6 +71,14 @@ export class Turns {
     await this.#giveWay();
     this.#startMs = this.#clock.monotonicMs();
     this.#pause = undefined;
+  }
+}
+
+/** Runs a computation to its end without interrupting it. */
+export function atOnce<Result>(steps: Stepwise<Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
   }
 }
 

@@ -187,7 +187,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
         broker.pause(durationMs);
       },
     }),
-    metadataQueryService({ reader: queryReader, newBlocksWait: () => log.isHeld || catchUp.isBehind }),
+    metadataQueryService({ reader: queryReader, clock, newBlocksWait: () => log.isHeld || catchUp.isBehind }),
     tenantService({ reader: queryReader, deletions, maxInForce }),
     deletionService({ registry: deletions, reader: queryReader, maxInForce }),
     raftNodeService({

@@ -141,6 +141,23 @@ export function unpackBlockMeta(packed: Uint8Array): BlockMeta {
   return { ...block, datasets: block.datasets.map(unpackDataset) };
 }
 
+/** Appends a block to a list of packed metadata. */
+export function writePackedBlock(meta: BlockMeta, list: ByteWriter): void {
+  const packed = packBlockMeta(meta);
+  list.integer(packed.length);
+  list.bytes(packed);
+}
+
+/**
+ * Yields the blocks of a list that {@link writePackedBlock} has written.
+ *
+ * @throws {DataLossError} if the bytes are not such a list.
+ */
+export function* readPackedBlocks(list: Uint8Array): Generator<BlockMeta> {
+  for (const bytes = new ByteReader(list); !bytes.isAtEnd;)
+    yield unpackBlockMeta(bytes.bytes(bytes.integer()));
+}
+
 function unpackDataset(dataset: OpaqueDataset): DatasetMeta {
   const { tenant, service, minTimeMs, maxTimeMs, offset, sizeBytes } = dataset;
   const labelSets = fillTemplate(dataset.template, service);

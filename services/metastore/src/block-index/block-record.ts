@@ -7,7 +7,7 @@ import {
   encodePayload,
   type OpaqueBlock,
 } from "@hearth/block";
-import type { ByteReader, ByteWriter } from "@hearth/columns";
+import { ByteReader, type ByteWriter } from "@hearth/columns";
 import type { DatasetKind, Vocabulary } from "./vocabulary.ts";
 
 /**
@@ -96,14 +96,29 @@ export function decodeRecordHead(bytes: ByteReader, vocabulary: Vocabulary): Rec
   return { formatVersion, tenant, shard, level, minTimeMs, maxTimeMs, createdBy, sizeBytes, datasetCount };
 }
 
+/** `numbers` is positioned at the dataset's numeric fields, which need not be read to their end. */
+export type DatasetVisitor = (kind: number, numbers: ByteReader, position: number) => void;
+
 /**
- * Skips the head of a record without allocating.
+ * Calls `visit` for each dataset in a record.
  *
- * @returns the number of datasets that follow.
+ * @param wants - selects datasets by their kind. Skipping the others allocates nothing.
  */
-export function skipRecordHead(bytes: ByteReader): number {
-  for (let i = 0; i < 8; i++) bytes.integer();
-  return bytes.integer();
+export function visitDatasets(
+  record: Uint8Array,
+  visit: DatasetVisitor,
+  wants?: (kind: number) => boolean,
+): void {
+  const reader = new ByteReader(record);
+  for (let field = 0; field < 8; field++) reader.integer();
+  const count = reader.integer();
+  for (let position = 0; position < count; position++) {
+    const kind = reader.integer();
+    const sizeBytes = reader.integer();
+    if (!wants || wants(kind))
+      visit(kind, new ByteReader(record, reader.offset, reader.offset + sizeBytes), position);
+    reader.skip(sizeBytes);
+  }
 }
 
 /**

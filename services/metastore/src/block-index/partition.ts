@@ -2,11 +2,12 @@ import { grown, ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockMeta } from "@hearth/block";
 import { placeOf, type BlockPlace } from "./block-place.ts";
 import {
+  type DatasetVisitor,
   decodeDataset,
   decodeRecordHead,
   encodeRecord,
   type NewBlock,
-  skipRecordHead,
+  visitDatasets,
 } from "./block-record.ts";
 import { type KindPlace, KindStatistics } from "./kind-statistics.ts";
 import { RecordStore } from "./record-store.ts";
@@ -255,19 +256,9 @@ export class Partition {
     return compareUlidWords(this.#ids, a * ULID_WORDS, this.#ids, b * ULID_WORDS);
   }
 
-  /**
-   * Calls `visit` for each dataset in a row, passing a reader positioned at the dataset's numeric
-   * fields. `visit` does not have to read all of the fields.
-   */
-  forEachDataset(row: number, visit: (kind: number, numbers: ByteReader) => void): void {
-    const record = this.#records.record(row);
-    const reader = new ByteReader(record);
-    for (let left = skipRecordHead(reader); left > 0; left--) {
-      const kind = reader.integer();
-      const sizeBytes = reader.integer();
-      visit(kind, new ByteReader(record, reader.offset, reader.offset + sizeBytes));
-      reader.skip(sizeBytes);
-    }
+  /** See {@link visitDatasets}. */
+  forEachDataset(row: number, visit: DatasetVisitor, wants?: (kind: number) => boolean): void {
+    visitDatasets(this.#records.record(row), visit, wants);
   }
 
   /**
@@ -287,9 +278,8 @@ export class Partition {
       this.vocabulary,
     );
     const datasets: BlockMeta["datasets"][number][] = [];
-    let position = 0;
-    this.forEachDataset(row, (kindNumber, numbers) => {
-      const kind = select(kindNumber, position++);
+    this.forEachDataset(row, (kindNumber, numbers, position) => {
+      const kind = select(kindNumber, position);
       if (!kind) return;
       const dataset = decodeDataset(numbers, kind, head.minTimeMs);
       if (dataset.minTimeMs < range.endMs && dataset.maxTimeMs >= range.startMs) datasets.push(dataset);

@@ -51,30 +51,23 @@ const NONE: readonly KindScope[] = [];
  */
 export class DeletionScopes {
   readonly #table: DeletionTable;
-  /**
-   * The cached results of {@link ofKind}, keyed by vocabulary and then by kind number. We key on
-   * the vocabulary rather than the partition because a rebuilt partition keeps the same vocabulary.
-   */
-  #decided = new WeakMap<Vocabulary, (readonly KindScope[] | undefined)[]>();
-  #version = 0;
+  #current: { readonly version: number; readonly scopes: KindScopes } | undefined;
 
   constructor(table: DeletionTable) {
     this.#table = table;
   }
 
-  /**
-   * Returns the active deletions that may affect datasets of the given kind, sorted by deletion
-   * number. A kind is one combination of tenant, service and label sets.
-   */
-  ofKind({ vocabulary }: Partition, kindNumber: number): readonly KindScope[] {
-    if (this.#table.inForceCount === 0) return NONE;
-    if (this.#version !== this.#table.version) {
-      this.#decided = new WeakMap();
-      this.#version = this.#table.version;
-    }
-    let kinds = this.#decided.get(vocabulary);
-    if (!kinds) this.#decided.set(vocabulary, (kinds = []));
-    return (kinds[kindNumber] ??= this.#decide(vocabulary.kind(kindNumber)));
+  /** Returns the scopes of the deletions that are in force now. Later changes don't affect them. */
+  now(): KindScopes {
+    const { version } = this.#table;
+    if (this.#current?.version !== version)
+      this.#current = { version, scopes: new KindScopes(this.#table.inForce()) };
+    return this.#current.scopes;
+  }
+
+  /** See {@link KindScopes.ofKind}. */
+  ofKind(partition: Partition, kindNumber: number): readonly KindScope[] {
+    return this.now().ofKind(partition, kindNumber);
   }
 
   /** Returns how deletions affect the block in `row`, or undefined if no deletion affects it. */
@@ -95,10 +88,35 @@ export class DeletionScopes {
     if (found.size === 0) return undefined;
     return { deletions: [...found.values()].sort((a, b) => a.number - b.number), isCovered };
   }
+}
+
+/** Tells which of a fixed set of deletions affect each dataset kind. */
+export class KindScopes {
+  readonly #byTenant: ReadonlyMap<string, readonly Deletion[]>;
+  /**
+   * The cached results of {@link ofKind}, keyed by vocabulary and then by kind number. We key on
+   * the vocabulary rather than the partition because a rebuilt partition keeps the same vocabulary.
+   */
+  readonly #decided = new WeakMap<Vocabulary, (readonly KindScope[] | undefined)[]>();
+
+  constructor(deletions: Iterable<Deletion>) {
+    const sorted = [...deletions].sort((a, b) => a.number - b.number);
+    this.#byTenant = Map.groupBy(sorted, ({ tenant }) => tenant);
+  }
+
+  /**
+   * Returns the deletions that may affect datasets of the given kind, sorted by deletion number. A
+   * kind is one combination of tenant, service and label sets.
+   */
+  ofKind({ vocabulary }: Partition, kindNumber: number): readonly KindScope[] {
+    if (this.#byTenant.size === 0) return NONE;
+    let kinds = this.#decided.get(vocabulary);
+    if (!kinds) this.#decided.set(vocabulary, (kinds = []));
+    return (kinds[kindNumber] ??= this.#decide(vocabulary.kind(kindNumber)));
+  }
 
   #decide(kind: DatasetKind): readonly KindScope[] {
-    const deletions = this.#table.ofTenant(kind.tenant);
-    return deletions.length === 0 ? NONE : deletions.flatMap((deletion) => kindScope(kind, deletion) ?? []);
+    return this.#byTenant.get(kind.tenant)?.flatMap((deletion) => kindScope(kind, deletion) ?? []) ?? NONE;
   }
 }
 

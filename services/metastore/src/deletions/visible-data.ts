@@ -1,6 +1,6 @@
 import type { BlockIndex, TenantStats } from "../block-index/block-index.ts";
 import type { Partition } from "../block-index/partition.ts";
-import { isInside, touches, type DataTimes, type DeletionScopes } from "./deletion-scopes.ts";
+import { isInside, touches, type DataTimes, type KindScopes } from "./deletion-scopes.ts";
 import type { Deletion } from "./deletion.ts";
 import type { Deletions } from "./deletions.ts";
 
@@ -26,7 +26,7 @@ export interface DatasetScope {
  * @param times - the dataset's time range.
  */
 export function datasetScope(
-  scopes: DeletionScopes,
+  scopes: Pick<KindScopes, "ofKind">,
   { partition, row }: { readonly partition: Partition; readonly row: number },
   kindNumber: number,
   times: DataTimes,

@@ -1,30 +1,26 @@
 import { create } from "@bufbuild/protobuf";
-import { conditionFromWire, deletionToWire } from "@hearth/block/deletions";
+import { conditionFromWire } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
 import { createMatchers, type Labels, MatchingLimit } from "@hearth/labels";
 import {
-  BlockDeletionsSchema,
   LabelPairSchema,
   LabelSetSchema,
   MetadataQueryService,
   QueryMetadataLabelsResponseSchema,
-  QueryMetadataResponseSchema,
-  type BlockDeletions,
-  type DataDeletion as WireDeletion,
   type LabelMatcher,
   type LabelSet,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
+import { type Clock, Turns } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
-import type { Deletion } from "../deletions/deletion.ts";
 import {
   type LabelPredicate,
   queryLabels,
   queryMetadata,
-  type MatchingBlock,
   type MetadataQuery,
 } from "../state/metadata-query.ts";
 import type { Reader } from "../state-reader.ts";
+import { blocksResponse } from "./metadata-queries/blocks-response.ts";
 import { TenantTurns } from "./metadata-queries/tenant-turns.ts";
 import { WireBlocks } from "./metadata-queries/wire-blocks.ts";
 
@@ -39,28 +35,37 @@ interface WireQuery {
 /** The budget of the block metadata cache. It holds about 8,000 datasets. */
 const CACHE_BYTES = 16 * 2 ** 20;
 
+/** How long a query runs before it lets commands and other queries have their turn. */
+const TURN_MS = 5;
+
 /**
  * Implements `MetadataQueryService`, which finds the blocks or label sets that may match a query.
  */
 export function metadataQueryService(deps: {
   reader: Reader;
+  clock: Clock;
   /** Returns whether the bucket may hold acknowledged blocks that are not registered yet. */
   newBlocksWait: () => boolean;
 }): ServiceRegistration {
   const wire = new WireBlocks(CACHE_BYTES);
   const turns = new TenantTurns();
   return implement(MetadataQueryService, {
-    async queryMetadata(request, context) {
-      if (hasPattern(request)) await turns.wait(shareOf(request.tenants));
+    async queryMetadata(request, { protocolName, signal }) {
+      const giveWay = (): Promise<void> => turns.wait(shareOf(request.tenants));
+      if (hasPattern(request)) await giveWay();
       const query = decodeQuery(request);
-      return deps.reader.read(context.signal, ({ index, deletions }) => {
-        const blocks = queryMetadata(index, deletions.scopes, query);
-        return create(QueryMetadataResponseSchema, {
-          blocks: blocks.map((block) => wire.of(block)),
-          ...wireDeletions(blocks),
-          newBlocksWait: deps.newBlocksWait(),
-        });
-      });
+      const { matching, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
+        matching: queryMetadata(index, deletions.scopes, query),
+        newBlocksWait: deps.newBlocksWait(),
+      }));
+      const own = new Turns(deps.clock, { turnMs: TURN_MS, giveWay });
+      const blocks = await own.finish(matching, signal);
+      // A caller in this process gets cached messages, which nobody has to encode or decode.
+      const isPacked = request.acceptsPackedBlocks && protocolName !== "in-process";
+      return {
+        ...(await own.finish(blocksResponse(blocks, isPacked ? "packed" : wire), signal)),
+        newBlocksWait,
+      };
     },
     async queryMetadataLabels(request, context) {
       if (hasPattern(request)) await turns.wait(shareOf(request.tenants));
@@ -119,28 +124,6 @@ function rememberingAnswers(predicate: LabelPredicate): LabelPredicate {
       return answer;
     },
   };
-}
-
-/**
- * Encodes the deletions that affect the given blocks. In the result, `deletions` lists each
- * deletion once, and `blockDeletions` maps each affected block to positions in that list.
- */
-function wireDeletions(blocks: readonly MatchingBlock[]): {
-  deletions: WireDeletion[];
-  blockDeletions: BlockDeletions[];
-} {
-  const positions = new Map<number, number>();
-  const distinct: Deletion[] = [];
-  const blockDeletions: BlockDeletions[] = [];
-  for (const [block, { deletions }] of blocks.entries()) {
-    if (deletions.length === 0) continue;
-    for (const deletion of deletions) {
-      if (!positions.has(deletion.number)) positions.set(deletion.number, distinct.push(deletion) - 1);
-    }
-    const own = deletions.map(({ number }) => positions.get(number)!);
-    blockDeletions.push(create(BlockDeletionsSchema, { block, deletions: own }));
-  }
-  return { deletions: distinct.map(deletionToWire), blockDeletions };
 }
 
 function encodeLabels(labels: Labels): LabelSet {

@@ -7,12 +7,13 @@ import {
   type NameMatcher,
 } from "@hearth/labels";
 import type { BlockMeta } from "@hearth/block";
+import type { Stepwise } from "@hearth/runtime";
 import type { Deletion } from "../deletions/deletion.ts";
-import type { DeletionScopes } from "../deletions/deletion-scopes.ts";
+import type { DeletionScopes, KindScopes } from "../deletions/deletion-scopes.ts";
 import { datasetScope } from "../deletions/visible-data.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition, SearchRange } from "../block-index/partition.ts";
-import type { RowList } from "../block-index/row-list.ts";
+import { findRows, type ShardRows } from "../block-index/found-rows.ts";
 import type { DatasetKind } from "../block-index/vocabulary.ts";
 
 /** A condition on one label. */
@@ -50,16 +51,30 @@ export interface MatchingBlock {
 /**
  * Returns the blocks that may contain matching profiles, sorted by shard and then by ID. A dataset
  * is omitted if all of its matching rows have been deleted.
+ *
+ * The result reflects the blocks and deletions at the moment of the call. The state may change
+ * between the steps, and before the blocks are read.
  */
 export function queryMetadata(
   index: BlockIndex,
   scopes: DeletionScopes,
   query: MetadataQuery,
-): MatchingBlock[] {
+): Stepwise<MatchingBlock[]> {
+  return matchBlocks(findRows(index.partitionsOverlapping(query), query), scopes.now(), query);
+}
+
+function* matchBlocks(
+  found: Iterable<ShardRows>,
+  scopes: KindScopes,
+  query: MetadataQuery,
+): Stepwise<MatchingBlock[]> {
   const blocks: MatchingBlock[] = [];
-  for (const partition of index.partitionsOverlapping(query)) {
-    const kinds = new KindMatcher(partition, query);
-    for (const { shard, row } of rowsOf(partition, query)) {
+  const matchers = new Map<Partition, KindMatcher>();
+  for (const { partition, shard, rows } of found) {
+    const kinds = matchers.get(partition) ?? new KindMatcher(partition, query);
+    matchers.set(partition, kinds);
+    for (const row of rows) {
+      yield;
       const { selection, hidden, deletions } = selectDatasets({ partition, row }, kinds, scopes, query);
       if (selection === "") continue;
       const read = (): BlockMeta =>
@@ -69,9 +84,7 @@ export function queryMetadata(
       blocks.push({ partition, row, shard, selection, deletions, read });
     }
   }
-  // Sorting by shard is enough, because each shard's blocks are already in ID order and the sort is
-  // stable.
-  return blocks.sort((a, b) => a.shard - b.shard);
+  return blocks;
 }
 
 /** The result of querying the index for label sets. */
@@ -158,6 +171,8 @@ class KindMatcher {
     this.#predicates = query.predicates;
   }
 
+  readonly isMatch = (kindNumber: number): boolean => this.match(kindNumber) !== undefined;
+
   match(kindNumber: number): KindMatch | undefined {
     const known = this.#decided[kindNumber];
     const decided = known === undefined ? (this.#decided[kindNumber] = this.#decide(kindNumber)) : known;
@@ -216,30 +231,31 @@ const NO_DELETIONS: readonly Deletion[] = [];
 function selectDatasets(
   at: { readonly partition: Partition; readonly row: number },
   kinds: KindMatcher,
-  scopes: DeletionScopes,
+  scopes: KindScopes,
   range: SearchRange,
 ): DatasetSelection {
   const { partition, row } = at;
   const isInside = partition.rowIsInside(row, range);
   let selection = "";
-  let position = 0;
   let hidden: Set<number> | undefined;
   let deletions: Map<number, Deletion> | undefined;
-  partition.forEachDataset(row, (kind, numbers) => {
-    const here = position++;
-    const match = kinds.match(kind);
-    if (!match) return;
-    const isDeletable = scopes.ofKind(partition, kind).length > 0;
-    const times = isInside && !isDeletable ? undefined : partition.datasetTimes(row, numbers);
-    if (times && !isInside && !overlaps(times, range)) return;
-    const scope = isDeletable && times ? datasetScope(scopes, at, kind, times) : undefined;
-    if (scope && (scope.isCovered || match.sets?.every((set) => scope.coveredSets[set] === 1))) {
-      (hidden ??= new Set()).add(here);
-      return;
-    }
-    for (const deletion of scope?.deletions ?? []) (deletions ??= new Map()).set(deletion.number, deletion);
-    selection += `${here}${match.narrowing} `;
-  });
+  partition.forEachDataset(
+    row,
+    (kind, numbers, here) => {
+      const match = kinds.match(kind)!;
+      const isDeletable = scopes.ofKind(partition, kind).length > 0;
+      const times = isInside && !isDeletable ? undefined : partition.datasetTimes(row, numbers);
+      if (times && !isInside && !overlaps(times, range)) return;
+      const scope = isDeletable && times ? datasetScope(scopes, at, kind, times) : undefined;
+      if (scope && (scope.isCovered || match.sets?.every((set) => scope.coveredSets[set] === 1))) {
+        (hidden ??= new Set()).add(here);
+        return;
+      }
+      for (const deletion of scope?.deletions ?? []) (deletions ??= new Map()).set(deletion.number, deletion);
+      selection += `${here}${match.narrowing} `;
+    },
+    kinds.isMatch,
+  );
   const sorted = deletions ? [...deletions.values()].sort((a, b) => a.number - b.number) : NO_DELETIONS;
   return { selection, hidden, deletions: sorted };
 }
@@ -248,35 +264,8 @@ function overlaps(times: { minTimeMs: number; maxTimeMs: number }, range: Search
   return times.minTimeMs < range.endMs && times.maxTimeMs >= range.startMs;
 }
 
-/**
- * Returns the index rows for the blocks that overlap the query's time range and hold data for any
- * of the queried tenants. The result has no duplicates, and each shard's rows are sorted by block
- * ID.
- */
-function rowsOf(partition: Partition, query: MetadataQuery): { shard: number; row: number }[] {
-  const lists = new Map<number, RowList[]>();
-  for (const tenant of new Set(query.tenants)) {
-    for (const [shard, rows] of partition.tenants.get(tenant)?.shards ?? []) {
-      const known = lists.get(shard);
-      if (known) known.push(rows);
-      else lists.set(shard, [rows]);
-    }
-  }
-  return [...lists].flatMap(([shard, sameShard]) =>
-    overlappingRows(partition, sameShard, query).map((row) => ({ shard, row })),
-  );
-}
-
-function overlappingRows(partition: Partition, lists: readonly RowList[], range: SearchRange): number[] {
-  const rows = new Set<number>();
-  for (const list of lists) {
-    for (let position = 0; position < list.count; position++) {
-      const row = list.at(position);
-      if (partition.rowOverlaps(row, range)) rows.add(row);
-    }
-  }
-  // Each list is already sorted, so we only need to sort when several lists were combined.
-  return lists.length === 1 ? [...rows] : [...rows].sort((a, b) => partition.compareRows(a, b));
+function* rowsIn(found: Iterable<ShardRows>): Generator<number> {
+  for (const { rows } of found) yield* rows;
 }
 
 /**
@@ -327,7 +316,7 @@ function settle(
   unsettled: Map<number, Set<number>>,
 ): FoundLabels[] {
   const found: FoundLabels[] = [];
-  for (const { row } of rowsOf(partition, query)) {
+  for (const row of rowsIn(findRows([partition], query))) {
     partition.forEachDataset(row, (number, numbers) => {
       const sets = unsettled.get(number);
       if (!sets) return;

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import type { BlockMeta, DatasetMeta } from "@hearth/block";
 import { compareLabels, type Labels, parseSelector } from "@hearth/labels";
-import { seededRandom } from "@hearth/runtime";
+import { atOnce, seededRandom } from "@hearth/runtime";
 import { BlockIndex, PARTITION_MS } from "../../src/block-index/block-index.ts";
 import { queryLabels, queryMetadata, type MetadataQuery } from "../../src/state/metadata-query.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../support/blocks.ts";
@@ -108,7 +108,7 @@ const arbitraryQuery: fc.Arbitrary<MetadataQuery> = fc
 const arbitraryBlocks = fc.uniqueArray(arbitraryBlock, { selector: ({ id }) => id, maxLength: 30 });
 
 function readBlocks(index: BlockIndex, query: MetadataQuery): BlockMeta[] {
-  return queryMetadata(index, noDeletions(), query).map((block) => block.read());
+  return atOnce(queryMetadata(index, noDeletions(), query)).map((block) => block.read());
 }
 
 function indexOf(blocks: readonly BlockMeta[]): BlockIndex {
@@ -132,7 +132,7 @@ describe("the index, compared with a scan of all blocks", () => {
       fc.property(arbitraryBlocks, arbitraryQuery, arbitraryQuery, (blocks, query, other) => {
         const index = indexOf(blocks);
         const selected = (wanted: MetadataQuery): [string, BlockMeta][] =>
-          queryMetadata(index, noDeletions(), wanted).map((block) => [
+          atOnce(queryMetadata(index, noDeletions(), wanted)).map((block) => [
             `${block.read().id} ${block.selection}`,
             block.read(),
           ]);
@@ -217,6 +217,6 @@ describe("a query for CPU time that may have been renamed from wall", () => {
     const datasets = [dataset({ tenant: "acme", service: "shop", labelSets })];
     const index = indexOf([block(ulidAt(START_MS, seededRandom(1)), { datasets })]);
     const query = { tenants: ["acme"], startMs: 0, endMs: 2 * START_MS, predicates: parseSelector(selector) };
-    expect(queryMetadata(index, noDeletions(), query)).toHaveLength(count);
+    expect(atOnce(queryMetadata(index, noDeletions(), query))).toHaveLength(count);
   });
 });

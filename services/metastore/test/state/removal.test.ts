@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
-import { seededRandom } from "@hearth/runtime";
+import { atOnce, seededRandom } from "@hearth/runtime";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
 import { queryLabels, queryMetadata, type MetadataQuery } from "../../src/state/metadata-query.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../support/blocks.ts";
@@ -44,7 +44,9 @@ function answersOf(index: BlockIndex): unknown {
     tenants: index.tenants(),
     stats: ["acme", "globex"].map((tenant) => ({ ...index.tenantStats(tenant), lastIngestMs: 0 })),
     count: index.blockCount,
-    blocks: queries.map((query) => queryMetadata(index, noDeletions(), query).map((found) => found.read())),
+    blocks: queries.map((query) =>
+      atOnce(queryMetadata(index, noDeletions(), query)).map((found) => found.read()),
+    ),
     labels: queries.map((query) => queryLabels(index, noDeletions(), { ...query, labelNames: [] }).labelSets),
   };
 }

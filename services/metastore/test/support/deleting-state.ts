@@ -1,3 +1,4 @@
+import { atOnce } from "@hearth/runtime";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import {
@@ -177,7 +178,7 @@ export class DeletingState {
   visible(tenant = "acme"): string[] {
     const { index, deletions } = this.state;
     const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
-    return queryMetadata(index, deletions.scopes, query).flatMap((block) => {
+    return atOnce(queryMetadata(index, deletions.scopes, query)).flatMap((block) => {
       const numbers = block.deletions.map(({ number }) => number - this.firstNumber);
       return block.read().datasets.map(({ service }) => [service, ...numbers].join("-"));
     });

@@ -1,4 +1,5 @@
 import { create } from "@bufbuild/protobuf";
+import { blockMetaToWire, readPackedBlocks } from "@hearth/block";
 import { deletionsOfBlock } from "@hearth/block/deletions";
 import { type BlockMeta, type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import {
@@ -8,6 +9,7 @@ import {
   type QueryMetadataResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import type { InvokeRequest } from "@hearth/proto/hearth/query/v1";
+import type { Stepwise } from "@hearth/runtime";
 import type { BlockToRead } from "../plan/plan-query.ts";
 import type { SampleSelector } from "../request/sample-filter.ts";
 
@@ -72,18 +74,26 @@ export function plannedBlock(meta: BlockMeta, sections: readonly SectionKind[]):
  * Converts a metastore response to planned blocks and attaches the applicable deletions to each
  * block.
  */
-export function plannedBlocks(
-  { blocks, deletions, blockDeletions }: QueryMetadataResponse,
+export function* plannedBlocks(
+  response: QueryMetadataResponse,
   sections: readonly SectionKind[],
-): PlannedBlock[] {
-  const touching = deletionsOfBlock(blockDeletions, deletions);
-  return blocks.map((meta, position) => {
-    const block = plannedBlock(meta, sections);
-    const own = touching.get(position);
-    if (!own) return block;
-    const numbers = own.map(({ number }) => number).join();
-    return { ...block, deletions: own, datasetsKey: `${block.datasetsKey}!${numbers}` };
-  });
+): Stepwise<PlannedBlock[]> {
+  const touching = deletionsOfBlock(response.blockDeletions, response.deletions);
+  const blocks: PlannedBlock[] = [];
+  const add = (block: PlannedBlock): void => {
+    const own = touching.get(blocks.length);
+    const numbers = own?.map(({ number }) => number).join();
+    blocks.push(own ? { ...block, deletions: own, datasetsKey: `${block.datasetsKey}!${numbers}` } : block);
+  };
+  for (const meta of response.blocks) {
+    add(plannedBlock(meta, sections));
+    yield;
+  }
+  for (const meta of readPackedBlocks(response.packedBlocks)) {
+    add(planBlock(blockMetaToWire(meta), sections));
+    yield;
+  }
+  return blocks;
 }
 
 /**

@@ -15,7 +15,16 @@ import {
   type QueryLeaf,
   type QueryPlan,
 } from "../plan/plan-query.ts";
-import { childController, deadline, ResponseLimit, Semaphore, sizeOf, type Clock } from "@hearth/runtime";
+import {
+  childController,
+  deadline,
+  ResponseLimit,
+  Semaphore,
+  sizeOf,
+  type Clock,
+  type Stepwise,
+  Turns,
+} from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
 
@@ -124,7 +133,8 @@ export class QueryExecutor {
 
   /** Returns the plan that {@link run} would execute, without reading any blocks. */
   async plan(scope: QueryScope, context: QueryContext): Promise<QueryPlan<PlannedBlock>> {
-    const plan = planQuery(await this.#findBlocks(scope, context), this.#settings);
+    const blocks = await this.#findBlocks(scope, context);
+    const plan = await this.#inTurns(planQuery(blocks, this.#settings), context.signal);
     // Blocks can extend beyond the query's time range, so splitting them by time can produce leaves
     // that are entirely outside the range. Drop those leaves.
     const { startMs, endMs } = scope.range;
@@ -185,13 +195,23 @@ export class QueryExecutor {
   /** Fetches the metadata of blocks that may hold matching profiles. */
   async #findBlocks(scope: QueryScope, { signal, warnings }: QueryContext): Promise<PlannedBlock[]> {
     const { tenants, range, matchers, sections } = scope;
-    const request = { tenants: [...tenants], ...wireRange(range), matchers: [...matchers] };
+    const request = {
+      tenants: [...tenants],
+      ...wireRange(range),
+      matchers: [...matchers],
+      acceptsPackedBlocks: true,
+    };
     const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
     if (response.newBlocksWait) warnings.add(UNREGISTERED_WARNING);
-    const blocks = plannedBlocks(response, sections);
+    const blocks = await this.#inTurns(plannedBlocks(response, sections), signal);
     const metadataBytes = blocks.reduce((sum, { metaSizeBytes }) => sum + metaSizeBytes, 0);
     this.#countFetched(tenants, "metastore", metadataBytes);
     return blocks;
+  }
+
+  /** A query for a whole tenant can have too many blocks to handle without a pause. */
+  #inTurns<Result>(steps: Stepwise<Result>, signal: AbortSignal): Promise<Result> {
+    return new Turns(this.#deps.clock).finish(steps, signal);
   }
 
   async #attempt(scope: QueryScope, given: Query | QueryOfPlan, attempt: Attempt): Promise<Report[]> {
@@ -206,7 +226,7 @@ export class QueryExecutor {
     const cache = this.#labelCache.get(query, scope.matchers);
     const { known, unknown } = cache.lookUp(await this.#findBlocks(scope, attempt));
     if (unknown.length === 0) return joinLabelLists([cache.union(known, [])], this.#deps.clock);
-    const plan = planBlocks(unknown, this.#settings);
+    const plan = await this.#inTurns(planBlocks(unknown, this.#settings), attempt.signal);
     const responses = await this.#read(scope, query, plan, attempt);
     const uncached: string[][] = [];
     const fresh = responses.flatMap(({ reports, omissions }, leaf) => {

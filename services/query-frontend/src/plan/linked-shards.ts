@@ -1,14 +1,16 @@
+import type { Stepwise } from "@hearth/runtime";
+
 /**
  * Groups together shards that hold data for the same service. The grouping is transitive, so two
  * shards are also linked if each shares a service with a third shard.
  *
  * @param shards - one list of blocks per shard.
- * @returns one list of blocks per group of linked shards, preserving the input order.
+ * @returns the groups of linked shards, preserving the input order.
  */
-export function linkedShards<B extends { readonly services: readonly string[] }>(
+export function* linkedShards<B extends { readonly services: readonly string[] }>(
   shards: readonly B[][],
-): B[][] {
-  if (shards.length < 2) return [...shards];
+): Stepwise<B[][][]> {
+  if (shards.length < 2) return shards.map((shard) => [shard]);
   // A disjoint-set forest over the indexes of the shards.
   const parents = shards.map((_, index) => index);
   const rootOf = (index: number): number => {
@@ -18,11 +20,14 @@ export function linkedShards<B extends { readonly services: readonly string[] }>
   };
   const firstShards = new Map<string, number>();
   for (const [index, blocks] of shards.entries()) {
-    for (const service of new Set(blocks.flatMap(({ services }) => services))) {
-      const first = firstShards.get(service);
-      if (first === undefined) firstShards.set(service, index);
-      else parents[rootOf(index)] = rootOf(first);
+    for (const { services } of blocks) {
+      for (const service of services) {
+        const first = firstShards.get(service);
+        if (first === undefined) firstShards.set(service, index);
+        else parents[rootOf(index)] = rootOf(first);
+      }
+      yield;
     }
   }
-  return Array.from(Map.groupBy(shards, (_, index) => rootOf(index)).values(), (linked) => linked.flat());
+  return [...Map.groupBy(shards, (_, index) => rootOf(index)).values()];
 }

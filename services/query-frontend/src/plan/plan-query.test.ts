@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { ResourceExhaustedError } from "@hearth/errors";
+import { atOnce } from "@hearth/runtime";
 import fc from "fast-check";
 
 import { planBlocks, planQuery, type BlockToRead, type PlanBounds, type QueryLeaf } from "./plan-query.ts";
@@ -28,7 +29,7 @@ function block(text: string): BlockToRead {
  * its list starts with that range.
  */
 function plan(blocks: readonly string[], overrides: Partial<PlanBounds> = {}): string[][] {
-  const { leaves } = planQuery(blocks.map(block), { ...bounds, ...overrides });
+  const { leaves } = atOnce(planQuery(blocks.map(block), { ...bounds, ...overrides }));
   return leaves.map(({ blocks: ofLeaf, fromMs, beforeMs }) => {
     const isCut = fromMs !== -Infinity || beforeMs !== Infinity;
     return [...(isCut ? [`${fromMs}..${beforeMs}`] : []), ...ofLeaf.map(({ id }) => id)];
@@ -115,13 +116,13 @@ describe("planQuery", () => {
 
   it("refuses to read more than allowed", () => {
     const blocks = [block("s1 0-1 60B"), block("s1 2-3 41B")];
-    expect(() => planQuery(blocks, { ...bounds, maxReadBytes: 100 })).toThrow(ResourceExhaustedError);
-    expect(planQuery(blocks, { ...bounds, maxReadBytes: 101 }).readBytes).toBe(101);
+    expect(() => atOnce(planQuery(blocks, { ...bounds, maxReadBytes: 100 }))).toThrow(ResourceExhaustedError);
+    expect(atOnce(planQuery(blocks, { ...bounds, maxReadBytes: 101 })).readBytes).toBe(101);
   });
 
   it("planBlocks separates overlapping blocks and never splits their time", () => {
     const blocks = ["s1 0-9 60B", "s1 5-15 60B", "s1 0-30 30B"].map(block);
-    const { leaves } = planBlocks(blocks, bounds);
+    const { leaves } = atOnce(planBlocks(blocks, bounds));
     expect(leaves.map((leaf) => leaf.blocks.map(({ readBytes }) => readBytes))).toEqual([[30, 60], [60]]);
     expect(leaves.every(({ fromMs, beforeMs }) => fromMs === -Infinity && beforeMs === Infinity)).toBe(true);
   });
@@ -141,13 +142,13 @@ describe("planQuery", () => {
       .map((blocks) => blocks.map((fields, index) => ({ ...fields, id: `b${index}` })));
     fc.assert(
       fc.property(anyBlocks, fc.integer({ min: 1, max: 10 }), (blocks, maxLeaves) => {
-        const { leaves } = planQuery(blocks, { ...bounds, maxLeaves });
+        const { leaves } = atOnce(planQuery(blocks, { ...bounds, maxLeaves }));
         expect(leaves.length).toBeLessThanOrEqual(maxLeaves);
         for (const { id, minTimeMs, maxTimeMs } of blocks) {
           for (let timeMs = minTimeMs; timeMs <= maxTimeMs; timeMs++)
             expect(leavesOf(leaves, id, timeMs)).toHaveLength(1);
         }
-        expect(planQuery(blocks.toReversed(), { ...bounds, maxLeaves }).leaves).toEqual(leaves);
+        expect(atOnce(planQuery(blocks.toReversed(), { ...bounds, maxLeaves })).leaves).toEqual(leaves);
         expect(separatedRepeats(blocks, leaves)).toEqual([]);
         const all = readBytes(leaves.flatMap(({ blocks: ofLeaf }) => ofLeaf));
         expect(all).toBeLessThanOrEqual(2 * readBytes(blocks) + bounds.leafBytes * leaves.length);

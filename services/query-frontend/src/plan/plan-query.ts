@@ -1,4 +1,5 @@
 import { ResourceExhaustedError } from "@hearth/errors";
+import type { Stepwise } from "@hearth/runtime";
 
 import { linkedShards } from "./linked-shards.ts";
 
@@ -80,11 +81,17 @@ export interface QueryPlan<B extends BlockToRead> {
  * @returns the plan, which doesn't depend on the order of `blocks`.
  * @throws {ResourceExhaustedError} if the query would read more than `maxReadBytes`.
  */
-export function planQuery<B extends BlockToRead>(blocks: readonly B[], bounds: PlanBounds): QueryPlan<B> {
-  const groups = linkedShards([...byShard(blocks).values()]).flatMap((linked) =>
-    overlapping(linked.sort((a, b) => a.minTimeMs - b.minTimeMs)),
-  );
-  return { readBytes: readBytesOf(blocks, bounds), leaves: pack(groups, bounds, divided) };
+export function* planQuery<B extends BlockToRead>(
+  blocks: readonly B[],
+  bounds: PlanBounds,
+): Stepwise<QueryPlan<B>> {
+  const readBytes = readBytesOf(blocks, bounds);
+  const groups: B[][] = [];
+  for (const linked of yield* linkedShards(yield* byShard(blocks))) {
+    for (const group of overlapping(yield* mergedByStart(linked))) groups.push(group);
+    yield;
+  }
+  return { readBytes, leaves: yield* pack(groups, bounds, divided) };
 }
 
 /**
@@ -93,9 +100,14 @@ export function planQuery<B extends BlockToRead>(blocks: readonly B[], bounds: P
  *
  * @throws {ResourceExhaustedError} if the query would read more than `maxReadBytes`.
  */
-export function planBlocks<B extends BlockToRead>(blocks: readonly B[], bounds: PlanBounds): QueryPlan<B> {
-  const groups = [...byShard(blocks).values()].flatMap((ofShard) => ofShard.map((block) => [block]));
-  return { readBytes: readBytesOf(blocks, bounds), leaves: pack(groups, bounds, (group) => [uncut(group)]) };
+export function* planBlocks<B extends BlockToRead>(
+  blocks: readonly B[],
+  bounds: PlanBounds,
+): Stepwise<QueryPlan<B>> {
+  const readBytes = readBytesOf(blocks, bounds);
+  const groups: B[][] = [];
+  for (const ofShard of yield* byShard(blocks)) for (const block of ofShard) groups.push([block]);
+  return { readBytes, leaves: yield* pack(groups, bounds) };
 }
 
 function readBytesOf(blocks: readonly BlockToRead[], { maxReadBytes }: PlanBounds): number {
@@ -113,18 +125,23 @@ function readBytesOf(blocks: readonly BlockToRead[], { maxReadBytes }: PlanBound
  * Groups blocks by shard, in ascending shard order. Within each shard, blocks are sorted by start
  * time.
  */
-function byShard<B extends BlockToRead>(blocks: readonly B[]): Map<number, B[]> {
-  const shards = new Map<number, B[]>();
-  for (const block of blocks.toSorted(planOrder)) {
-    const ofShard = shards.get(block.shard);
-    if (ofShard) ofShard.push(block);
-    else shards.set(block.shard, [block]);
+function* byShard<B extends BlockToRead>(blocks: readonly B[]): Stepwise<B[][]> {
+  const shards = [...Map.groupBy(blocks, ({ shard }) => shard)].sort(([a], [b]) => a - b);
+  for (const [, ofShard] of shards) {
+    ofShard.sort((a, b) => a.minTimeMs - b.minTimeMs || (a.id < b.id ? -1 : 1));
+    yield;
   }
-  return shards;
+  return shards.map(([, ofShard]) => ofShard);
 }
 
-function planOrder(a: BlockToRead, b: BlockToRead): number {
-  return a.shard - b.shard || a.minTimeMs - b.minTimeMs || (a.id < b.id ? -1 : 1);
+/** Merges lists that are sorted by start time. Blocks that start together keep their order. */
+function* mergedByStart<B extends BlockToRead>(lists: readonly B[][]): Stepwise<B[]> {
+  if (lists.length <= 1) return lists[0] ?? [];
+  const first = yield* mergedByStart(lists.slice(0, lists.length >> 1));
+  const second = yield* mergedByStart(lists.slice(lists.length >> 1));
+  yield;
+  // The sort is stable, and takes linear time for two sorted runs.
+  return first.concat(second).sort((a, b) => a.minTimeMs - b.minTimeMs);
 }
 
 /**
@@ -159,18 +176,33 @@ interface Size {
  */
 const MAX_LINKED_GROWTH = 4;
 
-/**
- * Turns a group of overlapping blocks into leaves, splitting the group if it exceeds the target
- * leaf size.
- */
-function divided<B extends BlockToRead>(group: readonly B[], size: Size): QueryLeaf<B>[] {
-  if (costOf(group, size) <= size.leafBytes) return [uncut(group)];
-  const pieces = cutTime(group, size);
+/** Splits a group of overlapping blocks that exceeds the target leaf size. */
+function* divided<B extends BlockToRead>(group: readonly B[], size: Size): Stepwise<QueryLeaf<B>[]> {
+  const pieces = yield* cutTime(group, size);
   const fits = pieces.every(({ blocks }) => costOf(blocks, size) <= MAX_LINKED_GROWTH * size.leafBytes);
   if (fits || group.every(({ shard }) => shard === group[0]?.shard)) return pieces;
-  return [...byShard(group).values()]
-    .flatMap((ofShard) => overlapping(ofShard))
-    .flatMap((part) => divided(part, size));
+  const units: QueryLeaf<B>[] = [];
+  for (const ofShard of yield* byShard(group)) yield* addUnits(units, overlapping(ofShard), size, divided);
+  return units;
+}
+
+/** Most groups are single blocks, which take less time than a pause between them would. */
+const UNITS_PER_STEP = 256;
+
+type Divide = typeof divided;
+
+/** Adds each group to `units`, or its parts if it is too large and can be divided. */
+function* addUnits<B extends BlockToRead>(
+  units: QueryLeaf<B>[],
+  groups: readonly (readonly B[])[],
+  size: Size,
+  divide: Divide | undefined,
+): Stepwise<void> {
+  for (const group of groups) {
+    if (!divide || costOf(group, size) <= size.leafBytes) units.push(uncut(group));
+    else for (const part of yield* divide(group, size)) units.push(part);
+    if (units.length % UNITS_PER_STEP === 0 || group.length > 1) yield;
+  }
 }
 
 /**
@@ -187,7 +219,7 @@ const GROWTH_BETWEEN_TRIES = 1 / 16;
  *
  * @param group - overlapping blocks, sorted by `minTimeMs`.
  */
-function cutTime<B extends BlockToRead>(group: readonly B[], size: Size): QueryLeaf<B>[] {
+function* cutTime<B extends BlockToRead>(group: readonly B[], size: Size): Stepwise<QueryLeaf<B>[]> {
   const pieces: QueryLeaf<B>[] = [];
   let blocks: B[] = [];
   let costBytes = 0;
@@ -195,10 +227,11 @@ function cutTime<B extends BlockToRead>(group: readonly B[], size: Size): QueryL
   let nextSplitBytes = size.leafBytes;
   for (const block of group) {
     const beforeMs = block.minTimeMs;
-    const blockBytes = costOf([block], size);
+    const blockBytes = block.readBytes + size.blockCostBytes;
     // Split only if this block starts later than the previous block. Otherwise, the previous block
     // would end up in a leaf whose time range contains none of its rows.
     if (costBytes + blockBytes > nextSplitBytes && beforeMs > (blocks.at(-1)?.minTimeMs ?? beforeMs)) {
+      yield;
       const across = blocks.filter(({ maxTimeMs }) => maxTimeMs >= beforeMs);
       const acrossBytes = costOf(across, size);
       if (acrossBytes <= Math.max(size.leafBytes, costBytes) / 2) {
@@ -222,15 +255,17 @@ function costOf(blocks: readonly BlockToRead[], { blockCostBytes }: Size): numbe
   return blocks.reduce((sum, block) => sum + block.readBytes + blockCostBytes, 0);
 }
 
-function pack<B extends BlockToRead>(
+function* pack<B extends BlockToRead>(
   groups: readonly (readonly B[])[],
   { leafBytes, blockCostBytes, maxLeaves }: PlanBounds,
-  divide: (group: readonly B[], size: Size) => QueryLeaf<B>[],
-): QueryLeaf<B>[] {
+  divide?: Divide,
+): Stepwise<QueryLeaf<B>[]> {
   for (let size = { leafBytes, blockCostBytes }; ; size = { ...size, leafBytes: size.leafBytes * 2 }) {
-    const units = groups.flatMap((group) => divide(group, size));
+    const units: QueryLeaf<B>[] = [];
+    yield* addUnits(units, groups, size, divide);
     const leaves = packInto(units, size);
     if (leaves.length <= maxLeaves) return leaves;
+    yield;
   }
 }
 
@@ -245,7 +280,7 @@ function packInto<B extends BlockToRead>(units: readonly QueryLeaf<B>[], size: S
     const unitBytes = costOf(blocks, size);
     const leaf = leaves.at(-1);
     const isSame = leaf?.fromMs === fromMs && leaf.beforeMs === beforeMs;
-    if (leaf && isSame && unitBytes <= roomBytes) leaf.blocks.push(...blocks);
+    if (leaf && isSame && unitBytes <= roomBytes) for (const block of blocks) leaf.blocks.push(block);
     else {
       leaves.push({ blocks: [...blocks], fromMs, beforeMs });
       roomBytes = size.leafBytes;

@@ -1,7 +1,7 @@
 import { FairQueue } from "@hearth/runtime";
 
 /**
- * Starts at most one expensive call per turn of the event loop, so that other work can run in
+ * Starts or resumes at most one expensive call per turn of the event loop, so that other work can run in
  * between. Tenants take turns.
  */
 export class TenantTurns {

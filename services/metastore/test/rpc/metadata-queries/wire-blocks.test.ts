@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
-import { seededRandom } from "@hearth/runtime";
+import { atOnce, seededRandom } from "@hearth/runtime";
 import { BlockIndex } from "../../../src/block-index/block-index.ts";
 import { queryMetadata, type LabelPredicate } from "../../../src/state/metadata-query.ts";
 import { WireBlocks } from "../../../src/rpc/metadata-queries/wire-blocks.ts";
@@ -19,7 +19,9 @@ const shop = [{ name: "service_name", matches: (value: string) => value === "sho
 const cpu = [{ name: "__profile_type__", matches: (value: string) => value === CPU }];
 
 function matching(index: BlockIndex, predicates: readonly LabelPredicate[]) {
-  return queryMetadata(index, noDeletions(), { tenants: ["acme"], startMs: 0, endMs: Infinity, predicates });
+  return atOnce(
+    queryMetadata(index, noDeletions(), { tenants: ["acme"], startMs: 0, endMs: Infinity, predicates }),
+  );
 }
 
 function indexOf(blocks: readonly BlockMeta[]): BlockIndex {

@@ -2,7 +2,7 @@ import type { BlockMeta } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 
 import { defaultCompactionSettings } from "../../services/metastore/src/compaction/compaction-settings.ts";
-import type { Job } from "../../services/metastore/src/compaction/job-table.ts";
+import type { CompactionJob, Job } from "../../services/metastore/src/compaction/job-table.ts";
 import type { JobOutcome, JobReport, Poll } from "../../services/metastore/src/compaction/poll.ts";
 import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { type FlushSettings, planFlush } from "../../services/segment-writer/src/flush/plan-flush.ts";
@@ -62,8 +62,7 @@ export function segmentDurationMs(
  * Simulates one shard by registering its segments with a metastore and running the resulting
  * compaction jobs. Every job finishes before the worker's next poll.
  *
- * The simulation covers 2.5 hours. That is long enough for the tombstone count to level off,
- * because tombstones are dropped after 2.25 hours.
+ * The simulation covers 2.5 hours, which is long enough for all levels to reach a steady state.
  *
  * @returns the statistics for the last hour, and the final state of the metastore.
  */
@@ -90,13 +89,22 @@ export function runShard({ streams, stepMs }: ShardLoad): { hour: ShardHour; sta
 
 function runJob(job: Job, { index }: MetastoreState, tally: ShardHour): JobOutcome {
   if (job.type === "removal") return { type: "removed" };
-  const datasets = job.blocks.flatMap((id) => index.get(id)!.datasets);
+  const sources = job.blocks.map((id) => index.get(id)!);
+  const blocks = outputsOf(job, sources);
   tally.jobCount++;
-  tally.readCount += datasets.length;
-  const outputs = Array.from(
+  tally.readCount += sum(sources.map(({ datasets }) => datasets.length));
+  for (const block of blocks) count(tally, block);
+  const outputs = blocks.map((block) => ({ type: "valid", block }) as const);
+  return { type: "compacted", outputs, repeatedRows: 0, summedRows: 0, deletedRows: new Map() };
+}
+
+/** Returns the blocks that a job would make of its sources. */
+export function outputsOf(job: CompactionJob, sources: readonly BlockMeta[]): BlockMeta[] {
+  const datasets = sources.flatMap((source) => source.datasets);
+  return Array.from(
     Map.groupBy(datasets, ({ tenant }) => tenant),
-    ([tenant, own]) => {
-      const block = blockOf({
+    ([tenant, own]) =>
+      blockOf({
         tenant,
         shard: job.shard,
         level: job.level + 1,
@@ -110,12 +118,8 @@ function runJob(job: Job, { index }: MetastoreState, tally: ShardHour): JobOutco
             profileCount: sum(parts.map(({ profileCount }) => profileCount)),
           }),
         ),
-      });
-      count(tally, block);
-      return { type: "valid", block } as const;
-    },
+      }),
   );
-  return { type: "compacted", outputs, repeatedRows: 0, summedRows: 0, deletedRows: new Map() };
 }
 
 function count({ levels }: ShardHour, block: BlockMeta): void {

@@ -10,15 +10,19 @@ import { defaultsOf } from "@hearth/config";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 
 import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
+import { encodeState } from "../../services/metastore/src/state/snapshot-codec.ts";
 import { placeLoad } from "./place-load.ts";
 import { HOUR_MS, POLL, runShard, segmentDurationMs, type ShardHour, type ShardLoad } from "./run-shard.ts";
-import { addMerged, applyOneSecond, planFlameGraph, timed } from "./whole-index.ts";
+import { addMerged, applyOneSecond, planFlameGraph, runPolls, timed } from "./whole-index.ts";
 import { servicesFor, START_MS, type Stream, sum, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
 
 /** Prices in US dollars, based on S3 Standard without volume discounts. */
 const PRICES = { put: 0.005 / 1000, get: 0.0004 / 1000, byteMonth: 0.023 / 2 ** 30 };
 const HOURS_PER_MONTH = 720;
 const SAMPLED_SHARDS = 4;
+/** After this many seconds of registrations, enough queues are full for {@link POLLS} jobs. */
+const SECONDS = 12;
+const POLLS = 200;
 
 const { values } = parseArgs({
   options: { writers: { type: "string", default: "1000" }, "segment-mib": { type: "string", default: "64" } },
@@ -28,7 +32,7 @@ const services = servicesFor(writerCount);
 
 function show(name: string, ...figures: number[]): void {
   console.log(
-    name.padEnd(72),
+    name.padEnd(88),
     figures.map((figure) => figure.toLocaleString("en-US", { maximumSignificantDigits: 3 })).join(" / "),
   );
 }
@@ -101,6 +105,14 @@ function showCompaction(shards: readonly ShardLoad[]): number[] {
     factor * sum(runs.map(({ state }) => state.compaction.tombstones.count)),
     stateBytes / 1e6,
   );
+  const snapshot = timed(() =>
+    sum(runs.flatMap(({ state }) => Array.from(encodeState(state.capture()), ({ length }) => length))),
+  );
+  show(
+    "snapshot of that state: MB / seconds to encode it",
+    (factor * snapshot.value) / 1e6,
+    (factor * snapshot.cpuMs) / 1000,
+  );
   show("TB stored after 30 days", keptBytes / 1e12);
   const dollars = [
     sum(counts) * HOURS_PER_MONTH * PRICES.put,
@@ -134,22 +146,43 @@ function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): vo
     nowMs = addMerged(state, shards, { level, fromMs: nowMs, spanMs: spansMs[level]!, count: 5 });
   // Apply one second's worth of commands to warm up the JIT compiler before measuring.
   applyOneSecond(state, shards, nowMs);
-  const { count, sizeBytes, cpuMs } = applyOneSecond(state, shards, nowMs + 1000);
-  show("registrations per second: proposals / MB / ms to apply them", count, sizeBytes / 1e6, cpuMs);
+  const seconds = [applyOneSecond(state, shards, nowMs + 1000)];
+  const pollMs = (): number =>
+    timed(() => state.compaction.poll({ ...POLL, jobCapacity: 1 }, nowMs + 2000)).cpuMs;
   show(
-    "ms to apply a poll for one job",
-    timed(() => state.compaction.poll({ ...POLL, jobCapacity: 1 }, nowMs + 2000)).cpuMs,
+    "ms to apply a poll for one job: first after a start / later",
+    pollMs(),
+    sum(Array.from({ length: 10 }, pollMs)) / 10,
   );
-  const queries = {
-    "median service": services[services.length >> 1]!,
-    "largest service": services[0]!,
-    "whole tenant": { tenant: "tenant-0" },
-  };
-  for (const [name, query] of Object.entries(queries)) {
-    const runs = Array.from({ length: 5 }, () => planFlameGraph(state, query));
-    const { blockCount, leafCount, lookupMs, planMs } = runs.sort((a, b) => a.lookupMs - b.lookupMs)[2]!;
-    show(`one hour, ${name}: blocks / leaves / lookup ms / plan ms`, blockCount, leafCount, lookupMs, planMs);
-  }
+  showQuery(state, "one hour, median service", services[services.length >> 1]!);
+  showQuery(state, "one hour, largest service", services[0]!);
+  showQuery(state, "one hour, whole tenant", { tenant: "tenant-0" });
+  for (let n = 2; n < SECONDS; n++) seconds.push(applyOneSecond(state, shards, nowMs + n * 1000));
+  const [{ count, sizeBytes, applyMs }] = seconds as [(typeof seconds)[number]];
+  show("registrations per second: proposals / MB / ms to apply them", count, sizeBytes / 1e6, applyMs);
+  show(
+    `mean of ${seconds.length} such seconds: ms to apply / for the leader to check`,
+    sum(seconds.map((one) => one.applyMs)) / seconds.length,
+    sum(seconds.map((one) => one.checkMs)) / seconds.length,
+  );
+  showQuery(state, "all segments too, whole tenant", { tenant: "tenant-0" });
+  const polls = runPolls(state, POLLS, nowMs + SECONDS * 1000);
+  show("ms per finished job of segments: to apply / for the leader", polls.applyMs, polls.leaderMs);
+  const [, partition] = state.index.partitions().at(-1)!;
+  show("rebuilding a partition: blocks / ms", partition.blockCount, timed(() => partition.vacuumed()).cpuMs);
+}
+
+function showQuery(state: MetastoreState, name: string, query: Parameters<typeof planFlameGraph>[1]): void {
+  const runs = Array.from({ length: 5 }, () => planFlameGraph(state, query));
+  const { counts, lookupMs, planMs } = runs.sort((a, b) => a.lookupMs - b.lookupMs)[2]!;
+  const longestMs = Math.max(...runs.map((run) => run.longestMs));
+  show(
+    `${name}: blocks / leaves / ms for lookup / plan / longest step`,
+    ...counts,
+    lookupMs,
+    planMs,
+    longestMs,
+  );
 }
 
 const placed = showPlacement();

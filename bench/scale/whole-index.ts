@@ -1,17 +1,38 @@
-import { blockMetaToWire } from "@hearth/block";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { blockMetaToWire, packBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { invariant } from "@hearth/errors";
+import {
+  type PollJobsRequest,
+  JobReportSchema,
+  PollJobsRequestSchema,
+  PollJobsResponseSchema,
+  QueryMetadataResponseSchema,
+} from "@hearth/proto/hearth/metastore/v1";
 import { queryFrontendSettings } from "@hearth/query-frontend";
+import { seededRandom, type Stepwise } from "@hearth/runtime";
 
-import { encodeAddBlocks } from "../../services/metastore/src/state/command-codec.ts";
+import { workOrderOf } from "../../services/metastore/src/leader/job-broker.ts";
+import { checkBlocks } from "../../services/metastore/src/leader/proposals/block-registry.ts";
+import { orderToWire } from "../../services/metastore/src/rpc/compaction-service.ts";
+import { blocksResponse } from "../../services/metastore/src/rpc/metadata-queries/blocks-response.ts";
+import {
+  type CommandEnvelope,
+  encodePollJobs,
+  encodeRegistration,
+  REQUEST_ID_BYTES,
+  STATE_VERSION,
+} from "../../services/metastore/src/state/command-codec.ts";
 import { queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
 import { planQuery } from "../../services/query-frontend/src/plan/plan-query.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
-import { plannedBlock, TREE_SECTIONS } from "../../services/query-frontend/src/execute/planned-blocks.ts";
+import { plannedBlocks, TREE_SECTIONS } from "../../services/query-frontend/src/execute/planned-blocks.ts";
 import { BLOCK_COST_BYTES } from "../../services/query-frontend/src/service.ts";
 import { segmentOf } from "./place-load.ts";
-import type { ShardLoad } from "./run-shard.ts";
+import { outputsOf, POLL, type ShardLoad } from "./run-shard.ts";
 import { blockOf, contentOf, START_MS, sum } from "./workload.ts";
+
+const random = seededRandom(2);
 
 /**
  * Registers `count` consecutive compacted blocks for every shard and tenant, and returns the end
@@ -37,29 +58,78 @@ export function addMerged(
 }
 
 /**
- * Applies one second's worth of segment registrations from all writers. Returns the number of
- * commands, their total size and the CPU time spent applying them.
+ * Registers one second's worth of segments from all writers. Returns the number of commands, their
+ * total size, and the CPU time that the leader needs to check them and each node to apply them.
  */
 export function applyOneSecond(state: MetastoreState, shards: readonly ShardLoad[], fromMs: number) {
-  const envelope = { version: 1, stampNanos: BigInt(fromMs) * 1_000_000n, requestId: new Uint8Array(0) };
-  const commands = shards.flatMap(({ streams, stepMs }, n) => {
+  const requests = shards.flatMap(({ streams, stepMs }, n) => {
     const segments = Array.from({ length: Math.round(1000 / stepMs) }, (_, at) =>
       segmentOf(streams, n + 1, fromMs + at * stepMs, stepMs),
     );
     return segments
       .filter(({ datasets }) => datasets.length > 0)
-      .map((segment) => encodeAddBlocks([blockMetaToWire(segment)], envelope));
+      .map((segment) => ({
+        blocks: [],
+        packedBlocks: [packBlockMeta(segment)],
+        envelope: envelopeAt(fromMs),
+      }));
   });
+  const { value: commands, cpuMs: checkMs } = timed(() =>
+    requests.map((request) =>
+      encodeRegistration({ blocks: checkBlocks(request).valid, forgottenCount: 0 }, request.envelope),
+    ),
+  );
   const before = state.index.blockCount;
-  const { cpuMs } = timed(() => commands.map((command) => state.apply(command)));
+  const { cpuMs: applyMs } = timed(() => commands.map((command) => state.apply(command)));
   invariant(state.index.blockCount === before + commands.length, "all segments are registered");
-  return { count: commands.length, sizeBytes: sum(commands.map(({ length }) => length)), cpuMs };
+  return { count: commands.length, sizeBytes: sum(commands.map(({ length }) => length)), checkMs, applyMs };
+}
+
+/**
+ * Lets a worker poll `count` times. Each time it reports a job of segments, and takes the next one.
+ * Returns the CPU time per poll: to apply it, and for the leader to propose and answer it.
+ */
+export function runPolls(state: MetastoreState, count: number, nowMs: number) {
+  const totals = { applyMs: 0, leaderMs: 0 };
+  let reports: PollJobsRequest["reports"] = [];
+  for (let n = 0; n < count; n++) {
+    const sent = toBinary(
+      PollJobsRequestSchema,
+      create(PollJobsRequestSchema, { worker: "busy", jobCapacity: 1, reports }),
+    );
+    const command = timed(() =>
+      encodePollJobs(fromBinary(PollJobsRequestSchema, sent), POLL.settings, envelopeAt(nowMs)),
+    );
+    const { value: result, cpuMs } = timed(() => state.apply(command.value));
+    invariant(result.type === "jobs-polled" && result.refusals.length === 0, "the report is accepted");
+    const answer = timed(() => {
+      const order = workOrderOf(result, state, POLL.settings.leaseMs);
+      toBinary(PollJobsResponseSchema, orderToWire(order));
+      return order.compactions;
+    });
+    invariant(answer.value[0]?.job.level === 0, "there are enough segments");
+    reports = answer.value.map(({ job, sources }) =>
+      create(JobReportSchema, {
+        claim: { job: BigInt(job.number), token: BigInt(job.token) },
+        outcome: { case: "compacted", value: { outputs: outputsOf(job, sources).map(blockMetaToWire) } },
+      }),
+    );
+    totals.applyMs += cpuMs;
+    totals.leaderMs += command.cpuMs + answer.cpuMs;
+  }
+  return { applyMs: totals.applyMs / count, leaderMs: totals.leaderMs / count };
+}
+
+function envelopeAt(nowMs: number): CommandEnvelope {
+  const requestId = new Uint8Array(REQUEST_ID_BYTES);
+  // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- not an array
+  random.fill(requestId);
+  return { version: STATE_VERSION, stampNanos: BigInt(nowMs) * 1_000_000n, requestId };
 }
 
 /**
  * Looks up the blocks for a flame graph query over the index's whole time range, and plans the
- * query. These are the same steps that the metastore and the query frontend perform, but without
- * caching.
+ * query. These are the steps that a metastore and a query frontend in different processes perform.
  */
 export function planFlameGraph(
   { index, deletions }: MetastoreState,
@@ -68,22 +138,40 @@ export function planFlameGraph(
   const predicates =
     name === undefined ? [] : [{ name: "service_name", matches: (value: string) => value === name }];
   const query = { tenants: [tenant], startMs: START_MS, endMs: 2 * START_MS, predicates };
-  const found = timed(() =>
-    queryMetadata(index, deletions.scopes, query).map((block) => blockMetaToWire(block.read())),
-  );
   const bounds = { ...defaultsOf(queryFrontendSettings), blockCostBytes: BLOCK_COST_BYTES };
-  const plan = timed(() =>
-    planQuery(
-      found.value.map((meta) => plannedBlock(meta, TREE_SECTIONS)),
-      bounds,
-    ),
-  );
+  function* lookUp(): Stepwise<Uint8Array> {
+    const blocks = yield* queryMetadata(index, deletions.scopes, query);
+    return toBinary(QueryMetadataResponseSchema, yield* blocksResponse(blocks, "packed"));
+  }
+  function* plan(response: Uint8Array): Stepwise<number[]> {
+    const blocks = yield* plannedBlocks(fromBinary(QueryMetadataResponseSchema, response), TREE_SECTIONS);
+    return [blocks.length, (yield* planQuery(blocks, bounds)).leaves.length];
+  }
+  const found = timed(() => longestStep(lookUp()));
+  const planned = timed(() => longestStep(plan(found.value.result)));
   return {
-    blockCount: found.value.length,
-    leafCount: plan.value.leaves.length,
+    counts: planned.value.result,
     lookupMs: found.cpuMs,
-    planMs: plan.cpuMs,
+    planMs: planned.cpuMs,
+    longestMs: Math.max(found.value.longestMs, planned.value.longestMs),
   };
+}
+
+/**
+ * Runs a computation, and measures the longest that it would keep a thread busy beyond the end of a
+ * turn. Reading the CPU time is slow, so we read it only when a millisecond has passed.
+ */
+function longestStep<T>(steps: Stepwise<T>): { result: T; longestMs: number } {
+  for (let longestMs = 0; ;) {
+    const { value: step, cpuMs } = timed(() => {
+      const untilMs = performance.now() + 1;
+      let next = steps.next();
+      while (!next.done && performance.now() < untilMs) next = steps.next();
+      return next;
+    });
+    longestMs = Math.max(longestMs, cpuMs);
+    if (step.done) return { result: step.value, longestMs };
+  }
 }
 
 /**

@@ -1,4 +1,11 @@
-import { buildSegment, decodeBlockMeta, type BlockMeta, type DatasetMeta } from "@hearth/block";
+import {
+  buildSegment,
+  decodeBlockMeta,
+  type BlockMeta,
+  type DatasetMeta,
+  SAFE_FORMAT_VERSION,
+  type SectionKind,
+} from "@hearth/block";
 import { seededRandom, systemClock, UlidFactory } from "@hearth/runtime";
 
 import { Program } from "../program-segments.ts";
@@ -52,14 +59,29 @@ export const WIRE_BYTES_PER_PROFILE = program.profile(540).length;
  * The metadata of real datasets built from 1, 2, 4, … 1,024 profiles. The sizes of all simulated
  * datasets are estimated from these measurements.
  */
-const measured = ((): DatasetMeta[] => {
+const measured = ((): Record<"segment" | "merged", DatasetMeta[]> => {
   const profiles = Array.from({ length: 1_024 }, () => program.profile(540));
-  return Array.from({ length: 11 }, (_, power) => {
-    const datasets = [{ tenant: "tenant", service: "service", batches: profiles.slice(0, 2 ** power) }];
-    const { meta } = buildSegment({ id: "01J2VJQPYDC160REPAD2VN0000", shard: 1, createdBy: "", datasets });
+  const build = (count: number, format: { maxFormatVersion?: number }): DatasetMeta => {
+    const datasets = [{ tenant: "tenant", service: "service", batches: profiles.slice(0, count) }];
+    const { meta } = buildSegment({
+      id: "01J2VJQPYDC160REPAD2VN0000",
+      shard: 1,
+      createdBy: "",
+      datasets,
+      ...format,
+    });
     return decodeBlockMeta(meta).datasets[0]!;
-  });
+  };
+  const counts = Array.from({ length: 11 }, (_, power) => 2 ** power);
+  return {
+    segment: counts.map((count) => build(count, {})),
+    // The older format has no logs, which only segments contain.
+    merged: counts.map((count) => build(count, { maxFormatVersion: SAFE_FORMAT_VERSION })),
+  };
 })();
+
+/** The sections that grow with each profile. */
+const GROWING: ReadonlySet<SectionKind> = new Set(["profiles", "samples", "rows", "batches"]);
 
 const random = seededRandom(1);
 
@@ -67,7 +89,7 @@ const random = seededRandom(1);
 export function blockOf({ datasets: contents, ...sketch }: BlockSketch): BlockMeta {
   let offset = 0;
   const datasets = contents.map((content) => {
-    const dataset = datasetOf({
+    const dataset = datasetOf(sketch.level === 0 ? measured.segment : measured.merged, {
       ...content,
       minTimeMs: sketch.minTimeMs,
       maxTimeMs: sketch.maxTimeMs,
@@ -105,18 +127,19 @@ export function contentOf(
 
 /**
  * Estimates a dataset's metadata by starting from the measured dataset whose profile count is
- * closest. The `profiles` and `samples` sections are scaled to the actual number of profiles, while
+ * closest. The {@link GROWING} sections are scaled to the actual number of profiles, while
  * all other sections keep their measured size.
  */
 function datasetOf(
+  models: readonly DatasetMeta[],
   content: Omit<DatasetMeta, "sections" | "sizeBytes" | "labelSets" | "seriesCount" | "sampleCount">,
 ): DatasetMeta {
-  const power = Math.min(measured.length - 1, Math.round(Math.log2(content.profileCount)));
-  const model = measured[power]!;
+  const power = Math.min(models.length - 1, Math.round(Math.log2(content.profileCount)));
+  const model = models[power]!;
   const factor = content.profileCount / 2 ** power;
   let end = content.offset;
   const sections = model.sections.map((section) => {
-    const scale = section.kind === "samples" || section.kind === "profiles" ? factor : 1;
+    const scale = GROWING.has(section.kind) ? factor : 1;
     const offset = end;
     const sizeBytes = Math.ceil(section.sizeBytes * scale);
     end += 8 * Math.ceil(sizeBytes / 8);

@@ -199,6 +199,12 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "return refusal === undefined || refusal === OBJECT_GONE || refusal === GIVEN_UP;",
     "return refusal !== OBJECT_GONE;",
   ),
+  bug(
+    "query skips blocks that left the index after its start",
+    "services/metastore/src/state/metadata-query.ts",
+    "      yield;\n",
+    "      yield;\n      if (partition.rowOf(partition.idOf(row)) === undefined) continue;\n",
+  ),
   ...DELETION_BUGS,
   ...WATERMARK_BUGS,
   bug(

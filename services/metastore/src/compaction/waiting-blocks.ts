@@ -94,10 +94,7 @@ export class WaitingBlocks {
    */
   *readyJobs(view: PlanView): Generator<ReadyJob, undefined> {
     this.#planChanged(view);
-    for (let job; (job = this.#later.items.at(-1)) && job.dueMs <= view.nowMs;) {
-      this.#later.delete(job);
-      this.#ready.add(job);
-    }
+    this.#ready.add(this.#later.takeLast(({ dueMs }) => dueMs <= view.nowMs));
     // An earlier call may have had a later time, since the leader also asks with its wall clock.
     for (const job of this.#ready.items) if (job.dueMs <= view.nowMs) yield job;
   }
@@ -112,12 +109,12 @@ export class WaitingBlocks {
     if (!isDeepStrictEqual(settings, this.#settings))
       for (const queue of this.#queues.values()) this.#changed.add(queue);
     this.#settings = settings;
-    // A block can have left one queue object and joined another, so remove all old jobs first.
-    for (const { next } of this.#changed) if (next && !this.#later.delete(next)) this.#ready.delete(next);
-    for (const queue of this.#changed) {
-      queue.next = nextJob(queue.blocks, view);
-      if (queue.next) this.#later.add(queue.next);
-    }
+    const changed = [...this.#changed];
+    const outdated = changed.flatMap(({ next }) => next ?? []);
+    this.#ready.delete(outdated);
+    this.#later.delete(outdated);
+    for (const queue of changed) queue.next = nextJob(queue.blocks, view);
+    this.#later.add(changed.flatMap(({ next }) => next ?? []));
     this.#changed.clear();
   }
 }

@@ -1,7 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
+import { create } from "@bufbuild/protobuf";
+import { blockMetaToWire, writePackedBlock } from "@hearth/block";
+import { ByteWriter } from "@hearth/columns";
+import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
+import { atOnce } from "@hearth/runtime";
 
 import { blockMeta } from "../../test/fakes.ts";
-import { LABEL_SECTIONS, plannedBlock } from "./planned-blocks.ts";
+import { LABEL_SECTIONS, plannedBlock, plannedBlocks } from "./planned-blocks.ts";
 
 describe("a planned block", () => {
   it("covers the time of the matching datasets, not of others in its segment", () => {
@@ -11,5 +16,37 @@ describe("a planned block", () => {
     ];
     const segment = blockMeta({ level: 0, minTimeMs: 1n, maxTimeMs: 900n, datasets });
     expect(plannedBlock(segment, LABEL_SECTIONS)).toMatchObject({ minTimeMs: 200, maxTimeMs: 400 });
+  });
+
+  it("is the same, with its deletions, whether the metastore packs the blocks or not", () => {
+    const extent = { minTimeMs: 1, maxTimeMs: 2, sizeBytes: 8 };
+    const counts = { seriesCount: 1, profileCount: 1, sampleCount: 1 };
+    const datasets = [
+      { tenant: "acme", service: "shop", offset: 0, sections: [], labelSets: [], ...extent, ...counts },
+    ];
+    const metas = ["a", "b"].map((id) => ({
+      id,
+      formatVersion: 1,
+      tenant: "",
+      shard: 1,
+      level: 0,
+      createdBy: "",
+      ...extent,
+      datasets,
+    }));
+    const packed = new ByteWriter();
+    for (const meta of metas) writePackedBlock(meta, packed);
+    const deleted = { deletions: [{ number: 7n }], blockDeletions: [{ block: 1, deletions: [0] }] };
+    const [plain, unpacked] = [
+      { blocks: metas.map(blockMetaToWire) },
+      { packedBlocks: packed.written() },
+    ].map((blocks) =>
+      atOnce(plannedBlocks(create(QueryMetadataResponseSchema, { ...blocks, ...deleted }), LABEL_SECTIONS)),
+    );
+    expect(unpacked).toEqual(plain);
+    expect(unpacked?.map(({ id, deletions }) => [id, deletions.length])).toEqual([
+      ["a", 0],
+      ["b", 1],
+    ]);
   });
 });

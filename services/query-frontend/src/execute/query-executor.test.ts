@@ -43,7 +43,7 @@ describe("QueryExecutor.run", () => {
       matchers: scope.matchers,
     };
     const allowedOmissions = AllowedOmissions.DAMAGED;
-    expect(test.metastore.queries).toEqual([common]);
+    expect(test.metastore.queries).toEqual([{ ...common, acceptsPackedBlocks: true }]);
     const maxResponseBytes = 2n ** 26n;
     expect(test.backend.requests).toEqual([
       {

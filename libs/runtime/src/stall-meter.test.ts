@@ -43,6 +43,12 @@ describe("a time limit of 2 s", () => {
     },
     { name: "grows under a CPU limit of a tenth", canRun: (ms) => ms % 100 < 10, fromMs: 8000, toMs: 20_000 },
     {
+      name: "grows if a CPU limit sets in after a calm period",
+      canRun: (ms) => ms < 1500 || ms % 100 < 10,
+      fromMs: 3000,
+      toMs: 6500,
+    },
+    {
       name: "grows with long, repeated pauses",
       canRun: (ms) => ms % 2500 < 250,
       fromMs: 15_000,
@@ -62,4 +68,22 @@ describe("a time limit of 2 s", () => {
     expect(atMs).toBeGreaterThanOrEqual(fromMs);
     expect(atMs).toBeLessThanOrEqual(toMs);
   });
+});
+
+it("looks rarely while it finds no stall", () => {
+  let nowMs = 0;
+  let next = { dueMs: 0, callback: (): void => undefined };
+  const counts = { ticks: 0, inspections: 0 };
+  const stalls = new StallMeter({
+    monotonicMs: () => nowMs,
+    after: (ms, callback) => (next = { dueMs: nowMs + ms, callback }),
+    threadWaitsMs: () => new Map([["worker", counts.inspections++]]),
+  });
+  using _watch = stalls.watch();
+  for (; nowMs < 60_000; counts.ticks++) {
+    nowMs = next.dueMs;
+    next.callback();
+  }
+  expect(counts.ticks).toBeLessThan(60 * 10);
+  expect(counts.inspections).toBeLessThan(65);
 });

@@ -7,6 +7,9 @@
  * There are two signs of a stall. A timer fires late if the process was paused or throttled, or if
  * its event loop was busy. That says nothing about worker threads, so we also ask Linux how long
  * each thread has waited for a processor.
+ *
+ * A server with steady pushes always has a deadline pending, and looking closely all the time would
+ * cost it a hundredth of a core. So we look less and less often for as long as we find no stall.
  */
 import { readdirSync, readFileSync } from "node:fs";
 
@@ -28,10 +31,18 @@ export interface StallMeterDeps {
 
 /** This is well below the 100 ms for which a container's CPU limit pauses a process at a time. */
 const TICK_MS = 20;
+/** Ticks slow down to this interval. It is no multiple of 100 ms, so that they meet such pauses. */
+const CALM_TICK_MS = 130;
+const SLOWDOWN = 1.2;
+/** A tick that is this late is a sign of more stalls to come. */
+const ALARMING_MS = 15;
 /** Timers are this imprecise even on an idle machine. */
 const TOLERANCE_MS = 2;
 /** The threads are inspected this rarely, because that takes a file read for each of them. */
 const WINDOW_MS = 250;
+const CALM_WINDOW_MS = 1000;
+/** A window in which a thread has waited for this share of the time is not calm. */
+const ALARMING_SHARE = 0.2;
 
 export class StallMeter implements Stalls {
   readonly #deps: StallMeterDeps;
@@ -39,6 +50,8 @@ export class StallMeter implements Stalls {
   #totalMs = 0;
   /** The time at which the next tick should fire, or Infinity if the meter is off. */
   #dueMs = Infinity;
+  #tickMs = TICK_MS;
+  #windowMs = WINDOW_MS;
   /** The state at the start of the current window. The first window has no thread waits. */
   #window = { startMs: 0, totalMs: 0, waitsMs: undefined as ReadonlyMap<string, number> | undefined };
 
@@ -50,6 +63,8 @@ export class StallMeter implements Stalls {
     this.#watcherCount++;
     if (this.#dueMs === Infinity) {
       this.#window = { startMs: this.#deps.monotonicMs(), totalMs: this.#totalMs, waitsMs: undefined };
+      this.#tickMs = TICK_MS;
+      this.#windowMs = WINDOW_MS;
       this.#schedule();
     }
     return { [Symbol.dispose]: () => void this.#watcherCount-- };
@@ -66,17 +81,19 @@ export class StallMeter implements Stalls {
   }
 
   #schedule(): void {
-    this.#dueMs = this.#deps.monotonicMs() + TICK_MS;
-    this.#deps.after(TICK_MS, () => this.#tick());
+    this.#dueMs = this.#deps.monotonicMs() + this.#tickMs;
+    this.#deps.after(this.#tickMs, () => this.#tick());
   }
 
   #tick(): void {
     const nowMs = this.#deps.monotonicMs();
+    const isCalm = nowMs - this.#dueMs < ALARMING_MS;
+    this.#tickMs = isCalm ? Math.min(Math.round(this.#tickMs * SLOWDOWN), CALM_TICK_MS) : TICK_MS;
     this.#totalMs = this.#totalAt(nowMs);
     this.#dueMs = Infinity;
     if (this.#watcherCount === 0) return;
     this.#schedule();
-    if (nowMs - this.#window.startMs >= WINDOW_MS) this.#closeWindow(nowMs);
+    if (nowMs - this.#window.startMs >= this.#windowMs) this.#closeWindow(nowMs);
   }
 
   #closeWindow(nowMs: number): void {
@@ -88,6 +105,8 @@ export class StallMeter implements Stalls {
     // Late ticks and waiting threads are signs of the same stall, so we take the larger of the two.
     this.#totalMs = Math.max(this.#totalMs, totalMs + Math.min(longestMs, nowMs - startMs));
     this.#window = { startMs: nowMs, totalMs: this.#totalMs, waitsMs };
+    const isCalm = before !== undefined && longestMs < ALARMING_SHARE * (nowMs - startMs);
+    this.#windowMs = isCalm ? Math.min(2 * this.#windowMs, CALM_WINDOW_MS) : WINDOW_MS;
   }
 }
 

@@ -12,31 +12,18 @@ import { abortReason } from "./abort-reason.ts";
 export function deadlineInterceptor(maxDurationMs: number): Interceptor {
   return (next) => async (request) => {
     if (request.stream) return next(request);
-    using caller = withDomainReason(request.signal);
-    using limit = deadline(maxDurationMs, systemClock, caller.signal);
-    return await Promise.race([next({ ...request, signal: limit.signal }), rejectionOf(limit.signal)]);
+    using limit = deadline(maxDurationMs, systemClock);
+    const { signal } = limit;
+    const { promise: aborted, reject } = Promise.withResolvers<never>();
+    signal.addEventListener("abort", () => reject(signal.reason));
+    // The caller's reason may be an error of Connect, which handlers know nothing about.
+    const onCallerAbort = (): void => limit.abort(abortReason(request.signal));
+    if (request.signal.aborted) onCallerAbort();
+    else request.signal.addEventListener("abort", onCallerAbort);
+    try {
+      return await Promise.race([next({ ...request, signal }), aborted]);
+    } finally {
+      request.signal.removeEventListener("abort", onCallerAbort);
+    }
   };
-}
-
-/**
- * Returns a signal that aborts when `signal` does, but converts the abort reason from a Connect
- * error to a `DomainError`.
- */
-function withDomainReason(signal: AbortSignal): { signal: AbortSignal } & Disposable {
-  const controller = new AbortController();
-  const onAbort = (): void => controller.abort(abortReason(signal));
-  if (signal.aborted) onAbort();
-  else signal.addEventListener("abort", onAbort, { once: true });
-  return {
-    signal: controller.signal,
-    [Symbol.dispose]: () => signal.removeEventListener("abort", onAbort),
-  };
-}
-
-function rejectionOf(signal: AbortSignal): Promise<never> {
-  return new Promise((_, reject) => {
-    const onAbort = (): void => reject(abortReason(signal));
-    if (signal.aborted) onAbort();
-    else signal.addEventListener("abort", onAbort, { once: true });
-  });
 }

@@ -18,8 +18,8 @@ const MAX_STRETCH = 20;
 const endsMs = new WeakMap<AbortSignal, number>();
 
 /**
- * Returns a signal that aborts after `limitMs`. If `parent` aborts first, the signal aborts with
- * the parent's reason. Dispose the result when the work is done, to stop the timer.
+ * Returns a controller whose signal aborts after `limitMs`. If `parent` aborts first, the signal
+ * aborts with the parent's reason. Dispose the result when the work is done, to stop the timer.
  *
  * Time in which this process could not run does not count (see `stall-meter.ts`).
  *
@@ -30,20 +30,13 @@ export function deadline(
   clock: Pick<Clock, "sleep" | "stalls">,
   parent?: AbortSignal,
   what = "the request",
-): { readonly signal: AbortSignal } & Disposable {
-  const controller = childController(parent);
-  endsMs.set(controller.signal, Math.min(endMsOf(parent), runningMs(systemClock) + limitMs));
+): AbortController & Disposable {
   const timer = new AbortController();
+  const controller = new ChildController(parent, runningMs(systemClock) + limitMs, timer);
   afterRunning(limitMs, clock, timer.signal, () =>
     controller.abort(new DeadlineExceededError(`${what} took too long: limit_ms=${limitMs}`)),
   );
-  return {
-    signal: controller.signal,
-    [Symbol.dispose]() {
-      timer.abort(DISPOSED);
-      controller[Symbol.dispose]();
-    },
-  };
+  return controller;
 }
 
 /**
@@ -51,14 +44,32 @@ export function deadline(
  * parent's deadline. Dispose the controller when the work is done.
  */
 export function childController(parent: AbortSignal | undefined): AbortController & Disposable {
-  const controller = new AbortController();
-  const onParent = (): void => controller.abort(parent?.reason);
-  if (parent?.aborted) onParent();
-  else parent?.addEventListener("abort", onParent, { once: true });
-  endsMs.set(controller.signal, endMsOf(parent));
-  return Object.assign(controller, {
-    [Symbol.dispose]: () => parent?.removeEventListener("abort", onParent),
-  });
+  return new ChildController(parent, Infinity);
+}
+
+/** Every request creates several of these, so they are a class and need no closures. */
+class ChildController extends AbortController implements Disposable {
+  readonly #parent: AbortSignal | undefined;
+  readonly #timer: AbortController | undefined;
+
+  constructor(parent: AbortSignal | undefined, endMs: number, timer?: AbortController) {
+    super();
+    this.#parent = parent;
+    this.#timer = timer;
+    if (parent?.aborted) this.handleEvent();
+    else parent?.addEventListener("abort", this);
+    endsMs.set(this.signal, Math.min(endMsOf(parent), endMs));
+  }
+
+  /** Called when the parent aborts. */
+  handleEvent(): void {
+    this.abort(this.#parent?.reason);
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer?.abort(DISPOSED);
+    this.#parent?.removeEventListener("abort", this);
+  }
 }
 
 /**

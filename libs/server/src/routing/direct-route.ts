@@ -1,13 +1,12 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { toBinary } from "@bufbuild/protobuf";
-import { createContextValues, createHandlerContext, type Interceptor } from "@connectrpc/connect";
+import { createContextValues, type HandlerContext, type Interceptor } from "@connectrpc/connect";
 import { invokeUnaryImplementation } from "@connectrpc/connect/protocol";
 import { errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
 import { CanceledError, InvalidArgumentError } from "@hearth/errors";
 import {
   type AdmitCall,
-  CALL_IS_OVER,
   callerKey,
   callerTimeKey,
   httpStatusOf,
@@ -142,20 +141,24 @@ async function call(
   // Connect's own timer would also count the time in which this process could not run. A caller
   // that is no longer waiting disconnects, which ends the call too.
   using limit = timeoutMs === undefined ? undefined : deadline(timeoutMs, systemClock, gone.signal);
-  const context = createHandlerContext({
+  // `createHandlerContext` would add two abort controllers, for a timer that we don't use.
+  const context: HandlerContext = {
     service: spec.method.parent,
     method: spec.method,
     protocolName: "connect",
     requestMethod: "POST",
     url: request.url ?? "",
-    requestSignal: limit?.signal ?? gone.signal,
-    requestHeader: request.headers as Record<string, string>,
-    contextValues: createContextValues()
+    signal: limit?.signal ?? gone.signal,
+    timeoutMs: () => undefined,
+    requestHeader: new Headers(request.headers as Record<string, string>),
+    responseHeader: new Headers(),
+    responseTrailer: new Headers(),
+    values: createContextValues()
       .set(requestIdKey, options.nextRequestId())
       .set(callerKey, callerOf(request))
       .set(callerTimeKey, timeoutMs ?? Infinity)
       .set(incomingRequestKey, request),
-  });
+  };
   try {
     gate(context);
     const body = await readBody(request, readMaxBytes);
@@ -165,7 +168,6 @@ async function call(
     return toBinary(spec.method.output, message);
   } finally {
     for (const [name, value] of context.responseHeader) response.setHeader(name, value);
-    context.abort(CALL_IS_OVER);
   }
 }
 

@@ -6,7 +6,7 @@ export { FairQueue } from "./fair-queue.ts";
 export { hedged, type Runner } from "./hedge.ts";
 export { joinBytes } from "./join-bytes.ts";
 export { type Encoding, ResponseLimit, sizeOf } from "./response-limit.ts";
-export { releaseBytes } from "./release-bytes.ts";
+export { releaseBytes, releaseTransferred } from "./release-bytes.ts";
 export { makeFolders } from "./make-folders.ts";
 export { OwnerSemaphore } from "./owner-semaphore.ts";
 export { seededRandom, systemRandom, type Random } from "./random.ts";

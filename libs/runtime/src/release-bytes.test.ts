@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { releaseBytes } from "./release-bytes.ts";
+import { releaseBytes, releaseTransferred } from "./release-bytes.ts";
 
 it.each([
   { name: "frees a buffer that the array nearly fills", sizeBytes: 200_000, offset: 30, want: 0 },
@@ -11,4 +11,11 @@ it.each([
   releaseBytes(bytes);
   releaseBytes(bytes);
   expect(bytes.buffer.byteLength).toBe(want);
+});
+
+it("frees transferred buffers of any size, also if several arrays share one", () => {
+  const shared = new Uint8Array(16);
+  const arrays = [new Uint8Array(1), shared.subarray(0, 8), shared.subarray(8)];
+  releaseTransferred(arrays);
+  expect(arrays.map(({ length }) => length)).toEqual([0, 0, 0]);
 });

@@ -16,3 +16,11 @@ export function releaseBytes({ buffer, length }: Uint8Array): void {
   if (length > MAX_SHARED_BYTES && 2 * length > buffer.byteLength && buffer instanceof ArrayBuffer)
     buffer.transfer(0);
 }
+
+/**
+ * Immediately frees the buffers behind arrays of any size that were transferred to this thread. A
+ * worker thread has a small heap, for which V8 runs a full collection after only 8 MB of buffers.
+ */
+export function releaseTransferred(arrays: Iterable<Uint8Array>): void {
+  for (const { buffer } of arrays) if (buffer instanceof ArrayBuffer && !buffer.detached) buffer.transfer(0);
+}

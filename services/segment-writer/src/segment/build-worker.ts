@@ -1,6 +1,7 @@
 /** Entry point of the worker threads that build segments. */
 import { Arena } from "@hearth/columns";
 import { buildSegment, type SegmentInput } from "@hearth/block";
+import { releaseTransferred } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 const arena = new Arena();
@@ -11,6 +12,7 @@ const arena = new Arena();
  */
 export const build = workerTask((input: SegmentInput) => {
   const built = buildSegment(input, arena);
+  releaseTransferred(input.datasets.flatMap(({ batches }) => batches));
   return transferring(built, [built.bytes.buffer]);
 });
 

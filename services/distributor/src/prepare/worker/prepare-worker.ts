@@ -1,6 +1,6 @@
 /** Entry point of the worker threads that prepare pushed profiles. */
 import { Arena } from "@hearth/columns";
-import { releaseBytes } from "@hearth/runtime";
+import { releaseTransferred } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 import { prepareExport, type ExportTask } from "../otlp/prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "../prepare-profiles.ts";
@@ -13,13 +13,14 @@ const arena = new Arena();
 
 export const profiles = workerTask((task: PrepareTask) => {
   const outcomes = prepareProfiles(task, arena);
+  releaseTransferred(task.inputs.map(({ body }) => body));
   const batches = outcomes.flatMap((outcome) => (outcome.type === "prepared" ? outcome.batches : []));
   return transferring(outcomes, buffersOf(batches));
 });
 
 export const recording = workerTask((task: RecordingTask) => {
   const encoded = prepareRecording(task, arena);
-  releaseBytes(task.body);
+  releaseTransferred([task.body]);
   const batches = encoded.profiles.flatMap(({ outcome }) =>
     outcome.type === "prepared" ? outcome.batches : [],
   );
@@ -28,6 +29,7 @@ export const recording = workerTask((task: RecordingTask) => {
 
 export const otlpExport = workerTask((task: ExportTask) => {
   const encoded = prepareExport(task, arena);
+  releaseTransferred([task.body]);
   return transferring(encoded, buffersOf(encoded.batches));
 });
 

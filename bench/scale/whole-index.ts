@@ -1,5 +1,5 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { blockMetaToWire, packBlockMeta } from "@hearth/block";
+import { blockMetaToWire, packBlockMeta, PackedBlockList } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { invariant } from "@hearth/errors";
 import {
@@ -141,7 +141,7 @@ export function planFlameGraph(
   const bounds = { ...defaultsOf(queryFrontendSettings), blockCostBytes: BLOCK_COST_BYTES };
   function* lookUp(): Stepwise<Uint8Array> {
     const blocks = yield* queryMetadata(index, deletions.scopes, query);
-    return toBinary(QueryMetadataResponseSchema, yield* blocksResponse(blocks, "packed"));
+    return toBinary(QueryMetadataResponseSchema, yield* blocksResponse(blocks, new PackedBlockList()));
   }
   function* plan(response: Uint8Array): Stepwise<number[]> {
     const blocks = yield* plannedBlocks(fromBinary(QueryMetadataResponseSchema, response), TREE_SECTIONS);

@@ -29,9 +29,9 @@ export {
   type OpaqueDataset,
   openBlockMeta,
   packBlockMeta,
+  PackedBlockList,
   readPackedBlocks,
   unpackBlockMeta,
-  writePackedBlock,
 } from "./codec/packed-meta.ts";
 export { fetchSections, type RangeReader } from "./dataset-reader.ts";
 export { fetchBlockMeta, type FetchedBlockMeta } from "./fetch-block-meta.ts";

@@ -4,7 +4,13 @@ import fc from "fast-check";
 
 import type { BlockMeta, DatasetMeta } from "../block-meta.ts";
 import { parseTemplate } from "./label-template.ts";
-import { openBlockMeta, packBlockMeta, unpackBlockMeta } from "./packed-meta.ts";
+import {
+  openBlockMeta,
+  packBlockMeta,
+  PackedBlockList,
+  readPackedBlocks,
+  unpackBlockMeta,
+} from "./packed-meta.ts";
 
 const count = fc.nat();
 const large = fc.maxSafeNat().map((value) => Math.floor(value / 2));
@@ -62,6 +68,21 @@ describe("packed metadata", () => {
       fc.property(block, (meta) => {
         expect(unpackBlockMeta(packBlockMeta(meta))).toEqual(meta);
       }),
+    );
+  });
+
+  it("does so in a list too, even if services share their array of label sets", () => {
+    fc.assert(
+      fc.property(fc.array(block, { maxLength: 3 }), (metas) => {
+        const renamed = metas.map((meta) => ({
+          ...meta,
+          datasets: meta.datasets.map((one) => ({ ...one, service: "other" })),
+        }));
+        const list = new PackedBlockList();
+        for (const meta of [...metas, ...renamed]) list.add(meta);
+        expect([...readPackedBlocks(list.bytes())]).toEqual([...metas, ...renamed]);
+      }),
+      { numRuns: 30 },
     );
   });
 

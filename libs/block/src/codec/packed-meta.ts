@@ -52,44 +52,79 @@ const MAX_LABEL_ENTRIES = 8 * 2 ** 20;
 
 /** Packs the metadata of a valid block. */
 export function packBlockMeta(meta: BlockMeta): Uint8Array {
-  const names = new Map<string, number>();
-  const templates = new Map<string, number>();
-  const rows = new DataView(new ArrayBuffer(meta.datasets.length * ROW_BYTES));
-  const payloads = new ByteWriter(meta.datasets.length * 128);
-  for (const [position, dataset] of meta.datasets.entries()) {
-    const payloadStart = payloads.length;
-    encodePayload(dataset, payloads);
-    const row = position * ROW_BYTES;
-    rows.setUint32(row + ROW.tenant, numberIn(names, dataset.tenant), true);
-    rows.setUint32(row + ROW.service, numberIn(names, dataset.service), true);
-    rows.setUint32(row + ROW.template, numberIn(templates, templateTextOf(dataset)), true);
-    rows.setUint32(row + ROW.payload, payloads.length - payloadStart, true);
-    rows.setFloat64(row + ROW.minTime, dataset.minTimeMs, true);
-    rows.setFloat64(row + ROW.maxTime, dataset.maxTimeMs, true);
-    rows.setFloat64(row + ROW.offset, dataset.offset, true);
-    rows.setFloat64(row + ROW.size, dataset.sizeBytes, true);
+  const list = new PackedBlockList();
+  list.add(meta);
+  return list.bytes();
+}
+
+/** Packs blocks one after another. Each contains only the templates that no earlier one has. */
+export class PackedBlockList {
+  readonly #out = new ByteWriter(1024);
+  readonly #rows = new ByteWriter(1024);
+  readonly #payloads = new ByteWriter(1024);
+  readonly #row = new Uint8Array(ROW_BYTES);
+  readonly #rowFields = new DataView(this.#row.buffer);
+  readonly #templates = new Map<string, number>();
+  /** The metastore's index has one array of label sets for all datasets of a kind. */
+  readonly #known = new Map<DatasetMeta["labelSets"], { service: string; template: number }>();
+
+  add(meta: BlockMeta): void {
+    const names = new Map<string, number>();
+    const newTemplates: string[] = [];
+    this.#rows.clear();
+    this.#payloads.clear();
+    for (const dataset of meta.datasets)
+      this.#addDataset(dataset, names, this.#templateOf(dataset, newTemplates));
+    const head = [
+      meta.formatVersion,
+      numberIn(names, meta.tenant),
+      meta.shard,
+      meta.level,
+      meta.minTimeMs,
+      meta.maxTimeMs,
+      numberIn(names, meta.createdBy),
+      meta.sizeBytes,
+      meta.origin?.deletionsApplied ?? 0,
+      meta.datasets.length,
+    ];
+    const out = this.#out;
+    out.string(meta.id);
+    writeNames([...names.keys()], out);
+    out.integer(newTemplates.length);
+    for (const text of newTemplates) out.string(text);
+    for (const number of head) out.integer(number);
+    out.bytes(this.#rows.written());
+    out.bytes(this.#payloads.written());
   }
-  const head = [
-    meta.formatVersion,
-    numberIn(names, meta.tenant),
-    meta.shard,
-    meta.level,
-    meta.minTimeMs,
-    meta.maxTimeMs,
-    numberIn(names, meta.createdBy),
-    meta.sizeBytes,
-    meta.origin?.deletionsApplied ?? 0,
-    meta.datasets.length,
-  ];
-  const out = new ByteWriter(512 + rows.byteLength + payloads.length);
-  out.string(meta.id);
-  writeNames([...names.keys()], out);
-  out.integer(templates.size);
-  for (const text of templates.keys()) out.string(text);
-  for (const number of head) out.integer(number);
-  out.bytes(new Uint8Array(rows.buffer));
-  out.bytes(payloads.written());
-  return out.written();
+
+  bytes(): Uint8Array {
+    return this.#out.written();
+  }
+
+  #addDataset(dataset: DatasetMeta, names: Map<string, number>, template: number): void {
+    const payloadStart = this.#payloads.length;
+    encodePayload(dataset, this.#payloads);
+    const row = this.#rowFields;
+    row.setUint32(ROW.tenant, numberIn(names, dataset.tenant), true);
+    row.setUint32(ROW.service, numberIn(names, dataset.service), true);
+    row.setUint32(ROW.template, template, true);
+    row.setUint32(ROW.payload, this.#payloads.length - payloadStart, true);
+    row.setFloat64(ROW.minTime, dataset.minTimeMs, true);
+    row.setFloat64(ROW.maxTime, dataset.maxTimeMs, true);
+    row.setFloat64(ROW.offset, dataset.offset, true);
+    row.setFloat64(ROW.size, dataset.sizeBytes, true);
+    this.#rows.bytes(this.#row);
+  }
+
+  #templateOf(dataset: DatasetMeta, newTemplates: string[]): number {
+    const known = this.#known.get(dataset.labelSets);
+    if (known?.service === dataset.service) return known.template;
+    const text = templateTextOf(dataset);
+    if (!this.#templates.has(text)) newTemplates.push(text);
+    const template = numberIn(this.#templates, text);
+    this.#known.set(dataset.labelSets, { service: dataset.service, template });
+    return template;
+  }
 }
 
 /**
@@ -99,9 +134,34 @@ export function packBlockMeta(meta: BlockMeta): Uint8Array {
  */
 export function openBlockMeta(packed: Uint8Array): OpaqueBlock {
   const bytes = new ByteReader(packed);
+  const block = readBlock(bytes, []);
+  if (!bytes.isAtEnd) throw damaged("has bytes after its end");
+  return block;
+}
+
+/**
+ * Decodes all of the packed metadata.
+ *
+ * @throws {DataLossError} if the bytes are not packed metadata.
+ */
+export function unpackBlockMeta(packed: Uint8Array): BlockMeta {
+  return unpacked(openBlockMeta(packed));
+}
+
+/**
+ * Yields the blocks of a {@link PackedBlockList}.
+ *
+ * @throws {DataLossError} if the bytes are not such a list.
+ */
+export function* readPackedBlocks(list: Uint8Array): Generator<BlockMeta> {
+  const templates: LabelTemplate[] = [];
+  for (const bytes = new ByteReader(list); !bytes.isAtEnd;) yield unpacked(readBlock(bytes, templates));
+}
+
+/** @param templates - those of the blocks before this one. This block's are appended. */
+function readBlock(bytes: ByteReader, templates: LabelTemplate[]): OpaqueBlock {
   const id = bytes.string();
   const names = readNames(bytes);
-  const templates: LabelTemplate[] = [];
   for (let left = bytes.integer(); left > 0; left--) templates.push(parseTemplate(bytes.string()));
   const formatVersion = bytes.integer();
   const tenant = entry(names, bytes.integer());
@@ -113,7 +173,6 @@ export function openBlockMeta(packed: Uint8Array): OpaqueBlock {
   const sizeBytes = bytes.integer();
   const deletionsApplied = bytes.integer();
   const datasets = readDatasets(bytes, names, templates);
-  if (!bytes.isAtEnd) throw damaged("has bytes after its end");
   const block = {
     formatVersion,
     id,
@@ -131,31 +190,8 @@ export function openBlockMeta(packed: Uint8Array): OpaqueBlock {
     : { ...block, origin: { sources: [], outputCount: 0, deletionsApplied } };
 }
 
-/**
- * Decodes all of the packed metadata.
- *
- * @throws {DataLossError} if the bytes are not packed metadata.
- */
-export function unpackBlockMeta(packed: Uint8Array): BlockMeta {
-  const block = openBlockMeta(packed);
+function unpacked(block: OpaqueBlock): BlockMeta {
   return { ...block, datasets: block.datasets.map(unpackDataset) };
-}
-
-/** Appends a block to a list of packed metadata. */
-export function writePackedBlock(meta: BlockMeta, list: ByteWriter): void {
-  const packed = packBlockMeta(meta);
-  list.integer(packed.length);
-  list.bytes(packed);
-}
-
-/**
- * Yields the blocks of a list that {@link writePackedBlock} has written.
- *
- * @throws {DataLossError} if the bytes are not such a list.
- */
-export function* readPackedBlocks(list: Uint8Array): Generator<BlockMeta> {
-  for (const bytes = new ByteReader(list); !bytes.isAtEnd;)
-    yield unpackBlockMeta(bytes.bytes(bytes.integer()));
 }
 
 function unpackDataset(dataset: OpaqueDataset): DatasetMeta {

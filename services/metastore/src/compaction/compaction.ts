@@ -91,7 +91,7 @@ export class Compaction {
     this.orphans.forget(block.id);
     if (!this.#index.add(block, stampMs)) return undefined;
     this.waiting.add(placeOf(block));
-    this.#deletions.noteAdded(block.id);
+    this.#deletions.noteAdded(block);
     return undefined;
   }
 

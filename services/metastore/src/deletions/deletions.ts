@@ -1,3 +1,4 @@
+import type { BlockMeta } from "@hearth/block";
 import { compileDeletion } from "@hearth/block/deletions";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import { ELEMENT, type DigestSum, type ElementHash } from "../encoding/state-digest.ts";
@@ -93,11 +94,11 @@ export class Deletions {
    * Records which deletions affect a newly registered block, and marks those deletions as
    * unfinished.
    */
-  noteAdded(id: string): void {
-    const found = this.#index.locate(id);
+  noteAdded({ id, origin }: Pick<BlockMeta, "id" | "origin">): void {
+    this.table.raise(origin?.deletionsApplied ?? 0);
+    const found = this.table.inForceCount > 0 && this.#index.locate(id);
     if (!found) return;
     const { partition, row } = found;
-    this.table.raise(partition.deletionsApplied(row));
     const scope = this.scopes.ofRow(partition, row);
     if (!scope) return;
     this.touched.set(partition.place(row), scope);

@@ -1,4 +1,5 @@
 import { create } from "@bufbuild/protobuf";
+import { PackedBlockList } from "@hearth/block";
 import { conditionFromWire } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
 import { createMatchers, type Labels, MatchingLimit } from "@hearth/labels";
@@ -63,7 +64,7 @@ export function metadataQueryService(deps: {
       // A caller in this process gets cached messages, which nobody has to encode or decode.
       const isPacked = request.acceptsPackedBlocks && protocolName !== "in-process";
       return {
-        ...(await own.finish(blocksResponse(blocks, isPacked ? "packed" : wire), signal)),
+        ...(await own.finish(blocksResponse(blocks, isPacked ? new PackedBlockList() : wire), signal)),
         newBlocksWait,
       };
     },

@@ -339,7 +339,7 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
   }
   if (command.version < OPTIONAL_SECTIONS_VERSION) dropOptionalSections(command);
   if (command.version < TIERS_VERSION) dropSums(command);
-  const requestId = String.fromCharCode(...command.requestId);
+  const requestId = Buffer.from(command.requestId).toString("latin1");
   const envelope = { stampNanos: command.stampNanos, requestId, bodyCrc };
   switch (command.body.case) {
     case "addBlocks": {
@@ -347,11 +347,15 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
       if (command.version >= SCALE_VERSION)
         for (const packed of command.body.value.packedBlocks)
           blocks.push(checkPackedBlock(packed, openBlockMeta));
+      const forgottenCount = Number(command.body.value.forgottenCount);
+      // This is the most frequent command, and spreading the envelope is slow.
       return {
         type: "add-blocks",
-        ...envelope,
+        stampNanos: command.stampNanos,
+        requestId,
+        bodyCrc,
         blocks,
-        forgottenCount: Number(command.body.value.forgottenCount),
+        forgottenCount,
       };
     }
     case "pollJobs": {

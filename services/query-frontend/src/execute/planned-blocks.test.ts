@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire, writePackedBlock } from "@hearth/block";
-import { ByteWriter } from "@hearth/columns";
+import { blockMetaToWire, PackedBlockList } from "@hearth/block";
 import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce } from "@hearth/runtime";
 
@@ -34,14 +33,12 @@ describe("a planned block", () => {
       ...extent,
       datasets,
     }));
-    const packed = new ByteWriter();
-    for (const meta of metas) writePackedBlock(meta, packed);
+    const packed = new PackedBlockList();
+    for (const meta of metas) packed.add(meta);
     const deleted = { deletions: [{ number: 7n }], blockDeletions: [{ block: 1, deletions: [0] }] };
-    const [plain, unpacked] = [
-      { blocks: metas.map(blockMetaToWire) },
-      { packedBlocks: packed.written() },
-    ].map((blocks) =>
-      atOnce(plannedBlocks(create(QueryMetadataResponseSchema, { ...blocks, ...deleted }), LABEL_SECTIONS)),
+    const [plain, unpacked] = [{ blocks: metas.map(blockMetaToWire) }, { packedBlocks: packed.bytes() }].map(
+      (blocks) =>
+        atOnce(plannedBlocks(create(QueryMetadataResponseSchema, { ...blocks, ...deleted }), LABEL_SECTIONS)),
     );
     expect(unpacked).toEqual(plain);
     expect(unpacked?.map(({ id, deletions }) => [id, deletions.length])).toEqual([

@@ -1,7 +1,6 @@
 import { create } from "@bufbuild/protobuf";
-import { writePackedBlock } from "@hearth/block";
+import { PackedBlockList } from "@hearth/block";
 import { deletionToWire } from "@hearth/block/deletions";
-import { ByteWriter } from "@hearth/columns";
 import {
   BlockDeletionsSchema,
   type QueryMetadataResponse,
@@ -15,18 +14,17 @@ import type { WireBlocks } from "./wire-blocks.ts";
  * Builds the response to `QueryMetadata`. It lists each deletion once, and maps each affected block
  * to positions in that list.
  *
- * @param form - the cache that turns blocks into messages, or `packed` to pack them instead.
+ * @param form - the cache that turns blocks into messages, or an empty list to pack them into.
  */
 export function* blocksResponse(
   blocks: readonly MatchingBlock[],
-  form: WireBlocks | "packed",
+  form: WireBlocks | PackedBlockList,
 ): Stepwise<QueryMetadataResponse> {
   const response = create(QueryMetadataResponseSchema);
-  const packed = new ByteWriter(0);
   const positions = new Map<number, number>();
   for (const [position, block] of blocks.entries()) {
     yield;
-    if (form === "packed") writePackedBlock(block.read(), packed);
+    if (form instanceof PackedBlockList) form.add(block.read());
     else response.blocks.push(form.of(block));
     if (block.deletions.length === 0) continue;
     for (const deletion of block.deletions) {
@@ -36,6 +34,6 @@ export function* blocksResponse(
     const deletions = block.deletions.map(({ number }) => positions.get(number)!);
     response.blockDeletions.push(create(BlockDeletionsSchema, { block: position, deletions }));
   }
-  response.packedBlocks = packed.written();
+  if (form instanceof PackedBlockList) response.packedBlocks = form.bytes();
   return response;
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { blockMetaFromWire, readPackedBlocks } from "@hearth/block";
+import { blockMetaFromWire, PackedBlockList, readPackedBlocks } from "@hearth/block";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { blocksResponse } from "../../../src/rpc/metadata-queries/blocks-response.ts";
 import { WireBlocks } from "../../../src/rpc/metadata-queries/wire-blocks.ts";
@@ -23,7 +23,7 @@ describe("the response to a metadata query", () => {
     const { state, blocks, start } = stateWith(2);
     state.deletions.request(deletionRequest({ startMs: START_MS + 500 }), START_MS + 2_000);
     const messages = atOnce(blocksResponse(atOnce(start()), new WireBlocks(2 ** 20)));
-    const packed = atOnce(blocksResponse(atOnce(start()), "packed"));
+    const packed = atOnce(blocksResponse(atOnce(start()), new PackedBlockList()));
     expect(messages.blocks.map(blockMetaFromWire)).toEqual(blocks);
     expect([...readPackedBlocks(packed.packedBlocks)]).toEqual(blocks);
     const blockDeletions = [0, 1].map((position) => ({ block: position, deletions: [0] }));
@@ -44,7 +44,7 @@ describe("the response to a metadata query", () => {
     );
     state.deletions.request(deletionRequest(), START_MS + 2_000);
     expect(state.index.partitions()[0]?.[1] === partition).toBe(false);
-    const { packedBlocks, deletions } = atOnce(blocksResponse(atOnce(steps), "packed"));
+    const { packedBlocks, deletions } = atOnce(blocksResponse(atOnce(steps), new PackedBlockList()));
     expect([...readPackedBlocks(packedBlocks)]).toEqual(blocks);
     expect(deletions).toEqual([]);
   });

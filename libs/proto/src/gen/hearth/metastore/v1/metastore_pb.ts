@@ -1391,8 +1391,8 @@ export type QueryMetadataResponse = Message<"hearth.metastore.v1.QueryMetadataRe
   newBlocksWait: boolean;
 
   /**
-   * May take the place of `blocks`: the packed metadata of each block, after its length as a varint.
-   * Unlike messages, these bytes can be encoded and decoded a little at a time.
+   * May take the place of `blocks`: a list of packed metadata. Unlike messages, these bytes can be
+   * encoded and decoded a little at a time.
    *
    * @generated from field: bytes packed_blocks = 5;
    */

@@ -10,7 +10,7 @@ import {
   QueryMetadataResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
 import { queryFrontendSettings } from "@hearth/query-frontend";
-import { seededRandom, type Stepwise } from "@hearth/runtime";
+import type { Stepwise } from "@hearth/runtime";
 
 import { workOrderOf } from "../../services/metastore/src/leader/job-broker.ts";
 import { checkBlocks } from "../../services/metastore/src/leader/proposals/block-registry.ts";
@@ -20,7 +20,6 @@ import {
   type CommandEnvelope,
   encodePollJobs,
   encodeRegistration,
-  REQUEST_ID_BYTES,
   STATE_VERSION,
 } from "../../services/metastore/src/state/command-codec.ts";
 import { queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
@@ -31,8 +30,6 @@ import { BLOCK_COST_BYTES } from "../../services/query-frontend/src/service.ts";
 import { segmentOf } from "./place-load.ts";
 import { outputsOf, POLL, type ShardLoad } from "./run-shard.ts";
 import { blockOf, contentOf, START_MS, sum } from "./workload.ts";
-
-const random = seededRandom(2);
 
 /**
  * Registers `count` consecutive compacted blocks for every shard and tenant, and returns the end
@@ -121,10 +118,7 @@ export function runPolls(state: MetastoreState, count: number, nowMs: number) {
 }
 
 function envelopeAt(nowMs: number): CommandEnvelope {
-  const requestId = new Uint8Array(REQUEST_ID_BYTES);
-  // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- not an array
-  random.fill(requestId);
-  return { version: STATE_VERSION, stampNanos: BigInt(nowMs) * 1_000_000n, requestId };
+  return { version: STATE_VERSION, stampNanos: BigInt(nowMs) * 1_000_000n, requestId: new Uint8Array() };
 }
 
 /**

@@ -13,7 +13,13 @@ import { type KindPlace, KindStatistics } from "./kind-statistics.ts";
 import { RecordStore } from "./record-store.ts";
 import { RowList } from "./row-list.ts";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
-import { compareUlidWords, readUlidWords, ULID_WORDS, writeUlidWords } from "../encoding/ulid-words.ts";
+import {
+  compareUlidWords,
+  readUlidWords,
+  ULID_WORDS,
+  ulidWordsTimeMs,
+  writeUlidWords,
+} from "../encoding/ulid-words.ts";
 import { Vocabulary, type DatasetKind, type VocabularyExtent } from "./vocabulary.ts";
 
 /** A half-open range of time in Unix milliseconds. */
@@ -345,7 +351,7 @@ export class Partition {
     const row = this.#records.append(record);
     if (row === this.#minTimes.length) this.#growColumns();
     this.#ids.set(id, row * ULID_WORDS);
-    this.#byId.insert(row, this.#compareRows);
+    this.#byId.insert(row, ulidWordsTimeMs(this.#ids, row * ULID_WORDS), this.#compareRows);
     this.#digest.add(this.#hashRow(id, record));
     return this.#indexRow(row);
   }
@@ -386,7 +392,7 @@ export class Partition {
     if (head.level > 0) rows.sizeBytes += head.sizeBytes;
     let list = rows.shards.get(head.shard);
     if (!list) rows.shards.set(head.shard, (list = new RowList()));
-    list.insert(row, this.#compareRows);
+    list.insert(row, ulidWordsTimeMs(this.#ids, row * ULID_WORDS), this.#compareRows);
   }
 
   /**

@@ -8,6 +8,8 @@ import { invariant } from "@hearth/errors";
 export class RowList {
   #rows = new Uint32Array(4);
   #count = 0;
+  /** The highest rank of any row that was ever inserted. */
+  #maxRank = -Infinity;
 
   get count(): number {
     return this.#count;
@@ -21,12 +23,18 @@ export class RowList {
   /**
    * Inserts a row in sorted order. Insertion is fastest near the end of the list, which is where
    * new blocks usually belong.
+   *
+   * @param rank - a row with a higher rank must sort later. It saves us from comparing rows, which
+   *   are rarely in the processor's cache.
    */
-  insert(row: number, compare: (a: number, b: number) => number): void {
+  insert(row: number, rank: number, compare: (a: number, b: number) => number): void {
     if (this.#count === this.#rows.length) this.#rows = grown(this.#rows, this.#rows.length + 1);
-    const isLast = this.#count === 0 || compare(this.#rows[this.#count - 1]!, row) < 0;
-    const position = isLast ? this.#count : this.lowerBound((other) => compare(other, row) < 0);
-    this.#rows.copyWithin(position + 1, position, this.#count);
+    let position = this.#count;
+    if (rank > this.#maxRank) this.#maxRank = rank;
+    else {
+      position = this.lowerBound((other) => compare(other, row) < 0);
+      this.#rows.copyWithin(position + 1, position, this.#count);
+    }
     this.#rows[position] = row;
     this.#count++;
   }
@@ -44,8 +52,13 @@ export class RowList {
    * satisfy `isBefore` must come before all rows that do not.
    */
   lowerBound(isBefore: (row: number) => boolean): number {
-    let low = 0;
+    // We mostly look for recent rows, so we first narrow the search down from the end.
     let high = this.#count;
+    let low = high;
+    for (let step = 1; low > 0 && !isBefore(this.#rows[low - 1]!); step *= 8) {
+      high = low - 1;
+      low = Math.max(0, high - step);
+    }
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (isBefore(this.#rows[middle]!)) low = middle + 1;

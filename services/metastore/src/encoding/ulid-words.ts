@@ -49,6 +49,11 @@ export function readUlidWords(words: Uint32Array, at: number): string {
   return text;
 }
 
+/** Returns the time in the ULID at `words[at, at + 4)`, in Unix milliseconds. */
+export function ulidWordsTimeMs(words: Uint32Array, at: number): number {
+  return words[at]! * 2 ** 16 + (words[at + 1]! >>> 16);
+}
+
 /** Compares two ULIDs stored as words. They sort in the same order as their string forms. */
 export function compareUlidWords(a: Uint32Array, aAt: number, b: Uint32Array, bAt: number): number {
   for (let i = 0; i < ULID_WORDS; i++) {

@@ -26,7 +26,8 @@ export interface AppliedResult {
 /**
  * Stores the results of the last {@link REMEMBERED_RESULTS} registrations, so that a client that
  * lost a response can retry and get the same result. The oldest results are evicted first. A retry
- * that arrives after eviction is applied again, so commands must still be idempotent.
+ * that arrives after eviction is applied again, so commands must still be idempotent. Packed
+ * registrations rely on that alone.
  */
 export class AppliedResults {
   /** The results, keyed by request ID, in the order in which their commands were applied. */

@@ -181,15 +181,21 @@ export interface ValidBlock {
  *
  * `forgottenCount` is part of every version, because a new leader writes old commands until all
  * members have responded. It is 0 as long as there may be nodes that don't know it.
+ *
+ * A packed command has no request ID, so its result is not remembered. Repeating it is harmless,
+ * and gives the same result for as long as a writer retries.
  */
 export function encodeRegistration(
   { blocks, forgottenCount }: { blocks: readonly ValidBlock[]; forgottenCount: number },
   envelope: CommandEnvelope,
 ): Uint8Array {
   const value = create(AddBlocksCommandSchema, { forgottenCount: BigInt(forgottenCount) });
-  if (envelope.version < SCALE_VERSION) value.blocks = blocks.map(({ block }) => blockMetaToWire(block));
-  else value.packedBlocks = blocks.map(({ block, packed }) => packed ?? packBlockMeta(block));
-  return encodeCommand({ case: "addBlocks", value }, envelope);
+  if (envelope.version < SCALE_VERSION) {
+    value.blocks = blocks.map(({ block }) => blockMetaToWire(block));
+    return encodeCommand({ case: "addBlocks", value }, envelope);
+  }
+  value.packedBlocks = blocks.map(({ block, packed }) => packed ?? packBlockMeta(block));
+  return encodeCommand({ case: "addBlocks", value }, { ...envelope, requestId: new Uint8Array() });
 }
 
 /**
@@ -327,7 +333,9 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
   let bodyCrc;
   try {
     command = fromBinary(CommandSchema, bytes, { readUnknownFields: false });
-    bodyCrc = crcOfBody(bytes);
+    // Only a command with a request ID needs the checksum, but computing it also refuses some
+    // malformed commands, which must stay so for old versions.
+    bodyCrc = command.version < SCALE_VERSION || command.requestId.length > 0 ? crcOfBody(bytes) : 0;
   } catch {
     return { type: "invalid", reason: "the command cannot be decoded" };
   }
@@ -339,7 +347,7 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
   }
   if (command.version < OPTIONAL_SECTIONS_VERSION) dropOptionalSections(command);
   if (command.version < TIERS_VERSION) dropSums(command);
-  const requestId = Buffer.from(command.requestId).toString("latin1");
+  const requestId = idLength === 0 ? "" : String.fromCharCode(...command.requestId);
   const envelope = { stampNanos: command.stampNanos, requestId, bodyCrc };
   switch (command.body.case) {
     case "addBlocks": {

@@ -38,6 +38,17 @@ describe("a packed registration", () => {
     expect(packed).toEqual({ ...before, count: metas.length });
   });
 
+  it("gives the same result when it is repeated, although no result is remembered", () => {
+    const blocks = [{ block: block(id) }, { block: block(ulidAt(START_MS, random), { shard: 0 }) }];
+    const envelope = { version: SCALE_VERSION, stampNanos: 1n, requestId: new Uint8Array(16) };
+    const repeated = encodeRegistration({ blocks, forgottenCount: 0 }, envelope);
+    const state = new MetastoreState();
+    const first = state.apply(repeated);
+    expect(first).toMatchObject({ refusals: [{ reason: "the shard is out of range" }] });
+    expect(state.apply(repeated)).toEqual(first);
+    expect(state.capture().results).toEqual([]);
+  });
+
   it("is ignored in a command of the version before, as older nodes ignore it", () => {
     const older = {
       ...fromBinary(CommandSchema, command([{ block: block(id) }])),

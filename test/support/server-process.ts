@@ -227,6 +227,7 @@ function ownFlags(dir: string, ports: { http: number; rpc: number }): string[] {
     `-metastore.raft.dir=${join(dir, "metastore", "raft")}`,
     `-metastore.raft.snapshots-dir=${join(dir, "metastore", "snapshots")}`,
     "-metastore.min-ready-duration=0s",
+    "-query-backend.warm-up=false",
     "-self-profiling.disable-push=true",
     "-log.level=warn",
   ];

@@ -2,7 +2,7 @@ import { create, type DescMessage, fromBinary, type MessageShape } from "@bufbui
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
 import { assertNever } from "@hearth/errors";
-import type { Encoding } from "@hearth/runtime";
+import { type Encoding, releaseBytes } from "@hearth/runtime";
 
 /**
  * Tells an RPC handler whether it may return its response already encoded. Encoding a large
@@ -55,7 +55,7 @@ export function encodedMessage<D extends DescMessage>(schema: D, bytes: Uint8Arr
  * the client without being decoded.
  *
  * @param wrapper - the JSON text to put before and after the message when the message is nested
- *   inside a larger response.
+ *   inside a larger response. The fetched bytes are then copied and freed.
  * @returns the response message, which may be just a placeholder for the encoded bytes. See
  *   `AnswerForm`.
  */
@@ -74,6 +74,7 @@ export async function writtenAnswer<Desc extends DescMessage>(
       const [before, after] = wrapper;
       const json = await fetch("json");
       answerForm.write(before === "" ? json : Buffer.concat([Buffer.from(before), json, Buffer.from(after)]));
+      if (before !== "") releaseBytes(json);
       return create(schema);
     }
     default:

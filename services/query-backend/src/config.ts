@@ -15,6 +15,11 @@ export const queryBackendSettings = defineSettings("Query backend", {
     default: 256 * 2 ** 20,
     doc: "Memory for all that query threads keep between queries: decoded blocks, results, symbols and metadata. The threads that run share it as they need it. 0 disables the cache.",
   }),
+  warmUp: setting.bool({
+    flag: "query-backend.warm-up",
+    default: true,
+    doc: "After the start, run a few queries over made-up profiles, so that the first real queries are faster. This keeps a query thread in memory even if nobody queries.",
+  }),
   readAhead: setting.int({
     flag: "query-backend.read-ahead",
     default: 8,

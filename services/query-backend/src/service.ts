@@ -13,6 +13,7 @@ import { OwnerRoom, type TaskThreads } from "@hearth/worker-pool";
 import { shareOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
 import { queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
+import { SampleBackend } from "./sample-backend.ts";
 import { WatchedReads } from "./watched-reads.ts";
 import { QueryWorkers } from "./worker/query-workers.ts";
 
@@ -70,6 +71,11 @@ export class QueryBackendService implements AsyncDisposable {
   /** The query threads, on which other services may run short tasks. */
   get threads(): TaskThreads {
     return this.#workers;
+  }
+
+  /** Starts a worker thread, and returns a backend over made-up blocks for warming it up. */
+  openSample(signal: AbortSignal): Promise<SampleBackend> {
+    return SampleBackend.open(this.#workers, signal);
   }
 
   /** Starts a worker thread now, so that the first query does not have to wait for it. */

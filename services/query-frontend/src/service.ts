@@ -24,6 +24,8 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly backend: BackendClient;
   /** The threads of a query backend in the same process, which then run the short merges. */
   readonly queryThreads?: TaskThreads | undefined;
+  /** Whether the bucket is a folder. */
+  readonly isBucketLocal: boolean;
   readonly hasDebugInfo: CheckingFrontend["hasDebugInfo"];
   readonly tenantSetting: CheckingFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
@@ -38,6 +40,8 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
  * block takes two requests, or about 20 ms. At 50 MB/s, we could read 1 MB in that time.
  */
 export const BLOCK_COST_BYTES = 2 ** 20;
+/** A local file takes no round trips. A higher cost would only add partial results to merge. */
+const LOCAL_BLOCK_COST_BYTES = 2 ** 15;
 
 /**
  * The query frontend, which serves the query API. It keeps no state on disk. Dispose of it to stop
@@ -58,7 +62,8 @@ export class QueryFrontendService implements AsyncDisposable {
     const partialResults = new PartialResults(settings.maxPartialResultsBytes);
     const measured = { ...deps, metrics, partialResults, damagedBlocks: this.#damagedBlocks };
     this.#merger = new Merger(settings, measured);
-    const plan = { ...settings, blockCostBytes: BLOCK_COST_BYTES, timeoutMs: settings.queryTimeoutMs };
+    const blockCostBytes = deps.isBucketLocal ? LOCAL_BLOCK_COST_BYTES : BLOCK_COST_BYTES;
+    const plan = { ...settings, blockCostBytes, timeoutMs: settings.queryTimeoutMs };
     this.#frontend = {
       executor: new QueryExecutor(plan, measured),
       merger: this.#merger,

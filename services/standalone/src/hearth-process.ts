@@ -51,6 +51,7 @@ import { startDistributor } from "./parts/start-distributor.ts";
 import { startMonitor } from "./parts/start-monitor.ts";
 import { startQueryFrontend } from "./parts/start-query-frontend.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
+import { warmUpPart } from "./parts/warm-up.ts";
 import { ProcessContext } from "./process-context.ts";
 import { withDependencyChecks } from "./parts/dependency-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
@@ -159,6 +160,7 @@ export class HearthProcess implements AsyncDisposable {
       : undefined;
     this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
+    for (const part of parts) part.onListening?.();
     this.#logger.info("listening", {
       port: publicServer.port,
       ...(internalServer ? { internalPort: internalServer.port } : {}),
@@ -300,6 +302,7 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits, writer));
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));
+    if (backend && context.settings.queryBackend.warmUp) parts.push(warmUpPart(context, backend));
     addGateway(context, parts);
     if (context.runs("monitor")) parts.push(await startMonitor(context));
     return parts;

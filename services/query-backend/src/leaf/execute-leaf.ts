@@ -79,7 +79,10 @@ export async function executeLeaf(
   const summarizer = accumulators.length === 1 ? accumulators[0]!.summarizer : undefined;
   const results = summarizer && new DatasetResults(summarizer, request, deps.cache);
   const orOmit = <T>(source: DatasetSource, reading: Promise<T>): Promise<T | undefined> =>
-    reading.catch((error: unknown) => void omissions.add(source, error));
+    reading.catch((error: unknown) => {
+      omissions.add(source, error);
+      return undefined;
+    });
   const reads = new PendingReads();
   const selections = mapAhead(sources, deps.readAhead, async (source) => {
     prefetchAfter(source.blockPosition);

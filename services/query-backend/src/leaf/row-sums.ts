@@ -35,8 +35,10 @@ export function rowSummarizer(
       const totals = Float64Array.from(selected, (row) => rowValue(dataset, row));
       const byFunction = new Float64Array(selected.length * functions.length);
       const marked = stacktraces && marks?.of(stacktraces);
-      for (let i = 0; marked && i < selected.length; i++)
-        addFunctions(byFunction.subarray(i * functions.length), dataset, selected[i]!, marked);
+      if (marked) {
+        for (const [i, row] of selected.entries())
+          addFunctions(byFunction.subarray(i * functions.length), dataset, row, marked);
+      }
       return { totals, byFunction };
     },
     add(selection, { totals, byFunction }) {

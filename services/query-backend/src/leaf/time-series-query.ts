@@ -38,7 +38,7 @@ export class TimeSeriesSum {
     if (query.exemplars) this.#candidates = new Observations(query.exemplars, query.groupBy);
   }
 
-  /** @param functionSums - for each selected row in turn, the sum of each of the query's functions. */
+  /** @param functionSums - for each selected row in turn, the sum of each function. */
   add(dataset: ObservedDataset, selected: Uint32Array, functionSums?: Float64Array): void {
     const { index, rows } = dataset;
     const { selector, groupBy, sumsOnly } = this.#query;
@@ -58,8 +58,8 @@ export class TimeSeriesSum {
       if (value === 0 && !selector) continue;
       const point = this.#pointAt(group, rows.timeMs[row]!);
       this.#sums[point]! += value;
-      for (let i = 0, count = this.#functionCount; functionSums && i < count; i++)
-        this.#functionSums[point * count + i]! += functionSums[position * count + i]!;
+      for (let i = 0, count = this.#functionCount; i < count; i++)
+        this.#functionSums[point * count + i]! += functionSums![position * count + i]!;
       if (!sumsOnly)
         this.#pointOfSet[this.#profiles.add(rows, row, this.#scopes.intern(point, service))] = point;
     }

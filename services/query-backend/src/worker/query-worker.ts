@@ -12,7 +12,10 @@ import { shareOf } from "@hearth/tenancy";
 import { onMemoryShort, runPoolTask, serveCalls, transferring } from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../leaf/execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
+import { SectionCache } from "../leaf/section-cache.ts";
+import { SharedTables } from "../leaf/shared-tables.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../rpc/leaf-codec.ts";
+import { sampleBlocks } from "./sample-blocks.ts";
 import { CacheBudget } from "./cache-budget.ts";
 import { LeafTurns } from "./leaf-turns.ts";
 import type { LeafCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
@@ -42,6 +45,8 @@ serveCalls(async (call: WorkerCall, signal) => {
       return answerLeaf(call, signal).finally(() => caches.fit());
     case "task":
       return leafTurns.run(call.owner, () => runPoolTask(call.task), signal);
+    case "sample":
+      return sampleBlocks();
     case "sweep":
       caches.blocks.unpack(call.blocks);
       return caches.sweep();
@@ -52,7 +57,10 @@ serveCalls(async (call: WorkerCall, signal) => {
 onMemoryShort(() => caches.shed());
 void makeRoomForOthers();
 
-async function answerLeaf({ request, blocks: packed }: LeafCall, signal: AbortSignal): Promise<unknown> {
+async function answerLeaf(
+  { request, blocks: packed, objects }: LeafCall,
+  signal: AbortSignal,
+): Promise<unknown> {
   const wire = fromBinary(InvokeRequestSchema, request);
   // Unpack the blocks before the first `await`. The next leaf may arrive while we are waiting, and
   // may expect these blocks to be in the cache already.
@@ -60,12 +68,25 @@ async function answerLeaf({ request, blocks: packed }: LeafCall, signal: AbortSi
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const answer = await leafTurns.run(
     shareOf(leaf.tenants),
-    (turns) => executeLeaf({ ...leaf, blocks }, { ...deps, turns }, signal),
+    (turns) =>
+      executeLeaf({ ...leaf, blocks }, { ...deps, ...(objects && inMemory(objects)), turns }, signal),
     signal,
   );
   const limit = new ResponseLimit(Number(wire.maxResponseBytes) || Infinity);
   const response = toBinary(InvokeResponseSchema, leafResponseToWire(answer, limit));
   return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
+}
+
+function inMemory(
+  objects: ReadonlyMap<string, Uint8Array>,
+): Pick<LeafDeps, "cache" | "tables" | "openBlock"> {
+  return {
+    cache: new SectionCache(Number.MAX_SAFE_INTEGER),
+    tables: new SharedTables(),
+    openBlock: ({ id }) => ({
+      read: async (offset, length) => objects.get(id)!.slice(offset, offset + length),
+    }),
+  };
 }
 
 async function makeRoomForOthers(): Promise<never> {

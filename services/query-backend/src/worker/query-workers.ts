@@ -10,9 +10,10 @@ import { childController, type Clock, TaskGroup, throwIfAborted } from "@hearth/
 import type { Logger } from "@hearth/telemetry";
 import { StatefulThreads, type TaskThreads, type ThreadCall, type ThreadSetup } from "@hearth/worker-pool";
 import { SWEEP_INTERVAL_MS } from "../leaf/section-cache.ts";
+import type { SampleBlock } from "./sample-blocks.ts";
 import { BlockSender } from "./block-exchange.ts";
 import { CacheBudget } from "./cache-budget.ts";
-import type { LeafCall, PoolCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
+import type { LeafCall, PoolCall, QueryWorkerSettings, SampleCall, WorkerCall } from "./messages.ts";
 import { joinResponses, type LeafWork, partOf, worksOf } from "./split-leaf.ts";
 import { METADATA_SHARE } from "./thread-caches.ts";
 import { type Assignment, ThreadLoads } from "./thread-loads.ts";
@@ -29,10 +30,11 @@ export interface QueryWorkersSettings {
 }
 
 /** A `WorkerCall` before its block metadata is packed for a particular thread. */
-type Request =
-  | { readonly type: "leaf"; readonly leaf: InvokeRequest }
-  | { readonly type: "sweep" }
-  | PoolCall;
+type Request = UnpackedLeaf | { readonly type: "sweep" } | PoolCall | SampleCall;
+
+interface UnpackedLeaf extends Pick<LeafCall, "type" | "objects"> {
+  readonly leaf: InvokeRequest;
+}
 
 /** How long any thread but the first may be idle before it ends, and its cache with it. */
 const IDLE_TIMEOUT_MS = 10 * 60_000;
@@ -87,11 +89,11 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   async invoke(leaf: InvokeRequest, signal: AbortSignal): Promise<InvokeResponse> {
     throwIfAborted(signal);
     const assignments = this.#loads.assign(this.maxThreads > 1 ? worksOf(leaf) : [WHOLE_LEAF]);
-    if (assignments.length === 1) return this.#read(leaf, assignments[0]!, signal);
+    if (assignments.length === 1) return this.#read({ leaf }, assignments[0]!, signal);
     using stop = childController(signal);
     const reads = assignments.map(async (assignment) => {
       const part = partOf(leaf, assignment.works);
-      return { ...part, response: await this.#read(part.request, assignment, stop.signal) };
+      return { ...part, response: await this.#read({ leaf: part.request }, assignment, stop.signal) };
     });
     try {
       return joinResponses(await Promise.all(reads));
@@ -108,6 +110,23 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     using assignment = this.#loads.assign([{ data: [{ costBytes }] }])[0]!;
     const request = { type: "task", task: { entryPath, name, input }, owner } as const;
     return await this.#threads.call(request, assignment.slot, signal, transfer);
+  }
+
+  /** Builds the blocks for warming up. A thread does it, because it takes a while. */
+  async buildSample(signal: AbortSignal): Promise<SampleBlock[]> {
+    throwIfAborted(signal);
+    using assignment = this.#loads.assign([WHOLE_LEAF])[0]!;
+    return (await this.#threads.call({ type: "sample" }, assignment.slot, signal)) as SampleBlock[];
+  }
+
+  /** Executes a leaf over blocks in memory. */
+  async invokeSample(
+    leaf: InvokeRequest,
+    objects: LeafCall["objects"],
+    signal: AbortSignal,
+  ): Promise<InvokeResponse> {
+    throwIfAborted(signal);
+    return this.#read({ leaf, objects }, this.#loads.assign([WHOLE_LEAF])[0]!, signal);
   }
 
   /** Starts the first thread by giving it a leaf without blocks. */
@@ -129,12 +148,12 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   }
 
   async #read(
-    leaf: InvokeRequest,
+    request: Omit<UnpackedLeaf, "type">,
     assignment: Assignment<LeafWork>,
     signal: AbortSignal,
   ): Promise<InvokeResponse> {
     using _ = assignment;
-    const response = await this.#threads.call({ type: "leaf", leaf }, assignment.slot, signal);
+    const response = await this.#threads.call({ type: "leaf", ...request }, assignment.slot, signal);
     return fromBinary(InvokeResponseSchema, response as Uint8Array);
   }
 
@@ -150,7 +169,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   }
 }
 
-/** With one thread, there is nothing to choose, so we spare the work of looking at the blocks. */
+/** Work whose cost does not matter, because it is small or there is only one thread. */
 const WHOLE_LEAF: LeafWork = { groups: [], data: [] };
 
 function setUpThread(
@@ -162,9 +181,10 @@ function setUpThread(
   const workerData: QueryWorkerSettings = { bucket: handle, budget: budget.shared, slot, readAhead };
   const sender = new BlockSender();
   const encode = (request: Request): WorkerCall => {
-    if (request.type === "task") return request;
+    if (request.type === "task" || request.type === "sample") return request;
     const metadataBytes = budget.limitOf(slot) * METADATA_SHARE;
-    if (request.type === "leaf") return encodeLeaf(request.leaf, sender, metadataBytes);
+    if (request.type === "leaf")
+      return { ...encodeLeaf(request.leaf, sender, metadataBytes), objects: request.objects };
     sender.sweep();
     return { type: "sweep", blocks: sender.pack([], metadataBytes) };
   };

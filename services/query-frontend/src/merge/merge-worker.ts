@@ -1,7 +1,7 @@
-import { ResponseLimit } from "@hearth/runtime";
+import { releaseBytes, ResponseLimit } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
-import { type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
+import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 
 interface MergeRequest {
   readonly name: MergeTaskName;
@@ -12,5 +12,6 @@ interface MergeRequest {
 /** Runs a merge task on a worker thread and transfers the result back without copying it. */
 export const merge = workerTask(({ name, input, maxBytes }: MergeRequest) => {
   const merged = runMergeTask(name, input, new ResponseLimit(maxBytes));
+  for (const part of measureMergeTask(name, input).parts) releaseBytes(part);
   return transferring(merged, [merged.bytes.buffer]);
 });

@@ -18,6 +18,8 @@ export interface Part {
   readonly operatorServices: readonly ServiceRegistration[];
   readonly operatorRoutes: readonly Routes[];
   readonly checks: readonly ReadinessCheck[];
+  /** Starts work that must not delay the start of the process. */
+  readonly onListening?: () => void;
 }
 
 /**

@@ -37,6 +37,7 @@ export async function startQueryFrontend(
     tenantDeletions: context.tenantDeletions,
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     queryThreads: ownBackend?.threads,
+    isBucketLocal: context.settings.storage.backend === "filesystem",
     openBucket: () => context.openObjectStore(),
     hasDebugInfo: (build, signal) => context.debugInfo.has(build, signal),
     tenantSetting: (tenant, name, signal) => context.tenantSettings.cachedValue(tenant, name, signal),

@@ -1,11 +1,10 @@
 import { isClassicLabelName, type Label, profileTypeOrNone } from "@hearth/labels";
 import { encodeLabelSets } from "@hearth/labels/sets";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
-import type { EncodedAnswer } from "@hearth/render/message";
+import { type EncodedAnswer, encodeJsonList } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { encodeJsonList } from "../json-list.ts";
 import { distinctLabelSets, reportedLabelSets } from "./label-sets.ts";
 
 /** The label sets reported by the query backends. Each element is an encoded `SeriesReport`. */

@@ -9,8 +9,8 @@ export function* reportedLabelSets(reports: readonly Uint8Array[]): Generator<La
 }
 
 /**
- * Deduplicates and sorts label sets. The labels within each set are sorted by name, and equal labels
- * are the same object in all sets.
+ * Deduplicates and sorts label sets. The labels within each set are sorted by name, and equal
+ * labels are the same object in all sets.
  */
 export function distinctLabelSets(sets: Iterable<Label[]>, limit: ResponseLimit): Label[][] {
   const table = new LabelSetTable();

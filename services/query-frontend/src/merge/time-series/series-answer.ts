@@ -3,10 +3,9 @@ import { LARGEST } from "@hearth/columns";
 import { WireWriter } from "@hearth/columns/protobuf";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { type ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";
-import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import { type EncodedAnswer, encodeJsonList, encodeMessage } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import { encodeJsonList } from "../json-list.ts";
 import {
   type MergedExemplar,
   type MergedSeries,

@@ -49,7 +49,7 @@ export interface MergedExemplar {
 }
 
 export interface MergedTimeSeries {
-  /** The series, sorted by descending total and then by labels. Each is built when it is reached. */
+  /** The series, by descending total and then by labels. Each is built when it is reached. */
   readonly series: Iterable<MergedSeries>;
   /** Whether any point may include a value that was clamped to prevent overflow. */
   readonly isCut: boolean;
@@ -57,8 +57,8 @@ export interface MergedTimeSeries {
 
 /**
  * Merges the series that have the same labels in encoded `TimeSeriesReport` messages. A series may
- * be small in every report and still among the largest, so all are ranked by their whole total. Only
- * those within the limit are decoded.
+ * be small in every report and still among the largest, so all are ranked by their whole total.
+ * Only those within the limit are decoded.
  */
 export function mergeTimeSeries(
   reports: readonly Uint8Array[],

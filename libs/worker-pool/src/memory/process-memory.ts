@@ -56,6 +56,8 @@ export interface ThreadHeap {
  */
 export function sizeThreadHeaps({ semiSpaceBytes, maxOldBytes }: ThreadHeap): void {
   setFlagsFromString(`--max-semi-space-size=${Math.ceil(semiSpaceBytes / MIB)}`);
+  // V8 would let a heap grow to four times its live data. This also affects the main thread.
+  setFlagsFromString("--heap-growing-percent=50");
   // Only the main thread loads so much code that it is worth sparing the early collections.
   setFlagsFromString("--initial-heap-size=0");
   if (maxOldBytes < getHeapStatistics().heap_size_limit)

@@ -12,6 +12,8 @@ const CHANNEL = "hearth: memory is short";
 /** A thread is idle if it has worked for less than `IDLE_UTILIZATION` of this time. */
 const IDLE_MS = 3_000;
 const IDLE_UTILIZATION = 0.01;
+/** Under a light load, a thread is idle again and again, and must not collect each time. */
+const REST_MS = 30_000;
 /** A collection takes tens of milliseconds, so it must have a chance to free this much. */
 const IDLE_GROWTH_BYTES = 16 * 2 ** 20;
 const SHORT_GROWTH_BYTES = 8 * 2 ** 20;
@@ -57,7 +59,8 @@ export async function collectWhenIdle(clock: Clock, stop?: AbortSignal): Promise
     const before = performance.eventLoopUtilization();
     await clock.sleep(IDLE_MS, stop);
     const isIdle = performance.eventLoopUtilization(before).utilization < IDLE_UTILIZATION;
-    if (isIdle && getHeapStatistics().used_heap_size < MAX_IDLE_HEAP_BYTES) collectIfGrown(IDLE_GROWTH_BYTES);
+    if (!isIdle || getHeapStatistics().used_heap_size > MAX_IDLE_HEAP_BYTES) continue;
+    if (collectIfGrown(IDLE_GROWTH_BYTES)) await clock.sleep(REST_MS, stop);
   }
 }
 
@@ -66,8 +69,9 @@ function shed(): void {
   collectIfGrown(sheddings.length > 0 ? 0 : SHORT_GROWTH_BYTES);
 }
 
-function collectIfGrown(growthBytes: number): void {
-  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + growthBytes) return;
+/** @returns whether it has collected. */
+function collectIfGrown(growthBytes: number): boolean {
+  if (threadBytes(getHeapStatistics()) < bytesAfterCollection + growthBytes) return false;
   if (collect === undefined) {
     setFlagsFromString("--expose-gc");
     collect = runInNewContext("gc") as (options: object) => void;
@@ -75,4 +79,5 @@ function collectIfGrown(growthBytes: number): void {
   // After an ordinary collection, V8 keeps the free pages for itself.
   collect({ type: "major", execution: "sync", flavor: "last-resort" });
   bytesAfterCollection = threadBytes(getHeapStatistics());
+  return true;
 }

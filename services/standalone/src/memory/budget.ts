@@ -114,7 +114,7 @@ export function planBudget(
     choose("metastore.compaction-max-job-size", wholeMib(dataBytes * JOB_FRACTION));
 
   const threadHeap = {
-    semiSpaceBytes: limits.memoryBytes < 1024 * MIB ? 4 * MIB : 8 * MIB,
+    semiSpaceBytes: limits.memoryBytes < 1024 * MIB ? 2 * MIB : 4 * MIB,
     maxOldBytes: limits.memoryBytes / 2,
   };
   return { ...limits, settings: settings.with([...sizes, ...threads]), sizes, threads, threadHeap };

@@ -22,8 +22,8 @@ pyroscope:
   config: ""
   # Limits per tenant, such as `{team-a: {ingestion_rate_mb: 20}}`. Pods reload them without a restart.
   tenantOverrides: {}
-  # Threads for heavy work in each service. With 0, the number follows the CPU limit, or else the size of the node.
-  workerThreads: 2
+  # Threads for heavy work in each service. With 0, the number follows from the pod's limits on memory and CPU.
+  workerThreads: 0
   # Has no effect, because Hearth does not profile itself.
   disableSelfProfile: true
   # The service account of all pods.
@@ -92,7 +92,7 @@ pyroscope:
   # Annotations for pods.
   podAnnotations: {}
   # Resources of the single binary. The measurements behind all defaults are in docs/operate.md.
-  resources: { requests: { cpu: 500m, memory: 1Gi }, limits: { memory: 2Gi } }
+  resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 2Gi } }
   # The Service for clients.
   service:
     # Type of the Service. Components that clients do not call always get a ClusterIP.
@@ -235,14 +235,14 @@ architecture:
         {
           kind: Deployment,
           replicaCount: 2,
-          resources: { requests: { cpu: 500m, memory: 384Mi }, limits: { memory: 1536Mi } },
+          resources: { requests: { cpu: 500m, memory: 384Mi }, limits: { memory: 1Gi } },
         }
       # Stores profiles in the bucket.
       segment-writer:
         {
           kind: Deployment,
           replicaCount: 3,
-          resources: { requests: { cpu: 250m, memory: 384Mi }, limits: { memory: 1Gi } },
+          resources: { requests: { cpu: 250m, memory: 256Mi }, limits: { memory: 1Gi } },
         }
       # Keeps the index.
       metastore:
@@ -270,7 +270,7 @@ architecture:
         {
           kind: Deployment,
           replicaCount: 2,
-          resources: { requests: { cpu: 500m, memory: 640Mi }, limits: { memory: 1536Mi } },
+          resources: { requests: { cpu: 500m, memory: 640Mi }, limits: { memory: 1Gi } },
         }
     # Ignored, because Hearth has none of these components.
     v1: {}

@@ -1,4 +1,4 @@
-import { availableParallelism, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
 
@@ -11,7 +11,7 @@ export const compactionWorkerSettings = defineSettings("Compaction worker", {
     default: 0,
     min: 0,
     max: 1024,
-    doc: "Maximum number of concurrent jobs. 0: the number of CPUs, or half of them (at least one) if the process also runs other services.",
+    doc: "Maximum number of concurrent jobs. 0: derived from the processors and -memory-limit.",
   }),
   jobPollIntervalMs: setting.durationMs({
     flag: "compaction-worker.job-poll-interval",
@@ -71,18 +71,6 @@ export const compactionWorkerSettings = defineSettings("Compaction worker", {
     doc: "How long shutdown waits for running jobs. Jobs that are still running after that are returned to the metastore.",
   }),
 });
-
-/**
- * Returns the configured number of concurrent jobs. If the setting is 0, the number is derived from
- * the CPU count.
- */
-export function jobConcurrency(
-  settings: Pick<CompactionWorkerSettings, "jobConcurrency">,
-  isShared: boolean,
-): number {
-  const cpus = availableParallelism();
-  return settings.jobConcurrency || (isShared ? Math.max(1, Math.floor(cpus / 2)) : cpus);
-}
 
 /**
  * Returns the delay before the first poll. The delay applies only if the process also runs other

@@ -5,7 +5,7 @@ import { type Clock, type Random, RateLimit, UlidFactory } from "@hearth/runtime
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 
 import { CompactionWorker, type JobSource } from "./compaction-worker.ts";
-import { jobConcurrency, startDelayMs, tempDir, type CompactionWorkerSettings } from "./config.ts";
+import { startDelayMs, tempDir, type CompactionWorkerSettings } from "./config.ts";
 import { TempFolder } from "./merge/temp-folder.ts";
 import { ThreadMerger } from "./merge/thread-merger.ts";
 import { compactionWorkerMetrics } from "./metrics.ts";
@@ -25,8 +25,7 @@ export interface CompactionWorkerServiceDeps {
   readonly registry: MetricRegistry;
   readonly logger: Logger;
   /**
-   * Whether the process also runs other services. If so, compaction must leave some CPU time for
-   * them.
+   * Whether the process also runs other services. If so, compaction lets them start first.
    */
   readonly isShared: boolean;
   /** While this returns true, the worker takes no new jobs. */
@@ -45,7 +44,7 @@ export class CompactionWorkerService implements AsyncDisposable {
   readonly #worker: CompactionWorker;
 
   constructor(settings: CompactionWorkerSettings, deps: CompactionWorkerServiceDeps) {
-    const maxJobs = jobConcurrency(settings, deps.isShared);
+    const maxJobs = settings.jobConcurrency || 1;
     const metrics = compactionWorkerMetrics(deps.registry);
     this.#logger = deps.logger;
     this.#files = new TempFolder(tempDir(settings), deps);

@@ -1,4 +1,3 @@
-import { availableParallelism } from "node:os";
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
 
 export type DistributorSettings = SettingsOf<typeof distributorSettings>;
@@ -29,7 +28,7 @@ export const distributorSettings = defineSettings(
       default: 0,
       min: 0,
       max: 1024,
-      doc: "Number of threads that decode profiles. 0: one less than the number of processors, at least one. If the segment writer runs in the same process, both share their threads, and the larger of the two numbers applies.",
+      doc: "Number of threads that decode profiles. 0: derived from the processors and -memory-limit. If the segment writer runs in the same process, both share their threads, and the larger of the two numbers applies.",
     }),
     maxQueuedProfiles: setting.int({
       flag: "distributor.max-queued-profiles",
@@ -74,11 +73,3 @@ export const distributorSettings = defineSettings(
           "-distributor.mirror.url must be a URL that starts with http:// or https://, such as http://pyroscope:4040",
         ],
 );
-
-/**
- * Returns the number of threads that decode profiles. The default leaves one CPU free for the main
- * thread, which receives the requests.
- */
-export function decodingThreads({ workerThreads }: DistributorSettings): number {
-  return workerThreads > 0 ? workerThreads : Math.max(1, availableParallelism() - 1);
-}

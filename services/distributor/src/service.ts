@@ -9,7 +9,7 @@ import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
-import { decodingThreads, type DistributorSettings } from "./config.ts";
+import type { DistributorSettings } from "./config.ts";
 import { Aggregator } from "./deliver/aggregation/aggregator.ts";
 import { BatchSender } from "./deliver/batch-sender.ts";
 import type { Router } from "./deliver/writer-client.ts";
@@ -79,7 +79,7 @@ export class DistributorService implements AsyncDisposable {
     const threads =
       deps.threads ??
       (this.#ownThreads = new Threads({
-        maxThreads: decodingThreads(settings),
+        maxThreads: settings.workerThreads || 1,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
       }));
     const preparer = new PoolPreparer({ maxQueued: settings.maxQueuedProfiles }, threads);

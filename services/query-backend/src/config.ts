@@ -8,7 +8,7 @@ export const queryBackendSettings = defineSettings("Query backend", {
     default: 0,
     min: 0,
     max: 1024,
-    doc: "Maximum number of threads that read and sum blocks. They start when there is enough work for them. 0 means one less than the number of processors, but at least one.",
+    doc: "Maximum number of threads that read and sum blocks. They start when there is enough work for them. 0: derived from the processors and -memory-limit.",
   }),
   cacheBytes: setting.sizeBytes({
     flag: "query-backend.cache-size",

@@ -1,4 +1,3 @@
-import { availableParallelism } from "node:os";
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import type { BucketSource } from "@hearth/object-store";
 import {
@@ -48,8 +47,7 @@ export class QueryBackendService implements AsyncDisposable {
         bucket: this.#reads ? { store: this.#reads } : deps.bucket,
         cacheBytes: settings.cacheBytes,
         readAhead: settings.readAhead,
-        threads:
-          settings.workerThreads > 0 ? settings.workerThreads : Math.max(1, availableParallelism() - 1),
+        threads: settings.workerThreads || 1,
       },
       deps,
     );

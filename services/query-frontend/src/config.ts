@@ -1,4 +1,3 @@
-import { availableParallelism } from "node:os";
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
 
 export type QueryFrontendSettings = SettingsOf<typeof queryFrontendSettings>;
@@ -98,14 +97,6 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     default: 0,
     min: 0,
     max: 1024,
-    doc: "Maximum number of worker threads for analyses and for merging large answers. 0 means one less than the number of processors, but at least one.",
+    doc: "Maximum number of worker threads for analyses and for merging large answers. 0: derived from the processors and -memory-limit.",
   }),
 });
-
-/**
- * Returns how many worker threads to use for merging large results. By default, we leave one CPU
- * for the main thread and use the rest.
- */
-export function mergeThreads({ mergeWorkers }: Pick<QueryFrontendSettings, "mergeWorkers">): number {
-  return mergeWorkers > 0 ? mergeWorkers : Math.max(1, availableParallelism() - 1);
-}

@@ -52,7 +52,7 @@ export const segmentWriterSettings = defineSettings(
       default: 0,
       min: 0,
       max: 1024,
-      doc: "Number of threads that build segments. 0: one less than the number of processors, at least one. If the distributor runs in the same process, both share their threads, and the larger of the two numbers applies.",
+      doc: "Number of threads that build segments. 0: derived from the processors and -memory-limit. If the distributor runs in the same process, both share their threads, and the larger of the two numbers applies.",
     }),
     buildThreadIdleMs: setting.durationMs({
       flag: "segment-writer.build-thread-idle",
@@ -149,12 +149,4 @@ export const segmentWriterSettings = defineSettings(
  */
 export function flushConcurrency(settings: SegmentWriterSettings): number {
   return settings.flushConcurrency || Math.max(availableParallelism(), 8);
-}
-
-/**
- * Returns how many threads to use for building segments. The default is one less than the number of
- * CPUs, but at least 1.
- */
-export function buildThreads(settings: SegmentWriterSettings): number {
-  return settings.buildThreads || Math.max(1, availableParallelism() - 1);
 }

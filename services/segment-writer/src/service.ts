@@ -7,7 +7,7 @@ import { UlidFactory, withTimeLimit, type Clock, type Random } from "@hearth/run
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { Threads } from "@hearth/worker-pool";
 
-import { buildThreads, flushConcurrency, type SegmentWriterSettings } from "./config.ts";
+import { flushConcurrency, type SegmentWriterSettings } from "./config.ts";
 import { segmentWriterMetrics, type SegmentWriterMetrics } from "./metrics.ts";
 import { BlockRegistrar, type BlockIndex } from "./registration/block-registrar.ts";
 import { push } from "./rpc/push.ts";
@@ -51,7 +51,7 @@ export class SegmentWriterService implements AsyncDisposable {
     const threads =
       deps.threads ??
       (this.#ownThreads = new Threads({
-        maxThreads: buildThreads(settings),
+        maxThreads: settings.buildThreads || 1,
         idleTimeoutMs: settings.buildThreadIdleMs,
       }));
     this.#builder = new WorkerSegmentBuilder({ maxQueued: flushConcurrency(settings) }, threads);

@@ -12,7 +12,6 @@ import {
 import { AuditLog, type Auth, AuthFiles, type InternalToken } from "@hearth/auth";
 import { targetsOf, type Target } from "@hearth/config";
 import { DebugInfoStore } from "@hearth/debug-info";
-import { decodingThreads } from "@hearth/distributor";
 import { invariant } from "@hearth/errors";
 import { hasPeers, type MetastoreService } from "@hearth/metastore";
 import {
@@ -32,7 +31,6 @@ import {
   type ServiceRegistration,
 } from "@hearth/rpc";
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
-import { buildThreads } from "@hearth/segment-writer";
 import { HttpTls, readInternalTls, TlsMetrics } from "@hearth/server";
 import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { RuntimeLimits } from "@hearth/tenant-config/limits";
@@ -140,7 +138,7 @@ export class ProcessContext {
     const { distributor, segmentWriter } = this.settings;
     if (!this.runs("distributor") || !this.runs("segment-writer")) return {};
     if (this.#ingestThreads === undefined) {
-      const maxThreads = Math.max(decodingThreads(distributor), buildThreads(segmentWriter));
+      const maxThreads = Math.max(distributor.workerThreads, segmentWriter.buildThreads, 1);
       this.#ingestThreads = new Threads({ maxThreads, idleTimeoutMs: THREAD_IDLE_MS });
       this.resources.use(this.#ingestThreads);
     }

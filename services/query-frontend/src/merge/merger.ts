@@ -4,7 +4,6 @@ import { shareOf } from "@hearth/tenancy";
 import { type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
-import { mergeThreads } from "../config.ts";
 import type { PartialResults } from "../execute/partial-results.ts";
 import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
@@ -75,7 +74,7 @@ export class Merger implements AsyncDisposable {
     this.#deps = deps;
     // Threads are started lazily, on the first large merge, so a small installation may never start
     // any.
-    const maxThreads = mergeThreads(settings);
+    const maxThreads = settings.mergeWorkers || 1;
     this.#threads = new Threads({ maxThreads, idleTimeoutMs: IDLE_TIMEOUT_MS });
     const entry = new URL("merge-worker.ts", import.meta.url);
     const maxQueued = maxThreads * TASKS_WAITING_PER_THREAD;

@@ -17,6 +17,7 @@ import {
   RequestMemory,
   RESERVATION_MS,
 } from "../src/limits/request-memory.ts";
+import { READ_BYTES, UnreadRequests } from "../src/limits/unread-requests.ts";
 import { startServer } from "./support/start-server.ts";
 
 const MIB = 2 ** 20;
@@ -132,6 +133,19 @@ describe("a burst of large bodies", () => {
     countWork(sent[1]!.request, 1000 * MIB);
     expect(memory.bytes).toBe(9 * MIB);
   });
+});
+
+it("leaves waiting bodies in their sockets, and closes the connections that are too many", () => {
+  const unread = new UnreadRequests(4 * READ_BYTES);
+  const memory = new RequestMemory(0, { clock: new ManualClock() });
+  const requests = [MIB, 1000, MIB, MIB, MIB].map((bodyBytes) => requestOf(memory, "a", bodyBytes).request);
+  for (const request of requests.slice(0, 4)) unread.hold(request);
+  unread.release(requests[0]!);
+  unread.hold(requests[4]!);
+  const states = requests.map(({ socket }) =>
+    socket.destroyed ? "closed" : socket.isPaused() ? "held" : "read",
+  );
+  expect(states).toEqual(["read", "read", "held", "closed", "held"]);
 });
 
 it.each([

@@ -13,7 +13,6 @@ const NOTHING = Buffer.alloc(0);
  * seconds if a client sent its body in one-byte chunks.
  */
 const TURN_BYTES = 16 * 1024;
-const LARGE_BODY_BYTES = 4 << 20;
 
 type Parse = (bytes: Buffer) => void;
 
@@ -89,7 +88,7 @@ class Pipeline {
     this.#hasMore = rest.length > 0;
     if (this.#hasMore) socket.pause().unshift(rest);
     // We can free the buffer, because Node's parser copies the body bytes that it passes on.
-    else if (this.#bodyBytesLeft > LARGE_BODY_BYTES) freePart(bytes);
+    else if (this.#bodyBytesLeft > 0) freePart(bytes);
   }
 
   begin(request: IncomingMessage, response: ServerResponse): void {

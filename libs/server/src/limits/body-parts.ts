@@ -14,8 +14,8 @@ const BLOCK_BYTES = 16 * 1024;
 const TRUSTED_AFTER_BYTES = 4 << 20;
 
 /**
- * Frees a part of a large body, unless the part shares its buffer. Leaving parts to the garbage
- * collector would trigger a full collection every 30 MB.
+ * Frees a part of a body, unless it shares its buffer. In a burst, the garbage collector would let
+ * hundreds of megabytes of parts pile up, and the allocator rarely returns such small buffers.
  */
 export function freePart(part: Uint8Array): void {
   if (part.length === part.buffer.byteLength && part.buffer instanceof ArrayBuffer) part.buffer.transfer(0);
@@ -79,8 +79,14 @@ export class BodyParts {
     if (this.#parts.length === 1) return this.#parts[0]!;
     const whole = await joinBytes(this.#parts, this.#sizeBytes);
     // Otherwise, the parts would double the memory of a body for as long as its request lives.
-    for (const part of this.#parts.splice(0)) if (this.#announcedBytes > 0) freePart(part);
+    this.discard();
     return whole;
+  }
+
+  /** Lets go of the parts. No other method may be called afterwards. */
+  discard(): void {
+    for (const part of this.#parts.splice(0)) if (this.#announcedBytes > 0) freePart(part);
+    this.#whole = undefined;
   }
 
   #allocateWhole(): Uint8Array {

@@ -24,7 +24,7 @@ export async function readBody(
   return new Promise((resolve, reject) => {
     // The parts of an HTTP/2 body belong to the connection's read buffer, so we must not free them.
     const ownsParts = request.httpVersionMajor === 1;
-    let parts = new BodyParts(ownsParts ? announcedBytes : 0);
+    const parts = new BodyParts(ownsParts ? announcedBytes : 0);
     let hasFailed = false;
     let hasEnded = false;
     const cut = (error?: Error): void => {
@@ -39,7 +39,7 @@ export async function readBody(
         parts.add(chunk);
       } catch (error) {
         hasFailed = true;
-        parts = new BodyParts();
+        parts.discard();
         reject(error);
       }
     });

@@ -3,6 +3,8 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import { type Clock, FairQueue } from "@hearth/runtime";
 
+import { holdableBytes, READ_BYTES } from "./unread-requests.ts";
+
 /** The fraction of the memory limit that a single tenant may use. */
 const TENANT_SHARE = 0.5;
 /**
@@ -23,11 +25,8 @@ const SHORTAGE_SHARE = 0.25;
  */
 const MAX_ESTIMATED_SHARE = 1 / 8;
 
-/**
- * What an unread request holds in the buffers of its socket and of Node. A smaller body has arrived
- * already, so it would not help to let it wait.
- */
-const SOCKET_BYTES = 192 * 1024;
+/** What a waiting request holds in the buffers of Node and of the kernel. */
+const SOCKET_BYTES = 3 * READ_BYTES;
 /** The fraction of the limit that the buffers of waiting requests may take. */
 const WAITING_SHARE = 0.5;
 /** How much memory we expect a request to need for each byte of its body. */
@@ -104,8 +103,7 @@ export class RequestMemory {
    * @param tenant - the result of `shareOf` for the caller's tenants.
    */
   admit(request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void): void {
-    // An HTTP/2 connection delivers a body whether we read it or not. See `UnreadBodies`.
-    const bodyBytes = request.httpVersionMajor === 1 ? Number(request.headers["content-length"] ?? 0) : 0;
+    const bodyBytes = holdableBytes(request);
     const expectedBytes = bodyBytes > SOCKET_BYTES ? this.#capped(bodyBytes * EXPECTED_GROWTH) : 0;
     const account = { ...noUsage(), owner: tenant, expectedBytes, begin, share: 1, untilMs: 0 };
     counters.set(request, (bytes, isEstimate) =>

@@ -15,6 +15,7 @@ function guarded(usedMib: number, threadsMib: readonly (number | undefined)[]) {
   }));
   const memory = {
     usedBytes: () => usedMib * MIB,
+    tidy: () => {},
     shed: () => void events.push("shed"),
     threads: new Set(threads),
   };

@@ -26,7 +26,7 @@ export type GuardAction = "shed" | "end_thread";
 
 export interface MemoryGuardDeps {
   readonly clock: Clock;
-  readonly memory: Pick<ProcessMemory, "usedBytes" | "shed" | "threads">;
+  readonly memory: Pick<ProcessMemory, "usedBytes" | "tidy" | "shed" | "threads">;
   readonly onAction: (action: GuardAction, usedBytes: number) => void;
 }
 
@@ -64,6 +64,7 @@ export class MemoryGuard {
   /** Measures the memory once, and acts on it. */
   async check(): Promise<void> {
     const { clock, memory, onAction } = this.#deps;
+    memory.tidy();
     this.#usedBytes = memory.usedBytes();
     if (this.#usedBytes >= this.#limitBytes * CRITICAL_SHARE) await this.#endLargestThread();
     if (this.#usedBytes < this.#limitBytes * SHED_SHARE || clock.monotonicMs() < this.#nextShedMs) return;

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import type { Worker } from "node:worker_threads";
-import { shedEverywhere, threadBytes } from "./thread-garbage.ts";
+import { collectYoungBuffers, shedEverywhere, threadBytes } from "./thread-garbage.ts";
 
 const MIB = 2 ** 20;
 
@@ -17,6 +17,7 @@ export interface WatchedThread {
 export class ProcessMemory implements Disposable {
   readonly threads: Set<WatchedThread> = new Set();
   readonly usedBytes = (): number => process.memoryUsage.rss();
+  readonly tidy: () => void = collectYoungBuffers;
   readonly shed: () => void = shedEverywhere;
 
   readonly #watch = (message: unknown): void => {

@@ -23,7 +23,8 @@ const MAX_IDLE_HEAP_BYTES = 96 * 2 ** 20;
 const sheddings: (() => void)[] = [];
 let bytesAfterCollection = 0;
 let isTended = false;
-let collect: ((options: object) => void) | undefined;
+let leastArrayBytes = 0;
+let gc: typeof collect | undefined;
 
 /** Returns the memory of a thread, including its typed arrays. */
 export function threadBytes(heap: { total_physical_size: number; external_memory: number }): number {
@@ -64,6 +65,18 @@ export async function collectWhenIdle(clock: Clock, stop?: AbortSignal): Promise
   }
 }
 
+/**
+ * Frees this thread's short-lived buffers if many have been added. They hardly fill the young
+ * generation, so V8 would let them pile up. Collecting only that generation is cheap.
+ */
+export function collectYoungBuffers(): void {
+  const arrayBytes = getHeapStatistics().external_memory;
+  leastArrayBytes = Math.min(leastArrayBytes, arrayBytes);
+  if (arrayBytes < leastArrayBytes + SHORT_GROWTH_BYTES) return;
+  leastArrayBytes = arrayBytes;
+  collect({ type: "minor" });
+}
+
 function shed(): void {
   for (const dropCaches of sheddings) dropCaches();
   collectIfGrown(sheddings.length > 0 ? 0 : SHORT_GROWTH_BYTES);
@@ -72,12 +85,16 @@ function shed(): void {
 /** @returns whether it has collected. */
 function collectIfGrown(growthBytes: number): boolean {
   if (threadBytes(getHeapStatistics()) < bytesAfterCollection + growthBytes) return false;
-  if (collect === undefined) {
-    setFlagsFromString("--expose-gc");
-    collect = runInNewContext("gc") as (options: object) => void;
-  }
   // After an ordinary collection, V8 keeps the free pages for itself.
-  collect({ type: "major", execution: "sync", flavor: "last-resort" });
+  collect({ type: "major", flavor: "last-resort" });
   bytesAfterCollection = threadBytes(getHeapStatistics());
   return true;
+}
+
+function collect(options: object): void {
+  if (gc === undefined) {
+    setFlagsFromString("--expose-gc");
+    gc = runInNewContext("gc") as typeof collect;
+  }
+  gc({ ...options, execution: "sync" });
 }

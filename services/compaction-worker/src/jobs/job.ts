@@ -68,9 +68,10 @@ export type JobOutcome =
 
 /**
  * The reason why a worker returned a job to the metastore. `storage` means that the bucket or the
- * disk for temporary files is currently inaccessible from this machine.
+ * disk for temporary files is currently inaccessible from this machine. `memory` means that the
+ * process had too little memory to finish.
  */
-export type ReturnReason = "canceled" | "closing" | "no room" | "storage";
+export type ReturnReason = "canceled" | "closing" | "memory" | "no room" | "storage";
 
 export interface JobReport {
   readonly claim: JobClaim;

@@ -1,4 +1,4 @@
-import { isRetryable } from "@hearth/errors";
+import { isRetryable, MemoryLimitError } from "@hearth/errors";
 import type { CompactionJob, JobOutcome } from "../jobs/job.ts";
 import type { Merged, Merger } from "../merge/merger.ts";
 import { problemOfOutputs } from "./check-outputs.ts";
@@ -15,12 +15,19 @@ export interface CompactionDeps {
  *
  * @throws any other error, including the abort reason if `signal` is aborted.
  */
-export function runCompaction(
+export async function runCompaction(
   job: CompactionJob,
   deps: CompactionDeps,
   signal: AbortSignal,
 ): Promise<JobOutcome> {
-  return deps.merger.merge(job, (merged) => store(job, merged, deps, signal), signal);
+  try {
+    return await deps.merger.merge(job, (merged) => store(job, merged, deps, signal), signal);
+  } catch (error) {
+    // A job that keeps failing is split, which helps if it is too large. But a single block would
+    // be quarantined, although nothing is wrong with it.
+    if (!(error instanceof MemoryLimitError) || job.sources.length > 1) throw error;
+    return { type: "returned", why: "memory", detail: error.message };
+  }
 }
 
 async function store(

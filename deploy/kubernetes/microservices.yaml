@@ -314,18 +314,18 @@ metadata:
 data:
   config.yaml: |
     compaction_worker:
-      job_concurrency: 2
+      job_concurrency: 0
     distributor:
-      worker_threads: 2
+      worker_threads: 0
     metastore:
       backup:
         enabled: true
     query_backend:
-      worker_threads: 2
+      worker_threads: 0
     query_frontend:
-      merge_workers: 2
+      merge_workers: 0
     segment_writer:
-      build_threads: 2
+      build_threads: 0
       max_segment_bytes: 64MiB
     self_profiling:
       disable_push: true
@@ -691,7 +691,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
+        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -826,7 +826,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
+        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -908,7 +908,7 @@ spec:
             timeoutSeconds: 5
           resources:
             limits:
-              memory: 1536Mi
+              memory: 1Gi
             requests:
               cpu: 500m
               memory: 384Mi
@@ -961,7 +961,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
+        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1043,7 +1043,7 @@ spec:
             timeoutSeconds: 5
           resources:
             limits:
-              memory: 1536Mi
+              memory: 1Gi
             requests:
               cpu: 500m
               memory: 640Mi
@@ -1096,7 +1096,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
+        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1232,7 +1232,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
+        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1317,7 +1317,7 @@ spec:
               memory: 1Gi
             requests:
               cpu: 250m
-              memory: 384Mi
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -1367,7 +1367,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
+        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

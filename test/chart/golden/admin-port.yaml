@@ -82,18 +82,18 @@ data:
       http_listen_port: 4050
       mode: exclusive
     compaction_worker:
-      job_concurrency: 2
+      job_concurrency: 0
     distributor:
-      worker_threads: 2
+      worker_threads: 0
     metastore:
       backup:
         enabled: true
     query_backend:
-      worker_threads: 2
+      worker_threads: 0
     query_frontend:
-      merge_workers: 2
+      merge_workers: 0
     segment_writer:
-      build_threads: 2
+      build_threads: 0
     self_profiling:
       disable_push: true
     server:
@@ -247,7 +247,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: a9ac66962857382e41202e7fd3b027e6c021d30965cc39ae9b3c4afbe9b2215d
+        checksum/config: cda5c266f85ea30b4a03eb2100a4f6daa63533cdb5756f6bf766e5eb49113695
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -340,7 +340,7 @@ spec:
               memory: 2Gi
             requests:
               cpu: 500m
-              memory: 1Gi
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

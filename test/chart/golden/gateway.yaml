@@ -74,18 +74,18 @@ metadata:
 data:
   config.yaml: |
     compaction_worker:
-      job_concurrency: 2
+      job_concurrency: 0
     distributor:
-      worker_threads: 2
+      worker_threads: 0
     metastore:
       backup:
         enabled: true
     query_backend:
-      worker_threads: 2
+      worker_threads: 0
     query_frontend:
-      merge_workers: 2
+      merge_workers: 0
     segment_writer:
-      build_threads: 2
+      build_threads: 0
     self_profiling:
       disable_push: true
     server:
@@ -243,7 +243,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 9c2903402cef1555021389b1fc9e9e83b24bc5b865fe6f35a20dbdf0bf269537
+        checksum/config: 580a9f9b826ac2c357a5f1b4b03cf7e6030220c514c29b8f72f305d39d451284
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -328,7 +328,7 @@ spec:
               memory: 2Gi
             requests:
               cpu: 500m
-              memory: 1Gi
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -128,18 +128,18 @@ metadata:
 data:
   config.yaml: |
     compaction_worker:
-      job_concurrency: 2
+      job_concurrency: 0
     distributor:
-      worker_threads: 2
+      worker_threads: 0
     metastore:
       backup:
         enabled: true
     query_backend:
-      worker_threads: 2
+      worker_threads: 0
     query_frontend:
-      merge_workers: 2
+      merge_workers: 0
     segment_writer:
-      build_threads: 2
+      build_threads: 0
       max_segment_bytes: 64MiB
     self_profiling:
       disable_push: true
@@ -547,7 +547,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
+        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -692,7 +692,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
+        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -773,7 +773,7 @@ spec:
             timeoutSeconds: 5
           resources:
             limits:
-              memory: 1536Mi
+              memory: 1Gi
             requests:
               cpu: 500m
               memory: 384Mi
@@ -837,7 +837,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
+        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -918,7 +918,7 @@ spec:
             timeoutSeconds: 5
           resources:
             limits:
-              memory: 1536Mi
+              memory: 1Gi
             requests:
               cpu: 500m
               memory: 640Mi
@@ -983,7 +983,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
+        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1173,7 +1173,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
+        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1331,7 +1331,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
+        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1415,7 +1415,7 @@ spec:
               memory: 1Gi
             requests:
               cpu: 250m
-              memory: 384Mi
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -87,19 +87,19 @@ metadata:
 data:
   config.yaml: |
     compaction_worker:
-      job_concurrency: 2
+      job_concurrency: 0
     distributor:
-      worker_threads: 2
+      worker_threads: 0
     metastore:
       backup:
         enabled: true
     multitenancy_enabled: true
     query_backend:
-      worker_threads: 2
+      worker_threads: 0
     query_frontend:
-      merge_workers: 2
+      merge_workers: 0
     segment_writer:
-      build_threads: 2
+      build_threads: 0
     self_profiling:
       disable_push: true
 ---
@@ -251,7 +251,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 12db93bd56d337ccdecfbf1dbe135603ebf44aa7b109febee17942fd0210a031
+        checksum/config: 0ff37d80c09dee0a74b9f444d9ca41dc4ea6d4f60b315862bfdb092e355d3478
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -337,7 +337,7 @@ spec:
               memory: 2Gi
             requests:
               cpu: 500m
-              memory: 1Gi
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -74,18 +74,18 @@ metadata:
 data:
   config.yaml: |
     compaction_worker:
-      job_concurrency: 2
+      job_concurrency: 0
     distributor:
-      worker_threads: 2
+      worker_threads: 0
     metastore:
       backup:
         enabled: true
     query_backend:
-      worker_threads: 2
+      worker_threads: 0
     query_frontend:
-      merge_workers: 2
+      merge_workers: 0
     segment_writer:
-      build_threads: 2
+      build_threads: 0
     self_profiling:
       disable_push: true
     server:
@@ -277,7 +277,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: adeeb7d6fb5433f8fa35f8f4e869a174f29f7f4fc7410ef0e5c8f06883121daa
+        checksum/config: a21983a67ca44d2d29aacfb4c2e564a606b43993a371cf44f90ae277c762ac35
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -375,7 +375,7 @@ spec:
               memory: 2Gi
             requests:
               cpu: 500m
-              memory: 1Gi
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

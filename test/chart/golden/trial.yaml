@@ -26,18 +26,18 @@ metadata:
 data:
   config.yaml: |
     compaction_worker:
-      job_concurrency: 2
+      job_concurrency: 0
     distributor:
-      worker_threads: 2
+      worker_threads: 0
     metastore:
       backup:
         enabled: true
     query_backend:
-      worker_threads: 2
+      worker_threads: 0
     query_frontend:
-      merge_workers: 2
+      merge_workers: 0
     segment_writer:
-      build_threads: 2
+      build_threads: 0
     self_profiling:
       disable_push: true
 ---
@@ -186,7 +186,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: d543f2f7d517df73ef5ae1d656abd3af1bee3d8b05c12601afaf9241a2259fb8
+        checksum/config: 7744d5de04a421d9a67cad1afba9a6b6ee9dca7d58866d70e830a78f2286081e
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

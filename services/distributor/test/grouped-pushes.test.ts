@@ -136,6 +136,12 @@ describe("pushes that share a group", () => {
   });
 });
 
+it("does not hold back a push whose labels alone fill a task", async () => {
+  const { labels, body } = pushedCpu("a");
+  const profile = { body, labels: [...labels, { name: "long", value: "x".repeat(2 ** 20) }] };
+  expect(await push(groupingBench(), [profile])).toEqual([Code.InvalidArgument]);
+});
+
 it("does not hold back a tenant with async_ingest", async () => {
   expect(await push(groupingBench({ limits: { asyncIngest: true } }), [pushedCpu("a")])).toEqual([undefined]);
 });

@@ -69,6 +69,12 @@ describe("PushGroups", () => {
       want: ["0,5 at 10", "10 at 15", "15 at 200"],
     },
     {
+      name: "the oldest group leaves when too many tenants wait",
+      pushes: Object.fromEntries(Array.from({ length: 33 }, (_, ms) => [ms, { tenant: `tenant-${ms}` }])),
+      flushesAtMs: [200],
+      want: Array.from({ length: 33 }, (_, ms) => `${ms} at ${ms === 0 ? 32 : 200}`),
+    },
+    {
       name: "a large push goes ahead on its own",
       pushes: { 0: {}, 5: { workBytes: 2 ** 21 } },
       flushesAtMs: [200],

@@ -15,6 +15,8 @@ const PAUSE_MS = 20;
 const MAX_PAUSE_MS = 50;
 /** The expected time for preparing rises at once, and shrinks by this factor with each group. */
 const DECAY = 0.8;
+/** Releasing more groups than this at once would keep the main thread busy for too long. */
+const MAX_OPEN_GROUPS = 32;
 
 /** What decides about the group of a push. */
 export interface Groupable {
@@ -62,7 +64,8 @@ export class PushGroups<T extends Groupable> {
       group.workBytes += workBytes;
       return;
     }
-    if (group) this.#deps.release(group.pushes);
+    if (group) this.#release(tenant);
+    else if (this.#open.size === MAX_OPEN_GROUPS) this.#release(this.#open.keys().next().value!);
     this.#open.set(tenant, { pushes: [push], profileCount, workBytes });
     if (!this.#isWaiting) void this.#releaseWhenDue();
   }
@@ -73,16 +76,20 @@ export class PushGroups<T extends Groupable> {
   }
 
   async #releaseWhenDue(): Promise<void> {
-    const { clock, release } = this.#deps;
+    const { clock } = this.#deps;
     const latestMs = clock.monotonicMs() + this.#maxWaitMs;
     this.#isWaiting = true;
     // If the flush happens during a pause, the groups go on to wait for the next one.
     for (let ms = this.#waitMs(latestMs); ms >= 1; ms = this.#waitMs(latestMs)) await clock.sleep(ms);
     this.#isWaiting = false;
     this.#releasedAtMs = clock.monotonicMs();
-    const groups = [...this.#open.values()];
-    this.#open.clear();
-    for (const { pushes } of groups) release(pushes);
+    for (const tenant of this.#open.keys()) this.#release(tenant);
+  }
+
+  #release(tenant: string): void {
+    const { pushes } = this.#open.get(tenant)!;
+    this.#open.delete(tenant);
+    this.#deps.release(pushes);
   }
 
   #waitMs(latestMs: number): number {

@@ -8,6 +8,8 @@ import type { PushedProfile } from "../prepare/pprof/index.ts";
  */
 const TASK_BYTES = 2 ** 20;
 const TASK_PROFILES = 64;
+/** The cost of a label besides its text. */
+const LABEL_BYTES = 256;
 
 /**
  * Returns the maximum number of tasks that a single push may run concurrently on the worker
@@ -18,7 +20,7 @@ export function concurrencyOf({ pushMaxConcurrency }: TenantLimits): number {
 }
 
 /** Groups profiles, in order, into tasks for worker threads. */
-export function splitIntoTasks<T extends Pick<PushedProfile, "body">>(profiles: readonly T[]): T[][] {
+export function splitIntoTasks<T extends PushedProfile>(profiles: readonly T[]): T[][] {
   const tasks: T[][] = [];
   let taskBytes = 0;
   for (const profile of profiles) {
@@ -35,9 +37,14 @@ export function splitIntoTasks<T extends Pick<PushedProfile, "body">>(profiles: 
   return tasks;
 }
 
-/** Estimates the number of bytes that a worker thread has to process for a profile. */
-export function workBytesOf({ body }: Pick<PushedProfile, "body">): number {
-  return Math.max(body.length, estimateDecompressedBytes(body));
+/**
+ * Estimates the number of bytes that a task has to process for a profile. Labels count too, because
+ * the main thread copies those of a whole task at once.
+ */
+export function workBytesOf({ body, labels, id = "" }: PushedProfile): number {
+  let sizeBytes = Math.max(body.length, estimateDecompressedBytes(body)) + id.length;
+  for (const { name, value } of labels) sizeBytes += name.length + value.length + LABEL_BYTES;
+  return sizeBytes;
 }
 
 export function fitsOneTask(profileCount: number, workBytes: number): boolean {

@@ -3,13 +3,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { createClient, type Client } from "@connectrpc/connect";
-import { blockMetaToWire, type BlockMeta, type DatasetMeta, type SectionKind } from "@hearth/block";
+import {
+  type BlockMeta,
+  type DatasetMeta,
+  packBlockMeta,
+  type SectionKind,
+  unpackBlockMeta,
+} from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { openLevelStore } from "@hearth/raft-node";
 import type { Labels } from "@hearth/labels";
 import { MetastoreService, metastoreSettings } from "@hearth/metastore";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
-import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { IndexService, MatchType, MetadataQueryService } from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { seededRandom, systemClock, systemRandom, UlidFactory, type Clock } from "@hearth/runtime";
@@ -17,7 +22,7 @@ import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { bench, group } from "mitata";
 
 import { openDirectory } from "../libs/raft-node/src/disk/directory.ts";
-import { encodeAddBlocks, REQUEST_ID_BYTES } from "../services/metastore/src/state/command-codec.ts";
+import { encodeRegistration, STATE_VERSION } from "../services/metastore/src/state/command-codec.ts";
 import { MetastoreState } from "../services/metastore/src/state/metastore-state.ts";
 import { noNetwork, RaftReplicatedLog } from "../libs/raft-node/src/node/raft-replicated-log.ts";
 import { SnapshotStore } from "../libs/raft-node/src/replicated-log/snapshot-store.ts";
@@ -50,12 +55,12 @@ export async function register(): Promise<void> {
 
   const segments = Array.from({ length: 30_000 }, (_, n) => segmentAt(START_MS + n * 500));
   let used = 0;
-  const nextSegment = (): WireBlockMeta => segments[used++ % segments.length]!;
+  const nextSegment = (): Uint8Array => segments[used++ % segments.length]!;
   group("metastore, one node: durable registration of one block per client", () => {
     for (const clients of [1, 16, 256]) {
       bench(`${clients} clients`, () =>
         Promise.all(
-          Array.from({ length: clients }, () => written.index.addBlocks({ blocks: [nextSegment()] })),
+          Array.from({ length: clients }, () => written.index.addBlocks({ packedBlocks: [nextSegment()] })),
         ));
     }
   });
@@ -71,11 +76,14 @@ export async function register(): Promise<void> {
 
   const state = new MetastoreState();
   const commands = segments.map((segment, n) =>
-    encodeAddBlocks([segment], {
-      version: 1,
-      stampNanos: BigInt(n),
-      requestId: random.fill(new Uint8Array(REQUEST_ID_BYTES)),
-    }),
+    encodeRegistration(
+      { blocks: [{ block: unpackBlockMeta(segment) }], forgottenCount: 0 },
+      {
+        version: STATE_VERSION,
+        stampNanos: BigInt(n),
+        requestId: new Uint8Array(),
+      },
+    ),
   );
   let applied = 0;
   group("metastore, state machine", () => {
@@ -182,13 +190,13 @@ async function startLog(dir: string): Promise<RaftReplicatedLog<number>> {
 async function fill(index: Running["index"]): Promise<void> {
   for (let from = 0; from < BLOCKS; from += BATCH) {
     const times = Array.from({ length: BATCH }, (_, n) => START_MS + ((from + n) * DAYS * DAY_MS) / BLOCKS);
-    await index.addBlocks({ blocks: times.map((timeMs) => segmentAt(Math.floor(timeMs))) });
+    await index.addBlocks({ packedBlocks: times.map((timeMs) => segmentAt(Math.floor(timeMs))) });
   }
 }
 
 const random = seededRandom(1);
 
-function segmentAt(timeMs: number): WireBlockMeta {
+function segmentAt(timeMs: number): Uint8Array {
   const clock = { ...systemClock, nowMs: () => timeMs };
   const tenant = `tenant-${Math.floor(random.next() * TENANTS)}`;
   const datasets = Array.from({ length: 3 }, (_, n) => datasetAt(timeMs, tenant, n * KINDS.length * 4_096));
@@ -204,7 +212,7 @@ function segmentAt(timeMs: number): WireBlockMeta {
     sizeBytes: 100_000,
     datasets,
   };
-  return blockMetaToWire(block);
+  return packBlockMeta(block);
 }
 
 function datasetAt(timeMs: number, tenant: string, offset: number): DatasetMeta {

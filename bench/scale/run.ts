@@ -147,13 +147,10 @@ function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): vo
   // Apply one second's worth of commands to warm up the JIT compiler before measuring.
   applyOneSecond(state, shards, nowMs);
   const seconds = [applyOneSecond(state, shards, nowMs + 1000)];
-  const pollMs = (): number =>
-    timed(() => state.compaction.poll({ ...POLL, jobCapacity: 1 }, nowMs + 2000)).cpuMs;
-  show(
-    "ms to apply a poll for one job: first after a start / later",
-    pollMs(),
-    sum(Array.from({ length: 10 }, pollMs)) / 10,
-  );
+  const poll = (): unknown => state.compaction.poll({ ...POLL, jobCapacity: 1 }, nowMs + 2000);
+  const firstMs = timed(poll).cpuMs;
+  const laterMs = timed(() => Array.from({ length: POLLS }, poll)).cpuMs / POLLS;
+  show("ms to apply a poll for one job: first after a start / later", firstMs, laterMs);
   showQuery(state, "one hour, median service", services[services.length >> 1]!);
   showQuery(state, "one hour, largest service", services[0]!);
   showQuery(state, "one hour, whole tenant", { tenant: "tenant-0" });

@@ -1,8 +1,8 @@
 import type { BlockMeta } from "@hearth/block";
-import type { DataDeletion } from "@hearth/block/deletions";
 import { BLOCKS_PREFIX, blockObjectKey, DEAD_LETTERS_PREFIX, SEGMENTS_PREFIX } from "@hearth/object-store";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { PollJobsRequest, PollJobsResponse } from "@hearth/proto/hearth/metastore/v1";
+import type { Stepwise } from "@hearth/runtime";
 
 import {
   checkBlocks,
@@ -20,7 +20,7 @@ import {
   type ValidBlock,
 } from "../../services/metastore/src/state/command-codec.ts";
 import type { BlockRefusal } from "../../services/metastore/src/state/command-result.ts";
-import { queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
+import { type MatchingBlock, queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
 import { LOOK_AGAIN } from "../../services/metastore/src/state/metastore-state.ts";
 import { workOrderOf } from "../../services/metastore/src/leader/job-broker.ts";
 import { orderToWire } from "../../services/metastore/src/rpc/compaction-service.ts";
@@ -30,12 +30,6 @@ import type { ReplicatedLog } from "./replicated-log.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 
-/** A block returned by a metadata query, along with the deletions that apply to it. */
-export interface FoundBlock {
-  readonly meta: BlockMeta;
-  readonly deletions: readonly DataDeletion[];
-}
-
 /**
  * The result of a call, as seen by the client. If the result is `unavailable`, the client cannot
  * tell whether the call took effect.
@@ -44,8 +38,6 @@ export type Answer<T> = { readonly type: "answered"; readonly value: T } | { rea
 
 const UNAVAILABLE = { type: "unavailable" } as const;
 const LETTERS_AT_ONCE = 64;
-/** The probability that a metadata query lets other work go first before its next step. */
-const PAUSE_RATE = 0.2;
 const MAX_STALL_MS = 30 * 60_000;
 
 /**
@@ -187,30 +179,19 @@ export class Metastore {
   }
 
   /**
-   * Waits for the node to apply every entry committed so far, and then returns the tenant's blocks
-   * and the deletions that apply to them.
+   * Waits for the node to apply every entry committed so far, and then starts a query for the
+   * tenant's blocks. The caller runs its steps, so that they can take longer than a call may.
    */
-  *blocksOf(node: MetaNode, tenant: string): Steps<Answer<readonly FoundBlock[]>> {
+  *blocksOf(node: MetaNode, tenant: string): Steps<Answer<Stepwise<MatchingBlock[]>>> {
     const { committed } = this.#log;
-    const { queue, seen, streams, swarm } = this.#world;
+    const { queue, swarm } = this.#world;
     for (let attempt = 0; node.applied < committed; attempt++) {
       if (attempt === 10) return UNAVAILABLE;
       yield* wait<void>((resume) => queue.after(swarm.applyLagMs, resume));
     }
     const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
     const { index, deletions } = node.state;
-    const steps = queryMetadata(index, deletions.scopes, query);
-    const { applied } = node;
-    let step = steps.next();
-    for (; !step.done; step = steps.next()) {
-      if (streams.queries.chance(PAUSE_RATE))
-        yield* wait<void>((resume) => queue.after(swarm.rpcTimeoutMs / 4, resume));
-    }
-    if (node.applied > applied) seen.note("commands applied during a metadata query");
-    return {
-      type: "answered",
-      value: step.value.map((block) => ({ meta: block.read(), deletions: block.deletions })),
-    };
+    return { type: "answered", value: queryMetadata(index, deletions.scopes, query) };
   }
 
   /**

@@ -1,11 +1,13 @@
 import type { BlockMeta } from "@hearth/block";
 import type { DataDeletion } from "@hearth/block/deletions";
+import type { Stepwise } from "@hearth/runtime";
 
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
+import type { MatchingBlock } from "../../services/metastore/src/state/metadata-query.ts";
 import { TENANTS, versionOf } from "./blocks.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import type { Ledger } from "./ledger.ts";
-import { keyOf, type FoundBlock, type Metastore } from "./metastore.ts";
+import { keyOf, type Metastore } from "./metastore.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
 import { isCovered } from "./rows.ts";
 import { Machine, wait, type Steps } from "./steps.ts";
@@ -19,6 +21,14 @@ export interface ReaderDeps {
   readonly ledger: Ledger;
 }
 
+/** A block returned by a metadata query, along with the deletions that apply to it. */
+interface FoundBlock {
+  readonly meta: BlockMeta;
+  readonly deletions: readonly DataDeletion[];
+}
+
+/** The mean pause between two steps of a metadata query. */
+const STEP_MS = 10_000;
 /** Maximum duration of a query, in log time. */
 const QUERY_MS = 10 * 60_000;
 /**
@@ -61,7 +71,7 @@ export class Reader {
     const answer = yield* metastore.call((node) => metastore.blocksOf(node, tenant));
     if (answer.type === "unavailable") return;
     const startMs = log.logMs;
-    const blocks = answer.value;
+    const blocks = yield* this.#finish(answer.value);
     this.#checkComplete(tenant, blocks, { expected, deleted });
     const chosen = world.streams.queries.shuffled(blocks.map(({ meta }) => meta)).slice(0, MAX_READS);
     for (const block of chosen) {
@@ -70,6 +80,17 @@ export class Reader {
       if (log.logMs - startMs > QUERY_MS) return;
       yield* this.#read(block, startMs);
     }
+  }
+
+  /** Runs a metadata query so slowly that the index changes between its steps. */
+  *#finish(steps: Stepwise<MatchingBlock[]>): Steps<FoundBlock[]> {
+    const { log, world } = this.#deps;
+    const { committed } = log;
+    let step = steps.next();
+    for (; !step.done; step = steps.next())
+      yield* wait<void>((resume) => world.queue.after(world.streams.queries.exponential(STEP_MS), resume));
+    if (log.committed > committed) world.seen.note("commands applied during a metadata query");
+    return step.value.map((block) => ({ meta: block.read(), deletions: block.deletions }));
   }
 
   /**

@@ -15,7 +15,10 @@ export type ObjectContent = Uint8Array | FileContent;
 
 /** Splits content into slices, yielding to the event loop between slices. */
 export async function* slicesOf(content: ObjectContent): AsyncGenerator<Buffer> {
-  if ("path" in content) return yield* createReadStream(content.path, { highWaterMark: SLICE_BYTES });
+  if ("path" in content) {
+    yield* createReadStream(content.path, { highWaterMark: SLICE_BYTES });
+    return;
+  }
   const whole = Buffer.from(content.buffer, content.byteOffset, content.length);
   for (let start = 0; start < whole.length; start += SLICE_BYTES) {
     if (start > 0) await scheduler.yield();

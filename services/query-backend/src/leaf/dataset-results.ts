@@ -14,8 +14,9 @@ import type { LeafRequest } from "./leaf-request.ts";
 import type { SectionCache } from "./section-cache.ts";
 import type { Selection } from "./selection.ts";
 
-/** With fewer profiles, a result is about as large as the samples, which are cached too. */
+/** A dataset below both sizes takes hardly more memory in the cache than its result would. */
 const MIN_PROFILES = 8;
+const MIN_SAMPLES = 256;
 /** The memory of a result's objects, without the content of its arrays. */
 const RESULT_BYTES = 600;
 
@@ -66,7 +67,7 @@ export class DatasetResults {
    * if the dataset is too small for caching its result.
    */
   lookUp({ meta, blockPosition }: DatasetSource, { series, selected }: Selection): ResultSlot | undefined {
-    if (meta.profileCount < MIN_PROFILES) return undefined;
+    if (meta.profileCount < MIN_PROFILES && meta.sampleCount < MIN_SAMPLES) return undefined;
     const { blocks, startMs, endMs } = this.#request;
     const block = blocks[blockPosition]!;
     // Each refresh cuts the datasets at the edges anew. Such a result replaces the one before it.

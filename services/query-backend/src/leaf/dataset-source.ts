@@ -37,6 +37,8 @@ import type { Cacheable, SectionCache } from "./section-cache.ts";
 import type { SharedSymbols } from "./shared-symbols.ts";
 import type { SharedTree } from "./shared-tree.ts";
 
+const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set(["series", "profiles", "rollup", "rows"]);
+
 /** Memory for call trees that are only built in order to be merged into the shared tree. */
 const treeArena = new Arena({ keptBytes: 1 << 20 });
 
@@ -223,7 +225,7 @@ export class DatasetSource {
       const value = await this.#readPart(key, async (reader) =>
         decode(await fetchSections(this.meta, kinds, { reader, block: this.blockId }, loadSignal)),
       );
-      const isBulk = kinds.includes("samples") || kinds.includes("names");
+      const isBulk = !kinds.some((kind) => SMALL_SECTIONS.has(kind));
       return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.level };
     };
     return this.#cache.get(key, load, signal);

@@ -47,6 +47,8 @@ export class ProcessMemory implements Disposable {
 export interface ThreadHeap {
   /** The young generation takes twice this size. A smaller one is collected more often. */
   readonly semiSpaceBytes: number;
+  /** Whether all heaps, even the main thread's, are collected whenever they have grown by half. */
+  readonly isTight: boolean;
   /** It only lowers the limit that the main thread has. */
   readonly maxOldBytes: number;
 }
@@ -55,12 +57,10 @@ export interface ThreadHeap {
  * Sizes the heaps of the threads that start from now on. A worker's `resourceLimits` cannot do
  * that, because the flags with which the process was started override them.
  */
-export function sizeThreadHeaps({ semiSpaceBytes, maxOldBytes }: ThreadHeap): void {
+export function sizeThreadHeaps({ semiSpaceBytes, isTight, maxOldBytes }: ThreadHeap): void {
   setFlagsFromString(`--max-semi-space-size=${Math.ceil(semiSpaceBytes / MIB)}`);
-  // V8 would let a heap grow to four times its live data. This also affects the main thread.
-  setFlagsFromString("--heap-growing-percent=50");
-  // Only the main thread loads so much code that it is worth sparing the early collections.
-  setFlagsFromString("--initial-heap-size=0");
+  if (isTight)
+    for (const flag of ["--heap-growing-percent=50", "--initial-heap-size=0"]) setFlagsFromString(flag);
   if (maxOldBytes < getHeapStatistics().heap_size_limit)
     setFlagsFromString(`--max-old-space-size=${Math.ceil(maxOldBytes / MIB)}`);
 }

@@ -74,6 +74,9 @@ const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; 
   { flag: "query-frontend.max-response-size", service: "query-frontend", fraction: 1 / 8, unitBytes: 1 },
 ];
 
+/** Below this limit, heaps are kept small, although queries can then take twice the CPU time. */
+const TIGHT_BYTES = 1024 * MIB;
+
 /** A merge takes several times the size of its blocks. */
 const JOB_FRACTION = 1 / 8;
 
@@ -113,8 +116,10 @@ export function planBudget(
   if (runs("metastore") && runs("compaction-worker"))
     choose("metastore.compaction-max-job-size", wholeMib(dataBytes * JOB_FRACTION));
 
+  const isTight = limits.memoryBytes < TIGHT_BYTES;
   const threadHeap = {
-    semiSpaceBytes: limits.memoryBytes < 1024 * MIB ? 2 * MIB : 4 * MIB,
+    isTight,
+    semiSpaceBytes: isTight ? 2 * MIB : 4 * MIB,
     maxOldBytes: limits.memoryBytes / 2,
   };
   return { ...limits, settings: settings.with([...sizes, ...threads]), sizes, threads, threadHeap };

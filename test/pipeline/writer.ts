@@ -37,6 +37,7 @@ export interface Clients {
 type Rows = Map<string, number[]>;
 
 const RESTART_MS = 60_000;
+const LONGEST_PAUSE_MS = 5 * 3_600_000;
 /** How long the writer keeps retrying a failed upload. */
 const UPLOAD_WITHIN_MS = 60_000;
 /** How many recent pushes are remembered so that they can be resent as duplicates. */
@@ -141,6 +142,9 @@ export class Writer {
     world.trace(() => `${this.machine.name}: made segment ${id}`);
     const stored = yield* bucket.retried(() => bucket.put(keyOf(segment.meta), segment), UPLOAD_WITHIN_MS);
     if (stored === IN_DOUBT) return false;
+    // A freeze at this very step is too rare to make the registration of an orphan likely.
+    if (world.isRough && this.#dice.chance(world.swarm.writerFreezeRate))
+      yield* wait<void>((resume) => world.queue.after(this.#dice.between(0, LONGEST_PAUSE_MS), resume));
     const registered = yield* this.#register(segment);
     world.trace(() => `${this.machine.name}: segment ${id} ${registered}`);
     if (registered === "refused") return false;

@@ -34,12 +34,23 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "const TRUSTED_AGE_MS = 60 * 60 * 1_000;",
     "const TRUSTED_AGE_MS = 600 * 60 * 1_000;",
   ),
-  bug(
-    "age for lookups by the node's clock only",
-    "services/metastore/src/leader/proposals/block-registry.ts",
-    "Math.max(wallMs, state.lastStampMs)",
-    "wallMs",
-  ),
+  {
+    name: "age for lookups by the node's clock only",
+    edits: [
+      {
+        file: "services/metastore/src/leader/proposals/block-registry.ts",
+        find: "Math.max(wallMs, state.lastStampMs)",
+        replace: "wallMs",
+      },
+      // Watermarks make up for this bug, and it needs clocks that are hours apart.
+      {
+        file: "test/pipeline/swarm.ts",
+        find: "    stallRate: dice.pick([0, 0.8]),\n",
+        replace:
+          "    ...{ upgradeMs: 1_000 * HOUR, nodes: 3, nodeSkewMs: 6 * HOUR, lateAnswerRate: 0.4, stallRate: 0 },\n",
+      },
+    ],
+  },
   bug(
     "tombstones with future ids forgotten",
     `${BLOCK_INDEX}/tombstones.ts`,

@@ -31,6 +31,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     // Profiles on their way to the bucket are deleted as late arrivals.
     "aggregator.ts",
     "open-segment.ts",
+    "push-groups.ts",
     // A query never looks up what it cached for a block before a deletion touched the block.
     "label-cache.ts",
     "section-cache.ts",
@@ -50,12 +51,14 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "binaries-in-use.ts",
     "equal-profiles.ts",
     "ingestion-quota.ts",
+    "partial-results.ts",
     "quota.ts",
     "rate-limiter.ts",
     "recent-profiles.ts",
     "running-queries.ts",
     "series-frequency.ts",
     "tenant-names.ts",
+    "thread-loads.ts",
     "upload-rate.ts",
   ],
   none: [

@@ -120,7 +120,8 @@ describe("CompactionWorkerService", () => {
     const [missing, damaged, whole] = [await storeSegment(1), await storeSegment(2), await storeSegment(3)];
     await store.delete(blockObjectKey(missing), signal);
     const bytes = await store.get(blockObjectKey(damaged), signal);
-    await store.put(blockObjectKey(damaged), bytes.fill(0, 100, 200), {}, signal);
+    const { offset } = damaged.datasets[0]!.sections.find(({ kind }) => kind === "batches")!;
+    await store.put(blockObjectKey(damaged), bytes.fill(0xff, offset, offset + 100), {}, signal);
     const failed = metastore.whenTaken("failed");
     await using _ = await startService();
     await failed;

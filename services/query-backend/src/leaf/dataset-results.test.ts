@@ -76,7 +76,8 @@ describe("cached results", () => {
             ),
           );
           const caches = newCaches();
-          for (const { query, matchers, range, deletions, order } of steps) {
+          // The last step is repeated, so that most runs have a hit.
+          for (const { query, matchers, range, deletions, order } of [...steps, steps.at(-1)!]) {
             const blocks = order.map((number) => all[number]!);
             const inForce = new Map(blocks.map((_, position) => [position, deletions.map(compileDeletion)]));
             const request = { queries: [queries[query]!], matchers, deletions: inForce, ...range };

@@ -117,7 +117,9 @@ export class ServerProcess implements AsyncDisposable {
     const hasTls = options.flags?.some((flag) => flag.startsWith("-server.http-tls-cert-path="));
     this.url = `${hasTls ? "https" : "http"}://127.0.0.1:${ports.http}`;
     this.rpcAddress = `127.0.0.1:${ports.rpc}`;
-    const flags = [...ownFlags(options.dir, ports), ...(options.flags ?? [])];
+    // Warming up would slow down the tests. Another clone may not know the setting.
+    const cold = options.clone === undefined ? ["-query-backend.warm-up=false"] : [];
+    const flags = [...ownFlags(options.dir, ports), ...cold, ...(options.flags ?? [])];
     const { program } = options;
     const script = options.isTuned ? START_ARGUMENTS : [entryPoint(options.clone)];
     this.#child = spawn(program ?? process.execPath, program ? flags : [...script, ...flags], {
@@ -227,7 +229,6 @@ function ownFlags(dir: string, ports: { http: number; rpc: number }): string[] {
     `-metastore.raft.dir=${join(dir, "metastore", "raft")}`,
     `-metastore.raft.snapshots-dir=${join(dir, "metastore", "snapshots")}`,
     "-metastore.min-ready-duration=0s",
-    "-query-backend.warm-up=false",
     "-self-profiling.disable-push=true",
     "-log.level=warn",
   ];

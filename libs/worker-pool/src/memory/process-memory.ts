@@ -47,7 +47,7 @@ export class ProcessMemory implements Disposable {
 export interface ThreadHeap {
   /** The young generation takes twice this size. A smaller one is collected more often. */
   readonly semiSpaceBytes: number;
-  /** Whether all heaps, even the main thread's, are collected whenever they have grown by half. */
+  /** Whether all heaps are collected when they have grown by half, instead of when they triple. */
   readonly isTight: boolean;
   /** It only lowers the limit that the main thread has. */
   readonly maxOldBytes: number;
@@ -59,8 +59,10 @@ export interface ThreadHeap {
  */
 export function sizeThreadHeaps({ semiSpaceBytes, isTight, maxOldBytes }: ThreadHeap): void {
   setFlagsFromString(`--max-semi-space-size=${Math.ceil(semiSpaceBytes / MIB)}`);
-  if (isTight)
-    for (const flag of ["--heap-growing-percent=50", "--initial-heap-size=0"]) setFlagsFromString(flag);
+  // Buffers count as growth of a heap. By default, a steady load of pushes would make V8 mark the
+  // main thread's whole heap every few seconds.
+  setFlagsFromString(`--heap-growing-percent=${isTight ? 50 : 200}`);
+  if (isTight) setFlagsFromString("--initial-heap-size=0");
   if (maxOldBytes < getHeapStatistics().heap_size_limit)
     setFlagsFromString(`--max-old-space-size=${Math.ceil(maxOldBytes / MIB)}`);
 }

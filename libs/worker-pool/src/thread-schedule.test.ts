@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
+import { PATIENCE_MS, RESERVE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 
 interface Task extends ScheduledTask {
   readonly name: string;
@@ -70,6 +70,24 @@ describe("ThreadSchedule", () => {
     expect(schedule.start(PATIENCE_MS - 1)).toBeUndefined();
     expect(schedule.start(PATIENCE_MS)?.name).toBe(spare);
     expect(schedule.start(2 * PATIENCE_MS)).toBeUndefined();
+  });
+
+  it("uses the reserve thread from a backlog on, until there has been none for a while", () => {
+    const schedule = new ThreadSchedule<Task>(2, { reservesLastThread: true });
+    /** Adds two tasks, and returns how many run at once after `waitMs`. Then it finishes both. */
+    function concurrencyAt(nowMs: number, waitMs = 0): number {
+      schedule.add(task("a1"));
+      schedule.add(task("a2"));
+      const running = [schedule.start(nowMs), schedule.start(nowMs + waitMs)].filter((each) => !!each);
+      for (const each of running) schedule.end(each);
+      if (schedule.isWaiting) schedule.end(schedule.start(nowMs + waitMs)!);
+      return running.length;
+    }
+    expect(concurrencyAt(0, PATIENCE_MS - 1)).toBe(1);
+    expect(concurrencyAt(PATIENCE_MS, PATIENCE_MS - 1)).toBe(1);
+    expect(concurrencyAt(1000, PATIENCE_MS)).toBe(2);
+    expect(concurrencyAt(1000 + RESERVE_MS)).toBe(2);
+    expect(concurrencyAt(1000 + RESERVE_MS + PATIENCE_MS)).toBe(1);
   });
 
   it("removes a dropped task, while its owner keeps the turn", () => {

@@ -16,6 +16,8 @@ export interface ScheduledTask {
  * may be used.
  */
 export const PATIENCE_MS = 250;
+/** How long the reserve thread stays in use after a backlog. */
+export const RESERVE_MS = 10_000;
 
 /**
  * Decides which task runs next, so that no owner can starve the others. Urgent tasks run first.
@@ -24,16 +26,24 @@ export const PATIENCE_MS = 250;
  * One owner's tasks could still occupy every thread for seconds, so we allow one spare thread. It
  * becomes available once all regular threads have been busy with their current tasks for {@link
  * PATIENCE_MS}. Only an owner with no running tasks may use it.
+ *
+ * The last regular thread can be held in reserve. It is then used only during a backlog, which
+ * means that the queue has not been empty for {@link PATIENCE_MS}.
  */
 export class ThreadSchedule<T extends ScheduledTask> {
   readonly #maxThreads: number;
+  readonly #usualThreads: number;
   readonly #urgent = new FairQueue<T>();
   readonly #ordinary = new FairQueue<T>();
   /** Start time of each running task. */
   readonly #running = new Map<T, number>();
+  /** The time since which tasks have been waiting without a break. */
+  #waitingSinceMs = Infinity;
+  #reserveUntilMs = -Infinity;
 
-  constructor(maxThreads: number) {
+  constructor(maxThreads: number, { reservesLastThread = false } = {}) {
     this.#maxThreads = maxThreads;
+    this.#usualThreads = reservesLastThread ? Math.max(1, maxThreads - 1) : maxThreads;
   }
 
   get isWaiting(): boolean {
@@ -49,9 +59,13 @@ export class ThreadSchedule<T extends ScheduledTask> {
    * right now.
    */
   start(nowMs: number): T | undefined {
-    const isFree = this.#running.size < this.#maxThreads;
+    if (this.isWaiting && nowMs - this.#waitingSinceMs >= PATIENCE_MS)
+      this.#reserveUntilMs = nowMs + RESERVE_MS;
+    const isFree =
+      this.#running.size < (nowMs < this.#reserveUntilMs ? this.#maxThreads : this.#usualThreads);
     const task = isFree ? (this.#urgent.take() ?? this.#ordinary.take()) : this.#nextForSpare(nowMs);
     if (task !== undefined) this.#running.set(task, nowMs);
+    this.#waitingSinceMs = this.isWaiting ? Math.min(this.#waitingSinceMs, nowMs) : Infinity;
     return task;
   }
 

@@ -13,6 +13,12 @@ export interface ThreadsSettings {
    */
   readonly maxThreads: number;
   /**
+   * Whether the last regular thread is used only during a backlog. Set this if that thread has to
+   * share a processor with the main thread. Under a light load, it would only cost memory and the
+   * time to compile its code.
+   */
+  readonly reservesLastThread?: boolean;
+  /**
    * How long a thread may stay idle before it is shut down. Starting a thread again takes 35 ms,
    * plus the time to load its code.
    */
@@ -60,14 +66,14 @@ export class Threads implements TaskThreads, AsyncDisposable {
   #piscina: Piscina | undefined;
   /**
    * Whether `#retryLater` has a timer pending. When the timer fires, we check whether a waiting
-   * task can now use the spare thread.
+   * task can now use the spare or the reserve thread.
    */
   #isRetryScheduled = false;
 
   constructor(settings: ThreadsSettings) {
     this.#settings = settings;
     this.maxThreads = settings.maxThreads;
-    this.#schedule = new ThreadSchedule(settings.maxThreads);
+    this.#schedule = new ThreadSchedule(settings.maxThreads, settings);
   }
 
   /** Number of running threads. */

@@ -80,6 +80,7 @@ export class DistributorService implements AsyncDisposable {
       deps.threads ??
       (this.#ownThreads = new Threads({
         maxThreads: settings.workerThreads || 1,
+        reservesLastThread: true,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
       }));
     const preparer = new PoolPreparer({ maxQueued: settings.maxQueuedProfiles }, threads);

@@ -52,6 +52,7 @@ export class SegmentWriterService implements AsyncDisposable {
       deps.threads ??
       (this.#ownThreads = new Threads({
         maxThreads: settings.buildThreads || 1,
+        reservesLastThread: true,
         idleTimeoutMs: settings.buildThreadIdleMs,
       }));
     this.#builder = new WorkerSegmentBuilder({ maxQueued: flushConcurrency(settings) }, threads);

@@ -139,7 +139,11 @@ export class ProcessContext {
     if (!this.runs("distributor") || !this.runs("segment-writer")) return {};
     if (this.#ingestThreads === undefined) {
       const maxThreads = Math.max(distributor.workerThreads, segmentWriter.buildThreads, 1);
-      this.#ingestThreads = new Threads({ maxThreads, idleTimeoutMs: THREAD_IDLE_MS });
+      this.#ingestThreads = new Threads({
+        maxThreads,
+        reservesLastThread: true,
+        idleTimeoutMs: THREAD_IDLE_MS,
+      });
       this.resources.use(this.#ingestThreads);
     }
     return { threads: this.#ingestThreads };

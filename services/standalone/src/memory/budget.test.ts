@@ -20,10 +20,10 @@ function budgetOf(memoryMib: number, cpus: number, ...argv: string[]): Budget {
   return planBudget(outcome.settings, outcome.givenFlags, { memoryBytes: memoryMib * MIB, cpus });
 }
 
-it("keeps the default sizes without a limit, and leaves a processor to the main thread", () => {
+it("keeps the default sizes without a limit, and derives the threads from the processors", () => {
   const { sizes, threads } = budgetOf(Infinity, 16);
   expect([...sizes]).toEqual([...sizes.keys()].map((flag) => [flag, byFlag.get(flag)?.setting.default]));
-  expect([...threads.values()]).toEqual([15, 15, 15, 15, 8]);
+  expect([...threads.values()]).toEqual([16, 16, 15, 15, 8]);
 });
 
 it("fits all budgets and threads into the limit, with settings that are valid", () => {

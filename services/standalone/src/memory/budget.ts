@@ -125,7 +125,10 @@ export function planBudget(
   return { ...limits, settings: settings.with([...sizes, ...threads]), sizes, threads, threadHeap };
 }
 
-/** One processor is left to the main thread. A setting of 0 asks for the derived number. */
+/**
+ * One processor is left to the main thread, except by ingest, which uses its last thread only
+ * during a backlog. A setting of 0 asks for the derived number.
+ */
 function planThreads(
   { memoryBytes, cpus }: ContainerLimits,
   runs: (service: Target) => boolean,
@@ -136,9 +139,14 @@ function planThreads(
   );
   const byMemory = (memoryBytes - BASE_BYTES) / MEMORY_PER_THREAD_BYTES / groups.length;
   const compactionCpus = groups.length > 1 || runs("metastore") ? cpus / 2 : cpus;
+  const cpusOf: Partial<Record<Target, number>> = {
+    distributor: cpus,
+    "segment-writer": cpus,
+    "compaction-worker": compactionCpus,
+  };
   const threads = new Map<string, number>();
   for (const { flag, service } of groups.flat()) {
-    const byCpus = service === "compaction-worker" ? compactionCpus : cpus - 1;
+    const byCpus = cpusOf[service] ?? cpus - 1;
     threads.set(flag, settings.get(flag) || Math.max(1, Math.floor(Math.min(byCpus, byMemory))));
   }
   const counts = groups.map((group) => Math.max(...group.map(({ flag }) => threads.get(flag)!)));

@@ -1,4 +1,4 @@
-import { cpSync } from "node:fs";
+import { cpSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 
 import { systemClock } from "@hearth/runtime";
@@ -64,7 +64,8 @@ function copyTools(folder: string): void {
       "versitygw is not installed; run: go install github.com/versity/versitygw/cmd/versitygw@latest",
     );
   cpSync(join(import.meta.dirname, "tools"), folder, { recursive: true });
-  cpSync(s3Server, join(folder, "versitygw"), { dereference: true });
+  // `npm run tools` installs a link, which the option `dereference` mistakes for a folder.
+  cpSync(realpathSync(s3Server), join(folder, "versitygw"));
 }
 
 async function extractEarlierCommit(folder: string): Promise<void> {

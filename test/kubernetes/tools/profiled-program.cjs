@@ -1,8 +1,9 @@
-// Computes for a few seconds while the SDK pushes its profiles: profiled-program.cjs URL TENANT
+// Computes for a few seconds and lets the SDK push the profile: profiled-program.cjs URL TENANT
 const Pyroscope = require("@pyroscope/nodejs");
 
 const [serverAddress, tenantID] = process.argv.slice(2);
-Pyroscope.init({ appName: "sdk", serverAddress, tenantID, flushIntervalMs: 1000 });
+// The SDK crashes if it is stopped while a push is due, so we let it push only when it stops.
+Pyroscope.init({ appName: "sdk", serverAddress, tenantID, flushIntervalMs: 600_000 });
 Pyroscope.start();
 
 function fibonacci(n) {

@@ -24,10 +24,11 @@ export async function killProcess(release: Release, component: string): Promise<
   const pod = component === "metastore" ? await leaderOf(namespace) : pods[0]!.name;
   const id = await namespace.exec(pod, "sh", "-c", FIND_SERVER);
   // Ignore errors, because the shell may die along with the container. We confirm the kill below by
-  // checking the container's exit code.
+  // waiting for the restart. The exit code would not do, because the kubelet sometimes loses it.
   await namespace.exec(pod, "sh", "-c", `kill -KILL ${id}`).catch(() => undefined);
-  const killed = "jsonpath={.status.containerStatuses[0].lastState.terminated.exitCode}=137";
-  await namespace.kubectl("wait", `pod/${pod}`, `--for=${killed}`, "--timeout=2m");
+  const restartCount = pods.find(({ name }) => name === pod)!.restartCount + 1;
+  const restarted = `jsonpath={.status.containerStatuses[0].restartCount}=${restartCount}`;
+  await namespace.kubectl("wait", `pod/${pod}`, `--for=${restarted}`, "--timeout=2m");
   await release.settle();
 }
 

@@ -37,8 +37,11 @@ it.each([
   expect({ isShort: guard.isShort, events }).toEqual(want);
 });
 
-it("leaves the threads time to work between sheddings", async () => {
-  const { events, checkAndWait } = guarded(800, []);
-  for (let second = 0; second < 4; second++) await checkAndWait(1_000);
-  expect(events).toEqual(["shed", "shed"]);
+it.each([
+  { usedMib: 800, count: 2 },
+  { usedMib: 860, count: 60 },
+])("sheds $count times in two minutes at $usedMib MiB", async ({ usedMib, count }) => {
+  const { events, checkAndWait } = guarded(usedMib, []);
+  for (let second = 0; second < 120; second++) await checkAndWait(1_000);
+  expect(events).toHaveLength(count);
 });

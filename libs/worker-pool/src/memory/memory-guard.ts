@@ -18,7 +18,12 @@ const CRITICAL_SHARE = 0.92;
 const CHECK_MS = 25;
 /** Below half of the limit, checks can be rarer, which saves an idle process some CPU time. */
 const RELAXED_CHECK_MS = 100;
-const SHED_INTERVAL_MS = 2_000;
+/**
+ * Shedding takes most of a second of CPU time, and makes V8 compile code again. A small process may
+ * live just above `SHED_SHARE` for good, so it sheds often only while it is really short.
+ */
+const SHED_INTERVAL_MS = 60_000;
+const SHORT_SHED_INTERVAL_MS = 2_000;
 /** Ending a smaller thread would not help, since its successor needs nearly as much. */
 const MIN_ENDED_BYTES = 32 * 2 ** 20;
 
@@ -34,7 +39,7 @@ export class MemoryGuard {
   readonly #limitBytes: number;
   readonly #deps: MemoryGuardDeps;
   #usedBytes = 0;
-  #nextShedMs = -Infinity;
+  #shedMs = -Infinity;
 
   constructor(limitBytes: number, deps: MemoryGuardDeps) {
     this.#limitBytes = limitBytes;
@@ -67,8 +72,10 @@ export class MemoryGuard {
     memory.tidy();
     this.#usedBytes = memory.usedBytes();
     if (this.#usedBytes >= this.#limitBytes * CRITICAL_SHARE) await this.#endLargestThread();
-    if (this.#usedBytes < this.#limitBytes * SHED_SHARE || clock.monotonicMs() < this.#nextShedMs) return;
-    this.#nextShedMs = clock.monotonicMs() + SHED_INTERVAL_MS;
+    if (this.#usedBytes < this.#limitBytes * SHED_SHARE) return;
+    const intervalMs = this.isShort ? SHORT_SHED_INTERVAL_MS : SHED_INTERVAL_MS;
+    if (clock.monotonicMs() - this.#shedMs < intervalMs) return;
+    this.#shedMs = clock.monotonicMs();
     onAction("shed", this.#usedBytes);
     memory.shed();
   }

@@ -82,6 +82,7 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       backend,
       partialResults: new PartialResults(Infinity),
       damagedBlocks,
+      limitsFor: () => ({ symbolizerEnabled: true, symbolizerMaxUnresolvedLocations: 0 }),
       clock: systemClock,
       metrics,
       logger: noopLogger,

@@ -4648,6 +4648,19 @@ components:
         current:
           $ref: "#/components/schemas/hearth.v1.MetricPoint"
           description: The values right now. Rates cover about the last minute.
+    hearth.v1.IndexState:
+      type: string
+      description: >-
+        - `INDEX_STATE_INDEXING`: The file waits for a compaction worker, or is being indexed.
+
+        - `INDEX_STATE_NAMES_ONLY`: Functions have names, but most have no files, lines or inlined
+        calls.
+      enum:
+        - INDEX_STATE_UNSPECIFIED
+        - INDEX_STATE_INDEXING
+        - INDEX_STATE_NAMES_ONLY
+        - INDEX_STATE_FULL
+        - INDEX_STATE_FAILED
     hearth.v1.LabelTotals:
       type: object
       properties:
@@ -5467,6 +5480,12 @@ components:
           description: The path of the binary. If it ran under several paths, this is the one that sorts first.
         debugInfo:
           $ref: "#/components/schemas/hearth.v1.DebugInfoState"
+        index:
+          $ref: "#/components/schemas/hearth.v1.IndexState"
+          description: What has become of the uploaded file. It is only set if there is one.
+        problem:
+          type: string
+          description: Why the file, or a part of it, could not be used.
     hearth.v1.VersionLines:
       type: object
       properties:

@@ -77,4 +77,8 @@ export const SUITES = {
     about: "Sends mutated input to the decoders, parsers and endpoints.",
     file: "test/fuzz/run.ts",
   },
+  "debug-files": {
+    about: "Feeds mutated debug files to the indexer.",
+    file: "libs/symbolizer/test/run-mutations.ts",
+  },
 };

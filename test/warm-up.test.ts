@@ -10,7 +10,10 @@ const never = new AbortController().signal;
 describe("warming up", () => {
   it("reads the made-up profiles with each kind of query, without the bucket or metrics", async () => {
     const registry = new MetricRegistry();
-    const store = { getRange: () => Promise.reject(new Error("the bucket was read")) };
+    const fail = (): never => {
+      throw new Error("the bucket was read");
+    };
+    const store = { getRange: fail, get: fail, list: fail };
     const deps = { registry, clock: systemClock, logger: noopLogger, bucket: { store } };
     await using backend = new QueryBackendService(defaultsOf(queryBackendSettings), deps);
     const sample = await backend.openSample(never);

@@ -1,10 +1,11 @@
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
 import { ArrivalsService, ClusterService, ProcessState } from "@hearth/proto/hearth/v1";
 import { S3TestServer } from "@hearth/testing";
 
-import { Tenant } from "../deletion/deletion-client.ts";
+import { Tenant, TYPE } from "../deletion/deletion-client.ts";
 import { LIST_BINARIES, pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
 import { listArrivals, sendInvalidUpload } from "../support/arrivals.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -72,6 +73,27 @@ describe("separate processes with mutual TLS", () => {
       expect(
         await reader.call(LIST_BINARIES, { serviceName: "native", start: timeMs, end: timeMs }),
       ).toMatchObject({ binaries: [{ buildId: "abcd", debugInfo: "DEBUG_INFO_STATE_UPLOADED" }] });
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "index a debug file in one process, and name frames with it in another",
+    async () => {
+      const { buildId } = FIXTURES["c-gcc-fixed"]!;
+      const client = { url: urlOf("/debuginfo.v1alpha1.DebuginfoService/Upload/abcd"), tenant: "native" };
+      const timeMs = Date.UTC(2026, 2, 2);
+      await pushNative(client, { filename: "shop", buildId, timeMs, address: 0x40_10_50 });
+      await uploadDebugInfo(client, buildId, fixtureFile("c-gcc-fixed"));
+      const method = "querier.v1.QuerierService/SelectMergeStacktraces";
+      const query = { profileTypeID: TYPE, labelSelector: "{}", start: timeMs, end: timeMs + 1 };
+      const names = async (): Promise<string> =>
+        JSON.stringify(await new Tenant(urlOf(`/${method}`), "native").call(method, query));
+      await waitUntil(async () => !(await names()).includes("shop!0x"), {
+        timeoutMs: 60_000,
+        what: () => "names",
+      });
+      expect(await names()).toContain('"checkout","price_of","scramble"');
     },
     TIMEOUT_MS,
   );

@@ -44,7 +44,8 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   settings: ["/settings.v1.SettingsService", "tenant-settings.ts"],
   recordingRules: ["/settings.v1.RecordingRulesService"],
   adHocFiles: ["/adhocprofiles.v1.AdHocProfileService"],
-  debugInfo: ["/debuginfo.v1alpha1.DebuginfoService"],
+  // Both files remember only build IDs, until a query ends or a file has been indexed.
+  debugInfo: ["/debuginfo.v1alpha1.DebuginfoService", "indexer.ts", "leaf-namer.ts"],
   audit: ["/hearth.deletion.v1.ProfileDeletionService"],
   counters: [
     "active-items.ts",

@@ -15,6 +15,7 @@ export const LAYERS = {
     "placement",
     "profile",
     "render",
+    "symbolizer",
     "symbols",
     "tree",
   ],

@@ -29,7 +29,11 @@ describe("the tarball", () => {
   it("depends only on exact versions of the packages that cannot be bundled", () => {
     const exact = expect.stringMatching(/^\d+\.\d+\.\d+$/u);
     const manifest = JSON.parse(installedText("package.json")) as { dependencies: unknown };
-    expect(manifest.dependencies).toEqual({ "classic-level": exact, piscina: exact });
+    expect(manifest.dependencies).toEqual({
+      "classic-level": exact,
+      "gecko-profiler-demangle": exact,
+      piscina: exact,
+    });
     const packages = readdirSync(user.path("app", "node_modules"));
     expect(packages.filter((name) => /esbuild|typescript|@hearth/u.test(name))).toEqual([]);
   });

@@ -9,25 +9,37 @@ interface Client {
   readonly tenant: string;
 }
 
+interface NativeFrame {
+  readonly filename: string;
+  readonly buildId: string;
+  readonly timeMs: number;
+  readonly name?: string;
+  readonly address?: number;
+}
+
 /** Pushes a profile of the service `native`, whose leaf frame is unnamed unless `name` is given. */
 export async function pushNative(
   client: Client,
-  { timeMs, name = "", ...mapping }: { filename: string; buildId: string; timeMs: number; name?: string },
+  { timeMs, name = "", address = ADDRESS, ...mapping }: NativeFrame,
 ): Promise<void> {
   const profile = buildPprof({
     sampleTypes: [["cpu", "nanoseconds"]],
     periodType: ["cpu", "nanoseconds"],
     timeNanos: BigInt(timeMs) * 1_000_000n,
     mapping: { ...mapping, hasFunctions: true },
-    samples: [{ stack: [{ name, address: ADDRESS }, "main"], values: [7] }],
+    samples: [{ stack: [{ name, address }, "main"], values: [7] }],
   });
   await post(client, "ingest?name=native&format=pprof", Buffer.from(profile));
 }
 
-export async function uploadDebugInfo(client: Client, gnuBuildId: string): Promise<void> {
+export async function uploadDebugInfo(
+  client: Client,
+  gnuBuildId: string,
+  file = buildElf({ buildId: gnuBuildId }),
+): Promise<void> {
   const service = "debuginfo.v1alpha1.DebuginfoService";
   await post(client, `${service}/ShouldInitiateUpload`, JSON.stringify({ file: { gnuBuildId, type: 1 } }));
-  await post(client, `${service}/Upload/${gnuBuildId}`, buildElf({ buildId: gnuBuildId }));
+  await post(client, `${service}/Upload/${gnuBuildId}`, file);
   await post(client, `${service}/UploadFinished`, JSON.stringify({ gnuBuildId }));
 }
 

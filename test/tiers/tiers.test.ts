@@ -198,7 +198,7 @@ describe("days that are due for a tier", () => {
         });
       expect(frames.sort()).toEqual(["", "aa11", "bb22"].map((id) => `${id} 4194304 ${ADDRESS}`));
 
-      expect(await ebpf.call(LIST_BINARIES, { ...DAY, serviceName: "native" })).toEqual({
+      expect(await ebpf.call(LIST_BINARIES, { ...DAY, serviceName: "native" })).toMatchObject({
         totalCount: 3,
         binaries: [
           { fileName: "/bin/shop", buildId: "aa11", debugInfo: "DEBUG_INFO_STATE_UPLOADED" },

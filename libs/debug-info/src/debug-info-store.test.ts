@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
+import { Code, UnavailableError } from "@hearth/errors";
 import { type ObjectStore } from "@hearth/object-store";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
@@ -7,7 +7,6 @@ import { buildElf, ManualClock } from "@hearth/testing";
 
 import { PART_BYTES } from "./build-folder.ts";
 import { DebugInfoStore, MAX_UPLOAD_MS } from "./debug-info-store.ts";
-import { checkElf } from "./elf.ts";
 import { sweepTenant, type SweepRules } from "./sweep.ts";
 
 const { signal } = new AbortController();
@@ -41,7 +40,7 @@ function setUp() {
   const open = (through: ObjectStore = bucket) =>
     new DebugInfoStore({ clock, random, tenantDeletions, openObjectStore: async () => through });
   const keys = async () =>
-    (await Array.fromAsync(bucket.list("", {}, signal))).flatMap((entry) =>
+    (await Array.fromAsync(bucket.list("debug-info/acme/", {}, signal))).flatMap((entry) =>
       "key" in entry ? entry.key : [],
     );
   const content = async () => {
@@ -60,40 +59,6 @@ function setUp() {
   return { clock, bucket, open, store: open(), keys, content, sweep, deleteTenant };
 }
 
-function check(file: Buffer, buildId = build.buildId): Promise<void> {
-  return checkElf(
-    { sizeBytes: file.length, read: async (at, length) => file.subarray(at, at + length) },
-    buildId,
-  );
-}
-
-describe("checkElf", () => {
-  const shapes = [false, true].flatMap((is32Bit) =>
-    [false, true].flatMap((isBigEndian) =>
-      [false, true].map((hasNoSections) => ({ is32Bit, isBigEndian, hasNoSections })),
-    ),
-  );
-
-  it.each(shapes)("compares the build ID and the size of %j", async (shape) => {
-    const file = buildElf({ ...build, ...shape });
-    await check(file);
-    await check(buildElf(shape));
-    await expect(check(file, "ffff")).rejects.toThrow("expected=ffff found=0123abcd");
-    await expect(check(file.subarray(0, -1))).rejects.toThrow("truncated");
-  });
-
-  it("throws only typed errors, whichever byte is changed and wherever the file ends", async () => {
-    const files = [...ELF.keys()].flatMap((at) => [
-      ELF.subarray(0, at),
-      ...[0, 1, 255].map((byte) => Buffer.from(ELF).fill(byte, at, at + 1)),
-    ]);
-    const errors = await Promise.all(files.map((file) => check(file).catch((error: unknown) => error)));
-    expect(errors.filter((error) => error !== undefined && !(error instanceof InvalidArgumentError))).toEqual(
-      [],
-    );
-  });
-});
-
 describe("DebugInfoStore", () => {
   it("stores a file for one tenant, even if its note spans two parts", async () => {
     const { store, content, keys } = setUp();
@@ -101,7 +66,7 @@ describe("DebugInfoStore", () => {
     await upload(store, file);
     expect((await content()).equals(file)).toBe(true);
     expect(await store.claim(build, offer, signal)).toBe("exists");
-    expect(await store.has({ ...build, tenant: "other" }, signal)).toBe(false);
+    expect(await store.state({ ...build, tenant: "other" }, signal)).toMatchObject({ state: "missing" });
     await store.delete(build, signal);
     expect(await keys()).toEqual([]);
   });
@@ -209,11 +174,11 @@ describe("after its tenant was deleted, a file", () => {
     const { store, deleteTenant, sweep } = setUp();
     await upload(store);
     const deletedBeforeMs = await deleteTenant();
-    expect(await store.has(build, signal)).toBe(false);
+    expect(await store.state(build, signal)).toMatchObject({ state: "missing" });
     expect(await Array.fromAsync(store.list("acme", signal))).toEqual([]);
     await upload(store);
     expect(await sweep({ deletedBeforeMs })).toEqual([]);
-    expect(await store.has(build, signal)).toBe(true);
+    expect(await store.state(build, signal)).toMatchObject({ state: "indexing" });
   });
 
   it("cannot be finished if its upload began earlier", async () => {

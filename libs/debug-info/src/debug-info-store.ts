@@ -1,16 +1,19 @@
 import { FailedPreconditionError, NotFoundError } from "@hearth/errors";
 import {
   debugInfoPrefix,
+  indexRequestKey,
   ObjectExistsError,
   parseDebugInfoKey,
   type BuildLocation,
   type ObjectStore,
 } from "@hearth/object-store";
 import { deadline, mapAhead, UlidFactory, type Clock, type Random } from "@hearth/runtime";
+import { checkElf } from "@hearth/symbolizer";
 
 import { BuildFolder, FINISHED, PENDING, USED, type UploadRecord } from "./build-folder.ts";
-import { checkElf } from "./elf.ts";
+import { readIndexState, type IndexState } from "./index-state.ts";
 import { QuotaShare, type QuotaScope } from "./quota.ts";
+import { decline, isBetter, mayBeBetter } from "./replacement.ts";
 
 /**
  * An upload must be finished within this time. The sweep relies on this limit when it removes the
@@ -47,6 +50,8 @@ export class DebugInfoStore {
   readonly #deps: DebugInfoStoreDeps;
   readonly #ulids: UlidFactory;
   readonly #receiving = new Set<QuotaShare>();
+  /** Called when this process has finished an upload, so that a local indexer need not poll. */
+  onUploaded: () => void = () => {};
 
   constructor(deps: DebugInfoStoreDeps) {
     this.#deps = deps;
@@ -55,7 +60,7 @@ export class DebugInfoStore {
 
   /**
    * Decides whether the caller should upload a file. If so, records a pending upload, so that other
-   * callers get the answer `in_progress`.
+   * callers get the answer `in_progress`. A file that may be better than the stored one is wanted.
    *
    * @throws {ResourceExhaustedError} if the file is needed, but the tenant's quota is used up.
    */
@@ -73,8 +78,11 @@ export class DebugInfoStore {
     if (await folder.isDeleted(scope.tenantDeletedMs)) await folder.remove(await folder.entries());
     // Check PENDING before FINISHED. `finish` creates FINISHED and then removes PENDING, so in the
     // opposite order we could miss both records.
-    const pending = await folder.read(PENDING);
-    if (await folder.has(FINISHED)) return "exists";
+    const found = await folder.read(PENDING);
+    const stored = await folder.read(FINISHED);
+    if (stored && !(await mayBeBetter(folder, stored, file))) return "exists";
+    const replaces = stored?.content?.uploadId;
+    const pending = found?.replaces === replaces ? found : undefined;
     const nowMs = this.#deps.clock.nowMs();
     const failureCount = pending?.failureCount ?? 0;
     const mayRetry = pending?.hasFailed === true && failureCount < MAX_QUICK_ATTEMPTS;
@@ -85,9 +93,9 @@ export class DebugInfoStore {
     share.add(1);
     // Our clock may be behind the metastore's, but this upload starts after the deletion.
     const startedUnixMs = Math.max(nowMs, scope.tenantDeletedMs);
-    const record = { file, startedUnixMs, failureCount, hasFailed: false };
+    const record = { file, startedUnixMs, failureCount, hasFailed: false, replaces };
     try {
-      await folder.write(PENDING, record, pending ? {} : { ifNoneMatch: "*" });
+      await folder.write(PENDING, record, found ? {} : { ifNoneMatch: "*" });
       return "granted";
     } catch (error) {
       if (error instanceof ObjectExistsError) return "in_progress";
@@ -138,7 +146,7 @@ export class DebugInfoStore {
   }
 
   /**
-   * Makes the received file permanent.
+   * Makes the received file permanent, unless the stored one is at least as good.
    *
    * @throws {NotFoundError} if no upload is pending.
    * @throws {FailedPreconditionError} if no file was received, or the upload is already finished.
@@ -153,22 +161,36 @@ export class DebugInfoStore {
         `no valid file was received; send it to /debuginfo.v1alpha1.DebuginfoService/Upload/${build.buildId} first`,
       );
     }
+    const finished = { ...pending, finishedUnixMs: this.#deps.clock.nowMs() };
+    const stored = pending.replaces === undefined ? undefined : await folder.read(FINISHED);
+    if (stored && !(await isBetter(folder, stored, pending))) {
+      await decline(folder, pending.file);
+      // A repeated call may have stored this very upload in the meantime.
+      const isStored = (await folder.read(FINISHED))?.content?.uploadId === pending.content.uploadId;
+      return folder.remove([{ name: PENDING }, ...(isStored ? [] : parts)]);
+    }
     try {
-      await folder.write(
-        FINISHED,
-        { ...pending, finishedUnixMs: this.#deps.clock.nowMs() },
-        { ifNoneMatch: "*" },
-      );
+      await folder.write(FINISHED, finished, stored ? {} : { ifNoneMatch: "*" });
     } catch (error) {
       if (!(error instanceof ObjectExistsError)) throw error;
     }
-    await folder.remove([{ name: PENDING }]);
+    const bucket = await this.#deps.openObjectStore();
+    await bucket.put(indexRequestKey(build, this.#ulids.next()), new Uint8Array(0), {}, signal);
+    this.onUploaded();
+    await folder.remove([
+      { name: PENDING },
+      ...(pending.replaces ? await folder.partsOf(pending.replaces) : []),
+    ]);
   }
 
-  /** Returns whether an upload has been finished for the build ID. */
-  async has(build: BuildLocation, signal: AbortSignal): Promise<boolean> {
-    const folder = await this.#folder(build, signal);
-    return (await folder.has(FINISHED)) && !(await this.#isDeleted(folder, build, signal));
+  /** Returns whether a file is stored for the build ID, and how indexing it ended. */
+  async state(build: BuildLocation, signal: AbortSignal): Promise<IndexState> {
+    const bucket = await this.#deps.openObjectStore();
+    const found = await readIndexState(bucket, build, signal);
+    if (found.state === "missing") return found;
+    return (await this.#isDeleted(new BuildFolder(bucket, build, signal), build, signal))
+      ? { state: "missing" }
+      : found;
   }
 
   /** Restarts the retention period of a file. Does nothing if the file does not exist. */
@@ -215,7 +237,8 @@ export class DebugInfoStore {
   ): Promise<UploadRecord | undefined> {
     if (await this.#isDeleted(folder, build, signal)) return undefined;
     const pending = await folder.read(PENDING);
-    if (await folder.has(FINISHED)) {
+    const stored = await folder.read(FINISHED);
+    if (stored && stored.content?.uploadId !== pending?.replaces) {
       throw new FailedPreconditionError(
         `the upload is already finished: gnu_build_id=${build.buildId}; to replace the file, call DeleteDebuginfo first`,
       );

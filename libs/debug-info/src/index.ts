@@ -1,2 +1,11 @@
 export { DebugInfoStore, MAX_UPLOAD_MS, type Claim } from "./debug-info-store.ts";
 export { sweepTenant, tenantsWithDebugInfo, usePrecisionMs, type SweepRules } from "./sweep.ts";
+export { FolderReader, type Content, type IndexLocation } from "./build-folder.ts";
+export { listBuildIds, openIndex, openUpload, readIndexState, type IndexState } from "./index-state.ts";
+export {
+  findUnindexed,
+  IndexClaim,
+  listIndexRequests,
+  type IndexOutcome,
+  type IndexRequest,
+} from "./index-work.ts";

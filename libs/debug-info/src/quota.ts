@@ -7,7 +7,7 @@
 import { ResourceExhaustedError } from "@hearth/errors";
 import { debugInfoPrefix, parseDebugInfoKey, type ObjectStore } from "@hearth/object-store";
 
-import { uploadOf } from "./build-folder.ts";
+import { isIndex, uploadOf } from "./build-folder.ts";
 
 export interface QuotaScope {
   readonly bucket: ObjectStore;
@@ -51,8 +51,10 @@ export class QuotaShare {
     let storedBytes = 0;
     for await (const entry of bucket.list(debugInfoPrefix(tenant), {}, signal)) {
       if (entry.type !== "object" || entry.modifiedUnixMs < countsFromMs) continue;
-      const uploadId = uploadOf({ name: parseDebugInfoKey(entry.key)?.name ?? "" });
-      if (uploadId !== undefined && !this.#uploads.has(uploadId)) storedBytes += entry.sizeBytes;
+      const object = { name: parseDebugInfoKey(entry.key)?.name ?? "" };
+      const uploadId = uploadOf(object);
+      if (uploadId === undefined ? isIndex(object) : !this.#uploads.has(uploadId))
+        storedBytes += entry.sizeBytes;
     }
     this.#storedBytes = storedBytes;
   }

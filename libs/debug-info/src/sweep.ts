@@ -115,7 +115,7 @@ interface ListedFolder {
   readonly entries: FolderEntry[];
 }
 
-async function* listFolders(
+export async function* listFolders(
   bucket: ObjectStore,
   tenant: string,
   signal: AbortSignal,

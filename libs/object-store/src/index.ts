@@ -18,6 +18,9 @@ export {
   DEAD_LETTERS_PREFIX,
   deadLetterKey,
   DEBUG_INFO_PREFIX,
+  INDEX_REQUESTS_PREFIX,
+  indexRequestKey,
+  parseIndexRequestKey,
   debugInfoFolder,
   debugInfoPrefix,
   adHocPrefix,
@@ -65,5 +68,11 @@ export {
 } from "./object-store.ts";
 export { bucketLocation, openObjectStore } from "./open-object-store.ts";
 export { StorageError } from "./remote/storage-error.ts";
-export { openBucketHandle, shareBucket, type BucketHandle, type BucketSource } from "./thread-reader.ts";
+export {
+  openBucketHandle,
+  shareBucket,
+  type BucketHandle,
+  type BucketReader,
+  type BucketSource,
+} from "./thread-reader.ts";
 export { checkAtStartup } from "./startup-check.ts";

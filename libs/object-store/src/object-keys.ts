@@ -244,6 +244,21 @@ export function parseDebugInfoKey(key: string): (BuildLocation & { readonly name
   return normalizeBuildId(buildId) === buildId ? { tenant, buildId, name } : undefined;
 }
 
+/** The prefix of the requests to index debug information. No tenant can have this name. */
+export const INDEX_REQUESTS_PREFIX = `${DEBUG_INFO_PREFIX}=index/`;
+
+/** @param id - a ULID, so that a new request is not lost when an earlier one is removed. */
+export function indexRequestKey(build: BuildLocation, id: string): string {
+  return INDEX_REQUESTS_PREFIX + debugInfoFolder(build).slice(DEBUG_INFO_PREFIX.length) + id;
+}
+
+/** Returns the binary in an {@link indexRequestKey}, or undefined for any other key. */
+export function parseIndexRequestKey(key: string): BuildLocation | undefined {
+  if (!key.startsWith(INDEX_REQUESTS_PREFIX)) return undefined;
+  const parsed = parseDebugInfoKey(DEBUG_INFO_PREFIX + key.slice(INDEX_REQUESTS_PREFIX.length));
+  return parsed && { tenant: parsed.tenant, buildId: parsed.buildId };
+}
+
 /** The folders that a tenant has below {@link TENANTS_PREFIX}. */
 export const TENANT_FOLDERS = ["settings", "recording-rules", "findings", "check-claims", "ad-hoc"] as const;
 export type TenantFolder = (typeof TENANT_FOLDERS)[number];

@@ -19,13 +19,17 @@ describe("a bucket that is read through a port", () => {
     expect([...(await reader.getRange("whole", range, signal))]).toEqual([2, 3]);
     await expect(reader.getRange("short", range, signal)).rejects.toThrow(DataLossError);
     await expect(reader.getRange("missing", range, signal)).rejects.toThrow(NotFoundError);
+    expect([...(await reader.get("whole", signal))]).toEqual([1, 2, 3]);
+    expect(await Array.fromAsync(reader.list("wh", {}, signal))).toMatchObject([{ key: "whole" }]);
   });
 
   it.each(["cancels it", "ends"])("aborts a read when its thread %s", async (how) => {
     const started = Promise.withResolvers<AbortSignal>();
     const getRange = (_key: string, _range: unknown, stop: AbortSignal) =>
       new Promise<never>(() => started.resolve(stop));
-    using shared = shareBucket({ store: { getRange } });
+    using shared = shareBucket({
+      store: Object.assign(new MemoryObjectStore({ clock: systemClock }), { getRange }),
+    });
     const controller = new AbortController();
     openBucketHandle(shared.handle)
       .getRange("k", range, controller.signal)

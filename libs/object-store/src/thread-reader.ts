@@ -9,15 +9,16 @@ import { systemClock, systemRandom, throwIfAborted, untilAborted } from "@hearth
 import { decodeFailure, encodeFailure, type Failure } from "@hearth/worker-pool";
 
 import { FilesystemObjectStore } from "./filesystem/filesystem-object-store.ts";
-import type { ByteRange, ObjectStore } from "./object-store.ts";
+import type { ByteRange, ListEntry, ListOptions, ObjectStore } from "./object-store.ts";
 
-type RangeStore = Pick<ObjectStore, "getRange">;
+/** The operations that only read. */
+export type BucketReader = Pick<ObjectStore, "get" | "getRange" | "list">;
 
 /**
  * The bucket that the main thread shares with worker threads: either a local directory that the
  * workers read directly, or a store that the main thread reads for them.
  */
-export type BucketSource = { readonly dir: string } | { readonly store: RangeStore };
+export type BucketSource = { readonly dir: string } | { readonly store: BucketReader };
 
 /**
  * A handle that gives a worker thread access to the bucket. The handle can be sent with
@@ -31,11 +32,14 @@ export interface SharedBucket extends Disposable {
   readonly transfer: MessagePort[];
 }
 
-type Request =
-  | { readonly type: "read"; readonly id: number; readonly key: string; readonly range: ByteRange }
-  | { readonly type: "cancel"; readonly id: number };
+type Read =
+  | { readonly type: "range"; readonly key: string; readonly range: ByteRange }
+  | { readonly type: "get"; readonly key: string }
+  | { readonly type: "list"; readonly prefix: string; readonly options: ListOptions };
 
-type Response = { readonly id: number } & ({ readonly bytes: Uint8Array } | { readonly failure: Failure });
+type Request = { readonly id: number } & (Read | { readonly type: "cancel" });
+type Result = Uint8Array | ListEntry[];
+type Response = { readonly id: number } & ({ readonly result: Result } | { readonly failure: Failure });
 
 /**
  * Creates a bucket handle for one worker thread. When the worker exits or the returned object is
@@ -52,19 +56,20 @@ export function shareBucket(source: BucketSource): SharedBucket {
  * Opens a bucket handle in a worker thread. Errors that are forwarded from the main thread keep
  * their error code, but not their exact class.
  */
-export function openBucketHandle(handle: BucketHandle): RangeStore {
+export function openBucketHandle(handle: BucketHandle): BucketReader {
   if ("port" in handle) return new PortReader(handle.port);
   return new FilesystemObjectStore(handle, { clock: systemClock, random: systemRandom });
 }
 
-function serveReads(store: RangeStore, port: MessagePort): void {
+function serveReads(store: BucketReader, port: MessagePort): void {
   const running = new Map<number, AbortController>();
-  const read = async (id: number, key: string, range: ByteRange): Promise<void> => {
+  const read = async (id: number, request: Read): Promise<void> => {
     const controller = new AbortController();
     running.set(id, controller);
     try {
-      const bytes = await store.getRange(key, range, controller.signal);
-      port.postMessage({ id, bytes } satisfies Response, [bytes.buffer as ArrayBuffer]);
+      const result = await resultOf(store, request, controller.signal);
+      const transfer = Array.isArray(result) ? [] : [result.buffer as ArrayBuffer];
+      port.postMessage({ id, result } satisfies Response, transfer);
     } catch (error) {
       port.postMessage({ id, failure: encodeFailure(error) } satisfies Response);
     } finally {
@@ -72,8 +77,8 @@ function serveReads(store: RangeStore, port: MessagePort): void {
     }
   };
   port.on("message", (request: Request) => {
-    if (request.type === "read") void read(request.id, request.key, request.range);
-    else running.get(request.id)?.abort();
+    if (request.type === "cancel") running.get(request.id)?.abort();
+    else void read(request.id, request);
   });
   port.once("close", () => {
     for (const controller of running.values()) controller.abort();
@@ -81,7 +86,13 @@ function serveReads(store: RangeStore, port: MessagePort): void {
   port.unref();
 }
 
-class PortReader implements RangeStore {
+function resultOf(store: BucketReader, read: Read, signal: AbortSignal): Promise<Result> {
+  if (read.type === "range") return store.getRange(read.key, read.range, signal);
+  if (read.type === "get") return store.get(read.key, signal);
+  return Array.fromAsync(store.list(read.prefix, read.options, signal));
+}
+
+class PortReader implements BucketReader {
   readonly #port: MessagePort;
   readonly #waiting = new Map<number, (response: Response) => void>();
   #nextId = 0;
@@ -94,15 +105,28 @@ class PortReader implements RangeStore {
   }
 
   async getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array> {
+    return (await this.#call({ type: "range", key, range }, signal)) as Uint8Array;
+  }
+
+  async get(key: string, signal: AbortSignal): Promise<Uint8Array> {
+    return (await this.#call({ type: "get", key }, signal)) as Uint8Array;
+  }
+
+  /** The whole listing arrives at once. */
+  async *list(prefix: string, options: ListOptions, signal: AbortSignal): AsyncGenerator<ListEntry> {
+    yield* (await this.#call({ type: "list", prefix, options }, signal)) as ListEntry[];
+  }
+
+  async #call(read: Read, signal: AbortSignal): Promise<Result> {
     throwIfAborted(signal);
     const id = this.#nextId++;
     const { promise, resolve } = Promise.withResolvers<Response>();
     this.#waiting.set(id, resolve);
-    this.#port.postMessage({ type: "read", id, key, range } satisfies Request, []);
+    this.#port.postMessage({ ...read, id } satisfies Request, []);
     try {
       const response = await untilAborted(promise, signal);
       if ("failure" in response) throw decodeFailure(response.failure);
-      return response.bytes;
+      return response.result;
     } finally {
       this.#waiting.delete(id);
       if (signal.aborted) this.#port.postMessage({ type: "cancel", id } satisfies Request, []);

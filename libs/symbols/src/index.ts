@@ -9,6 +9,7 @@ export type {
   StringColumn,
   Symbols,
 } from "./columns.ts";
+export { withoutGoShapes } from "./go-names.ts";
 export { finish, mix } from "./hash.ts";
 export { GENERATED_NAME_MARK, stableJavaName } from "./java-names.ts";
 export { pickSymbols } from "./pick-symbols.ts";

@@ -26,6 +26,11 @@ export const queryBackendSettings = defineSettings("Query backend", {
     min: 1,
     doc: "Number of datasets that one query reads ahead of the one being summed.",
   }),
+  resolveTimeoutMs: setting.durationMs({
+    flag: "symbolizer.resolve-timeout",
+    default: "10s",
+    doc: "How long a query waits for the bucket when it reads debug information. Then it shows addresses and a warning.",
+  }),
   maxConcurrentLeaves: setting.int({
     flag: "query-backend.max-concurrent-reads",
     default: 100,

@@ -47,6 +47,7 @@ export class QueryBackendService implements AsyncDisposable {
         bucket: this.#reads ? { store: this.#reads } : deps.bucket,
         cacheBytes: settings.cacheBytes,
         readAhead: settings.readAhead,
+        resolveTimeoutMs: settings.resolveTimeoutMs,
         threads: settings.workerThreads || 1,
       },
       deps,

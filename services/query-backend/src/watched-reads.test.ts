@@ -1,3 +1,4 @@
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { untilAborted } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
@@ -15,7 +16,7 @@ it.each([
   const clock = new ManualClock();
   const getRange = (_key: string, _range: unknown, signal: AbortSignal) =>
     clock.sleep(readMs, signal).then(() => new Uint8Array(1));
-  const reads = new WatchedReads({ getRange }, clock);
+  const reads = new WatchedReads(Object.assign(new MemoryObjectStore({ clock }), { getRange }), clock);
   const caller = new AbortController();
   const query = async (signal: AbortSignal): Promise<never> => {
     for (;;) await untilAborted(reads.getRange("key", { offset: 0, length: 1 }, signal), signal);

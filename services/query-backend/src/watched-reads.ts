@@ -1,5 +1,5 @@
 import { RETRY, storageFailure, UnavailableError } from "@hearth/errors";
-import type { ByteRange, ObjectStore } from "@hearth/object-store";
+import type { BucketReader, ByteRange } from "@hearth/object-store";
 import { childController, deadline, runningMs, untilAborted, type Clock } from "@hearth/runtime";
 
 /** The time that the answer needs to reach the caller before its deadline. */
@@ -9,17 +9,21 @@ const MARGIN_MS = 500;
  * Tells a bucket that hangs from a query that is too large. Both would end in the caller's timeout,
  * whose message advises a smaller query.
  */
-export class WatchedReads implements Pick<ObjectStore, "getRange"> {
-  readonly #store: Pick<ObjectStore, "getRange">;
+export class WatchedReads implements BucketReader {
+  readonly #store: BucketReader;
   readonly #clock: Clock;
   #pendingCount = 0;
   /** Since when reads have been pending without any of them succeeding. */
   #silentSinceMs = 0;
 
-  constructor(store: Pick<ObjectStore, "getRange">, clock: Clock) {
+  constructor(store: BucketReader, clock: Clock) {
     this.#store = store;
     this.#clock = clock;
   }
+
+  /** Only debug information is read like this, and it has a time limit of its own. */
+  readonly get: BucketReader["get"] = (...args) => this.#store.get(...args);
+  readonly list: BucketReader["list"] = (...args) => this.#store.list(...args);
 
   async getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array> {
     if (this.#pendingCount++ === 0) this.#silentSinceMs = runningMs(this.#clock);

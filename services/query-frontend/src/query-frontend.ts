@@ -1,3 +1,4 @@
+import type { IndexState } from "@hearth/debug-info";
 import type { BuildLocation } from "@hearth/object-store";
 import type { AnswerForm } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
@@ -19,8 +20,8 @@ export interface QueryFrontend {
    * because limits can change at run time.
    */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
-  /** Returns whether a debug file has been uploaded for a build. */
-  readonly hasDebugInfo: (build: BuildLocation, signal: AbortSignal) => Promise<boolean>;
+  /** Returns whether a debug file has been uploaded for a build, and what has become of it. */
+  readonly debugInfoState: (build: BuildLocation, signal: AbortSignal) => Promise<IndexState>;
   /** Returns the value of a tenant's stored setting, or undefined if it has none. */
   readonly tenantSetting: (tenant: string, name: string, signal: AbortSignal) => Promise<string | undefined>;
   readonly clock: Clock;

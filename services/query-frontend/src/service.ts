@@ -26,7 +26,7 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly queryThreads?: TaskThreads | undefined;
   /** Whether the bucket is a folder. */
   readonly isBucketLocal: boolean;
-  readonly hasDebugInfo: CheckingFrontend["hasDebugInfo"];
+  readonly debugInfoState: CheckingFrontend["debugInfoState"];
   readonly tenantSetting: CheckingFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
@@ -73,7 +73,7 @@ export class QueryFrontendService implements AsyncDisposable {
         lastDeletion: (tenants, signal) => deps.tenantDeletions.lastNumber(tenants, signal),
       }),
       metadata: deps.metadata,
-      hasDebugInfo: deps.hasDebugInfo,
+      debugInfoState: deps.debugInfoState,
       tenantSetting: deps.tenantSetting,
       limitsFor: deps.limitsFor,
       clock: deps.clock,

@@ -127,6 +127,7 @@ function sampleFrontend(
   const base = { metadata, backend, clock, queryThreads, logger: noopLogger };
   const deps = {
     ...base,
+    limitsFor: () => limits,
     metrics: queryFrontendMetrics(new MetricRegistry()),
     damagedBlocks: new DamagedBlocks(base),
     partialResults: new PartialResults(Infinity),
@@ -136,8 +137,8 @@ function sampleFrontend(
     executor: new QueryExecutor({ ...settings, blockCostBytes: 0, timeoutMs: settings.queryTimeoutMs }, deps),
     merger,
     metadata,
-    limitsFor: () => limits,
-    hasDebugInfo: async () => false,
+    limitsFor: deps.limitsFor,
+    debugInfoState: async () => ({ state: "missing" }),
     tenantSetting: async () => undefined,
     clock,
     settings,

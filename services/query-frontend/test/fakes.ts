@@ -168,10 +168,20 @@ export function testFrontend(
     fetch: async () => ({ lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] }),
     clock,
   });
+  const limitsFor = () => ({ ...noLimits, ...limits });
   const frontend: CheckingFrontend = {
     executor: new QueryExecutor(
       { ...settings, blockCostBytes: 1, timeoutMs: settings.queryTimeoutMs },
-      { metadata: metastore, backend, partialResults, damagedBlocks, clock, metrics, logger: noopLogger },
+      {
+        metadata: metastore,
+        backend,
+        limitsFor,
+        partialResults,
+        damagedBlocks,
+        clock,
+        metrics,
+        logger: noopLogger,
+      },
     ),
     merger,
     checks: new CheckRunner({
@@ -186,8 +196,8 @@ export function testFrontend(
       logger: noopLogger,
     }),
     metadata: metastore,
-    limitsFor: () => ({ ...noLimits, ...limits }),
-    hasDebugInfo: async () => false,
+    limitsFor,
+    debugInfoState: async () => ({ state: "missing" }),
     tenantSetting: async () => undefined,
     clock,
     settings,

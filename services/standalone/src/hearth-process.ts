@@ -298,7 +298,8 @@ export class HearthProcess implements AsyncDisposable {
     }
     const writer = context.runs("segment-writer") ? await startSegmentWriter(context) : undefined;
     const backend = context.runs("query-backend") ? await startQueryBackend(context) : undefined;
-    if (context.runs("compaction-worker")) parts.push(await startCompactionWorker(context, this.#fail));
+    if (context.runs("compaction-worker"))
+      parts.push(await startCompactionWorker(context, limits, this.#fail));
     if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits, writer));
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));

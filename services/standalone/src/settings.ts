@@ -1,6 +1,6 @@
 import { authSettings } from "@hearth/auth";
 import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config";
-import { compactionWorkerSettings } from "@hearth/compaction-worker";
+import { compactionWorkerSettings, indexerSettings } from "@hearth/compaction-worker";
 import { oidcSettings } from "@hearth/console";
 import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
 import { metastoreSettings } from "@hearth/metastore";
@@ -30,6 +30,7 @@ export const schemas = {
   internalTls: internalTlsSettings,
   distributor: distributorSettings,
   debugInfo: debugInfoSettings,
+  indexer: indexerSettings,
   segmentWriter: segmentWriterSettings,
   metastore: metastoreSettings,
   compactionWorker: compactionWorkerSettings,

@@ -1,7 +1,7 @@
+import { withoutGoShapes } from "@hearth/symbols";
 import { stringsThatMayMatch } from "./search-strings.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-const SHAPE = "[go.shape.";
 const SHAPE_PATTERN = /\[go\.shape\./;
 
 /**
@@ -17,31 +17,4 @@ export function removeGoShapes(profile: WorkingProfile): void {
     profile.replaceString(index, shorter);
     profile.mayHaveEqualFunctions = true;
   }
-}
-
-/**
- * Returns the text with every `[go.shape.…]` argument list removed. A list with no closing bracket
- * is left unchanged.
- */
-export function withoutGoShapes(text: string): string {
-  let result = "";
-  let position = 0;
-  for (;;) {
-    const start = text.indexOf(SHAPE, position);
-    const end = start < 0 ? -1 : closingBracket(text, start);
-    if (end < 0) return result + text.slice(position);
-    result += text.slice(position, start);
-    position = end + 1;
-  }
-}
-
-/** Returns the position of the `]` that matches the `[` at `start`, or -1 if there is none. */
-function closingBracket(text: string, start: number): number {
-  let depth = 0;
-  for (let position = start; position < text.length; position++) {
-    const character = text[position];
-    if (character === "[") depth++;
-    else if (character === "]" && --depth === 0) return position;
-  }
-  return -1;
 }

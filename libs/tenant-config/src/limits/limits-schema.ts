@@ -427,29 +427,29 @@ const querying = {
   symbolizerEnabled: setting.bool({
     flag: "symbolizer.enabled",
     yaml: "limits.symbolizer.enabled",
-    default: false,
-    doc: "Accepted for compatibility, and has no effect: Hearth does not symbolize profiles yet.",
+    default: true,
+    doc: "Whether queries name native frames with the debug information that was uploaded.",
   }),
   symbolizerMaxSymbolSizeBytes: setting.sizeBytes({
     flag: "symbolizer.max-symbol-size-bytes",
     flagAliases: ["valdation.symbolizer.max-symbol-size-bytes"],
     yaml: "limits.symbolizer.max_symbol_size_bytes",
     yamlAliases: ["limits.symbolizer.maxsymbolsizebytes"],
-    default: 536_870_912,
-    doc: "Accepted for compatibility, and has no effect: Hearth does not symbolize profiles yet.",
+    default: 0,
+    doc: "Size of the largest debug file that is indexed. 0: no limit besides -debug-info.max-upload-size.",
   }),
   symbolizerSymbolRefTreesEnabled: setting.bool({
     flag: "symbolizer.symbol-ref-trees-enabled",
     yaml: "limits.symbolizer.symbol_ref_trees_enabled",
     default: false,
-    doc: "Accepted for compatibility, and has no effect: Hearth does not symbolize profiles yet.",
+    doc: "Accepted for compatibility, and has no effect: Hearth always names frames before it truncates a tree.",
   }),
   symbolizerMaxUnresolvedLocations: setting.int({
     flag: "symbolizer.max-unresolved-locations",
     yaml: "limits.symbolizer.max_unresolved_locations",
     default: 1_000_000,
     min: 0,
-    doc: "Accepted for compatibility, and has no effect: Hearth does not symbolize profiles yet.",
+    doc: "Maximum number of addresses that are named in the profiles of one service in one block. Beyond it, a query shows the addresses and a warning. 0: no limit.",
   }),
 };
 

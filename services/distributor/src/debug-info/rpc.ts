@@ -16,7 +16,7 @@ import { answerFormKey, encodedMessage, implement, tenantsKey, type ServiceRegis
 import { tenantOfPush } from "@hearth/tenancy";
 import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
 
-type Answer = Claim | "disabled" | "no_build_id";
+type Answer = Claim | "exists_without_lines" | "disabled" | "no_build_id";
 
 /**
  * Two of these texts are part of the protocol. Alloy asks again later only if it gets exactly the
@@ -28,6 +28,8 @@ const REASONS: Readonly<Record<Answer, string>> = {
   disabled: "DebugInfo upload disabled",
   granted: "The server does not have this file yet.",
   exists: "The file already exists.",
+  exists_without_lines:
+    "The file already exists, but has no usable DWARF. To replace it, upload a better file under another name, or delete it first.",
   no_build_id: "Files without a GNU build ID are not stored.",
 };
 
@@ -92,8 +94,11 @@ async function answerOffer(
     context.signal,
   );
   if (claim === "granted") limits.charge(tenant, REQUEST_COST_BYTES);
-  if (claim === "exists") inUse.note(tenant, [build.buildId]);
-  return claim;
+  if (claim !== "exists") return claim;
+  inUse.note(tenant, [build.buildId]);
+  // Agents offer a file from every instance, and nobody reads what we tell them.
+  const state = file.otelFileId === "" ? (await store.state(build, context.signal)).state : undefined;
+  return state === "names" || state === "failed" ? "exists_without_lines" : claim;
 }
 
 function describeFile({ name, goBuildId, otelFileId, type: given }: FileMetadata) {

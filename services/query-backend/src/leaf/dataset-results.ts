@@ -2,10 +2,10 @@
  * A dashboard repeats its queries over a range that has moved a little, so most datasets give the
  * same result as before. We cache what a query has taken from the samples of each dataset.
  *
- * Such a result depends only on the dataset, on the query and on which rows were summed. Selectors,
- * deletions and repeated profiles do nothing but choose those rows. So we still choose the rows for
- * every query, which is cheap, and use a result only if it was made from exactly the same ones. A
- * cached answer can therefore never differ from an uncached one.
+ * Such a result depends only on the dataset, its debug information, the query and which rows were
+ * summed. Selectors, deletions and repeated profiles do nothing but choose those rows. So we still
+ * choose the rows for every query, which is cheap, and use a result only if it was made from
+ * exactly the same ones. A cached answer can therefore never differ from an uncached one.
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
@@ -66,13 +66,16 @@ export class DatasetResults {
    * Looks for a result, before repeated profiles are dropped from the selection. Returns undefined
    * if the dataset is too small for caching its result.
    */
-  lookUp({ meta, blockPosition }: DatasetSource, { series, selected }: Selection): ResultSlot | undefined {
+  lookUp(
+    { meta, blockPosition, namingKey }: DatasetSource,
+    { series, selected }: Selection,
+  ): ResultSlot | undefined {
     if (meta.profileCount < MIN_PROFILES && meta.sampleCount < MIN_SAMPLES) return undefined;
     const { blocks, startMs, endMs } = this.#request;
     const block = blocks[blockPosition]!;
     // Each refresh cuts the datasets at the edges anew. Such a result replaces the one before it.
     const cuts = [meta.minTimeMs < startMs, meta.maxTimeMs >= endMs].join();
-    const key = partKey(block, meta, `result/${this.#queryKey}/${crc32(series)}/${cuts}`);
+    const key = partKey(block, meta, `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}`);
     const checksum = crc32(selected);
     const known = this.#cache.find(key) as Result | undefined;
     return { key, level: block.level, checksum, found: known?.checksum === checksum ? known : undefined };

@@ -30,7 +30,9 @@ import {
   type SampleColumns,
 } from "@hearth/profile";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
-import type { Symbols } from "@hearth/symbols";
+import { throwIfAborted } from "@hearth/runtime";
+import type { StringColumn, Symbols } from "@hearth/symbols";
+import { hasAddressNames, unnamedBinaries, type FrameNamer, type FrameNaming } from "./frame-naming.ts";
 import type { KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
@@ -58,6 +60,11 @@ export class DatasetSource {
   readonly #faults: KnownFaults;
   /** The batches of a log, from which both its samples and its stack traces are taken. */
   #batches: readonly ProfileColumns[] | undefined;
+  /** These are kept until `release`, because several parts may be derived from them. */
+  #names: StringColumn | undefined;
+  #symbols: readonly Symbols[] | undefined;
+  readonly #namer: FrameNamer | undefined;
+  #naming: FrameNaming | undefined;
 
   /**
    * Creates a source for the dataset at index `positions.dataset` in `block`.
@@ -67,7 +74,7 @@ export class DatasetSource {
   constructor(
     block: BlockMeta,
     positions: { block: number; dataset: number },
-    deps: { reader: RunReader; cache: SectionCache; faults: KnownFaults },
+    deps: { reader: RunReader; cache: SectionCache; faults: KnownFaults; namer?: FrameNamer | undefined },
   ) {
     this.#block = block;
     this.meta = block.datasets[positions.dataset]!;
@@ -76,6 +83,7 @@ export class DatasetSource {
     this.#faults = deps.faults;
     this.#reader = deps.reader;
     this.#cache = deps.cache;
+    this.#namer = deps.namer;
   }
 
   get blockId(): string {
@@ -92,8 +100,44 @@ export class DatasetSource {
    * once you have finished reading those datasets.
    */
   release(): void {
-    this.#batches = undefined;
+    this.#batches = this.#names = this.#symbols = undefined;
     this.#reader.release(this.meta.offset + this.meta.sizeBytes);
+  }
+
+  /**
+   * Identifies the debug information with which the stack traces are named, or is empty. It becomes
+   * empty if naming them fails.
+   */
+  get namingKey(): string {
+    return this.#naming?.key ?? "";
+  }
+
+  /** Finds the debug information for native frames. Call this before reading any stack traces. */
+  async findNaming(signal: AbortSignal): Promise<void> {
+    const { tenant } = this.meta;
+    if (!this.#namer?.isEnabled(tenant)) return;
+    const key = partKey(this.#block, this.meta, "binaries");
+    const load = async (stop: AbortSignal): Promise<Cacheable<string[]>> => {
+      const value = await this.#readBuildIds(key, stop);
+      return { value, sizeBytes: estimateSizeBytes(value), isBulk: false, level: this.#block.level };
+    };
+    const buildIds = await this.#cache.get(key, load, signal);
+    if (buildIds.length > 0) this.#naming = await this.#namer.namingFor(tenant, buildIds, signal);
+  }
+
+  /** Returns the build IDs of the binaries that have unnamed frames, in sorted order. */
+  async #readBuildIds(key: string, signal: AbortSignal): Promise<string[]> {
+    if (hasSection(this.meta, "tree")) {
+      const names = await this.#read(
+        key,
+        this.#missing(["names"]),
+        (sections) => this.#namesIn(sections),
+        signal,
+      );
+      if (!hasAddressNames(names)) return [];
+    }
+    const all = await this.#read(key, this.#symbolKinds(), (sections) => this.#symbolsIn(sections), signal);
+    return [...new Set(all.flatMap((symbols) => [...unnamedBinaries(symbols).values()]))].sort();
   }
 
   async series(signal: AbortSignal): Promise<SeriesIndex> {
@@ -161,8 +205,7 @@ export class DatasetSource {
    * are needed only for queries that filter by call site. Other queries should use {@link nodes}.
    */
   async trees(signal: AbortSignal): Promise<readonly DatasetCallTree[]> {
-    if (hasSection(this.meta, "tree"))
-      return this.#part("tree", ["names", "tree"], (sections) => [treeOf(sections)], signal);
+    if (this.#usesStoredTree) return this.#fromTree("tree", (tree) => [tree], signal);
     return this.#fromSymbols("tree", (all) => all.map((symbols) => callTreeOf(symbols)), signal);
   }
 
@@ -172,8 +215,7 @@ export class DatasetSource {
    */
   async nodes(shared: SharedTree, signal: AbortSignal): Promise<Uint32Array> {
     const part = `nodes/${shared.id}`;
-    if (hasSection(this.meta, "tree"))
-      return this.#part(part, ["names", "tree"], (sections) => sharedNodes(treeOf(sections), shared), signal);
+    if (this.#usesStoredTree) return this.#fromTree(part, (tree) => sharedNodes(tree, shared), signal);
     const nodesOf = (symbols: Symbols): Uint32Array => {
       treeArena.reset();
       return sharedNodes(callTreeOf(symbols, treeArena), shared);
@@ -191,13 +233,69 @@ export class DatasetSource {
     return this.#fromSymbols(`stacktraces/${shared.id}`, merge, signal);
   }
 
-  /** Returns a part that is derived from the symbols, of which a log has one set for each batch. */
-  async #fromSymbols<T>(part: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
-    if (isLog(this.meta))
-      return this.#fromBatches(part, (batches) => take(batches.map(({ symbols }) => symbols)), signal);
+  get #usesStoredTree(): boolean {
+    return !this.#naming && hasSection(this.meta, "tree");
+  }
+
+  #fromTree<T>(part: string, take: (tree: DatasetCallTree) => T, signal: AbortSignal): Promise<T> {
+    const names = this.#names;
     const decode = (sections: Sections): T =>
-      take([decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!))]);
-    return this.#part(part, ["names", "symbols"], decode, signal);
+      take(decodeTree(sections.get("tree")!, names ?? this.#namesIn(sections)));
+    return this.#part(part, this.#missing(["names", "tree"]), decode, signal);
+  }
+
+  /**
+   * Returns a part that is derived from the symbols, of which a log has one set for each batch. If
+   * their native frames cannot be named, they keep their addresses.
+   */
+  async #fromSymbols<T>(part: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
+    const naming = this.#naming;
+    const kinds = this.#symbolKinds();
+    const known = this.#symbols;
+    const symbolsIn = (sections: Sections): readonly Symbols[] => known ?? this.#symbolsIn(sections);
+    if (!naming) return this.#part(part, kinds, (sections) => take(symbolsIn(sections)), signal);
+    const decode = async (sections: Sections, stop: AbortSignal): Promise<T> => {
+      const named: Symbols[] = [];
+      for (const symbols of symbolsIn(sections))
+        named.push(
+          await naming
+            .apply(symbols, stop)
+            .catch((cause: unknown) => Promise.reject(new NamingError("", { cause }))),
+        );
+      return take(named);
+    };
+    try {
+      return await this.#part(`${part}/${naming.key}`, kinds, decode, signal);
+    } catch (error) {
+      throwIfAborted(signal);
+      if (!(error instanceof NamingError)) throw error;
+      this.#namer?.reportFailure(error.cause);
+      this.#naming = undefined;
+      return this.#fromSymbols(part, take, signal);
+    }
+  }
+
+  /** The sections that `#symbolsIn` needs. */
+  #symbolKinds(): readonly SectionKind[] {
+    if (this.#symbols) return [];
+    return isLog(this.meta) ? ["batches"] : ["names", "symbols"];
+  }
+
+  #symbolsIn(sections: Sections): readonly Symbols[] {
+    if (sections.has("batches")) {
+      this.#batches = decodeLogBatches(sections.get("batches")!, this.meta);
+      this.#symbols = this.#batches.map(({ symbols }) => symbols);
+    } else if (sections.has("symbols"))
+      this.#symbols = [decodeSymbols(sections.get("symbols")!, this.#namesIn(sections))];
+    return this.#symbols!;
+  }
+
+  #missing(kinds: readonly SectionKind[]): readonly SectionKind[] {
+    return this.#names ? kinds.filter((kind) => kind !== "names") : kinds;
+  }
+
+  #namesIn(sections: Sections): StringColumn {
+    return (this.#names ??= decodeNames(sections.get("names")!));
   }
 
   async #fromBatches<T>(
@@ -215,16 +313,12 @@ export class DatasetSource {
   async #part<T>(
     part: string,
     kinds: readonly SectionKind[],
-    decode: (sections: Sections) => T | Promise<T>,
+    decode: Decoder<T>,
     signal: AbortSignal,
   ): Promise<T> {
     const key = partKey(this.#block, this.meta, part);
     const load = async (loadSignal: AbortSignal): Promise<Cacheable<T>> => {
-      const fault = this.#faults.get(key) ?? this.#faults.get(this.blockId);
-      if (fault) throw fault;
-      const value = await this.#readPart(key, async (reader) =>
-        decode(await fetchSections(this.meta, kinds, { reader, block: this.blockId }, loadSignal)),
-      );
+      const value = await this.#read(key, kinds, decode, loadSignal);
       const isBulk = !kinds.some((kind) => SMALL_SECTIONS.has(kind));
       return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.level };
     };
@@ -235,7 +329,16 @@ export class DatasetSource {
    * Reads one part of the dataset. If the data appears to be damaged, we fetch it once more
    * directly from object storage, in case our copy is corrupt but the stored object is intact.
    */
-  async #readPart<T>(key: string, read: (reader: RangeReader) => Promise<T>): Promise<T> {
+  async #read<T>(
+    key: string,
+    kinds: readonly SectionKind[],
+    decode: Decoder<T>,
+    signal: AbortSignal,
+  ): Promise<T> {
+    const fault = this.#faults.get(key) ?? this.#faults.get(this.blockId);
+    if (fault) throw fault;
+    const read = async (reader: RangeReader): Promise<T> =>
+      decode(await fetchSections(this.meta, kinds, { reader, block: this.blockId }, signal), signal);
     try {
       return await read(this.#reader);
     } catch (error) {
@@ -261,10 +364,10 @@ export function partKey({ id }: Pick<BlockMeta, "id">, { offset }: DatasetMeta, 
 }
 
 type Sections = ReadonlyMap<SectionKind, Uint8Array>;
+type Decoder<T> = (sections: Sections, signal: AbortSignal) => T | Promise<T>;
 
-function treeOf(sections: Sections): DatasetCallTree {
-  return decodeTree(sections.get("tree")!, decodeNames(sections.get("names")!));
-}
+/** Keeps a failure of the debug information from being taken for damage to the block. */
+class NamingError extends Error {}
 
 /** Returns the node in the shared tree for each stack trace of `tree`. */
 function sharedNodes(tree: DatasetCallTree, shared: SharedTree): Uint32Array {

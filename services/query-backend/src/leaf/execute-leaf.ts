@@ -7,6 +7,7 @@ import { accumulatorOf } from "./accumulators.ts";
 import { chooseRollups } from "./choose-rollups.ts";
 import { DatasetResults, type ResultSlot } from "./dataset-results.ts";
 import { DatasetSource, partKey } from "./dataset-source.ts";
+import type { FrameNamer } from "./frame-naming.ts";
 import type { KnownFaults } from "./known-faults.ts";
 import type { LeafReport, LeafRequest, LeafUsage, Omission } from "./leaf-request.ts";
 import { visibleRows, visibleSeries, deletedSpansOf } from "./deleted-series.ts";
@@ -27,6 +28,8 @@ export interface LeafDeps {
   readonly cache: SectionCache;
   readonly faults: KnownFaults;
   readonly tables: SharedTables;
+  /** Without it, native frames keep their addresses. */
+  readonly namer?: FrameNamer;
   /**
    * How many datasets to prefetch while the current dataset is being summed. Must be at least 1.
    */
@@ -96,11 +99,13 @@ export async function executeLeaf(
     await turns.pass(() => reads.settled());
     throwIfAborted(signal);
     if (!selection) continue;
-    const { slot } = selection;
+    let { slot } = selection;
     let distinct = withoutRepeats(selection, source, repeats);
     if (results && slot?.found && !results.fits(slot, distinct.selected)) {
       // Other rows are repeats than when the result was made, so we need the samples after all.
+      const { namingKey } = source;
       const stacks = await orOmit(source, readStacks(source, needs, signal));
+      if (source.namingKey !== namingKey) slot = undefined;
       source.release();
       if (!stacks) continue;
       distinct = { ...distinct, ...stacks };
@@ -138,7 +143,7 @@ class PendingReads {
 function openBlocks(
   request: LeafRequest,
   needs: Needs,
-  { openBlock, cache, faults }: LeafDeps,
+  { openBlock, cache, faults, namer }: LeafDeps,
 ): { readonly sources: readonly DatasetSource[]; readonly readers: readonly RunReader[] } {
   const budget = new RunBudget();
   const sources: DatasetSource[] = [];
@@ -154,7 +159,7 @@ function openBlocks(
           `dataset belongs to a tenant that is not part of the request: tenant=${tenant} block=${block.id}`,
         );
       }
-      sources.push(new DatasetSource(block, { block: position, dataset }, { reader, cache, faults }));
+      sources.push(new DatasetSource(block, { block: position, dataset }, { reader, cache, faults, namer }));
     }
     return reader;
   });
@@ -215,7 +220,9 @@ async function read(
   const series = spans ? await visibleSeries(matching, spans, source.meta, loadRows) : matching;
   if (series.length === 0) return undefined;
   if (!needs.rows) return { block, index, series, selected: NO_ROWS };
+  const readsStacks = needs.nodesIn !== undefined || needs.stacktracesIn !== undefined;
   if (rollups) {
+    if (readsStacks) await source.findNaming(signal);
     const stacks = await readStackNumbers(source, needs, signal);
     const rollupsStartMs = source.meta.minTimeMs;
     const summed = { block, index, series, rollups: rollups.types, rollupsStartMs, ...stacks };
@@ -228,8 +235,13 @@ async function read(
   const selected = spans ? visibleRows(rows, inRange, spans) : inRange;
   const selection = { block, index, series, rows, selected };
   if (selected.length === 0) return selection;
+  if (readsStacks) await source.findNaming(signal);
+  const { namingKey } = source;
   const slot = results?.lookUp(source, selection);
-  return { ...selection, slot, ...(!slot?.found && (await readStacks(source, needs, signal))) };
+  if (slot?.found) return { ...selection, slot };
+  const stacks = await readStacks(source, needs, signal);
+  // If the frames could not be named, the result must not be cached as if they had been.
+  return { ...selection, ...stacks, slot: source.namingKey === namingKey ? slot : undefined };
 }
 
 /**

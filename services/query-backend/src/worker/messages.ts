@@ -44,4 +44,5 @@ export interface QueryWorkerSettings {
   /** The thread's place in `budget`. */
   readonly slot: number;
   readonly readAhead: number;
+  readonly resolveTimeoutMs: number;
 }

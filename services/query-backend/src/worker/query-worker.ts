@@ -15,6 +15,8 @@ import { KnownFaults } from "../leaf/known-faults.ts";
 import { SectionCache } from "../leaf/section-cache.ts";
 import { SharedTables } from "../leaf/shared-tables.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../rpc/leaf-codec.ts";
+import { IndexCatalog } from "../symbols/index-catalog.ts";
+import { LeafNamer } from "../symbols/leaf-namer.ts";
 import { sampleBlocks } from "./sample-blocks.ts";
 import { CacheBudget } from "./cache-budget.ts";
 import { LeafTurns } from "./leaf-turns.ts";
@@ -37,6 +39,7 @@ const deps: Omit<LeafDeps, "turns"> = {
     };
   },
 };
+const catalog = new IndexCatalog(store, caches.sections, systemClock);
 const leafTurns = new LeafTurns(systemClock);
 
 serveCalls(async (call: WorkerCall, signal) => {
@@ -66,14 +69,19 @@ async function answerLeaf(
   // may expect these blocks to be in the cache already.
   const blocks = caches.blocks.unpack({ ...packed, unknown: wire.blocks });
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
+  const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
+  const namer = new LeafNamer({ maxLocations, timeoutMs: settings.resolveTimeoutMs }, catalog, systemClock);
   const answer = await leafTurns.run(
     shareOf(leaf.tenants),
     (turns) =>
-      executeLeaf({ ...leaf, blocks }, { ...deps, ...(objects && inMemory(objects)), turns }, signal),
+      executeLeaf({ ...leaf, blocks }, { ...deps, ...(objects && inMemory(objects)), namer, turns }, signal),
     signal,
   );
   const limit = new ResponseLimit(Number(wire.maxResponseBytes) || Infinity);
-  const response = toBinary(InvokeResponseSchema, leafResponseToWire(answer, limit));
+  const response = toBinary(InvokeResponseSchema, {
+    ...leafResponseToWire(answer, limit),
+    warnings: [...namer.warnings],
+  });
   return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
 }
 

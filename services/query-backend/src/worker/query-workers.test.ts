@@ -61,7 +61,14 @@ describe("QueryWorkers", () => {
       await mkdir(dirname(path), { recursive: true });
       await writeFile(path, bytes);
     }
-    const settings = { bucket: { dir }, cacheBytes: 1 << 20, readAhead: 1, threads: 2, startCostBytes: 0 };
+    const settings = {
+      bucket: { dir },
+      cacheBytes: 1 << 20,
+      resolveTimeoutMs: 10_000,
+      readAhead: 1,
+      threads: 2,
+      startCostBytes: 0,
+    };
     workers = new QueryWorkers(settings, { clock: systemClock, logger: noopLogger });
   });
   afterAll(async () => {

@@ -23,6 +23,7 @@ export interface QueryWorkersSettings {
   /** The memory for the caches of all threads together. */
   readonly cacheBytes: number;
   readonly readAhead: number;
+  readonly resolveTimeoutMs: number;
   /** The maximum number of worker threads. Must be at least 1. */
   readonly threads: number;
   /** How much waiting work justifies another thread. See `ThreadLoads` for the default. */
@@ -173,12 +174,18 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
 const WHOLE_LEAF: LeafWork = { groups: [], data: [] };
 
 function setUpThread(
-  { bucket, readAhead }: QueryWorkersSettings,
+  { bucket, readAhead, resolveTimeoutMs }: QueryWorkersSettings,
   budget: CacheBudget,
   slot: number,
 ): ThreadSetup<Request> {
   const { handle, transfer } = shareBucket(bucket);
-  const workerData: QueryWorkerSettings = { bucket: handle, budget: budget.shared, slot, readAhead };
+  const workerData: QueryWorkerSettings = {
+    bucket: handle,
+    budget: budget.shared,
+    slot,
+    readAhead,
+    resolveTimeoutMs,
+  };
   const sender = new BlockSender();
   const encode = (request: Request): WorkerCall => {
     if (request.type === "task" || request.type === "sample") return request;

@@ -93,6 +93,7 @@ export function joinResponses(
     },
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
     knowsFilters: true,
+    warnings: parts.flatMap(({ response }) => response.warnings),
   });
 }
 

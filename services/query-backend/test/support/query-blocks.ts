@@ -21,6 +21,7 @@ import type {
   LeafUsage,
   SampleSelector,
 } from "../../src/leaf/leaf-request.ts";
+import type { FrameNamer } from "../../src/leaf/frame-naming.ts";
 import { KnownFaults } from "../../src/leaf/known-faults.ts";
 import { SectionCache } from "../../src/leaf/section-cache.ts";
 import { SharedTables } from "../../src/leaf/shared-tables.ts";
@@ -125,13 +126,14 @@ interface RunOptions {
   readonly cache?: SectionCache;
   /** Runs that share a cache must share the tables too. */
   readonly tables?: SharedTables;
+  readonly namer?: FrameNamer;
 }
 
 /** Executes a leaf against in-memory blocks and records which sections it reads. */
 export async function runQueries(
   blocks: readonly StoredBlock[],
   request: Partial<LeafRequest>,
-  { hidden = false, cache = new SectionCache(0), tables = new SharedTables() }: RunOptions = {},
+  { hidden = false, cache = new SectionCache(0), tables = new SharedTables(), ...naming }: RunOptions = {},
 ): Promise<Answer> {
   const read = new Set<SectionKind>();
   let requestCount = 0;
@@ -141,6 +143,7 @@ export async function runQueries(
     cache,
     faults: new KnownFaults(systemClock),
     tables,
+    ...naming,
     readAhead: 2,
     turns: new Turns(systemClock),
     openBlock: ({ id, datasets }) => ({

@@ -27,6 +27,7 @@ import {
 } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
+import type { QueryLimits } from "@hearth/tenant-config/limits";
 
 import { UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
 import type { DamagedBlocks } from "../damage/damaged-blocks.ts";
@@ -75,11 +76,14 @@ export interface QueryExecutorSettings extends PlanBounds {
  */
 const PARTIAL_RESULTS_FACTOR = 8;
 
+type SymbolizerLimits = Pick<QueryLimits, "symbolizerEnabled" | "symbolizerMaxUnresolvedLocations">;
+
 export interface QueryExecutorDeps {
   readonly metadata: MetadataClient;
   readonly backend: BackendClient;
   readonly damagedBlocks: DamagedBlocks;
   readonly partialResults: PartialResults;
+  readonly limitsFor: (tenants: readonly string[]) => SymbolizerLimits;
   readonly clock: Clock;
   readonly metrics: QueryFrontendMetrics;
   readonly logger: Logger;
@@ -251,7 +255,7 @@ export class QueryExecutor {
     scope: QueryScope,
     query: Query,
     plan: QueryPlan<PlannedBlock>,
-    { signal, allowedOmissions }: Attempt,
+    { signal, warnings, allowedOmissions }: Attempt,
   ): Promise<InvokeResponse[]> {
     const { maxResponseBytes } = this.#settings;
     const limit = new ResponseLimit(maxResponseBytes);
@@ -259,6 +263,11 @@ export class QueryExecutor {
     using held = this.#deps.partialResults.hold(shareOf(scope.tenants));
     const slots = new Semaphore(this.#settings.maxConcurrentReads);
     using stop = childController(signal);
+    const symbolizedTenants = scope.tenants.flatMap((tenant) => {
+      const { symbolizerEnabled, symbolizerMaxUnresolvedLocations } = this.#deps.limitsFor([tenant]);
+      const maxLocations = Math.min(symbolizerMaxUnresolvedLocations, 2 ** 32 - 1);
+      return symbolizerEnabled ? [{ tenant, maxLocations }] : [];
+    });
     const readLeaf = ({ blocks, ...part }: QueryLeaf<PlannedBlock>): Promise<InvokeResponse> =>
       withServiceName(
         "query backend",
@@ -272,6 +281,7 @@ export class QueryExecutor {
             ...leafDeletions(blocks),
             allowedOmissions,
             maxResponseBytes: BigInt(maxResponseBytes),
+            symbolizedTenants,
           },
           stop.signal,
         ),
@@ -288,6 +298,7 @@ export class QueryExecutor {
           const sizeBytes = sizeOf(response.reports);
           limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
           held.add(sizeBytes);
+          for (const text of response.warnings) warnings.add(text);
           return response;
         }),
       );

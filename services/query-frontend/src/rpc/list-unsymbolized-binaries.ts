@@ -4,6 +4,7 @@ import { normalizeBuildId } from "@hearth/object-store";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import {
   DebugInfoState,
+  IndexState,
   ListUnsymbolizedBinariesResponseSchema,
   type ListUnsymbolizedBinariesResponse,
   type UnsymbolizedBinary,
@@ -22,6 +23,12 @@ export interface BinariesRequest extends RequestedTimes {
 }
 
 const CONCURRENT_LOOKUPS = 16;
+const INDEX_STATES = {
+  indexing: IndexState.INDEXING,
+  names: IndexState.NAMES_ONLY,
+  full: IndexState.FULL,
+  failed: IndexState.FAILED,
+} as const;
 
 /**
  * Lists the binaries with unnamed frames in a service's profiles. Reading only the symbol tables
@@ -56,15 +63,23 @@ export async function listUnsymbolizedBinaries(
  * access to the bucket. In that case, we return the list without these states and add a warning.
  */
 async function withStates(
-  { hasDebugInfo }: QueryFrontend,
+  { debugInfoState }: QueryFrontend,
   binaries: UnsymbolizedBinary[],
   { tenants: [tenant = ""], signal, warnings }: MergeCall,
 ): Promise<UnsymbolizedBinary[]> {
   const withState = async (binary: UnsymbolizedBinary): Promise<UnsymbolizedBinary> => {
     const buildId = normalizeBuildId(binary.buildId);
     if (buildId === undefined) return { ...binary, debugInfo: DebugInfoState.NO_BUILD_ID };
-    const isUploaded = await hasDebugInfo({ tenant, buildId }, signal);
-    return { ...binary, buildId, debugInfo: isUploaded ? DebugInfoState.UPLOADED : DebugInfoState.MISSING };
+    const found = await debugInfoState({ tenant, buildId }, signal);
+    if (found.state === "missing") return { ...binary, buildId, debugInfo: DebugInfoState.MISSING };
+    const problem = (found.state !== "indexing" && found.problem) || "";
+    return {
+      ...binary,
+      buildId,
+      debugInfo: DebugInfoState.UPLOADED,
+      index: INDEX_STATES[found.state],
+      problem,
+    };
   };
   try {
     return await Array.fromAsync(mapAhead(binaries, CONCURRENT_LOOKUPS, withState));

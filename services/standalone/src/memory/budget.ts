@@ -67,11 +67,12 @@ const SHARES: readonly Share[] = [
   { flag: "query-frontend.max-partial-results-size", services: ["query-frontend"], weight: 2 },
 ];
 
-/** Limits on a single request or response, which must fit several times into what is divided. */
+/** Limits on a single request, response or file, which must fit several times into the rest. */
 const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; unitBytes: number }[] = [
   { flag: "distributor.ingestion-body-limit-mb", service: "distributor", fraction: 1 / 4, unitBytes: MIB },
   { flag: "validation.max-recording-size-bytes", service: "distributor", fraction: 1 / 4, unitBytes: 1 },
   { flag: "query-frontend.max-response-size", service: "query-frontend", fraction: 1 / 8, unitBytes: 1 },
+  { flag: "symbolizer.index-memory", service: "compaction-worker", fraction: 1 / 2, unitBytes: 1 },
 ];
 
 /** Below this limit, heaps are kept small, although queries can then take twice the CPU time. */

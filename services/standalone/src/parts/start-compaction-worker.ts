@@ -1,5 +1,6 @@
 import { metastoreClients } from "@hearth/rpc/clients";
-import { CompactionWorkerService } from "@hearth/compaction-worker";
+import { CompactionWorkerService, DebugInfoIndexer, IndexThread } from "@hearth/compaction-worker";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 
@@ -11,6 +12,7 @@ import { internalPart, type Part } from "./part.ts";
  */
 export async function startCompactionWorker(
   context: ProcessContext,
+  limits: LimitsSource,
   onFatal: (problem: string) => void,
 ): Promise<Part> {
   const transport = await context.transportTo("metastore", context.settings.addresses.metastore);
@@ -27,5 +29,25 @@ export async function startCompactionWorker(
   });
   context.resources.use(worker);
   await worker.start();
+  await startIndexer(context, limits);
   return internalPart();
+}
+
+async function startIndexer(context: ProcessContext, limits: LimitsSource): Promise<void> {
+  const thread = new IndexThread(
+    await context.bucketForThreads(),
+    context.settings.compactionWorker.niceness,
+  );
+  context.resources.use(thread);
+  const indexer = new DebugInfoIndexer(context.settings.indexer, {
+    ...context.shared,
+    objectStore: await context.openObjectStore(),
+    build: thread.build,
+    maxFileBytes: (tenant) => limits.limitsFor(tenant).symbolizerMaxSymbolSizeBytes,
+    isAlone: context.isAlone,
+    isMemoryShort: () => context.memoryGuard?.isShort ?? false,
+    logger: context.logger.child("symbolizer"),
+  });
+  context.resources.use(indexer).start();
+  context.debugInfo.onUploaded = () => indexer.wake();
 }

@@ -39,7 +39,7 @@ export async function startQueryFrontend(
     queryThreads: ownBackend?.threads,
     isBucketLocal: context.settings.storage.backend === "filesystem",
     openBucket: () => context.openObjectStore(),
-    hasDebugInfo: (build, signal) => context.debugInfo.has(build, signal),
+    debugInfoState: (build, signal) => context.debugInfo.state(build, signal),
     tenantSetting: (tenant, name, signal) => context.tenantSettings.cachedValue(tenant, name, signal),
     limitsFor: (tenants) => combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))),
     logger: context.logger.child("query-frontend"),

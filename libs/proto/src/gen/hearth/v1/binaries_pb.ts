@@ -10,7 +10,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/binaries.proto.
  */
 export const file_hearth_v1_binaries: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvYmluYXJpZXMucHJvdG8SCWhlYXJ0aC52MSJTCh9MaXN0VW5zeW1ib2xpemVkQmluYXJpZXNSZXF1ZXN0EhQKDHNlcnZpY2VfbmFtZRgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMiaAogTGlzdFVuc3ltYm9saXplZEJpbmFyaWVzUmVzcG9uc2USLwoIYmluYXJpZXMYASADKAsyHS5oZWFydGgudjEuVW5zeW1ib2xpemVkQmluYXJ5EhMKC3RvdGFsX2NvdW50GAIgASgNImgKElVuc3ltYm9saXplZEJpbmFyeRIQCghidWlsZF9pZBgBIAEoCRIRCglmaWxlX25hbWUYAiABKAkSLQoKZGVidWdfaW5mbxgDIAEoDjIZLmhlYXJ0aC52MS5EZWJ1Z0luZm9TdGF0ZSqRAQoORGVidWdJbmZvU3RhdGUSIAocREVCVUdfSU5GT19TVEFURV9VTlNQRUNJRklFRBAAEhwKGERFQlVHX0lORk9fU1RBVEVfTUlTU0lORxABEh0KGURFQlVHX0lORk9fU1RBVEVfVVBMT0FERUQQAhIgChxERUJVR19JTkZPX1NUQVRFX05PX0JVSUxEX0lEEAMyiwEKD0JpbmFyaWVzU2VydmljZRJ4ChhMaXN0VW5zeW1ib2xpemVkQmluYXJpZXMSKi5oZWFydGgudjEuTGlzdFVuc3ltYm9saXplZEJpbmFyaWVzUmVxdWVzdBorLmhlYXJ0aC52MS5MaXN0VW5zeW1ib2xpemVkQmluYXJpZXNSZXNwb25zZSIDkAIBYgZwcm90bzM");
+  fileDesc("ChhoZWFydGgvdjEvYmluYXJpZXMucHJvdG8SCWhlYXJ0aC52MSJTCh9MaXN0VW5zeW1ib2xpemVkQmluYXJpZXNSZXF1ZXN0EhQKDHNlcnZpY2VfbmFtZRgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMiaAogTGlzdFVuc3ltYm9saXplZEJpbmFyaWVzUmVzcG9uc2USLwoIYmluYXJpZXMYASADKAsyHS5oZWFydGgudjEuVW5zeW1ib2xpemVkQmluYXJ5EhMKC3RvdGFsX2NvdW50GAIgASgNIp8BChJVbnN5bWJvbGl6ZWRCaW5hcnkSEAoIYnVpbGRfaWQYASABKAkSEQoJZmlsZV9uYW1lGAIgASgJEi0KCmRlYnVnX2luZm8YAyABKA4yGS5oZWFydGgudjEuRGVidWdJbmZvU3RhdGUSJAoFaW5kZXgYBCABKA4yFS5oZWFydGgudjEuSW5kZXhTdGF0ZRIPCgdwcm9ibGVtGAUgASgJKo0BCgpJbmRleFN0YXRlEhsKF0lOREVYX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUSU5ERVhfU1RBVEVfSU5ERVhJTkcQARIaChZJTkRFWF9TVEFURV9OQU1FU19PTkxZEAISFAoQSU5ERVhfU1RBVEVfRlVMTBADEhYKEklOREVYX1NUQVRFX0ZBSUxFRBAEKpEBCg5EZWJ1Z0luZm9TdGF0ZRIgChxERUJVR19JTkZPX1NUQVRFX1VOU1BFQ0lGSUVEEAASHAoYREVCVUdfSU5GT19TVEFURV9NSVNTSU5HEAESHQoZREVCVUdfSU5GT19TVEFURV9VUExPQURFRBACEiAKHERFQlVHX0lORk9fU1RBVEVfTk9fQlVJTERfSUQQAzKLAQoPQmluYXJpZXNTZXJ2aWNlEngKGExpc3RVbnN5bWJvbGl6ZWRCaW5hcmllcxIqLmhlYXJ0aC52MS5MaXN0VW5zeW1ib2xpemVkQmluYXJpZXNSZXF1ZXN0GisuaGVhcnRoLnYxLkxpc3RVbnN5bWJvbGl6ZWRCaW5hcmllc1Jlc3BvbnNlIgOQAgFiBnByb3RvMw");
 
 /**
  * @generated from message hearth.v1.ListUnsymbolizedBinariesRequest
@@ -92,6 +92,20 @@ export type UnsymbolizedBinary = Message<"hearth.v1.UnsymbolizedBinary"> & {
    * @generated from field: hearth.v1.DebugInfoState debug_info = 3;
    */
   debugInfo: DebugInfoState;
+
+  /**
+   * What has become of the uploaded file. It is only set if there is one.
+   *
+   * @generated from field: hearth.v1.IndexState index = 4;
+   */
+  index: IndexState;
+
+  /**
+   * Why the file, or a part of it, could not be used.
+   *
+   * @generated from field: string problem = 5;
+   */
+  problem: string;
 };
 
 /**
@@ -100,6 +114,51 @@ export type UnsymbolizedBinary = Message<"hearth.v1.UnsymbolizedBinary"> & {
  */
 export const UnsymbolizedBinarySchema: GenMessage<UnsymbolizedBinary> = /*@__PURE__*/
   messageDesc(file_hearth_v1_binaries, 2);
+
+/**
+ * @generated from enum hearth.v1.IndexState
+ */
+export const IndexState = {
+  /**
+   * @generated from enum value: INDEX_STATE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * The file waits for a compaction worker, or is being indexed.
+   *
+   * @generated from enum value: INDEX_STATE_INDEXING = 1;
+   */
+  INDEXING: 1,
+
+  /**
+   * Functions have names, but most have no files, lines or inlined calls.
+   *
+   * @generated from enum value: INDEX_STATE_NAMES_ONLY = 2;
+   */
+  NAMES_ONLY: 2,
+
+  /**
+   * @generated from enum value: INDEX_STATE_FULL = 3;
+   */
+  FULL: 3,
+
+  /**
+   * @generated from enum value: INDEX_STATE_FAILED = 4;
+   */
+  FAILED: 4,
+} as const;
+
+/**
+ * @generated from enum hearth.v1.IndexState
+ */
+export type IndexState = (typeof IndexState)[keyof typeof IndexState] | UnknownEnum;
+
+/**
+ * Describes the enum hearth.v1.IndexState.
+ */
+export const IndexStateSchema: GenEnum<IndexState> = /*@__PURE__*/
+  enumDesc(file_hearth_v1_binaries, 0);
 
 /**
  * @generated from enum hearth.v1.DebugInfoState
@@ -141,7 +200,7 @@ export type DebugInfoState = (typeof DebugInfoState)[keyof typeof DebugInfoState
  * Describes the enum hearth.v1.DebugInfoState.
  */
 export const DebugInfoStateSchema: GenEnum<DebugInfoState> = /*@__PURE__*/
-  enumDesc(file_hearth_v1_binaries, 0);
+  enumDesc(file_hearth_v1_binaries, 1);
 
 /**
  * Tells which native binaries appear in profiles without function names. Query frontends serve this

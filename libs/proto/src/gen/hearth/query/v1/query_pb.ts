@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSK6AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQiiQQKBVF1ZXJ5EjcKC2xhYmVsX25hbWVzGAEgASgLMiAuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNRdWVyeUgAEjkKDGxhYmVsX3ZhbHVlcxgCIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1F1ZXJ5SAASLgoGc2VyaWVzGAMgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlNlcmllc1F1ZXJ5SAASNwoLdGltZV9zZXJpZXMYBCABKAsyIC5oZWFydGgucXVlcnkudjEuVGltZVNlcmllc1F1ZXJ5SAASKgoEdHJlZRgFIAEoCzIaLmhlYXJ0aC5xdWVyeS52MS5UcmVlUXVlcnlIABIsCgVwcHJvZhgGIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlF1ZXJ5SAASLAoFdXNhZ2UYByABKAsyGy5oZWFydGgucXVlcnkudjEuVXNhZ2VRdWVyeUgAEjAKB2hlYXRtYXAYCiABKAsyHS5oZWFydGgucXVlcnkudjEuSGVhdG1hcFF1ZXJ5SAASLAoFY2VsbHMYCyABKAsyGy5oZWFydGgucXVlcnkudjEuQ2VsbHNRdWVyeUgAEjIKCHByb2ZpbGVzGAwgASgLMh4uaGVhcnRoLnF1ZXJ5LnYxLlByb2ZpbGVzUXVlcnlIAEIHCgVxdWVyeSIRCg9MYWJlbE5hbWVzUXVlcnkiIAoQTGFiZWxWYWx1ZXNRdWVyeRIMCgRuYW1lGAEgASgJIiIKC1Nlcmllc1F1ZXJ5EhMKC2xhYmVsX25hbWVzGAEgAygJIvIBCg9UaW1lU2VyaWVzUXVlcnkSDwoHc3RlcF9tcxgBIAEoAxIQCghncm91cF9ieRgCIAMoCRIRCgljYWxsX3NpdGUYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEhEKCW9yaWdpbl9tcxgFIAEoAxISCgptYXhfc2VyaWVzGAYgASgNEhYKDnNwYW5fZXhlbXBsYXJzGAcgASgIEhEKCXN1bXNfb25seRgIIAEoCBIxCghzZWxlY3RvchgJIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIRCglmdW5jdGlvbnMYCiADKAkiWAoNUHJvZmlsZXNRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIUCgxtYXhfcHJvZmlsZXMYAiABKA0ifAoMSGVhdG1hcFF1ZXJ5EhEKCW9yaWdpbl9tcxgBIAEoAxIPCgdzdGVwX21zGAIgASgDEhAKCGdyb3VwX2J5GAMgAygJEhEKCWV4ZW1wbGFycxgEIAEoCBINCgVzcGFucxgFIAEoCBIUCgxsb3dlcl9ib3VuZHMYBiADKAEiJgoKVmFsdWVSYW5nZRILCgNtaW4YASABKAESCwoDbWF4GAIgASgBIqcBCg5TYW1wbGVTZWxlY3RvchIQCghzcGFuX2lkcxgBIAMoDBIRCgl0cmFjZV9pZHMYAiADKAwSEwoLcHJvZmlsZV9pZHMYAyADKAwSEQoJY2FsbF9zaXRlGAQgAygJEhYKDndpdGhfZnVuY3Rpb25zGAUgAygJEhkKEXdpdGhvdXRfZnVuY3Rpb25zGAYgAygJEhUKDWlkc19pbl9sYWJlbHMYByABKAgingEKClVzYWdlUXVlcnkSEAoIc3RhcnRfbXMYASABKAESDwoHc3RlcF9tcxgCIAEoARISCgpzdGVwX2NvdW50GAMgASgNEhAKCGdyb3VwX2J5GAQgAygJEhQKDHRhbGxpZWRfdHlwZRgFIAEoCRIxCghzZWxlY3RvchgGIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvciJRCglUcmVlUXVlcnkSEQoJbWF4X25vZGVzGAEgASgDEjEKCHNlbGVjdG9yGAIgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIooBCgpQcHJvZlF1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhsKDmtlZXBfbG9jYXRpb25zGAIgASgDSACIAQESGQoRYWdncmVnYXRlX2NhbGxlZXMYAyABKAhCEQoPX2tlZXBfbG9jYXRpb25zIuMBCgpDZWxsc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhAKCGdyb3VwX2J5GAIgAygJEhkKEW9wdGlvbmFsX2dyb3VwX2J5GAMgAygJEhsKE21heF9vcHRpb25hbF92YWx1ZXMYBCABKA0SDwoHYnlfc2xvdBgFIAEoCBIPCgdzdGVwX21zGAYgASgDEhEKCXN1bXNfb25seRgHIAEoCBIRCgltYXhfY2VsbHMYCCABKA0SEAoIbWF4X3N1bXMYCSABKA0ipgEKDkludm9rZVJlc3BvbnNlEigKB3JlcG9ydHMYASADKAsyFy5oZWFydGgucXVlcnkudjEuUmVwb3J0EiUKBXVzYWdlGAIgASgLMhYuaGVhcnRoLnF1ZXJ5LnYxLlVzYWdlEiwKCW9taXNzaW9ucxgDIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5PbWlzc2lvbhIVCg1rbm93c19maWx0ZXJzGAQgASgIIk4KCE9taXNzaW9uEg0KBWJsb2NrGAEgASgNEg8KB2RhdGFzZXQYAiABKA0SEgoKaXNfbWlzc2luZxgDIAEoCBIOCgZyZWFzb24YBCABKAkilQMKBlJlcG9ydBI4CgtsYWJlbF9uYW1lcxgBIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUmVwb3J0SAASOgoMbGFiZWxfdmFsdWVzGAIgASgLMiIuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUmVwb3J0SAASEAoGc2VyaWVzGAMgASgMSAASFQoLdGltZV9zZXJpZXMYBCABKAxIABIrCgR0cmVlGAUgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVSZXBvcnRIABItCgVwcHJvZhgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlJlcG9ydEgAEg8KBXVzYWdlGAcgASgMSAASMgoLdmFsdWVfcmFuZ2UYCiABKAsyGy5oZWFydGgucXVlcnkudjEuVmFsdWVSYW5nZUgAEi0KBWNlbGxzGAsgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUmVwb3J0SAASEgoIcHJvZmlsZXMYDCABKAxIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMi3gEKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhchIUCgxmdW5jdGlvbl9zdW0YByADKAEiWAoOUHJvZmlsZXNSZXBvcnQSLwoIcHJvZmlsZXMYASADKAsyHS5oZWFydGgucXVlcnkudjEuRm91bmRQcm9maWxlEhUKDXByb2ZpbGVfY291bnQYAiABKAEiiAEKDEZvdW5kUHJvZmlsZRISCgpwcm9maWxlX2lkGAEgASgMEg8KB3RpbWVfbXMYAiABKAESDQoFdmFsdWUYAyABKAESLgoGbGFiZWxzGAQgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISFAoMc3VtbWVkX2NvdW50GAUgASgBIjgKCkFubm90YXRpb24SDgoGYnVja2V0GAEgASgDEgsKA2tleRgCIAEoCRINCgV2YWx1ZRgDIAEoCSKhAQoIRXhlbXBsYXISDgoGYnVja2V0GAEgASgDEg8KB3RpbWVfbXMYAiABKAMSEgoKcHJvZmlsZV9pZBgDIAEoDBINCgV2YWx1ZRgEIAEoARIuCgZsYWJlbHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIPCgdzcGFuX2lkGAYgASgMEhAKCHRyYWNlX2lkGAcgASgMIhoKClRyZWVSZXBvcnQSDAoEdHJlZRgBIAEoDCJoCgtVc2FnZVJlcG9ydBIrCgZncm91cHMYASADKAsyGy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZRIsCgd0YWxsaWVzGAIgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVGFsbHkijgIKCkdyb3VwVXNhZ2USNwoGbGFiZWxzGAEgAygLMicuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2UuTGFiZWxzRW50cnkSDQoFdG90YWwYAiABKAESFQoNcHJvZmlsZV9jb3VudBgDIAEoARIQCghmaXJzdF9tcxgEIAEoARIPCgdsYXN0X21zGAUgASgBEhMKC2ludGVydmFsX21zGAYgASgBEgwKBHN1bXMYByADKAESDgoGY291bnRzGAggAygBEhwKFHVuc3VtbWVkX2ludGVydmFsX21zGAkgASgBGi0KC0xhYmVsc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiiAEKCkxhYmVsVGFsbHkSDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCRINCgV0b3RhbBgDIAEoARIVCg1wcm9maWxlX2NvdW50GAQgASgBEhAKCGZpcnN0X21zGAUgASgBEg8KB2xhc3RfbXMYBiABKAESFAoMc2hhcmVkX2NvdW50GAcgASgBIh4KC1Bwcm9mUmVwb3J0Eg8KB2NvbHVtbnMYASABKAwifgoLQ2VsbHNSZXBvcnQSDwoHY29sdW1ucxgBIAEoDBI3Cg9vcHRpb25hbF92YWx1ZXMYAiADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchISCgpjZWxsX2NvdW50GAMgASgNEhEKCXN1bV9jb3VudBgEIAEoDSJLCgVVc2FnZRIVCg1mZXRjaGVkX2J5dGVzGAEgASgEEhUKDXByb2ZpbGVfY291bnQYAiABKAQSFAoMc2FtcGxlX2NvdW50GAMgASgEKncKEEFsbG93ZWRPbWlzc2lvbnMSGgoWQUxMT1dFRF9PTUlTU0lPTlNfTk9ORRAAEh0KGUFMTE9XRURfT01JU1NJT05TX0RBTUFHRUQQARIoCiRBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEX09SX01JU1NJTkcQAjJiChNRdWVyeUJhY2tlbmRTZXJ2aWNlEksKBkludm9rZRIeLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXF1ZXN0Gh8uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiOQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDSKJBAoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIABIsCgVjZWxscxgLIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1F1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAki8gEKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCSJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEipwEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkSFQoNaWRzX2luX2xhYmVscxgHIAEoCCKeAQoKVXNhZ2VRdWVyeRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhIKCnN0ZXBfY291bnQYAyABKA0SEAoIZ3JvdXBfYnkYBCADKAkSFAoMdGFsbGllZF90eXBlGAUgASgJEjEKCHNlbGVjdG9yGAYgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIlEKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3IiigEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISGwoOa2VlcF9sb2NhdGlvbnMYAiABKANIAIgBARIZChFhZ2dyZWdhdGVfY2FsbGVlcxgDIAEoCEIRCg9fa2VlcF9sb2NhdGlvbnMi4wEKCkNlbGxzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEAoIZ3JvdXBfYnkYAiADKAkSGQoRb3B0aW9uYWxfZ3JvdXBfYnkYAyADKAkSGwoTbWF4X29wdGlvbmFsX3ZhbHVlcxgEIAEoDRIPCgdieV9zbG90GAUgASgIEg8KB3N0ZXBfbXMYBiABKAMSEQoJc3Vtc19vbmx5GAcgASgIEhEKCW1heF9jZWxscxgIIAEoDRIQCghtYXhfc3VtcxgJIAEoDSK4AQoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uEhUKDWtub3dzX2ZpbHRlcnMYBCABKAgSEAoId2FybmluZ3MYBSADKAkiTgoIT21pc3Npb24SDQoFYmxvY2sYASABKA0SDwoHZGF0YXNldBgCIAEoDRISCgppc19taXNzaW5nGAMgASgIEg4KBnJlYXNvbhgEIAEoCSKVAwoGUmVwb3J0EjgKC2xhYmVsX25hbWVzGAEgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNSZXBvcnRIABI6CgxsYWJlbF92YWx1ZXMYAiABKAsyIi5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNSZXBvcnRIABIQCgZzZXJpZXMYAyABKAxIABIVCgt0aW1lX3NlcmllcxgEIAEoDEgAEisKBHRyZWUYBSABKAsyGy5oZWFydGgucXVlcnkudjEuVHJlZVJlcG9ydEgAEi0KBXBwcm9mGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUmVwb3J0SAASDwoFdXNhZ2UYByABKAxIABIyCgt2YWx1ZV9yYW5nZRgKIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5WYWx1ZVJhbmdlSAASLQoFY2VsbHMYCyABKAsyHC5oZWFydGgucXVlcnkudjEuQ2VsbHNSZXBvcnRIABISCghwcm9maWxlcxgMIAEoDEgAQggKBnJlcG9ydCIzChBMYWJlbE5hbWVzUmVwb3J0Eg0KBW5hbWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIjUKEUxhYmVsVmFsdWVzUmVwb3J0Eg4KBnZhbHVlcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSJBCgxTZXJpZXNSZXBvcnQSMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQiPwoQVGltZVNlcmllc1JlcG9ydBIrCgZzZXJpZXMYASADKAsyGy5oZWFydGgucXVlcnkudjEuVGltZVNlcmllcyLeAQoKVGltZVNlcmllcxIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIOCgZidWNrZXQYAiADKAMSCwoDc3VtGAMgAygBEg0KBWNvdW50GAQgAygDEjAKC2Fubm90YXRpb25zGAUgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkFubm90YXRpb24SLAoJZXhlbXBsYXJzGAYgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLkV4ZW1wbGFyEhQKDGZ1bmN0aW9uX3N1bRgHIAMoASJYCg5Qcm9maWxlc1JlcG9ydBIvCghwcm9maWxlcxgBIAMoCzIdLmhlYXJ0aC5xdWVyeS52MS5Gb3VuZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASKIAQoMRm91bmRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAwSDwoHdGltZV9tcxgCIAEoARINCgV2YWx1ZRgDIAEoARIuCgZsYWJlbHMYBCADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIUCgxzdW1tZWRfY291bnQYBSABKAEiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiGgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMImgKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseSKOAgoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAESHAoUdW5zdW1tZWRfaW50ZXJ2YWxfbXMYCSABKAEaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKIAQoKTGFiZWxUYWxseRIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEg0KBXRvdGFsGAMgASgBEhUKDXByb2ZpbGVfY291bnQYBCABKAESEAoIZmlyc3RfbXMYBSABKAESDwoHbGFzdF9tcxgGIAEoARIUCgxzaGFyZWRfY291bnQYByABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJ+CgtDZWxsc1JlcG9ydBIPCgdjb2x1bW5zGAEgASgMEjcKD29wdGlvbmFsX3ZhbHVlcxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhIKCmNlbGxfY291bnQYAyABKA0SEQoJc3VtX2NvdW50GAQgASgNIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -94,6 +94,13 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
    * @generated from field: uint64 max_response_bytes = 11;
    */
   maxResponseBytes: bigint;
+
+  /**
+   * The tenants whose native frames are named with their debug information.
+   *
+   * @generated from field: repeated hearth.query.v1.SymbolizedTenant symbolized_tenants = 12;
+   */
+  symbolizedTenants: SymbolizedTenant[];
 };
 
 /**
@@ -102,6 +109,30 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
  */
 export const InvokeRequestSchema: GenMessage<InvokeRequest> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 0);
+
+/**
+ * @generated from message hearth.query.v1.SymbolizedTenant
+ */
+export type SymbolizedTenant = Message<"hearth.query.v1.SymbolizedTenant"> & {
+  /**
+   * @generated from field: string tenant = 1;
+   */
+  tenant: string;
+
+  /**
+   * A dataset with more unnamed locations than this keeps its addresses. 0 means no limit.
+   *
+   * @generated from field: uint32 max_locations = 2;
+   */
+  maxLocations: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.SymbolizedTenant.
+ * Use `create(SymbolizedTenantSchema)` to create a new message.
+ */
+export const SymbolizedTenantSchema: GenMessage<SymbolizedTenant> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 1);
 
 /**
  * @generated from message hearth.query.v1.Query
@@ -178,7 +209,7 @@ export type Query = Message<"hearth.query.v1.Query"> & {
  * Use `create(QuerySchema)` to create a new message.
  */
 export const QuerySchema: GenMessage<Query> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 1);
+  messageDesc(file_hearth_query_v1_query, 2);
 
 /**
  * @generated from message hearth.query.v1.LabelNamesQuery
@@ -191,7 +222,7 @@ export type LabelNamesQuery = Message<"hearth.query.v1.LabelNamesQuery"> & {
  * Use `create(LabelNamesQuerySchema)` to create a new message.
  */
 export const LabelNamesQuerySchema: GenMessage<LabelNamesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 2);
+  messageDesc(file_hearth_query_v1_query, 3);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesQuery
@@ -208,7 +239,7 @@ export type LabelValuesQuery = Message<"hearth.query.v1.LabelValuesQuery"> & {
  * Use `create(LabelValuesQuerySchema)` to create a new message.
  */
 export const LabelValuesQuerySchema: GenMessage<LabelValuesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 3);
+  messageDesc(file_hearth_query_v1_query, 4);
 
 /**
  * @generated from message hearth.query.v1.SeriesQuery
@@ -227,7 +258,7 @@ export type SeriesQuery = Message<"hearth.query.v1.SeriesQuery"> & {
  * Use `create(SeriesQuerySchema)` to create a new message.
  */
 export const SeriesQuerySchema: GenMessage<SeriesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 4);
+  messageDesc(file_hearth_query_v1_query, 5);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesQuery
@@ -310,7 +341,7 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
  * Use `create(TimeSeriesQuerySchema)` to create a new message.
  */
 export const TimeSeriesQuerySchema: GenMessage<TimeSeriesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 5);
+  messageDesc(file_hearth_query_v1_query, 6);
 
 /**
  * Lists the profiles that have a selected sample.
@@ -336,7 +367,7 @@ export type ProfilesQuery = Message<"hearth.query.v1.ProfilesQuery"> & {
  * Use `create(ProfilesQuerySchema)` to create a new message.
  */
 export const ProfilesQuerySchema: GenMessage<ProfilesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 6);
+  messageDesc(file_hearth_query_v1_query, 7);
 
 /**
  * Counts profiles or spans by time and value. A heatmap takes two rounds, so that no report grows
@@ -388,7 +419,7 @@ export type HeatmapQuery = Message<"hearth.query.v1.HeatmapQuery"> & {
  * Use `create(HeatmapQuerySchema)` to create a new message.
  */
 export const HeatmapQuerySchema: GenMessage<HeatmapQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 7);
+  messageDesc(file_hearth_query_v1_query, 8);
 
 /**
  * The smallest and largest value. If there are no values, `min` is greater than `max`.
@@ -412,7 +443,7 @@ export type ValueRange = Message<"hearth.query.v1.ValueRange"> & {
  * Use `create(ValueRangeSchema)` to create a new message.
  */
 export const ValueRangeSchema: GenMessage<ValueRange> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 8);
+  messageDesc(file_hearth_query_v1_query, 9);
 
 /**
  * Restricts a query to a subset of the samples.
@@ -478,7 +509,7 @@ export type SampleSelector = Message<"hearth.query.v1.SampleSelector"> & {
  * Use `create(SampleSelectorSchema)` to create a new message.
  */
 export const SampleSelectorSchema: GenMessage<SampleSelector> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 9);
+  messageDesc(file_hearth_query_v1_query, 10);
 
 /**
  * Measures groups of series over time, together with the interval between their profiles.
@@ -528,7 +559,7 @@ export type UsageQuery = Message<"hearth.query.v1.UsageQuery"> & {
  * Use `create(UsageQuerySchema)` to create a new message.
  */
 export const UsageQuerySchema: GenMessage<UsageQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 10);
+  messageDesc(file_hearth_query_v1_query, 11);
 
 /**
  * @generated from message hearth.query.v1.TreeQuery
@@ -553,7 +584,7 @@ export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
  * Use `create(TreeQuerySchema)` to create a new message.
  */
 export const TreeQuerySchema: GenMessage<TreeQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 11);
+  messageDesc(file_hearth_query_v1_query, 12);
 
 /**
  * @generated from message hearth.query.v1.PprofQuery
@@ -583,7 +614,7 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
  * Use `create(PprofQuerySchema)` to create a new message.
  */
 export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 12);
+  messageDesc(file_hearth_query_v1_query, 13);
 
 /**
  * Sums the samples of each stack trace in cells. A cell holds the profiles that have the same
@@ -655,7 +686,7 @@ export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
  * Use `create(CellsQuerySchema)` to create a new message.
  */
 export const CellsQuerySchema: GenMessage<CellsQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 13);
+  messageDesc(file_hearth_query_v1_query, 14);
 
 /**
  * @generated from message hearth.query.v1.InvokeResponse
@@ -690,6 +721,13 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
    * @generated from field: bool knows_filters = 4;
    */
   knowsFilters: boolean;
+
+  /**
+   * Sentences for the caller that explain why native frames have kept their addresses.
+   *
+   * @generated from field: repeated string warnings = 5;
+   */
+  warnings: string[];
 };
 
 /**
@@ -697,7 +735,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 14);
+  messageDesc(file_hearth_query_v1_query, 15);
 
 /**
  * A dataset that could not be read.
@@ -735,7 +773,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 15);
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -823,7 +861,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -853,7 +891,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -880,7 +918,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -897,7 +935,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 20);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -914,7 +952,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 21);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -968,7 +1006,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * @generated from message hearth.query.v1.ProfilesReport
@@ -994,7 +1032,7 @@ export type ProfilesReport = Message<"hearth.query.v1.ProfilesReport"> & {
  * Use `create(ProfilesReportSchema)` to create a new message.
  */
 export const ProfilesReportSchema: GenMessage<ProfilesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * @generated from message hearth.query.v1.FoundProfile
@@ -1035,7 +1073,7 @@ export type FoundProfile = Message<"hearth.query.v1.FoundProfile"> & {
  * Use `create(FoundProfileSchema)` to create a new message.
  */
 export const FoundProfileSchema: GenMessage<FoundProfile> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -1062,7 +1100,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -1111,7 +1149,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -1130,7 +1168,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 26);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -1152,7 +1190,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 27);
+  messageDesc(file_hearth_query_v1_query, 28);
 
 /**
  * See `Usage` in `@hearth/analysis/usage`.
@@ -1211,7 +1249,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 28);
+  messageDesc(file_hearth_query_v1_query, 29);
 
 /**
  * The profiles that have one value of one label.
@@ -1262,7 +1300,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 29);
+  messageDesc(file_hearth_query_v1_query, 30);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -1282,7 +1320,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 30);
+  messageDesc(file_hearth_query_v1_query, 31);
 
 /**
  * @generated from message hearth.query.v1.CellsReport
@@ -1322,7 +1360,7 @@ export type CellsReport = Message<"hearth.query.v1.CellsReport"> & {
  * Use `create(CellsReportSchema)` to create a new message.
  */
 export const CellsReportSchema: GenMessage<CellsReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 31);
+  messageDesc(file_hearth_query_v1_query, 32);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -1349,7 +1387,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 32);
+  messageDesc(file_hearth_query_v1_query, 33);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { withoutGoShapes } from "./go-shapes.ts";
+import { withoutGoShapes } from "./go-names.ts";
 
 describe("withoutGoShapes", () => {
   it.each([

@@ -1,0 +1,159 @@
+/*
+ * Finds the files that need an index, and stores the results. Workers meet only in the bucket: a
+ * finished upload leaves a request there, and a worker claims the file with a conditional put. A
+ * request only saves time, because `findUnindexed` finds the same files without one.
+ */
+import {
+  INDEX_REQUESTS_PREFIX,
+  ObjectExistsError,
+  parseIndexRequestKey,
+  type BuildLocation,
+  type ObjectStore,
+} from "@hearth/object-store";
+
+import {
+  BuildFolder,
+  FINISHED,
+  INDEXED,
+  indexName,
+  isIndex,
+  type Content,
+  type IndexRecord,
+} from "./build-folder.ts";
+import { listFolders } from "./sweep.ts";
+
+export interface IndexRequest extends BuildLocation {
+  /** Remove this object once the file has been dealt with. */
+  readonly key?: string;
+}
+
+export type IndexOutcome = Omit<IndexRecord, "uploadId" | "index"> & { readonly bytes?: Uint8Array };
+
+export interface IndexerRules {
+  readonly nowMs: number;
+  /** A claim of this age belongs to a worker that has died. */
+  readonly staleMs: number;
+  readonly memoryBytes: number;
+}
+
+const ATTEMPT = "indexing-";
+/** These empty objects repeat facts of the record, so that a listing shows them. */
+const WAITS_FOR = "waits-for-";
+const EXCEEDED = "exceeded-";
+const MAX_LISTED_REQUESTS = 10_000;
+
+export async function listIndexRequests(bucket: ObjectStore, signal: AbortSignal): Promise<IndexRequest[]> {
+  const requests: IndexRequest[] = [];
+  for await (const entry of bucket.list(INDEX_REQUESTS_PREFIX, {}, signal)) {
+    const key = entry.type === "object" ? entry.key : "";
+    const build = parseIndexRequestKey(key);
+    if (build && requests.push({ ...build, key }) === MAX_LISTED_REQUESTS) break;
+  }
+  return requests;
+}
+
+/** Finds the files of a tenant that probably need a new index, with a single listing. */
+export async function findUnindexed(
+  bucket: ObjectStore,
+  { tenant, memoryBytes }: { readonly tenant: string; readonly memoryBytes: number },
+  signal: AbortSignal,
+): Promise<BuildLocation[]> {
+  const files = new Map<string, { isDue: boolean; supplement: string | undefined }>();
+  for await (const { buildId, entries } of listFolders(bucket, tenant, signal)) {
+    const find = (start: string) => entries.find(({ name }) => name.startsWith(start));
+    const finished = find(FINISHED);
+    if (!finished) continue;
+    const isOutdated = (find(INDEXED)?.modifiedUnixMs ?? -1) < finished.modifiedUnixMs;
+    const hasMoreMemory = Number(find(EXCEEDED)?.name.slice(EXCEEDED.length)) < memoryBytes;
+    files.set(buildId, {
+      isDue: isOutdated || hasMoreMemory,
+      supplement: find(WAITS_FOR)?.name.slice(WAITS_FOR.length),
+    });
+  }
+  return [...files]
+    .filter(([, { isDue, supplement = "" }]) => isDue || files.has(supplement))
+    .map(([buildId]) => ({ tenant, buildId }));
+}
+
+/** The right to index one upload. */
+export class IndexClaim {
+  readonly content: Content;
+  /** How many workers have died while they were indexing the upload. */
+  readonly crashCount: number;
+  readonly #bucket: ObjectStore;
+  readonly #build: BuildLocation;
+
+  private constructor(bucket: ObjectStore, build: BuildLocation, content: Content, crashCount: number) {
+    this.#bucket = bucket;
+    this.#build = build;
+    this.content = content;
+    this.crashCount = crashCount;
+  }
+
+  /** Returns `done` if the file needs no new index, and `busy` if another worker is building it. */
+  static async take(
+    bucket: ObjectStore,
+    build: BuildLocation,
+    rules: IndexerRules,
+    signal: AbortSignal,
+  ): Promise<IndexClaim | "done" | "busy"> {
+    const folder = new BuildFolder(bucket, build, signal);
+    const entries = await folder.entries();
+    const upload = await folder.read(FINISHED);
+    if (!upload?.content) return "done";
+    const indexed = await folder.indexed(upload);
+    if (indexed && (indexed.exceededBytes ?? Infinity) >= rules.memoryBytes) {
+      const buildId = indexed.missingSupplement;
+      if (!buildId || !(await new BuildFolder(bucket, { ...build, buildId }, signal).has(FINISHED)))
+        return "done";
+    }
+    const { content } = upload;
+    const attempts = entries.filter(({ name }) => name.startsWith(ATTEMPT + content.uploadId));
+    if (attempts.some(({ modifiedUnixMs }) => rules.nowMs - modifiedUnixMs < rules.staleMs)) return "busy";
+    const claim = new IndexClaim(bucket, build, content, attempts.length);
+    try {
+      await folder.touch(claim.#name, { ifNoneMatch: "*" });
+      return claim;
+    } catch (error) {
+      if (error instanceof ObjectExistsError) return "busy";
+      throw error;
+    }
+  }
+
+  /**
+   * Stores the outcome, and removes all that earlier attempts have left. If the file was deleted or
+   * replaced meanwhile, nothing is stored.
+   *
+   * @param id - a new ULID for the index.
+   */
+  async finish({ bytes, ...facts }: IndexOutcome, id: string, signal: AbortSignal): Promise<void> {
+    const folder = new BuildFolder(this.#bucket, this.#build, signal);
+    const { uploadId } = this.content;
+    if ((await folder.read(FINISHED))?.content?.uploadId !== uploadId) return this.release(signal);
+    const earlier = await folder.entries();
+    const marks = [
+      ...(facts.missingSupplement === undefined ? [] : [WAITS_FOR + facts.missingSupplement]),
+      ...(facts.exceededBytes === undefined ? [] : [EXCEEDED + facts.exceededBytes]),
+    ];
+    for (const name of marks) await folder.touch(name);
+    if (bytes) await folder.writeIndex(id, bytes);
+    await folder.write(INDEXED, {
+      ...facts,
+      uploadId,
+      ...(bytes && { index: { id, sizeBytes: bytes.length } }),
+    });
+    const kept = [...marks, indexName(id)];
+    const isLeftover = (entry: { name: string }): boolean =>
+      isIndex(entry) || [ATTEMPT, WAITS_FOR, EXCEEDED].some((start) => entry.name.startsWith(start));
+    await folder.remove(earlier.filter((entry) => isLeftover(entry) && !kept.includes(entry.name)));
+  }
+
+  /** Gives the file back without counting the attempt. */
+  release(signal: AbortSignal): Promise<void> {
+    return new BuildFolder(this.#bucket, this.#build, signal).remove([{ name: this.#name }]);
+  }
+
+  get #name(): string {
+    return `${ATTEMPT}${this.content.uploadId}-${this.crashCount}`;
+  }
+}

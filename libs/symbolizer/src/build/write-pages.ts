@@ -1,0 +1,143 @@
+import { isUtf8 } from "node:buffer";
+import { PairInterner } from "@hearth/symbols";
+import type { CodeMap } from "../code-map.ts";
+import type { EncodedPage } from "../format/index-header.ts";
+import { PageWriter } from "../format/index-page.ts";
+
+/** A page ends at either size. Small pages let a query decode little more than its hot code. */
+const PAGE_ROWS = 4096;
+const PAGE_BYTES = 256 << 10;
+const MAX_NAME_LENGTH = 1024;
+const UNNAMED_CALL = "[inlined]";
+
+export interface Pages {
+  readonly pages: readonly EncodedPage[];
+  /** The bytes of code that have a name, and those that also have a source file. */
+  readonly namedBytes: number;
+  readonly bytesWithLines: number;
+}
+
+/** Returns the name to show for a string of the map. */
+export type NameShortener = (text: string, id: number) => string;
+
+const decoder = new TextDecoder();
+
+/** Divides a code map into pages. Only the names that are in use get demangled. */
+export function writePages(map: CodeMap, shorten: NameShortener): Pages {
+  const builder = new PageBuilder(map, shorten);
+  const totals = { namedBytes: 0, bytesWithLines: 0 };
+  // A span is written when the next one starts, because a later visit may replace it.
+  let [start, symbol, call, file, line] = [0, 0, 0, 0, 0];
+  map.forEachSpan((offset, nextSymbol, nextCall, nextFile, nextLine) => {
+    if (offset > start && builder.add(start, symbol, call, file, line)) {
+      totals.namedBytes += offset - start;
+      if (file !== 0) totals.bytesWithLines += offset - start;
+    }
+    start = offset;
+    symbol = nextSymbol;
+    call = nextCall;
+    file = nextFile;
+    line = nextLine;
+  });
+  builder.add(start, 0, 0, 0, 0);
+  return { pages: builder.finish(), ...totals };
+}
+
+class PageBuilder {
+  readonly #map: CodeMap;
+  readonly #shorten: NameShortener;
+  readonly #pages: EncodedPage[] = [];
+  readonly #writer = new PageWriter();
+  /** The short name of each name, as another string of the map. */
+  readonly #shortNames: Uint32Array;
+  /** Numbers the calls of the current page, by their call in the map and their symbol. */
+  #calls = callNumbers();
+  readonly #strings = new Map<number, number>();
+
+  constructor(map: CodeMap, shorten: NameShortener) {
+    this.#map = map;
+    this.#shorten = shorten;
+    this.#shortNames = map.budget.uint32(map.strings.count);
+  }
+
+  /** Adds a row, and returns whether its code has a name. */
+  add(offset: number, symbol: number, call: number, file: number, line: number): boolean {
+    const writer = this.#writer;
+    if (writer.rowCount === PAGE_ROWS || writer.sizeBytes >= PAGE_BYTES) this.#endPage();
+    const own = this.#call(call, symbol);
+    if (own === 0) writer.addRow(offset, 0, 0, 0);
+    else writer.addRow(offset, own, this.#string(file), line);
+    return own !== 0;
+  }
+
+  finish(): EncodedPage[] {
+    this.#endPage();
+    return this.#pages;
+  }
+
+  #endPage(): void {
+    this.#map.budget.step(this.#writer.sizeBytes >>> 4);
+    const page = this.#writer.finish();
+    // The pages are copied when they are joined.
+    this.#map.budget.take(2 * page.frame.length);
+    this.#pages.push(page);
+    this.#calls = callNumbers();
+    this.#strings.clear();
+  }
+
+  /**
+   * Returns the number of a call in the page, or 0 if it has no name. The symbol names the
+   * outermost function, because DWARF may only know an internal alias, such as `__GI_abort`.
+   */
+  #call(call: number, symbol: number): number {
+    const { calls } = this.#map;
+    const caller = calls.get(call, 0);
+    if (caller === 0) return this.#function(symbol || calls.get(call, 1));
+    const known = this.#calls.find(call, symbol);
+    if (known >= 0) return known;
+    const ownCaller = this.#call(caller, symbol);
+    if (ownCaller === 0) return 0;
+    // The mangled names of inlined calls would be most of the index, so we keep only short ones.
+    const name = this.#string(this.#shortName(calls.get(call, 1)));
+    this.#writer.addCall(ownCaller, name, name, this.#string(calls.get(call, 2)), calls.get(call, 3));
+    return this.#calls.intern(call, symbol);
+  }
+
+  #function(name: number): number {
+    const known = this.#calls.find(0, name);
+    if (known >= 0) return known;
+    this.#writer.addCall(0, this.#string(this.#shortName(name)), this.#string(name), 0, 0);
+    return this.#calls.intern(0, name);
+  }
+
+  #shortName(name: number): number {
+    const known = this.#shortNames[name]!;
+    if (known !== 0) return known;
+    const short = this.#shorten(decoder.decode(this.#bytesOf(name)), name) || UNNAMED_CALL;
+    return (this.#shortNames[name] = this.#map.strings.internString(short.slice(0, MAX_NAME_LENGTH)));
+  }
+
+  #string(id: number): number {
+    if (id === 0) return 0;
+    let own = this.#strings.get(id);
+    if (own === undefined)
+      this.#strings.set(id, (own = this.#writer.addString(wellFormed(this.#bytesOf(id)))));
+    return own;
+  }
+
+  #bytesOf(id: number): Uint8Array {
+    const { bytes, offsets } = this.#map.strings.view();
+    return bytes.subarray(offsets[id], offsets[id + 1]);
+  }
+}
+
+function callNumbers(): PairInterner {
+  const numbers = new PairInterner(256);
+  numbers.intern(0, 0);
+  return numbers;
+}
+
+/** Clients refuse a response with invalid UTF-8. */
+function wellFormed(text: Uint8Array): Uint8Array {
+  return isUtf8(text) ? text : Buffer.from(decoder.decode(text));
+}

@@ -1,0 +1,13 @@
+import { findSection, type ElfFile } from "./elf-file.ts";
+
+/** How much a file can tell about its code. Of two files for one binary, the higher is better. */
+export const Detail = { none: 0, exportedNames: 1, names: 2, goTable: 3, dwarf: 4 } as const;
+export type Detail = (typeof Detail)[keyof typeof Detail];
+
+/** Judges a file by the names of its sections, without reading them. */
+export function detailOf(elf: ElfFile): Detail {
+  if (findSection(elf, ".debug_info", ".zdebug_info")) return Detail.dwarf;
+  if (findSection(elf, ".gopclntab", ".go.buildinfo")) return Detail.goTable;
+  if (findSection(elf, ".symtab", ".gnu_debugdata")) return Detail.names;
+  return findSection(elf, ".dynsym") ? Detail.exportedNames : Detail.none;
+}

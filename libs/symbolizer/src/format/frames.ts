@@ -1,0 +1,23 @@
+import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { DataLossError } from "@hearth/errors";
+
+const MAX_RAW_BYTES = 16 << 20;
+
+/** Compresses the header or a page of an index, with a checksum. */
+export function compressFrame(raw: Uint8Array): Buffer {
+  const params = { [constants.ZSTD_c_checksumFlag]: 1 };
+  // Copy the result, which would otherwise keep a whole chunk alive.
+  return Buffer.from(zstdCompressSync(raw, { params }));
+}
+
+export function decompressFrame(frame: Uint8Array): Buffer {
+  try {
+    return zstdDecompressSync(frame, { maxOutputLength: MAX_RAW_BYTES });
+  } catch (cause) {
+    throw damagedIndex({ cause });
+  }
+}
+
+export function damagedIndex(options?: ErrorOptions): DataLossError {
+  return new DataLossError("the index of the debug information is damaged", options);
+}

@@ -1,0 +1,113 @@
+/** One page of an index. The library's README describes the format. */
+import { ByteReader, ByteWriter } from "@hearth/columns";
+import type { StringColumn } from "@hearth/symbols";
+import type { RangeSource } from "../range-source.ts";
+import { compressFrame, damagedIndex, decompressFrame } from "./frames.ts";
+import type { EncodedPage, IndexHeader } from "./index-header.ts";
+
+/** The fields of a call. Its file and line tell where the caller makes it. */
+export const Call = { caller: 0, name: 1, systemName: 2, file: 3, line: 4, width: 5 } as const;
+/** The fields of a row, which holds from its offset until the next row. */
+export const Row = { offset: 0, call: 1, file: 2, line: 3, width: 4 } as const;
+
+/** A page refers to nothing outside itself. The string 0 is empty, and the call 0 means none. */
+export interface IndexPage {
+  readonly strings: StringColumn;
+  /** Callers come before their calls. */
+  readonly calls: Uint32Array;
+  readonly rows: Uint32Array;
+}
+
+/** Collects one page at a time. */
+export class PageWriter {
+  rowCount = 0;
+  #callCount = 1;
+  #stringCount = 1;
+  #start = 0;
+  #previous = 0;
+  readonly #lengths = new ByteWriter();
+  readonly #text = new ByteWriter();
+  readonly #calls = new ByteWriter();
+  readonly #rows = new ByteWriter();
+  readonly #output = new ByteWriter();
+
+  get sizeBytes(): number {
+    return this.#text.length + this.#calls.length + this.#rows.length;
+  }
+
+  addString(text: Uint8Array): number {
+    this.#lengths.integer(text.length);
+    this.#text.bytes(text);
+    return this.#stringCount++;
+  }
+
+  addCall(caller: number, name: number, systemName: number, file: number, line: number): number {
+    const calls = this.#calls;
+    calls.integer(caller === 0 ? 0 : this.#callCount - caller);
+    calls.integer(name);
+    calls.integer(systemName);
+    calls.integer(file);
+    calls.integer(line);
+    return this.#callCount++;
+  }
+
+  addRow(offset: number, call: number, file: number, line: number): void {
+    const rows = this.#rows;
+    if (this.rowCount++ === 0) this.#start = this.#previous = offset;
+    rows.integer(offset - this.#previous);
+    rows.integer(call);
+    rows.integer(file);
+    rows.integer(line);
+    this.#previous = offset;
+  }
+
+  /** Returns the page, and starts a new one. */
+  finish(): EncodedPage {
+    const output = this.#output;
+    output.clear();
+    for (const count of [this.#stringCount, this.#callCount, this.rowCount]) output.integer(count);
+    for (const part of [this.#lengths, this.#text, this.#calls, this.#rows]) {
+      output.bytes(part.written());
+      part.clear();
+    }
+    [this.#stringCount, this.#callCount, this.rowCount] = [1, 1, 0];
+    return { start: this.#start, frame: compressFrame(output.written()) };
+  }
+}
+
+/** @throws {DataLossError} if the page is damaged. */
+export async function readIndexPage(
+  source: RangeSource,
+  header: IndexHeader,
+  page: number,
+): Promise<IndexPage> {
+  const position = header.pagePositions[page]!;
+  const raw = decompressFrame(await source.read(position, header.pagePositions[page + 1]! - position));
+  const input = new ByteReader(raw);
+  const below = (limit: number): number => {
+    const value = input.integer();
+    if (value >= limit) throw damagedIndex();
+    return value;
+  };
+  const [stringCount, callCount, rowCount] = [below(raw.length), below(raw.length), below(raw.length)];
+  const offsets = new Uint32Array(stringCount + 1);
+  for (let i = 1; i < stringCount; i++) offsets[i + 1] = offsets[i]! + input.integer();
+  const bytes = new Uint8Array(input.bytes(offsets[stringCount]!));
+  const calls = new Uint32Array(callCount * Call.width);
+  for (let call = 1, at = Call.width; call < callCount; call++, at += Call.width) {
+    const distance = below(call);
+    calls[at + Call.caller] = distance === 0 ? 0 : call - distance;
+    calls[at + Call.name] = below(stringCount);
+    calls[at + Call.systemName] = below(stringCount);
+    calls[at + Call.file] = below(stringCount);
+    calls[at + Call.line] = input.integer();
+  }
+  const rows = new Uint32Array(rowCount * Row.width);
+  for (let at = 0, offset = header.pageStarts[page]!; at < rows.length; at += Row.width) {
+    rows[at + Row.offset] = offset += input.integer();
+    rows[at + Row.call] = below(callCount);
+    rows[at + Row.file] = below(stringCount);
+    rows[at + Row.line] = input.integer();
+  }
+  return { strings: { bytes, offsets }, calls, rows };
+}

@@ -1,0 +1,49 @@
+import { expect, it } from "@jest/globals";
+
+import { demangle } from "../../test/fixtures.ts";
+import { ShortNames } from "./short-names.ts";
+
+it.each([
+  ["checkout", "checkout"],
+  ["i", "i"],
+  ["add_tax.part.0.cold", "add_tax"],
+  ["sum<std::vector<int> >", "sum"],
+  ["operator<<", "operator<<"],
+  ["operator->", "operator->"],
+  ["_Zinvalid", "_Zinvalid"],
+  ["_ZN12_GLOBAL__N_13fooEv.cold", "(anonymous namespace)::foo"],
+  ["_ZNKR3Foo3getEv", "Foo::get"],
+  ["_ZN3Foo3barB5cxx11Ev", "Foo::bar"],
+  ["_ZN3FooltIiEEbT_", "Foo::operator<"],
+  ["_ZN3FooixEi", "Foo::operator[]"],
+  ["_Znam", "operator new[]"],
+  ["_ZNK3FoocvSt6vectorIiSaIiEEEv", "Foo::operator std::vector"],
+  ["_ZStlsISt11char_traitsIcEERSt13basic_ostreamIcT_ES5_PKc", "std::operator<<"],
+  ["_ZZ4mainENKUliE_clEi", "main::{lambda#1}::operator()"],
+  ["_ZNSt8functionIFviEEC2IZ4mainEUliE_vEEOT_", "std::function::function"],
+  ["_ZNSsD1Ev", "std::basic_string::~basic_string"],
+  ["_ZThn8_N3Foo3barEv", "non-virtual thunk to Foo::bar"],
+  [
+    "_ZN4core3ptr42drop_in_place$LT$alloc..string..String$GT$17h0123456789abcdefE",
+    "core::ptr::drop_in_place",
+  ],
+  [
+    "_RNvXs0_NtCs1234_4core3fmtRNtB5_9ArgumentsNtB5_5Debug3fmt",
+    "<&core::fmt::Arguments as core::fmt::Debug>::fmt",
+  ],
+  ["_RINvNtCs1234_4core3mem4swapjE", "core::mem::swap"],
+])("shows %s as %s", (symbol, want) => {
+  expect(new ShortNames(demangle).of(symbol)).toBe(want);
+});
+
+it("keeps a name that would expand without end mangled, and goes on with the next", () => {
+  // Each parameter is a pair of the one before it.
+  const pairs = Array.from(
+    { length: 30 },
+    (_, i) => `S_IS${i.toString(36).toUpperCase()}_S${i.toString(36).toUpperCase()}_E`,
+  );
+  const crafted = `_Z1f1pIiiE${pairs.join("")}`;
+  const names = new ShortNames(demangle);
+  expect(demangle(Buffer.from(crafted))).toBeUndefined();
+  expect([names.of(crafted), names.of("_ZN3FooD2Ev")]).toEqual([crafted, "Foo::~Foo"]);
+});

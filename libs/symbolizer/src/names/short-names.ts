@@ -1,0 +1,126 @@
+/*
+ * Frames show a function's qualified name without parameters, template arguments, hashes and the
+ * suffixes of compiler-made copies. Those change with every release, and would make one function
+ * look like many.
+ */
+import type { Demangler } from "./demangler.ts";
+
+const CLONE_SUFFIX =
+  /(?:\.(?:cold|localalias)(?:\.\d+)?|\.(?:part|isra|constprop|lto_priv|llvm|__uniq)\.\d+)$/u;
+const THUNK = /^_ZT(?:(?<plain>hn?\d+_)|vn?\d+_n?\d+_)(?<target>.+)$/u;
+const MANGLED = /^_[ZR][!-~]+$/u;
+const RUST = /^_R|^_ZN.+17h[\da-f]{16}E/u;
+const OPERATOR = /operator ?(?:\(\)|\[\]|<=>|->\*?|<<=?|>>=?|[<>]=?)/uy;
+const QUALIFIERS = /(?: (?:const|volatile|restrict|&&?))*/uy;
+const ANONYMOUS = "(anonymous namespace)";
+/** Each failure takes a while, so a file with many crafted names keeps the rest mangled. */
+const MAX_FAILURES = 8;
+
+/** Shortens the names of one file. */
+export class ShortNames {
+  readonly #demangle: Demangler;
+  #failureCount = 0;
+
+  constructor(demangle: Demangler) {
+    this.#demangle = demangle;
+  }
+
+  /** Returns the name to show for a symbol, or for a name from DWARF. */
+  of(symbol: string): string {
+    const name = withoutCloneSuffixes(symbol);
+    if (!MANGLED.test(name)) return name.endsWith(">") ? withoutArguments(name) : name;
+    const { plain, target } = THUNK.exec(name)?.groups ?? {};
+    if (target === undefined) return this.#demangled(name);
+    return `${plain ? "non-virtual" : "virtual"} thunk to ${this.#demangled(`_Z${target}`)}`;
+  }
+
+  #demangled(name: string): string {
+    if (this.#failureCount >= MAX_FAILURES) return name;
+    const full = this.#demangle(Buffer.from(name, "latin1"));
+    if (full === undefined) this.#failureCount++;
+    // The demangler returns a name that it cannot parse without the leading underscore.
+    if (full === undefined || full === name.slice(1)) return name;
+    if (RUST.test(name)) return withoutRustArguments(full);
+    // The demangler names these constructors and destructors after the type's alias.
+    return withoutArguments(full).replace(/^std::(string|i?o?stream)::(~?)\1$/u, "std::basic_$1::$2basic_$1");
+  }
+}
+
+function withoutCloneSuffixes(symbol: string): string {
+  let name = symbol;
+  for (let round = 0; round < 8 && name.includes("."); round++) name = name.replace(CLONE_SUFFIX, "");
+  return name || symbol;
+}
+
+/** Removes the template arguments, parameters, qualifiers and tags from a C++ name. */
+function withoutArguments(name: string): string {
+  let short = "";
+  for (let at = 0; at < name.length;) {
+    const character = name[at]!;
+    const kept = character === "o" ? operatorAt(name, at) : name.startsWith(ANONYMOUS, at) ? ANONYMOUS : "";
+    if (kept !== "" || !"<([".includes(character)) {
+      short += kept || character;
+      at += kept.length || 1;
+    } else if (name.startsWith("[]", at)) {
+      short += "[]";
+      at += 2;
+    } else {
+      const end = closingBracket(name, at);
+      if (end < 0) return name;
+      QUALIFIERS.lastIndex = end + 1;
+      at = end + 1 + (character === "(" ? QUALIFIERS.exec(name)![0].length : 0);
+      short = short.trimEnd();
+    }
+  }
+  return short || name;
+}
+
+/** Removes generic arguments, but keeps `<Type as Trait>` and `<impl Trait for Type>`. */
+function withoutRustArguments(name: string): string {
+  let short = "";
+  for (let at = 0; at < name.length; at++) {
+    const isTurbofish = name.startsWith("::<", at) && !name.startsWith("::<impl ", at);
+    if (!isTurbofish && !(name[at] === "<" && isWordCharacter(name.charCodeAt(at - 1)))) {
+      short += name[at];
+      continue;
+    }
+    let depth = 0;
+    for (at += isTurbofish ? 2 : 0; at < name.length; at++) {
+      if (name[at] === "<") depth++;
+      // Older compilers write the arrow of a function type as `.>`.
+      else if (name[at] === ">" && !"-.".includes(name[at - 1]!) && --depth === 0) break;
+    }
+  }
+  return short;
+}
+
+function operatorAt(name: string, at: number): string {
+  if (isWordCharacter(name.charCodeAt(at - 1))) return "";
+  OPERATOR.lastIndex = at;
+  return OPERATOR.exec(name)?.[0] ?? "";
+}
+
+/**
+ * Returns the position of the bracket that closes the one at `start`, or -1. Angle brackets count
+ * only outside of other brackets, and not as a part of an operator or an expression.
+ */
+function closingBracket(name: string, start: number): number {
+  let depth = 0;
+  let angleDepth = 0;
+  for (let at = start; at < name.length; at++) {
+    const character = name[at];
+    if (character === "(" || character === "[") depth++;
+    else if (character === ")" || character === "]") depth--;
+    else if (depth > 0) continue;
+    else if (character === "o") at += Math.max(0, operatorAt(name, at).length - 1);
+    else if (character === "<" && (at === start || !")<".includes(name[at - 1]!))) angleDepth++;
+    else if (character === ">" && name[at - 1] !== "-") angleDepth--;
+    if (depth === 0 && angleDepth === 0) return at;
+  }
+  return -1;
+}
+
+function isWordCharacter(code: number): boolean {
+  const lower = code | 0x20;
+  return (lower >= 0x61 && lower <= 0x7a) || (code >= 0x30 && code <= 0x39) || code === 0x5f;
+}

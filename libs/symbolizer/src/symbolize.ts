@@ -1,0 +1,218 @@
+/** Fills in the functions and lines of locations that have only an address. */
+import { heap } from "@hearth/columns";
+import { ResourceExhaustedError } from "@hearth/errors";
+import { mapAhead } from "@hearth/runtime";
+import { PairInterner, StringInterner, type MappingColumns, type Symbols } from "@hearth/symbols";
+import { addressOf, elfAddress, type MappedRange } from "./addresses.ts";
+import type { IndexHeader } from "./format/index-header.ts";
+import { Call, Row, type IndexPage } from "./format/index-page.ts";
+import { lastAtMost, Table } from "./table.ts";
+
+export interface SymbolIndex {
+  readonly header: IndexHeader;
+  page(page: number): Promise<IndexPage>;
+}
+
+const PAGES_AHEAD = 16;
+/** Inlined calls multiply the size of a profile, so there is a limit on the frames of a dataset. */
+const MAX_ADDED_FRAMES = 8_000_000;
+/** A mapping with functions, file names, lines and inlined calls. */
+const ALL_FLAGS = 15;
+
+/**
+ * Returns symbols with the same stack traces and numbers of locations, in which every location that
+ * an index knows has its frames. Such a location loses its address, so that all processes of a
+ * binary add up. Names that the profile already has are kept.
+ *
+ * @param indexes - the index of each mapping that has one.
+ * @throws {ResourceExhaustedError} if the result would have too many frames.
+ * @throws the errors of reading a page.
+ */
+export async function symbolize(
+  symbols: Symbols,
+  indexes: ReadonlyMap<number, SymbolIndex>,
+): Promise<Symbols> {
+  const found = new FoundFrames(symbols);
+  const read = async (wanted: WantedPage) => ({ wanted, page: await wanted.index.page(wanted.page) });
+  for await (const { wanted, page } of mapAhead(wantedPages(symbols, indexes), PAGES_AHEAD, read))
+    found.addPage(page, wanted.places);
+  return found.isEmpty ? symbols : found.build();
+}
+
+interface WantedPage {
+  readonly index: SymbolIndex;
+  readonly page: number;
+  /** Rows of a location and its offset in the code. */
+  readonly places: Table;
+}
+
+function wantedPages(
+  { locations, mappings }: Symbols,
+  indexes: ReadonlyMap<number, SymbolIndex>,
+): WantedPage[] {
+  const { firstLine, mapping, addressLow, addressHigh } = locations;
+  const ranges = new Map(Array.from(indexes.keys(), (each) => [each, rangeOf(mappings, each)]));
+  const wanted = new Map(Array.from(indexes.values(), (index) => [index, new Map<number, WantedPage>()]));
+  for (let location = 1; location < mapping.length; location++) {
+    const index = firstLine[location] === firstLine[location + 1] && indexes.get(mapping[location]!);
+    if (!index) continue;
+    const { base, segments, pageStarts } = index.header;
+    const address = addressOf(addressLow[location]!, addressHigh[location]!);
+    const offset = elfAddress(address, ranges.get(mapping[location]!)!, segments) - base;
+    const page = lastAtMost(pageStarts, offset);
+    if (page < 0 || offset >= 2 ** 32) continue;
+    const pages = wanted.get(index)!;
+    if (!pages.has(page)) pages.set(page, { index, page, places: new Table(2, heap) });
+    pages.get(page)!.places.add(location, offset);
+  }
+  return [...wanted.values()].flatMap((pages) => [...pages.values()].sort((a, b) => a.page - b.page));
+}
+
+function rangeOf(mappings: MappingColumns, mapping: number): MappedRange {
+  return {
+    start: addressOf(mappings.startLow[mapping]!, mappings.startHigh[mapping]!),
+    limit: addressOf(mappings.limitLow[mapping]!, mappings.limitHigh[mapping]!),
+    offset: addressOf(mappings.offsetLow[mapping]!, mappings.offsetHigh[mapping]!),
+  };
+}
+
+/** The frames that were found, with strings and functions that follow those of the profile. */
+class FoundFrames {
+  readonly #symbols: Symbols;
+  readonly #strings = new StringInterner();
+  /** Numbers pairs of a name and a system name. */
+  readonly #names = new PairInterner();
+  /** Numbers pairs of such a number and a file. */
+  readonly #functions = new PairInterner();
+  /** Rows of function and line. Those of a location are adjacent, with the innermost first. */
+  readonly #frames = new Table(2, heap);
+  readonly #firstFrame: Uint32Array;
+  readonly #frameCount: Uint32Array;
+
+  constructor(symbols: Symbols) {
+    this.#symbols = symbols;
+    this.#firstFrame = new Uint32Array(symbols.locations.mapping.length);
+    this.#frameCount = new Uint32Array(symbols.locations.mapping.length);
+  }
+
+  get isEmpty(): boolean {
+    return this.#frames.count === 0;
+  }
+
+  addPage({ strings, calls, rows }: IndexPage, places: Table): void {
+    const known = new Uint32Array(strings.offsets.length);
+    const string = (id: number): number =>
+      (known[id] ||= this.#strings.intern(strings.bytes, strings.offsets[id]!, strings.offsets[id + 1]!));
+    for (let place = 0; place < places.count; place++) {
+      const location = places.get(place, 0);
+      const row = Row.width * lastAtMost(rows, places.get(place, 1), rows.length / Row.width, Row.width);
+      let file = rows[row + Row.file]!;
+      let line = rows[row + Row.line]!;
+      this.#firstFrame[location] = this.#frames.count;
+      for (let at = Call.width * rows[row + Row.call]!; at > 0; at = Call.width * calls[at + Call.caller]!) {
+        const names = this.#names.intern(
+          string(calls[at + Call.name]!),
+          string(calls[at + Call.systemName]!),
+        );
+        this.#frames.add(this.#functions.intern(names, string(file)), line);
+        file = calls[at + Call.file]!;
+        line = calls[at + Call.line]!;
+      }
+      this.#frameCount[location] = this.#frames.count - this.#firstFrame[location];
+      checkFrames(this.#frames.count);
+    }
+  }
+
+  build(): Symbols {
+    const { strings, functions, stacktraces } = this.#symbols;
+    checkFrames(stacktraces.location.reduce((sum, location) => sum + this.#frameCount[location]!, 0));
+    const added = this.#strings.view();
+    const firstString = strings.offsets.length - 1;
+    const endByte = strings.offsets[firstString]!;
+    const pairs = this.#functions;
+    const column = (own: Uint32Array, stringOf: (fn: number) => number): Uint32Array => {
+      const all = extended(own, pairs.count);
+      for (let fn = 0; fn < pairs.count; fn++)
+        all[own.length + fn] = stringOf(fn) && firstString + stringOf(fn) - 1;
+      return all;
+    };
+    const bytes = extended(strings.bytes.subarray(0, endByte), added.bytes.length);
+    bytes.set(added.bytes, endByte);
+    // Both tables start with the empty string, which we keep only once.
+    const offsets = extended(strings.offsets, this.#strings.count - 1);
+    for (let id = 1; id < this.#strings.count; id++)
+      offsets[firstString + id] = endByte + added.offsets[id + 1]!;
+    return {
+      ...this.#locations(),
+      strings: { bytes, offsets },
+      functions: {
+        name: column(functions.name, (fn) => this.#names.first[pairs.first[fn]!]!),
+        systemName: column(functions.systemName, (fn) => this.#names.second[pairs.first[fn]!]!),
+        filename: column(functions.filename, (fn) => pairs.second[fn]!),
+        startLine: extended(functions.startLine, pairs.count),
+      },
+      stacktraces,
+    };
+  }
+
+  #locations(): Pick<Symbols, "locations" | "lines" | "mappings"> {
+    const { locations: own, lines: ownLines, functions, mappings } = this.#symbols;
+    const [mapping, addressLow, addressHigh] = [
+      own.mapping.slice(),
+      own.addressLow.slice(),
+      own.addressHigh.slice(),
+    ];
+    const firstLine = new Uint32Array(own.firstLine.length);
+    const lineCount = ownLines.line.length + this.#frames.count;
+    const lines = { functionIndex: new Uint32Array(lineCount), line: new Int32Array(lineCount) };
+    let at = 0;
+    for (let location = 0; location < mapping.length; location++) {
+      for (let i = own.firstLine[location]!; i < own.firstLine[location + 1]!; i++, at++) {
+        lines.functionIndex[at] = ownLines.functionIndex[i]!;
+        lines.line[at] = ownLines.line[i]!;
+      }
+      const first = this.#firstFrame[location]!;
+      const end = first + this.#frameCount[location]!;
+      for (let frame = first; frame < end; frame++, at++) {
+        lines.functionIndex[at] = functions.name.length + this.#frames.get(frame, 0);
+        lines.line[at] = Math.max(0, this.#frames.get(frame, 1) | 0);
+      }
+      firstLine[location + 1] = at;
+      if (first === end) continue;
+      mapping[location]! += mappings.flags.length;
+      addressLow[location] = addressHigh[location] = 0;
+    }
+    const locations = { mapping, addressLow, addressHigh, firstLine, isFolded: own.isFolded };
+    return { locations, lines, mappings: withNamedCopies(mappings) };
+  }
+}
+
+/** Appends a copy of each mapping that has no addresses, and says that it is symbolized. */
+function withNamedCopies(mappings: MappingColumns): MappingColumns {
+  const count = mappings.flags.length;
+  const twice = (column: Uint32Array): Uint32Array => extended(column, count).copyWithin(count, 0);
+  return {
+    startLow: extended(mappings.startLow, count),
+    startHigh: extended(mappings.startHigh, count),
+    limitLow: extended(mappings.limitLow, count),
+    limitHigh: extended(mappings.limitHigh, count),
+    offsetLow: extended(mappings.offsetLow, count),
+    offsetHigh: extended(mappings.offsetHigh, count),
+    filename: twice(mappings.filename),
+    buildId: twice(mappings.buildId),
+    flags: extended(mappings.flags, count).fill(ALL_FLAGS, count),
+  };
+}
+
+/** Returns a copy of `column` with `count` zeros at its end. */
+function extended<T extends Uint8Array | Uint32Array | Int32Array>(column: T, count: number): T {
+  const types = { Uint8Array, Uint32Array, Int32Array };
+  const longer = new types[column[Symbol.toStringTag]](column.length + count);
+  longer.set(column);
+  return longer as T;
+}
+
+function checkFrames(count: number): void {
+  if (count > MAX_ADDED_FRAMES)
+    throw new ResourceExhaustedError(`naming the addresses would add more than ${MAX_ADDED_FRAMES} frames`);
+}

@@ -1,0 +1,142 @@
+import { posix } from "node:path";
+import { describe, expect, it } from "@jest/globals";
+import { DataLossError } from "@hearth/errors";
+import { checkSymbols, stringAt, type Symbols } from "@hearth/symbols";
+import { buildElf, buildSymbols } from "@hearth/testing";
+
+import { symbolize } from "../src/index.ts";
+import { fixtureFile, FIXTURES, indexOf, openBytes, type Fixture, type Frame } from "./fixtures.ts";
+
+const PAGE_BYTES = 4096;
+const NAMES_ONLY = new Set(["c-names", "c-dynsym", "c-minidebuginfo", "cpp-split"]);
+
+/** The ways in which profilers describe a mapping, as the distance by which it is moved. */
+const STYLES = {
+  "the addresses of the file": () => 0,
+  "the addresses of a process": ({ isPositionIndependent }: Fixture) =>
+    isPositionIndependent ? 0x55_d4_3a_7c_00_00 : 0,
+  "a mapping without a range": () => undefined,
+};
+
+/** Returns symbols with one unnamed location for each address of a fixture. */
+function profileOf({ addresses, segments }: Fixture, bias: number | undefined): Symbols {
+  const { symbols } = buildSymbols(addresses.map(({ address }) => `0x${address.toString(16)}`));
+  const { address, offset, size } = segments[0]!;
+  const down = (value: number): number => value - (value % PAGE_BYTES);
+  const [start, limit, fileOffset] =
+    bias === undefined
+      ? [0, 0, 0]
+      : [bias + down(address), bias + down(address + size + PAGE_BYTES - 1), down(offset)];
+  const low = (...values: number[]) => Uint32Array.of(0, ...values.map((value) => value % 2 ** 32));
+  const high = (...values: number[]) => Uint32Array.of(0, ...values.map((value) => value / 2 ** 32));
+  const moved = addresses.map((each) => each.address + (bias ?? 0));
+  const range = {
+    startLow: low(start),
+    startHigh: high(start),
+    limitLow: low(limit),
+    limitHigh: high(limit),
+  };
+  return {
+    ...symbols,
+    mappings: { ...symbols.mappings, ...range, offsetLow: low(fileOffset) },
+    locations: { ...symbols.locations, addressLow: low(...moved), addressHigh: high(...moved) },
+  };
+}
+
+async function framesIn(index: Buffer, profile: Symbols): Promise<Frame[][]> {
+  const named = await symbolize(profile, new Map([[1, await openBytes(index)]]));
+  checkSymbols(named);
+  const { locations, lines, functions, strings } = named;
+  return Array.from(locations.firstLine.subarray(1, -1), (first, location) =>
+    Array.from(lines.functionIndex.subarray(first, locations.firstLine[location + 2]), (fn, depth) => ({
+      name: stringAt(strings, functions.name[fn]!),
+      file: posix.basename(stringAt(strings, functions.filename[fn]!)),
+      line: lines.line[first + depth]!,
+    })),
+  );
+}
+
+/** Demanglers differ in details, so we compare only the last word of a function's own name. */
+function comparable({ name, file = "", line = 0 }: Frame): string {
+  let own = name
+    .replaceAll(/operator ?(?:\(\)|<<?|[^\w\s(<]+)/gu, "operator")
+    .replace(/ \(\.[\w.]+\)$|\.cold$|\.\w+\.\d+$/u, "");
+  for (let before = ""; before !== own;)
+    [before, own] = [own, own.replaceAll(/<[^<>]*>|\([^()]*\)|\[[^[\]]*\]| const$/gu, "")];
+  return `${/\w*$/u.exec(own)![0]} ${file}:${line}`;
+}
+
+describe.each(Object.entries(FIXTURES))("%s", (name, fixture) => {
+  it.each(Object.entries(STYLES))(
+    "has the frames that llvm-symbolizer finds, given %s",
+    async (_, biasOf) => {
+      const { bytes, hasLines } = await indexOf(fixtureFile(name));
+      const found = await framesIn(bytes, profileOf(fixture, biasOf(fixture)));
+      expect(found.map((frames) => frames.map(comparable))).toEqual(
+        fixture.addresses.map(({ frames }) => frames.map(comparable)),
+      );
+      expect(hasLines).toBe(!NAMES_ONLY.has(name));
+    },
+  );
+});
+
+describe("a file whose DWARF cannot be used", () => {
+  const damaged = fixtureFile("c-gcc-fixed");
+  damaged.fill(0x81, damaged.indexOf("GNU C17") - 4000, damaged.indexOf("GNU C17"));
+
+  it.each([
+    {
+      name: "c-gcc-fixed",
+      file: damaged,
+      options: {},
+      want: { problem: expect.stringContaining("is damaged") },
+    },
+    { name: "cpp-clang", options: { memoryBytes: 100_000 }, want: { isOverBudget: true } },
+    {
+      name: "cpp-dwz",
+      options: { openSupplement: async () => undefined },
+      want: { missingSupplement: FIXTURES["cpp-dwz"]!.supplementId },
+    },
+  ])("still names its functions, and says why: $want", async ({ name, file, options, want }) => {
+    const built = await indexOf(file ?? fixtureFile(name), options);
+    expect(built).toMatchObject({ hasLines: false, ...want });
+    const fixture = FIXTURES[name]!;
+    const found = await framesIn(built.bytes, profileOf(fixture, undefined));
+    expect(found.map((frames) => frames.map(comparable))).toEqual(
+      fixture.addresses.map(({ frames }) => [comparable({ name: frames.at(-1)!.name })]),
+    );
+  });
+});
+
+it.each([
+  { file: buildElf({ is32Bit: true }), want: "only 64-bit little-endian" },
+  { file: buildElf({}), want: "no executable code" },
+])("refuses a file that it cannot index: $want", async ({ file, want }) => {
+  await expect(indexOf(file)).rejects.toThrow(want);
+});
+
+it("keeps the names that a profile has, and the addresses that are in no function", async () => {
+  const { address } = FIXTURES["c-gcc-fixed"]!.addresses[0]!;
+  const { symbols } = buildSymbols(["own", "0x401fff", `0x${address.toString(16)}`]);
+  const index = await openBytes((await indexOf(fixtureFile("c-gcc-fixed"))).bytes);
+  const { locations, lines } = await symbolize(symbols, new Map([[1, index]]));
+  expect([...locations.addressLow]).toEqual([0, 4096, 0x40_1f_ff, 0]);
+  expect([...locations.firstLine.subarray(0, 4)]).toEqual([0, 0, 1, 1]);
+  expect(lines.functionIndex[0]).toBe(symbols.lines.functionIndex[0]);
+});
+
+it("notices any damaged byte of an index, or gives the same frames", async () => {
+  const fixture = FIXTURES["c-gcc-pie"]!;
+  const { bytes } = await indexOf(fixtureFile("c-gcc-pie"));
+  const want = JSON.stringify(await framesIn(bytes, profileOf(fixture, 0)));
+  for (const at of bytes.keys()) {
+    const outcome = await framesIn(
+      Buffer.from(bytes).fill(bytes[at]! ^ 0x10, at, at + 1),
+      profileOf(fixture, 0),
+    ).then(
+      (frames) => JSON.stringify(frames) === want,
+      (error: unknown) => error instanceof DataLossError,
+    );
+    expect([at, outcome]).toEqual([at, true]);
+  }
+});

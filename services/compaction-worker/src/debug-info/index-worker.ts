@@ -1,0 +1,52 @@
+/** The worker thread code that turns a debug file into an index. */
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { FolderReader, openUpload, type Content, type IndexOutcome } from "@hearth/debug-info";
+import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import { openBucketHandle, type BucketHandle, type BuildLocation } from "@hearth/object-store";
+import { buildIndex, createDemangler, DEMANGLER_FILE } from "@hearth/symbolizer/build";
+import { transferring, workerTask } from "@hearth/worker-pool";
+
+import { lowerThreadPriority } from "../merge/low-priority.ts";
+
+export interface IndexTask {
+  readonly build: BuildLocation;
+  readonly content: Content;
+  readonly memoryBytes: number;
+  readonly namesOnly: boolean;
+}
+
+const MEMORY_SETTING = " (-symbolizer.index-memory)";
+const demangle = createDemangler(readFileSync(createRequire(import.meta.url).resolve(DEMANGLER_FILE)));
+/** This signal is never aborted. The pool cancels a task by terminating its thread instead. */
+const { signal } = new AbortController();
+
+/** Returns an outcome for any file. It throws only if the bucket fails. */
+export const index = workerTask(async (task: IndexTask & { bucket: BucketHandle; niceness: number }) => {
+  lowerThreadPriority(task.niceness);
+  const outcome = await outcomeOf(task, task.bucket);
+  return transferring(outcome, outcome.bytes ? [outcome.bytes.buffer] : []);
+});
+
+async function outcomeOf(
+  { build, content, ...limits }: IndexTask,
+  handle: BucketHandle,
+): Promise<IndexOutcome> {
+  const bucket = openBucketHandle(handle);
+  const exceeded = (problem = "") => ({
+    problem: problem + MEMORY_SETTING,
+    exceededBytes: limits.memoryBytes,
+  });
+  try {
+    const { bytes, hasLines, problem, missingSupplement, isOverBudget } = await buildIndex(
+      new FolderReader(bucket, build, signal).open(content),
+      { ...limits, demangle, openSupplement: (buildId) => openUpload(bucket, { ...build, buildId }, signal) },
+    );
+    const state = hasLines ? "full" : "names";
+    return { state, bytes, problem, missingSupplement, ...(isOverBudget && exceeded(problem)) };
+  } catch (error) {
+    if (error instanceof InvalidArgumentError) return { state: "failed", problem: error.message };
+    if (error instanceof ResourceExhaustedError) return { state: "failed", ...exceeded(error.message) };
+    throw error;
+  }
+}

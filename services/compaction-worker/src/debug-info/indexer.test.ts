@@ -1,0 +1,203 @@
+import { describe, expect, it } from "@jest/globals";
+import { DebugInfoStore, IndexClaim, listIndexRequests, type IndexOutcome } from "@hearth/debug-info";
+import { storageFailure, UnavailableError } from "@hearth/errors";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
+import { seededRandom, untilAborted } from "@hearth/runtime";
+import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import { buildElf, ManualClock } from "@hearth/testing";
+
+import type { IndexTask } from "./index-worker.ts";
+import { DebugInfoIndexer, type IndexerDeps } from "./indexer.ts";
+
+const { signal } = new AbortController();
+const SETTINGS = { memoryBytes: 1000, timeoutMs: 60_000, pollIntervalMs: 5_000 };
+const FULL: IndexOutcome = { state: "full", bytes: Uint8Array.of(1) };
+const NAMES: IndexOutcome = { ...FULL, state: "names" };
+const shop = { tenant: "acme", buildId: "aa" };
+
+function setUp(build: IndexerDeps["build"] = async () => FULL) {
+  const clock = new ManualClock();
+  const random = seededRandom(1);
+  const bucket = new MemoryObjectStore({ clock });
+  const tenantDeletions = { tenantDeletedMs: async () => 0 };
+  const store = new DebugInfoStore({ clock, random, tenantDeletions, openObjectStore: async () => bucket });
+  const tasks: IndexTask[] = [];
+  const upload = async (location = shop): Promise<void> => {
+    await store.claim(
+      location,
+      { file: { name: "", goBuildId: "", otelFileId: "", type: 1 }, staleMs: 1 },
+      signal,
+    );
+    await store.receive(location, ReadableStream.from([buildElf(location)]), signal);
+    await store.finish(location, signal);
+  };
+  const start = ({ maxFileBytes = 0, ...settings } = {}): DebugInfoIndexer => {
+    const indexer = new DebugInfoIndexer(
+      { ...SETTINGS, ...settings },
+      {
+        objectStore: bucket,
+        build: (task, stop) => (tasks.push(task), build(task, stop)),
+        maxFileBytes: () => maxFileBytes,
+        isAlone: false,
+        isMemoryShort: () => false,
+        clock,
+        random,
+        registry: new MetricRegistry(),
+        logger: noopLogger,
+      },
+    );
+    indexer.start();
+    return indexer;
+  };
+  const wait = async (seconds: number): Promise<void> => {
+    for (let passed = 0; passed < seconds; passed += 5) await clock.advance(5000);
+  };
+  const names = async () =>
+    (await Array.fromAsync(bucket.list("debug-info/acme/aa/", {}, signal))).map((entry) =>
+      "key" in entry ? entry.key.slice(19).replace(/\w{26}/u, "ID") : "",
+    );
+  return { clock, bucket, store, tasks, upload, start, wait, names, state: () => store.state(shop, signal) };
+}
+
+const hang = (stop: AbortSignal): Promise<never> => untilAborted(new Promise<never>(() => {}), stop);
+
+describe("DebugInfoIndexer", () => {
+  it("indexes each file once, even with two workers, and leaves nothing else behind", async () => {
+    const { bucket, tasks, upload, start, wait, names, state } = setUp();
+    await using _first = start();
+    await using _second = start();
+    await upload();
+    await wait(20);
+    expect([tasks.length, (await state()).state]).toEqual([1, "full"]);
+    expect((await names()).sort()).toEqual(["ID.000000", "ID.index", "finished.json", "indexed-v1.json"]);
+    expect(await listIndexRequests(bucket, signal)).toEqual([]);
+  });
+
+  it("finds a file whose request was lost", async () => {
+    const { bucket, upload, start, wait, state } = setUp();
+    await upload();
+    for (const { key } of await listIndexRequests(bucket, signal)) await bucket.delete(key!, signal);
+    await using _ = start();
+    await wait(10);
+    expect(await state()).toMatchObject({ state: "full" });
+  });
+
+  it("lets tenants take turns", async () => {
+    const { tasks, upload, start, wait } = setUp();
+    for (let i = 10; i < 30; i++) await upload({ tenant: "acme", buildId: String(i) });
+    await upload({ tenant: "zeta", buildId: "aa" });
+    await using _ = start();
+    await wait(10);
+    expect([tasks.length, tasks.findIndex(({ build }) => build.tenant === "zeta")]).toEqual([21, 8]);
+  });
+
+  it.each<{
+    name: string;
+    build: IndexerDeps["build"];
+    state: string;
+    problem: string;
+    maxFileBytes?: number;
+  }>([
+    {
+      name: "takes too long",
+      build: async ({ namesOnly }, stop) => (namesOnly ? NAMES : hang(stop)),
+      state: "names",
+      problem: "-symbolizer.index-timeout",
+    },
+    {
+      name: "ends its thread",
+      build: () => Promise.reject(new Error("out of memory")),
+      state: "failed",
+      problem: "memory",
+    },
+    {
+      name: "is too large",
+      build: async () => FULL,
+      maxFileBytes: 10,
+      state: "failed",
+      problem: "max-symbol-size-bytes",
+    },
+  ])(
+    "records the reason if a file $name, and does not try it again",
+    async ({ build, problem, maxFileBytes = 0, ...want }) => {
+      const { tasks, upload, start, wait, state } = setUp(build);
+      await upload();
+      await using _ = start({ maxFileBytes });
+      await wait(200);
+      expect(await state()).toMatchObject({ state: want.state, problem: expect.stringContaining(problem) });
+      expect(tasks.map(({ namesOnly }) => namesOnly)).toEqual(maxFileBytes ? [] : [false, true]);
+    },
+  );
+
+  it("does not blame a file for an outage of the bucket", async () => {
+    const outages = [new UnavailableError(storageFailure({ problem: "down", remedy: "retry" }))];
+    const { upload, start, wait, state } = setUp(async () =>
+      outages.length > 0 ? Promise.reject(outages.pop()) : FULL,
+    );
+    await upload();
+    await using _ = start();
+    await wait(60);
+    expect(await state()).toEqual(expect.not.objectContaining({ problem: expect.anything() }));
+    expect(await state()).toMatchObject({ state: "full" });
+  });
+
+  it.each([
+    [1, [false]],
+    [2, [true]],
+    [3, []],
+  ])("after %i crashed workers, makes these attempts at names only: %j", async (crashCount, want) => {
+    const { bucket, clock, tasks, upload, start, wait, state } = setUp();
+    await upload();
+    for (let i = 0; i < crashCount; i++)
+      await IndexClaim.take(bucket, shop, { nowMs: clock.nowMs(), staleMs: 0, memoryBytes: 0 }, signal);
+    await using _ = start();
+    await wait(60);
+    expect(await state()).toMatchObject({ state: "indexing" });
+    await wait(150);
+    expect(tasks.map(({ namesOnly }) => namesOnly)).toEqual(want);
+    expect((await state()).state).not.toBe("indexing");
+  });
+
+  it("gives a file back when it stops", async () => {
+    const { upload, start, wait, names } = setUp((_, stop) => hang(stop));
+    await upload();
+    const indexer = start();
+    await wait(10);
+    await indexer[Symbol.asyncDispose]();
+    expect(await names()).toEqual(["ID.000000", "finished.json"]);
+  });
+
+  it("stores nothing for a file that was deleted meanwhile", async () => {
+    const { store, upload, start, wait, names } = setUp(() => store.delete(shop, signal).then(() => FULL));
+    await upload();
+    await using _ = start();
+    await wait(10);
+    expect(await names()).toEqual([]);
+  });
+
+  it("indexes a file again when its supplement arrives", async () => {
+    const outcomes = [{ ...NAMES, missingSupplement: "bb" }, { state: "failed" as const }, FULL];
+    const { upload, start, wait, state, names } = setUp(async () => outcomes.shift()!);
+    await using _ = start();
+    await upload();
+    await wait(20);
+    expect(await state()).toMatchObject({ state: "names" });
+    await upload({ ...shop, buildId: "bb" });
+    await wait(20);
+    expect(await state()).toMatchObject({ state: "full" });
+    expect(await names()).toHaveLength(4);
+  });
+
+  it("indexes a file again when it has more memory", async () => {
+    const { tasks, upload, start, wait } = setUp(async ({ memoryBytes }) => ({
+      ...NAMES,
+      exceededBytes: memoryBytes,
+    }));
+    await upload();
+    for (const memoryBytes of [1000, 1000, 500, 2000]) {
+      await using _ = start({ memoryBytes });
+      await wait(10);
+    }
+    expect(tasks.map(({ memoryBytes }) => memoryBytes)).toEqual([1000, 2000]);
+  });
+});

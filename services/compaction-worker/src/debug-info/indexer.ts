@@ -1,0 +1,210 @@
+import {
+  findUnindexed,
+  IndexClaim,
+  listIndexRequests,
+  tenantsWithDebugInfo,
+  type IndexOutcome,
+  type IndexRequest,
+} from "@hearth/debug-info";
+import { isStorageFailure } from "@hearth/errors";
+import type { BuildLocation, ObjectStore } from "@hearth/object-store";
+import { deadline, TaskGroup, UlidFactory, type Clock, type Random } from "@hearth/runtime";
+import { counter, type Logger, type MetricRegistry } from "@hearth/telemetry";
+
+import { Sleeper } from "../sleeper.ts";
+import type { IndexerSettings } from "./config.ts";
+import type { IndexTask } from "./index-worker.ts";
+
+export interface IndexerDeps {
+  readonly objectStore: ObjectStore;
+  /** Indexes a file. Aborting the signal must stop the work. */
+  readonly build: (task: IndexTask, signal: AbortSignal) => Promise<IndexOutcome>;
+  /** Returns the size of the largest file that is indexed for a tenant, or 0 for any size. */
+  readonly maxFileBytes: (tenant: string) => number;
+  /** Whether all uploads arrive in this process, and are announced with `wake`. */
+  readonly isAlone: boolean;
+  readonly isMemoryShort: () => boolean;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly registry: MetricRegistry;
+  readonly logger: Logger;
+}
+
+/** How often we look for files whose request was lost, or that an older version has received. */
+const SCAN_INTERVAL_MS = 3_600_000;
+/** A tenant with many files may have this many indexed before the others get a turn. */
+const FILES_PER_TURN = 8;
+/** A file that has taken this many workers down with it is not tried again. */
+const MAX_CRASHES = 2;
+const STORE_MS = 60_000;
+const RELEASE_MS = 2_000;
+const PAUSE_AFTER_FAILURE_MS = 30_000;
+
+/** Indexes uploaded debug files in the background, one at a time. */
+export class DebugInfoIndexer implements AsyncDisposable {
+  readonly #settings: IndexerSettings;
+  readonly #deps: IndexerDeps;
+  readonly #tasks: TaskGroup;
+  readonly #sleeper: Sleeper;
+  readonly #ulids: UlidFactory;
+  readonly #metrics: ReturnType<typeof indexerMetrics>;
+  /** The files that scans have found. */
+  readonly #found = new Map<string, IndexRequest>();
+  readonly #tenantsToScan = new Set<string>();
+  #scannedMs = -Infinity;
+  #isWoken = false;
+
+  constructor(settings: IndexerSettings, deps: IndexerDeps) {
+    this.#settings = settings;
+    this.#deps = deps;
+    this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
+    this.#sleeper = new Sleeper(deps.clock);
+    this.#ulids = new UlidFactory(deps);
+    this.#metrics = indexerMetrics(deps.registry);
+  }
+
+  start(): void {
+    this.#tasks.signal.addEventListener("abort", () => this.wake());
+    this.#tasks.spawn("index debug files", (stop) => this.#runUntil(stop));
+  }
+
+  /** Looks for new files now. */
+  wake(): void {
+    this.#isWoken = true;
+    this.#sleeper.wake();
+  }
+
+  /** Gives the file that is being indexed back. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks.stop();
+  }
+
+  async #runUntil(stop: AbortSignal): Promise<void> {
+    for (let pauseMs = this.#settings.pollIntervalMs; ;) {
+      if (!this.#isWoken && pauseMs > 0) await this.#sleeper.sleep(pauseMs);
+      if (stop.aborted) return;
+      this.#isWoken = false;
+      try {
+        pauseMs = await this.#round(stop);
+      } catch (error) {
+        if (stop.aborted) return;
+        this.#deps.logger.warn("cannot index debug files; trying again later", { error });
+        pauseMs = PAUSE_AFTER_FAILURE_MS;
+      }
+    }
+  }
+
+  /** Gives each tenant a turn, and returns how long to wait before the next round. */
+  async #round(stop: AbortSignal): Promise<number> {
+    const { objectStore, isAlone, isMemoryShort } = this.#deps;
+    await this.#scan(stop);
+    const requests = [...(await listIndexRequests(objectStore, stop)), ...this.#found.values()];
+    if (requests.length === 0 && isAlone) return SCAN_INTERVAL_MS;
+    const failures: unknown[] = [];
+    let doneCount = 0;
+    for (const own of Map.groupBy(requests, ({ tenant }) => tenant).values()) {
+      const limit = doneCount + FILES_PER_TURN;
+      for (const request of own) {
+        if (doneCount === limit || isMemoryShort()) break;
+        try {
+          if (await this.#serve(request, stop)) doneCount++;
+        } catch (error) {
+          // One unreadable folder must not hold up the others.
+          if (stop.aborted || failures.push(error) === FILES_PER_TURN) throw error;
+        }
+      }
+    }
+    if (doneCount === 0 && failures.length > 0) throw failures[0];
+    return doneCount > 0 ? 0 : this.#settings.pollIntervalMs;
+  }
+
+  async #scan(stop: AbortSignal): Promise<void> {
+    const { objectStore, clock } = this.#deps;
+    if (clock.monotonicMs() - this.#scannedMs >= SCAN_INTERVAL_MS) {
+      for (const tenant of await tenantsWithDebugInfo(objectStore, stop)) this.#tenantsToScan.add(tenant);
+      this.#scannedMs = clock.monotonicMs();
+    }
+    for (const tenant of this.#tenantsToScan) {
+      for (const build of await findUnindexed(objectStore, { ...this.#settings, tenant }, stop))
+        this.#found.set(keyOf(build), build);
+      this.#tenantsToScan.delete(tenant);
+    }
+  }
+
+  /** Returns false if another worker is indexing the file. */
+  async #serve({ key, ...build }: IndexRequest, stop: AbortSignal): Promise<boolean> {
+    const { objectStore, clock } = this.#deps;
+    const { memoryBytes, timeoutMs } = this.#settings;
+    const rules = { nowMs: clock.nowMs(), staleMs: 2 * timeoutMs + STORE_MS, memoryBytes };
+    this.#found.delete(keyOf(build));
+    const claim = await IndexClaim.take(objectStore, build, rules, stop);
+    if (claim === "busy") return false;
+    if (claim !== "done") await this.#index(build, claim, stop);
+    if (key !== undefined) await objectStore.delete(key, stop);
+    return true;
+  }
+
+  async #index(build: BuildLocation, claim: IndexClaim, stop: AbortSignal): Promise<void> {
+    const { clock, logger } = this.#deps;
+    const startMs = clock.monotonicMs();
+    try {
+      const outcome = await this.#outcomeOf(build, claim, stop);
+      await claim.finish(outcome, this.#ulids.next(), stop);
+      const { state, problem, missingSupplement } = outcome;
+      this.#metrics.files.inc({ state });
+      logger.info("indexed a debug file", {
+        ...build,
+        state,
+        problem,
+        elapsedMs: Math.round(clock.monotonicMs() - startMs),
+      });
+      // A supplementary file fails because it has no code, but other files may be waiting for it.
+      if (state === "failed" || missingSupplement !== undefined) this.#tenantsToScan.add(build.tenant);
+    } catch (error) {
+      using limit = deadline(RELEASE_MS, clock);
+      // If this fails too, the claim becomes stale.
+      await claim.release(limit.signal).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Tries the whole file, and then only its names if that took too long or ended the thread. */
+  async #outcomeOf(
+    build: BuildLocation,
+    { content, crashCount }: IndexClaim,
+    stop: AbortSignal,
+  ): Promise<IndexOutcome> {
+    const { memoryBytes, timeoutMs } = this.#settings;
+    const maxBytes = this.#deps.maxFileBytes(build.tenant) || Infinity;
+    if (content.sizeBytes > maxBytes)
+      return {
+        state: "failed",
+        problem: `the file is larger than ${maxBytes} bytes (-symbolizer.max-symbol-size-bytes)`,
+      };
+    let problem = crashCount >= MAX_CRASHES ? "workers have crashed while indexing the file" : undefined;
+    for (const namesOnly of [false, true].slice(Math.max(0, crashCount - MAX_CRASHES + 1))) {
+      using limit = deadline(timeoutMs, this.#deps.clock, stop);
+      try {
+        const outcome = await this.#deps.build({ build, content, memoryBytes, namesOnly }, limit.signal);
+        return { ...outcome, problem: problem ?? outcome.problem };
+      } catch (error) {
+        if (stop.aborted || isStorageFailure(error)) throw error;
+        this.#deps.logger.warn("cannot index a debug file", { ...build, namesOnly, error });
+        problem ??= limit.signal.aborted
+          ? `indexing takes longer than ${timeoutMs} ms (-symbolizer.index-timeout)`
+          : "the file cannot be read, or indexing ran out of memory; see the compaction worker's log";
+      }
+    }
+    return { state: "failed", problem };
+  }
+}
+
+function keyOf({ tenant, buildId }: BuildLocation): string {
+  return `${tenant}/${buildId}`;
+}
+
+function indexerMetrics(registry: MetricRegistry) {
+  return registry.define({
+    files: counter("symbolizer_indexed_files_total", "Debug files that were indexed, by result.", ["state"]),
+  });
+}

@@ -1,0 +1,42 @@
+import { normalizeBuildId } from "@hearth/object-store";
+import { plainBuildId } from "@hearth/profile";
+import { stringAt, unsymbolizedMappings, type StringColumn, type Symbols } from "@hearth/symbols";
+
+/** Finds the debug information for the datasets of one leaf. */
+export interface FrameNamer {
+  isEnabled(tenant: string): boolean;
+  /** Returns undefined if none of the binaries has an index. It does not fail for their sake. */
+  namingFor(
+    tenant: string,
+    buildIds: readonly string[],
+    signal: AbortSignal,
+  ): Promise<FrameNaming | undefined>;
+  /** Tells the caller of the query that a naming has failed. */
+  reportFailure(error: unknown): void;
+}
+
+/** Names the native frames of one dataset. */
+export interface FrameNaming {
+  /** Identifies the indexes in cache keys. Another upload leads to another key. */
+  readonly key: string;
+  apply(symbols: Symbols, signal: AbortSignal): Promise<Symbols>;
+}
+
+const ADDRESS_MARK = Buffer.from("!0x");
+
+/** Returns the build ID of each mapping that has unnamed frames, if a file could be stored for it. */
+export function unnamedBinaries(symbols: Symbols): Map<number, string> {
+  const buildIds = new Map<number, string>();
+  for (const mapping of unsymbolizedMappings(symbols)) {
+    const buildId = normalizeBuildId(
+      plainBuildId(stringAt(symbols.strings, symbols.mappings.buildId[mapping]!)),
+    );
+    if (buildId !== undefined) buildIds.set(mapping, buildId);
+  }
+  return buildIds;
+}
+
+/** Blocks of the formats 1 and 2 store a tree with names such as `shop!0x401000`. */
+export function hasAddressNames({ bytes }: StringColumn): boolean {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(ADDRESS_MARK);
+}

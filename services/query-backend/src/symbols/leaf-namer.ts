@@ -1,0 +1,159 @@
+import { hash } from "node:crypto";
+import type { IndexLocation } from "@hearth/debug-info";
+import { ResourceExhaustedError } from "@hearth/errors";
+import type { BuildLocation } from "@hearth/object-store";
+import { deadline, mapAhead, throwIfAborted, type Clock } from "@hearth/runtime";
+import { symbolize, type SymbolIndex } from "@hearth/symbolizer";
+import type { Symbols } from "@hearth/symbols";
+import { unnamedBinaries, type FrameNamer, type FrameNaming } from "../leaf/frame-naming.ts";
+import { FRESH_MS, type IndexCatalog } from "./index-catalog.ts";
+
+export interface LeafNamerSettings {
+  /** The tenants that want names, with their limits on the unnamed locations of a dataset. */
+  readonly maxLocations: ReadonlyMap<string, number>;
+  /** The longest wait for the bucket. After one such wait, the leaf stops asking. */
+  readonly timeoutMs: number;
+}
+
+type Index = BuildLocation & IndexLocation;
+
+/** A leaf waits this long for the indexes of files that were uploaded within `NEW_UPLOAD_MS`. */
+const INDEXING_WAIT_MS = 1_000;
+const NEW_UPLOAD_MS = 10_000;
+const INDEXING_POLL_MS = 100;
+const CONCURRENT_LOOKUPS = 16;
+const KEPT = "some native frames show addresses";
+
+/** Names frames for one leaf. It looks each binary up once, so all datasets get the same index. */
+export class LeafNamer implements FrameNamer {
+  readonly warnings = new Set<string>();
+  readonly #settings: LeafNamerSettings;
+  readonly #catalog: IndexCatalog;
+  readonly #clock: Clock;
+  readonly #buildIds = new Map<string, Promise<ReadonlySet<string> | undefined>>();
+  readonly #indexes = new Map<string, Promise<Index | undefined>>();
+  readonly #namings = new Map<string, Promise<FrameNaming | undefined>>();
+  #waitUntilMs: number | undefined;
+  #timeout: unknown;
+
+  constructor(settings: LeafNamerSettings, catalog: IndexCatalog, clock: Clock) {
+    this.#settings = settings;
+    this.#catalog = catalog;
+    this.#clock = clock;
+  }
+
+  isEnabled(tenant: string): boolean {
+    return this.#settings.maxLocations.has(tenant);
+  }
+
+  namingFor(
+    tenant: string,
+    buildIds: readonly string[],
+    signal: AbortSignal,
+  ): Promise<FrameNaming | undefined> {
+    return once(this.#namings, `${tenant}/${buildIds.join()}`, () =>
+      this.#findNaming(tenant, buildIds, signal),
+    );
+  }
+
+  reportFailure(error: unknown): void {
+    const isLimit = error instanceof ResourceExhaustedError;
+    this.warnings.add(
+      `${KEPT}: ${isLimit ? error.message : "their debug information cannot be read right now"}`,
+    );
+  }
+
+  async #findNaming(
+    tenant: string,
+    buildIds: readonly string[],
+    signal: AbortSignal,
+  ): Promise<FrameNaming | undefined> {
+    const stored = await once(this.#buildIds, tenant, () =>
+      this.#orWarn((stop) => this.#catalog.buildIds(tenant, stop), signal),
+    );
+    const lookUp = (buildId: string): Promise<Index | undefined> =>
+      once(this.#indexes, `${tenant}/${buildId}`, () =>
+        this.#orWarn((stop) => this.#findIndex({ tenant, buildId }, stop), signal),
+      );
+    const candidates = buildIds.filter((buildId) => stored?.has(buildId));
+    const indexes = (await Array.fromAsync(mapAhead(candidates, CONCURRENT_LOOKUPS, lookUp))).filter(
+      (each) => !!each,
+    );
+    if (indexes.length === 0) return undefined;
+    const maxLocations = this.#settings.maxLocations.get(tenant) || Infinity;
+    return {
+      key: hash("sha256", indexes.map(({ id }) => id).join(), "base64url"),
+      apply: (symbols, stop) =>
+        this.#inTime((limited) => this.#apply(symbols, indexes, maxLocations, limited), stop),
+    };
+  }
+
+  async #findIndex(build: BuildLocation, signal: AbortSignal): Promise<Index | undefined> {
+    const clock = this.#clock;
+    let found = await this.#catalog.state(build, FRESH_MS, signal);
+    if (found.state === "indexing") found = await this.#catalog.state(build, INDEXING_POLL_MS, signal);
+    while (found.state === "indexing") {
+      this.#waitUntilMs ??= clock.monotonicMs() + INDEXING_WAIT_MS;
+      if (clock.monotonicMs() >= this.#waitUntilMs || clock.nowMs() - found.uploadedUnixMs > NEW_UPLOAD_MS) {
+        this.warnings.add(`${KEPT}: their debug information is still being indexed`);
+        return undefined;
+      }
+      await clock.sleep(INDEXING_POLL_MS, signal);
+      found = await this.#catalog.state(build, INDEXING_POLL_MS, signal);
+    }
+    if (found.state === "failed")
+      this.warnings.add(
+        `${KEPT}: their debug information is unusable, and ListUnsymbolizedBinaries tells why`,
+      );
+    return found.state === "missing" || !found.index ? undefined : { ...build, ...found.index };
+  }
+
+  async #apply(
+    symbols: Symbols,
+    indexes: readonly Index[],
+    maxLocations: number,
+    signal: AbortSignal,
+  ): Promise<Symbols> {
+    const { firstLine } = symbols.locations;
+    let count = 0;
+    for (let location = 1; location + 1 < firstLine.length; location++)
+      if (firstLine[location] === firstLine[location + 1]) count++;
+    if (count > maxLocations) {
+      throw new ResourceExhaustedError(
+        `a service has more than ${maxLocations} of them in one block (-symbolizer.max-unresolved-locations)`,
+      );
+    }
+    const open = async (index: Index) => [index.buildId, await this.#catalog.open(index, signal)] as const;
+    const opened = new Map(await Array.fromAsync(mapAhead(indexes, CONCURRENT_LOOKUPS, open)));
+    const byMapping = new Map<number, SymbolIndex>();
+    for (const [mapping, buildId] of unnamedBinaries(symbols))
+      if (opened.has(buildId)) byMapping.set(mapping, opened.get(buildId)!);
+    return symbolize(symbols, byMapping);
+  }
+
+  async #orWarn<T>(work: (stop: AbortSignal) => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+    try {
+      return await this.#inTime(work, signal);
+    } catch (error) {
+      throwIfAborted(signal);
+      this.reportFailure(error);
+      return undefined;
+    }
+  }
+
+  async #inTime<T>(work: (stop: AbortSignal) => Promise<T>, signal: AbortSignal): Promise<T> {
+    if (this.#timeout !== undefined) throw this.#timeout;
+    using limit = deadline(this.#settings.timeoutMs, this.#clock, signal);
+    try {
+      return await work(limit.signal);
+    } catch (error) {
+      if (limit.signal.aborted && !signal.aborted) this.#timeout = error;
+      throw error;
+    }
+  }
+}
+
+function once<T>(known: Map<string, T>, key: string, create: () => T): T {
+  if (!known.has(key)) known.set(key, create());
+  return known.get(key)!;
+}

@@ -6,6 +6,7 @@ import { describe, expect, it } from "@jest/globals";
 import { buildCatalog, sourceSettings } from "@hearth/config";
 
 import { COMMANDS } from "../cli/src/command-table.ts";
+import { UPLOAD_HELP } from "../cli/src/commands/debuginfo/upload.ts";
 import { DELETE_HELP } from "../cli/src/commands/delete-profiles/delete-arguments.ts";
 import { NEW_TOKEN_HELP } from "../cli/src/commands/token/new-token.ts";
 import { REVOKE_TOKEN_HELP } from "../cli/src/commands/token/revoke-token.ts";
@@ -54,6 +55,7 @@ describe("the manuals", () => {
   const flagsIn = (help: string) => [...help.matchAll(/^ {2}--([\w-]+)/gmu)].map(([, flag]) => flag!);
   const known: Record<string, readonly string[]> = {
     "storage check": flagsOf(commandSchemas),
+    "debuginfo upload": flagsIn(UPLOAD_HELP),
     "delete-profiles": flagsIn(DELETE_HELP),
     "token new": [...flagsIn(NEW_TOKEN_HELP), "auth.file", "config.file"],
     "token revoke": [...flagsIn(REVOKE_TOKEN_HELP), "auth.file", "config.file"],

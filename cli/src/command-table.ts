@@ -19,6 +19,10 @@ export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
   "token new": { summary: "create a token for clients", load: () => import("./commands/token/new-token.ts") },
   "token list": { summary: "list the tokens", load: () => import("./commands/token/list-tokens.ts") },
   "token revoke": { summary: "remove a token", load: () => import("./commands/token/revoke-token.ts") },
+  "debuginfo upload": {
+    summary: "upload debug information, which names native frames",
+    load: () => import("./commands/debuginfo/upload.ts"),
+  },
   "storage check": {
     summary: "check access to the bucket",
     load: () => import("./commands/storage-check.ts"),

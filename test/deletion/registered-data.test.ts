@@ -50,6 +50,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   counters: [
     "active-items.ts",
     "binaries-in-use.ts",
+    "debuginfod-fetcher.ts",
     "equal-profiles.ts",
     "ingestion-quota.ts",
     "partial-results.ts",

@@ -7,6 +7,7 @@ export type RecommendedCommand =
   | "token new"
   | "token list"
   | "token revoke"
+  | "debuginfo upload"
   | "storage check"
   | "delete-profiles"
   | "rebuild-index"

@@ -111,7 +111,11 @@ export class DebugInfoStore {
    * @throws {ResourceExhaustedError} if the file does not fit into `quotaBytes`, unless that is 0.
    */
   async receive(
-    { quotaBytes = 0, ...build }: BuildLocation & { readonly quotaBytes?: number },
+    {
+      quotaBytes = 0,
+      needsBuildId = false,
+      ...build
+    }: BuildLocation & { readonly quotaBytes?: number; readonly needsBuildId?: boolean },
     body: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void> {
@@ -125,7 +129,7 @@ export class DebugInfoStore {
     try {
       await share.measure(signal);
       const content = await folder.writeParts(uploadId, share.meter(body));
-      await checkElf(folder.open(content), build.buildId);
+      await checkElf(folder.open(content), build.buildId, { needsBuildId });
       await share.measure(signal);
       share.add(0);
       // Somebody may have finished or deleted the upload in the meantime.

@@ -12,7 +12,7 @@ import { FINISHED, FolderReader, type IndexLocation, type IndexRecord } from "./
 export type IndexState =
   | { readonly state: "missing" }
   | { readonly state: "indexing"; readonly uploadedUnixMs: number }
-  | Pick<IndexRecord, "state" | "problem" | "index">;
+  | Pick<IndexRecord, "state" | "problem" | "index" | "missingSupplement">;
 
 /** Lists the build IDs that may have a file, so that nobody has to ask for the others. */
 export async function listBuildIds(

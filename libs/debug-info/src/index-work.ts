@@ -142,10 +142,10 @@ export class IndexClaim {
       uploadId,
       ...(bytes && { index: { id, sizeBytes: bytes.length } }),
     });
-    const kept = [...marks, indexName(id)];
+    const kept = new Set([...marks, indexName(id)]);
     const isLeftover = (entry: { name: string }): boolean =>
       isIndex(entry) || [ATTEMPT, WAITS_FOR, EXCEEDED].some((start) => entry.name.startsWith(start));
-    await folder.remove(earlier.filter((entry) => isLeftover(entry) && !kept.includes(entry.name)));
+    await folder.remove(earlier.filter((entry) => isLeftover(entry) && !kept.has(entry.name)));
   }
 
   /** Gives the file back without counting the attempt. */

@@ -1,5 +1,12 @@
 import { parseArgs } from "node:util";
 import { commandLine } from "@hearth/config/command-line";
+import {
+  CREDENTIAL_OPTIONS,
+  credentialsHelp,
+  credentialsOf,
+  DEFAULT_URL,
+  type Credentials,
+} from "../../client/connection.ts";
 
 export type DeleteTask =
   | {
@@ -36,15 +43,6 @@ export interface WantedServer {
   readonly tenant: string;
 }
 
-export interface Credentials {
-  readonly token?: string | undefined;
-  readonly tokenFile?: string | undefined;
-  readonly caFile?: string | undefined;
-  readonly certFile?: string | undefined;
-  readonly keyFile?: string | undefined;
-}
-
-export const DEFAULT_URL = "http://localhost:4040";
 const COMMAND = commandLine("delete-profiles");
 
 export const DELETE_HELP = `Usage of delete-profiles:
@@ -60,12 +58,7 @@ the bucket some time later (docs/delete-profiles.md). This cannot be undone.
                        or else ${DEFAULT_URL})
   --server-pid PID     process ID of that server, if several run on this machine
   --tenant TENANT      tenant, sent as X-Scope-OrgID (default: the token's only tenant, or none)
-  --token TOKEN        token with the role delete, for servers with -auth.file (default: HEARTH_TOKEN, which other
-                       users of this machine cannot see)
-  --token-file FILE    file that contains the token
-  --ca-file FILE       certificate authority of an https server, if Node does not know it
-  --cert-file FILE     client certificate, for servers that require one
-  --key-file FILE      private key of the client certificate
+${credentialsHelp("delete")}
   --selector SELECTOR  series to delete: those that satisfy all matchers. {} selects all series
   --start TIME         start of the range, inclusive: RFC 3339 or Unix milliseconds (default: the oldest profile)
   --end TIME           end of the range, exclusive (default and maximum: now)
@@ -94,11 +87,7 @@ export function readDeleteArguments(argv: readonly string[], user: string): Dele
         url: { type: "string" },
         "server-pid": { type: "string" },
         tenant: { type: "string", default: "" },
-        token: { type: "string" },
-        "token-file": { type: "string" },
-        "ca-file": { type: "string" },
-        "cert-file": { type: "string" },
-        "key-file": { type: "string" },
+        ...CREDENTIAL_OPTIONS,
         selector: { type: "string" },
         start: { type: "string", default: "0" },
         end: { type: "string", default: "0" },
@@ -116,18 +105,8 @@ export function readDeleteArguments(argv: readonly string[], user: string): Dele
   if (values.url !== undefined && !URL.canParse(values.url))
     return wrong(`--url is not a valid URL: ${values.url}`);
   const server = { url: values.url, pid: values["server-pid"], tenant: values.tenant };
-  const {
-    token,
-    "token-file": tokenFile,
-    "ca-file": caFile,
-    "cert-file": certFile,
-    "key-file": keyFile,
-  } = values;
-  if (token !== undefined && tokenFile !== undefined)
-    return wrong("give only one of --token and --token-file");
-  if ((certFile === undefined) !== (keyFile === undefined))
-    return wrong("--cert-file and --key-file must be given together");
-  const credentials = { token, tokenFile, caFile, certFile, keyFile };
+  const credentials = credentialsOf(values);
+  if (typeof credentials === "string") return wrong(credentials);
   if (values.list) return { type: "run", server, credentials, task: { type: "list" } };
   if (values.selector === undefined) return wrong("--selector is required; {} selects everything");
   if (values.reason === "" && !values["dry-run"])

@@ -4,8 +4,8 @@ import { FailedPreconditionError } from "@hearth/errors";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { Agent, fetch } from "undici";
 import { stopSignal, UsageError, type Invocation } from "../../command.ts";
-import { readToken, tlsOptions } from "./connection.ts";
-import { DEFAULT_URL, DELETE_HELP, readDeleteArguments } from "./delete-arguments.ts";
+import { DEFAULT_URL, readToken, tlsOptions } from "../../client/connection.ts";
+import { DELETE_HELP, readDeleteArguments } from "./delete-arguments.ts";
 import { DeletionApi } from "./deletion-api.ts";
 import { runDelete } from "./run-delete.ts";
 

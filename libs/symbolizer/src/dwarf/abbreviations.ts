@@ -5,7 +5,7 @@
 import { grown } from "@hearth/columns";
 import type { Budget } from "../budget.ts";
 import type { Cursor } from "../cursor.ts";
-import { Table } from "../table.ts";
+import type { Table } from "../table.ts";
 import { Form, readForm, sizeOfForm, VARIABLE, type Encoding } from "./forms.ts";
 
 /** The attributes that we use. All others go to the slot 0. */

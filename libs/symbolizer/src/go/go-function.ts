@@ -63,7 +63,8 @@ export class ValueTable {
     const input = this.#module.values.seek(table);
     let offset = 0;
     steps.count = 0;
-    for (let value = -1; table !== 0;) {
+    if (table === 0) return void steps.add(0, NONE);
+    for (let value = -1; ;) {
       const change = input.unsigned();
       if (change === 0 && steps.count > 0) break;
       value = (value + ((change >>> 1) ^ -(change & 1))) | 0;

@@ -31,9 +31,9 @@ function setUp(build: IndexerDeps["build"] = async () => FULL) {
     await store.receive(location, ReadableStream.from([buildElf(location)]), signal);
     await store.finish(location, signal);
   };
-  const start = ({ maxFileBytes = 0, ...settings } = {}): DebugInfoIndexer => {
+  const start = ({ maxFileBytes = 0, memoryBytes = SETTINGS.memoryBytes } = {}): DebugInfoIndexer => {
     const indexer = new DebugInfoIndexer(
-      { ...SETTINGS, ...settings },
+      { ...SETTINGS, memoryBytes },
       {
         objectStore: bucket,
         build: (task, stop) => (tasks.push(task), build(task, stop)),

@@ -39,6 +39,7 @@ const MAX_CRASHES = 2;
 const STORE_MS = 60_000;
 const RELEASE_MS = 2_000;
 const PAUSE_AFTER_FAILURE_MS = 30_000;
+const THREAD_FAILED = "the file cannot be read, or memory ran out; see the compaction worker's log";
 
 /** Indexes uploaded debug files in the background, one at a time. */
 export class DebugInfoIndexer implements AsyncDisposable {
@@ -181,21 +182,23 @@ export class DebugInfoIndexer implements AsyncDisposable {
         state: "failed",
         problem: `the file is larger than ${maxBytes} bytes (-symbolizer.max-symbol-size-bytes)`,
       };
-    let problem = crashCount >= MAX_CRASHES ? "workers have crashed while indexing the file" : undefined;
+    let setback: Pick<IndexOutcome, "problem" | "exceededBytes"> | undefined;
+    if (crashCount >= MAX_CRASHES)
+      setback = { problem: "workers have crashed while indexing the file", exceededBytes: memoryBytes };
     for (const namesOnly of [false, true].slice(Math.max(0, crashCount - MAX_CRASHES + 1))) {
       using limit = deadline(timeoutMs, this.#deps.clock, stop);
       try {
         const outcome = await this.#deps.build({ build, content, memoryBytes, namesOnly }, limit.signal);
-        return { ...outcome, problem: problem ?? outcome.problem };
+        return { ...outcome, ...setback };
       } catch (error) {
         if (stop.aborted || isStorageFailure(error)) throw error;
         this.#deps.logger.warn("cannot index a debug file", { ...build, namesOnly, error });
-        problem ??= limit.signal.aborted
-          ? `indexing takes longer than ${timeoutMs} ms (-symbolizer.index-timeout)`
-          : "the file cannot be read, or indexing ran out of memory; see the compaction worker's log";
+        setback ??= limit.signal.aborted
+          ? { problem: `indexing takes longer than ${timeoutMs} ms (-symbolizer.index-timeout)` }
+          : { problem: THREAD_FAILED, exceededBytes: memoryBytes };
       }
     }
-    return { state: "failed", problem };
+    return { state: "failed", ...setback };
   }
 }
 

@@ -1,9 +1,15 @@
-import { counter, gauge, type MetricRegistry } from "@hearth/telemetry";
+import { buckets, counter, gauge, histogram, type MetricRegistry } from "@hearth/telemetry";
 
 export type DebugInfoMetrics = ReturnType<typeof debugInfoMetrics>;
 
 export function debugInfoMetrics(registry: MetricRegistry) {
   return registry.define({
+    debuginfodSeconds: histogram(
+      "symbolizer_debuginfod_request_duration_seconds",
+      "Duration of a request to debuginfod, with storing the file, by outcome.",
+      buckets.storeSeconds,
+      ["status"],
+    ),
     offers: counter(
       "debuginfo_offers_total",
       "Files that clients offered to upload, by the answer they got.",

@@ -3,6 +3,7 @@ import type { MetricRegistry } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
 import { BinariesInUse, type BinariesInUseDeps } from "./binaries-in-use.ts";
 import type { DebugInfoSettings } from "./config.ts";
+import { DebuginfodFetcher } from "./debuginfod-fetcher.ts";
 import { debugInfoMetrics } from "./metrics.ts";
 import { debuginfoRpc } from "./rpc.ts";
 import { UploadLimits } from "./upload-limits.ts";
@@ -16,12 +17,14 @@ export interface DebugInfoReceiverDeps extends Omit<BinariesInUseDeps, "metrics"
 /** Serves `debuginfo.v1alpha1`, through which clients upload and manage debug information. */
 export class DebugInfoReceiver implements AsyncDisposable {
   readonly #uploads: Uploads;
+  readonly #fetcher: DebuginfodFetcher;
 
   constructor(settings: DebugInfoSettings, deps: DebugInfoReceiverDeps) {
     const { store, clock, registry } = deps;
     const metrics = debugInfoMetrics(registry);
     const limits = new UploadLimits(settings.maxConcurrentUploads, deps);
     const inUse = new BinariesInUse({ ...deps, metrics });
+    this.#fetcher = new DebuginfodFetcher(settings, { ...deps, metrics });
     registry.onScrape(() => metrics.running.set(limits.runningCount));
     this.#uploads = { settings, store, limits, inUse, metrics, clock };
   }
@@ -36,10 +39,13 @@ export class DebugInfoReceiver implements AsyncDisposable {
 
   /** Records that new profiles need the debug information of these binaries. */
   noteBinaries(tenant: string, buildIds: readonly string[]): void {
-    if (this.#uploads.settings.enabled) this.#uploads.inUse.note(tenant, buildIds);
+    if (!this.#uploads.settings.enabled) return;
+    this.#uploads.inUse.note(tenant, buildIds);
+    this.#fetcher.note(tenant, buildIds);
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#uploads.inUse[Symbol.asyncDispose]();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#fetcher[Symbol.asyncDispose]();
+    await this.#uploads.inUse[Symbol.asyncDispose]();
   }
 }

@@ -1,11 +1,10 @@
 import type { IncomingMessage } from "node:http";
-import { MAX_UPLOAD_MS } from "@hearth/debug-info";
 import { CanceledError, Code, DomainError, FailedPreconditionError } from "@hearth/errors";
 import { deadline, itemsUntilAborted, throwIfAborted } from "@hearth/runtime";
 import { replaceReadTimeout, sendPlainError, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { clientSignal, tenantOf } from "../receive/write-request.ts";
-import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
+import { buildOf, REQUEST_COST_BYTES, uploadTimeoutMs, type Uploads } from "./uploads.ts";
 
 interface UploadRoute {
   Params: { gnuBuildId: string };
@@ -69,7 +68,7 @@ async function upload(
   if (!settings.enabled)
     throw new FailedPreconditionError("uploads of debug information are disabled; set -debug-info.enabled");
   using _slot = limits.admit(build.tenant);
-  const timeoutMs = Math.min(settings.uploadTimeoutMs || Infinity, MAX_UPLOAD_MS);
+  const timeoutMs = uploadTimeoutMs(settings);
   using limit = deadline(timeoutMs, clock, client, "the upload (-debug-info.upload-timeout)");
   replaceReadTimeout(request.raw, timeoutMs + ANSWER_MS, clock);
   const body = meteredBody(request.raw, build.tenant, uploads, limit.signal);

@@ -1,4 +1,4 @@
-import type { DebugInfoStore } from "@hearth/debug-info";
+import { MAX_UPLOAD_MS, type DebugInfoStore } from "@hearth/debug-info";
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
 import type { Clock } from "@hearth/runtime";
@@ -30,4 +30,8 @@ export function buildOf(tenant: string, { gnuBuildId }: { readonly gnuBuildId: s
   throw new InvalidArgumentError(
     `invalid gnu_build_id "${shorten(gnuBuildId)}": expected 2 to 40 hexadecimal digits, as readelf -n shows them`,
   );
+}
+
+export function uploadTimeoutMs(settings: DebugInfoSettings): number {
+  return Math.min(settings.uploadTimeoutMs || Infinity, MAX_UPLOAD_MS);
 }

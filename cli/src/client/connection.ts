@@ -3,8 +3,51 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import { fileProblem } from "@hearth/config";
-import { UsageError } from "../../command.ts";
-import type { Credentials } from "./delete-arguments.ts";
+import { UsageError } from "../command.ts";
+
+export interface Credentials {
+  readonly token?: string | undefined;
+  readonly tokenFile?: string | undefined;
+  readonly caFile?: string | undefined;
+  readonly certFile?: string | undefined;
+  readonly keyFile?: string | undefined;
+}
+
+export const DEFAULT_URL = "http://localhost:4040";
+
+export const CREDENTIAL_OPTIONS = {
+  token: { type: "string" },
+  "token-file": { type: "string" },
+  "ca-file": { type: "string" },
+  "cert-file": { type: "string" },
+  "key-file": { type: "string" },
+} as const;
+
+export function credentialsHelp(role: string): string {
+  return `  --token TOKEN        token with the role ${role}, for servers with -auth.file (default: HEARTH_TOKEN, which other
+                       users of this machine cannot see)
+  --token-file FILE    file that contains the token
+  --ca-file FILE       certificate authority of an https server, if Node does not know it
+  --cert-file FILE     client certificate, for servers that require one
+  --key-file FILE      private key of the client certificate`;
+}
+
+/** Returns the credentials that the flags give, or what is wrong with the flags. */
+export function credentialsOf(
+  values: Partial<Record<keyof typeof CREDENTIAL_OPTIONS, string>>,
+): Credentials | string {
+  const {
+    token,
+    "token-file": tokenFile,
+    "ca-file": caFile,
+    "cert-file": certFile,
+    "key-file": keyFile,
+  } = values;
+  if (token !== undefined && tokenFile !== undefined) return "give only one of --token and --token-file";
+  if ((certFile === undefined) !== (keyFile === undefined))
+    return "--cert-file and --key-file must be given together";
+  return { token, tokenFile, caFile, certFile, keyFile };
+}
 
 type Trust = Pick<
   ConnectionOptions,

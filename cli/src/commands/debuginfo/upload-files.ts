@@ -1,0 +1,60 @@
+import { openAsBlob } from "node:fs";
+import { basename } from "node:path";
+import { failureText, isRetryable } from "@hearth/errors";
+import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
+import { retry, throwIfAborted, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
+import { Detail } from "@hearth/symbolizer";
+import type { ServerApi } from "../../client/server-api.ts";
+import type { DebugFile } from "./find-files.ts";
+
+export interface UploadDeps {
+  readonly api: ServerApi;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly out: { write(text: string): unknown };
+}
+
+const RETRIES: RetryPolicy = { attempts: 6, minBackoffMs: 500, maxBackoffMs: 15_000, isRetryable };
+const { shouldInitiateUpload, uploadFinished } = DebuginfoService.method;
+
+/**
+ * Uploads the files that the server wants, and prints a line for each. Returns the exit code.
+ *
+ * @throws if the server cannot be reached or refuses an offer, because that would affect all files.
+ */
+export async function uploadFiles(
+  files: readonly DebugFile[],
+  deps: UploadDeps,
+  signal: AbortSignal,
+): Promise<number> {
+  const { api, out } = deps;
+  const patiently = <T>(call: () => Promise<T>): Promise<T> => retry(call, RETRIES, deps, signal);
+  const counts = { uploaded: 0, skipped: 0, failed: 0 };
+  for (const [index, { path, sizeBytes, buildId: gnuBuildId, hash, hasCode, detail }] of files.entries()) {
+    const type = hasCode ? FileMetadata_Type.EXECUTABLE_FULL : FileMetadata_Type.EXECUTABLE_NO_TEXT;
+    const file = { gnuBuildId, otelFileId: hash, name: basename(path), type };
+    const offer = await patiently(() => api.call(shouldInitiateUpload, { file }, signal));
+    out.write(`[${index + 1}/${files.length}] ${path} (${gnuBuildId}, ${(sizeBytes / 1e6).toFixed(1)} MB): `);
+    if (!offer.shouldInitiateUpload) {
+      const exists = offer.reason.startsWith("The file already exists");
+      counts[exists ? "skipped" : "failed"]++;
+      out.write(exists ? "the server has it\n" : `declined: ${offer.reason}\n`);
+      continue;
+    }
+    try {
+      const body = await openAsBlob(path);
+      await patiently(() => api.post(`${DebuginfoService.typeName}/Upload/${gnuBuildId}`, body, signal));
+      await patiently(() => api.call(uploadFinished, { gnuBuildId }, signal));
+      counts.uploaded++;
+      out.write(
+        detail >= Detail.goTable ? "uploaded\n" : "uploaded, but it has no DWARF; build with -g for lines\n",
+      );
+    } catch (error) {
+      out.write(`failed: ${failureText(error)}\n`);
+      throwIfAborted(signal);
+      counts.failed++;
+    }
+  }
+  out.write(`${counts.uploaded} uploaded, ${counts.skipped} already there, ${counts.failed} failed\n`);
+  return counts.failed > 0 ? 1 : 0;
+}

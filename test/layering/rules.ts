@@ -160,6 +160,9 @@ function importsAreDeclared(packages: readonly Package[]): string[] {
   });
 }
 
+/** We read this package's WebAssembly file, and import none of its JavaScript. */
+const WEBASSEMBLY_PACKAGE = "gecko-profiler-demangle";
+
 function declarationsAreUsed(packages: readonly Package[]): string[] {
   return packages.flatMap((pack) => {
     const importedBy = (files: readonly SourceFile[]): Set<string> =>
@@ -169,7 +172,9 @@ function declarationsAreUsed(packages: readonly Package[]): string[] {
     return [
       ...pack.dependencies.filter((name) => !bySources.has(name) && !isUsedByGeneratedCode(pack, name)),
       ...pack.devDependencies.filter((name) => !byAll.has(name)),
-    ].map((name) => `${pack.folder} declares ${name}, but does not import it`);
+    ]
+      .filter((name) => name !== WEBASSEMBLY_PACKAGE)
+      .map((name) => `${pack.folder} declares ${name}, but does not import it`);
   });
 }
 

@@ -36,6 +36,18 @@ it.each([
   expect(new ShortNames(demangle).of(symbol)).toBe(want);
 });
 
+it.each([
+  ["2goEv", "deep::box::go"],
+  ["aSINS_1aEEEvv", "deep::box::operator="],
+  ["D2Ev", "deep::box::~box"],
+  ["clILb1EEEvv", "deep::box::operator()"],
+])("names %s of a template that is nested too deeply for the demangler", (member, want) => {
+  const inner = `RA6_KcLN1a4EnumE3EL4Enum1EZ4mainEUliE0_${"N1aI".repeat(100)}S1_${"EE".repeat(100)}`;
+  const symbol = `_ZNK4deep3boxI${inner}E${member}`;
+  expect(demangle(Buffer.from(symbol))).toBe(symbol.slice(1));
+  expect(new ShortNames(demangle).of(symbol)).toBe(want);
+});
+
 it("keeps a name that would expand without end mangled, and goes on with the next", () => {
   // Each parameter is a pair of the one before it.
   const pairs = Array.from(

@@ -4,6 +4,7 @@
  * look like many.
  */
 import type { Demangler } from "./demangler.ts";
+import { withoutMangledTemplates } from "./mangled-templates.ts";
 
 const CLONE_SUFFIX =
   /(?:\.(?:cold|localalias)(?:\.\d+)?|\.(?:part|isra|constprop|lto_priv|llvm|__uniq)\.\d+)$/u;
@@ -35,14 +36,19 @@ export class ShortNames {
   }
 
   #demangled(name: string): string {
-    if (this.#failureCount >= MAX_FAILURES) return name;
-    const full = this.#demangle(Buffer.from(name, "latin1"));
-    if (full === undefined) this.#failureCount++;
-    // The demangler returns a name that it cannot parse without the leading underscore.
-    if (full === undefined || full === name.slice(1)) return name;
+    const full = this.#tryDemangling(name) ?? this.#tryDemangling(withoutMangledTemplates(name));
+    if (full === undefined) return name;
     if (RUST.test(name)) return withoutRustArguments(full);
     // The demangler names these constructors and destructors after the type's alias.
     return withoutArguments(full).replace(/^std::(string|i?o?stream)::(~?)\1$/u, "std::basic_$1::$2basic_$1");
+  }
+
+  #tryDemangling(name: string | undefined): string | undefined {
+    if (name === undefined || this.#failureCount >= MAX_FAILURES) return undefined;
+    const full = this.#demangle(Buffer.from(name, "latin1"));
+    if (full === undefined) this.#failureCount++;
+    // The demangler returns a name that it cannot parse without the leading underscore.
+    return full === name.slice(1) ? undefined : full;
   }
 }
 

@@ -24,7 +24,7 @@ export interface FrameNaming {
 
 const ADDRESS_MARK = Buffer.from("!0x");
 
-/** Returns the build ID of each mapping that has unnamed frames, if a file could be stored for it. */
+/** Returns the build ID of each mapping that has unnamed frames, unless the ID is invalid. */
 export function unnamedBinaries(symbols: Symbols): Map<number, string> {
   const buildIds = new Map<number, string>();
   for (const mapping of unsymbolizedMappings(symbols)) {

@@ -1,6 +1,7 @@
 import { Code, DataLossError, DomainError } from "@hearth/errors";
 import {
   debugInfoFolder,
+  indexRequestKey,
   type BucketReader,
   type BuildLocation,
   type ObjectInfo,
@@ -154,9 +155,11 @@ export class FolderReader {
 /** Reads and writes the objects of one tenant and build ID. */
 export class BuildFolder extends FolderReader {
   readonly #bucket: ObjectStore;
+  readonly #build: BuildLocation;
 
   constructor(bucket: ObjectStore, build: BuildLocation, signal: AbortSignal) {
     super(bucket, build, signal);
+    this.#build = build;
     this.#bucket = bucket;
   }
 
@@ -201,6 +204,7 @@ export class BuildFolder extends FolderReader {
   /** Removes records before parts, so that a crash never leaves a record without its content. */
   async remove(entries: readonly { readonly name: string }[]): Promise<void> {
     const names = entries.map(({ name }) => name);
+    if (names.includes(FINISHED)) await this.#removeIndexRequests();
     const records = [PENDING, FINISHED, INDEXED].filter((name) => names.includes(name));
     for (const name of new Set([...records, ...names]))
       await this.#bucket.delete(this.prefix + name, this.signal);
@@ -222,6 +226,12 @@ export class BuildFolder extends FolderReader {
       sizeBytes += part.length;
     }
     return { uploadId, sizeBytes };
+  }
+
+  /** A worker would remove them too, but the deletion of a file must not depend on one. */
+  async #removeIndexRequests(): Promise<void> {
+    for await (const entry of this.#bucket.list(indexRequestKey(this.#build, ""), {}, this.signal))
+      if (entry.type === "object") await this.#bucket.delete(entry.key, this.signal);
   }
 }
 

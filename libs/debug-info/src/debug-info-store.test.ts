@@ -40,11 +40,11 @@ function setUp() {
   const open = (through: ObjectStore = bucket) =>
     new DebugInfoStore({ clock, random, tenantDeletions, openObjectStore: async () => through });
   const keys = async () =>
-    (await Array.fromAsync(bucket.list("debug-info/acme/", {}, signal))).flatMap((entry) =>
+    (await Array.fromAsync(bucket.list("", {}, signal))).flatMap((entry) =>
       "key" in entry ? entry.key : [],
     );
   const content = async () => {
-    const parts = (await keys()).filter((key) => /\d$/u.test(key));
+    const parts = (await keys()).filter((key) => /\.\d+$/u.test(key));
     return Buffer.concat(await Promise.all(parts.map((key) => bucket.get(key, signal))));
   };
   const sweep = (rules: Partial<SweepRules> = {}) =>
@@ -121,7 +121,7 @@ describe("DebugInfoStore", () => {
       await clock.advance(TWO_DAYS_MS);
       await sweep();
       expect(await content()).toEqual(ELF);
-      expect(await keys()).toHaveLength(2);
+      expect((await keys()).filter((key) => key.startsWith("debug-info/acme/"))).toHaveLength(2);
     }
   });
 

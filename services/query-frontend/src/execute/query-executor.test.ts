@@ -45,6 +45,7 @@ describe("QueryExecutor.run", () => {
     const allowedOmissions = AllowedOmissions.DAMAGED;
     expect(test.metastore.queries).toEqual([{ ...common, acceptsPackedBlocks: true }]);
     const maxResponseBytes = 2n ** 26n;
+    const symbolizedTenants = scope.tenants.map((tenant) => ({ tenant, maxLocations: 1_000_000 }));
     expect(test.backend.requests).toEqual([
       {
         ...common,
@@ -53,6 +54,7 @@ describe("QueryExecutor.run", () => {
         wholeEndMs: true,
         allowedOmissions,
         maxResponseBytes,
+        symbolizedTenants,
       },
       {
         ...common,
@@ -61,6 +63,7 @@ describe("QueryExecutor.run", () => {
         wholeEndMs: true,
         allowedOmissions,
         maxResponseBytes,
+        symbolizedTenants,
       },
     ]);
     expect(reports.map(({ report }) => report.value)).toMatchObject([{ names: ["A"] }, { names: ["B"] }]);

@@ -55,6 +55,8 @@ interface Attack {
   readonly body: () => Uint8Array;
   /** Number of concurrent requests; 1 by default. */
   readonly times?: number;
+  /** Whether the requests exceed the tenant's memory if they overlap, so that some may get 429. */
+  readonly mayNotFit?: boolean;
 }
 
 /**
@@ -160,6 +162,7 @@ const ATTACKS: readonly Attack[] = [
     path: INGEST,
     body: () => Buffer.alloc(30 * MIB),
     times: 8,
+    mayNotFit: true,
   },
   {
     name: "4,000 series with one sample each",
@@ -209,13 +212,14 @@ describe("while one tenant overloads the server with pushes", () => {
 
   it.each(ATTACKS)(
     "other tenants can push, and memory stays bounded: $name",
-    async ({ path, headers, body, times = 1, want }) => {
+    async ({ path, headers, body, times = 1, want, mayNotFit }) => {
       const content = body();
       const send = (): Promise<Answer> =>
         post(server.url + path, { tenant: "attacker", headers, body: content });
       const answers = await expectNoHarm(() => Promise.all(Array.from({ length: times }, send)));
       const wanted = { status: want.status, text: expect.stringContaining(want.text) };
-      expect(answers).toEqual(answers.map(() => wanted));
+      const admitted = answers.filter(({ text }) => !(mayNotFit && text.includes("too many large requests")));
+      expect(admitted).toEqual(Array.from({ length: admitted.length || 1 }, () => wanted));
     },
     ATTACK_TIMEOUT_MS,
   );

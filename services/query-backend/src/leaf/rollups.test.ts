@@ -51,8 +51,11 @@ describe("rollups", () => {
       queries: anyQueries,
       deletions: anyDeletions,
     });
-    await fc.assert(
-      fc.asyncProperty(anyHistory, anyLayout, anyScenario, async (history, layout, scenario) => {
+    const property = fc.asyncProperty(
+      anyHistory,
+      anyLayout,
+      anyScenario,
+      async (history, layout, scenario) => {
         const blocks = await blocksOf(history, layout);
         const compiled = scenario.deletions.map(compileDeletion);
         const request = {
@@ -68,9 +71,10 @@ describe("rollups", () => {
         expect(with_.reports.map(contentOf)).toEqual(without.reports.map(contentOf));
         expect(with_.usage.profileCount).toBe(without.usage.profileCount);
         seen[with_.usage.sampleCount < without.usage.sampleCount ? "used" : "unused"]++;
-      }),
-      { numRuns: 60 },
+      },
     );
+    // Few scenarios can use rollups, so 60 random ones sometimes include too few of them.
+    for (let round = 0; round < 5 && seen.used <= 4; round++) await fc.assert(property, { numRuns: 60 });
     expect(Math.min(seen.used, seen.unused)).toBeGreaterThan(4);
   }, 120_000);
 

@@ -39,7 +39,7 @@ const MAX_CRASHES = 2;
 const STORE_MS = 60_000;
 const RELEASE_MS = 2_000;
 const PAUSE_AFTER_FAILURE_MS = 30_000;
-const THREAD_FAILED = "the file cannot be read, or memory ran out; see the compaction worker's log";
+const THREAD_FAILED = "indexing ran out of memory (-memory-limit), or the stored file is damaged";
 
 /** Indexes uploaded debug files in the background, one at a time. */
 export class DebugInfoIndexer implements AsyncDisposable {

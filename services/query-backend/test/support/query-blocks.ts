@@ -145,7 +145,8 @@ export async function runQueries(
     tables,
     ...naming,
     readAhead: 2,
-    turns: new Turns(systemClock),
+    // A pause waits for the pending reads, so with a real clock, round trips would depend on speed.
+    turns: new Turns({ monotonicMs: () => 0 }),
     openBlock: ({ id, datasets }) => ({
       read: async (offset, length) => {
         requestCount++;

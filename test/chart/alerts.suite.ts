@@ -40,7 +40,7 @@ describe("promtool", () => {
     const path = join(folder.path, "tests.json");
     writeFileSync(path, JSON.stringify({ rule_files: [RULES_PATH], tests }));
     await runProgram("promtool", ["test", "rules", path]);
-  });
+  }, 180_000);
 });
 
 function outcomeOf(symptom: string): string {

@@ -7,12 +7,14 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
 import { systemClock } from "@hearth/runtime";
 import { buildPprof, S3TestServer } from "@hearth/testing";
 
 import { runProgram } from "../support/commands.ts";
 import { longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { launchChromium } from "../ui/harness/chromium.ts";
 import { Installation, VERSION } from "./installation.ts";
@@ -194,6 +196,17 @@ describe("the installed server", () => {
       );
     await waitUntil(hasCompacted, { timeoutMs: 100_000, what: () => `a finished job\n${server.logs}` });
     expect(await query("querier.v1.QuerierService/SelectMergeProfile", "pprof")).toContain("work_of_pprof");
+  });
+
+  it("demangles the names in a debug file", async () => {
+    const client = { url: server.url, tenant: "anonymous" };
+    const { buildId, addresses } = FIXTURES["cpp-lto"]!;
+    const { address } = addresses.find(({ frames }) => frames.some(({ name }) => name.includes("books::")))!;
+    await pushNative(client, { filename: "ledger", buildId, timeMs: nowMs, address });
+    await uploadDebugInfo(client, buildId, fixtureFile("cpp-lto"));
+    const isNamed = async (): Promise<boolean> =>
+      (await query("querier.v1.QuerierService/SelectMergeStacktraces", "native")).includes("books::");
+    await waitUntil(isNamed, { timeoutMs: 100_000, what: () => `a C++ name\n${server.logs}` });
   });
 
   it("has run every kind of worker thread by now", () => {

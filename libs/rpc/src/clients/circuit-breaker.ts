@@ -10,10 +10,7 @@ export type Breaker =
   /** Calls are allowed. `failureCount` is the number of consecutive failures so far. */
   | { readonly type: "closed"; readonly failureCount: number }
   | { readonly type: "open"; readonly untilMs: number }
-  /**
-   * The breaker lets only a few trial calls through. `inFlightCount + successCount` never exceeds
-   * {@link TRIAL_CALLS}.
-   */
+  /** The process is on trial. It gets only {@link TRIAL_CALLS} calls, unless there is no other. */
   | { readonly type: "half-open"; readonly inFlightCount: number; readonly successCount: number };
 
 /**
@@ -31,9 +28,15 @@ const TRIAL_CALLS = 5;
 export const closedBreaker: Breaker = { type: "closed", failureCount: 0 };
 
 /**
- * Returns whether the breaker allows a call to start now. A caller that goes ahead must record the
- * call with {@link stepAdmit}.
+ * Returns whether calls must fail at once. Callers try processes that {@link admits} calls first,
+ * so a call beyond the trial calls has nowhere else to go. Refusing it would fail queries for as
+ * long as five slow ones take, although the process has recovered.
  */
+export function refuses(breaker: Breaker, nowMs: number): boolean {
+  return breaker.type === "open" && nowMs < breaker.untilMs;
+}
+
+/** Returns whether the process is a good choice for a call that starts now. */
 export function admits(breaker: Breaker, nowMs: number): boolean {
   switch (breaker.type) {
     case "closed":
@@ -47,7 +50,7 @@ export function admits(breaker: Breaker, nowMs: number): boolean {
   }
 }
 
-/** Records the start of a call that {@link admits} has allowed. */
+/** Records the start of a call that the breaker has not refused. */
 export function stepAdmit(breaker: Breaker): Breaker {
   switch (breaker.type) {
     case "closed":

@@ -8,6 +8,7 @@ import {
   type Breaker,
   closedBreaker,
   type Outcome,
+  refuses,
   stepAdmit,
   stepOutcome,
 } from "./circuit-breaker.ts";
@@ -47,7 +48,7 @@ export class Connection implements Transport, AsyncDisposable {
   }
 
   readonly unary: Transport["unary"] = async (...call) => {
-    if (!admits(this.#breaker, this.#clock.monotonicMs())) {
+    if (refuses(this.#breaker, this.#clock.monotonicMs())) {
       if (isStorageFailure(this.#lastFailure)) throw this.#lastFailure;
       const last = this.#lastFailure instanceof Error ? `: ${this.#lastFailure.message}` : "";
       throw new UnavailableError(

@@ -130,6 +130,21 @@ describe("ServicePool", () => {
     expect(processes.calls).toHaveLength(3);
   });
 
+  it("sends any number of calls to a process that is on trial, if there is no other", async () => {
+    const processes = new FakeProcesses();
+    processes.failing.set("a:1", notReady);
+    const clock = fakeClock();
+    const { client, pool } = await startPool(processes, "a:1", { clock });
+    await expect(client.getTenants({})).rejects.toBeInstanceOf(UnavailableError);
+    processes.failing.clear();
+    await clock.sleep(1000);
+    // These calls go straight to the process, so no retry can hide a refusal.
+    const direct = createClient(TenantService, pool.members[0]!);
+    const calls = Array.from({ length: 12 }, () => direct.getTenants({}));
+    expect(pool.members[0]!.isAvailable).toBe(false);
+    expect(await Promise.all(calls)).toHaveLength(12);
+  });
+
   it("stops retrying when the caller gives up", async () => {
     const processes = new FakeProcesses();
     const controller = new AbortController();

@@ -1814,8 +1814,8 @@ paths:
       tags:
         - hearth.v1.BinariesService
       summary: ListUnsymbolizedBinaries
-      description: Lists the binaries that have at least one unnamed frame in a service's profiles, across
-        all profile types. The call takes exactly one tenant, and the limits of queries apply.
+      description: Lists the binaries that have at least one unnamed frame in a service's profiles. The
+        call takes exactly one tenant, and the limits of queries apply.
       parameters:
         - $ref: "#/components/parameters/Tenant"
       requestBody:
@@ -5029,6 +5029,13 @@ components:
             - string
             - integer
           format: int64
+        profileTypeId:
+          type: string
+          description: Reads only this profile type, and reports each binary's share of it. By default, all
+            are read.
+        includeNamed:
+          type: boolean
+          description: Also lists the binaries whose frames have all been named with uploaded debug information.
     hearth.v1.ListUnsymbolizedBinariesResponse:
       type: object
       properties:
@@ -5036,7 +5043,7 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/hearth.v1.UnsymbolizedBinary"
-          description: The first 1,000 binaries, sorted by file name and then by build ID.
+          description: The first 1,000 binaries, sorted by their self share, their file name and their build ID.
         totalCount:
           type: integer
           minimum: 0
@@ -5486,6 +5493,17 @@ components:
         problem:
           type: string
           description: Why the file, or a part of it, could not be used.
+        isNamed:
+          type: boolean
+          description: Whether all its frames have names. Such a binary is only listed with `include_named`.
+        selfShare:
+          type: number
+          format: double
+          description: The fraction of the profile's total whose stacks end in this binary, and whose stacks
+            have any frame of it. Both are 0 without a `profile_type_id`.
+        totalShare:
+          type: number
+          format: double
     hearth.v1.VersionLines:
       type: object
       properties:

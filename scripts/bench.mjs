@@ -48,6 +48,7 @@ const MICRO = {
   rpc: { about: "Makes concurrent calls over each transport." },
   segments: { about: "Builds, merges and queries segments of both formats." },
   "segment-writer": { about: "Plans a flush and builds a segment." },
+  symbolizer: { about: "Indexes debug files, and names addresses." },
   telemetry: { about: "Writes log lines and updates metrics." },
   tiers: { about: "Sums old profiles into tiers." },
   tree: { about: "Merges, truncates and encodes trees." },

@@ -77,6 +77,12 @@ export const SUITES = {
     about: "Sends mutated input to the decoders, parsers and endpoints.",
     file: "test/fuzz/run.ts",
   },
+  debuginfod: {
+    about: "Names native frames with the files of a real debuginfod.",
+    needs: "Debian's debuginfod",
+    tools: ["debuginfod"],
+    tests: "test/debuginfod.suite.ts",
+  },
   "debug-files": {
     about: "Feeds mutated debug files to the indexer.",
     file: "libs/symbolizer/test/run-mutations.ts",

@@ -5,8 +5,8 @@ import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
 import { ArrivalsService, ClusterService, ProcessState } from "@hearth/proto/hearth/v1";
 import { S3TestServer } from "@hearth/testing";
 
-import { Tenant, TYPE } from "../deletion/deletion-client.ts";
-import { LIST_BINARIES, pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
+import { Tenant } from "../deletion/deletion-client.ts";
+import { LIST_BINARIES, nativeFrames, pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
 import { listArrivals, sendInvalidUpload } from "../support/arrivals.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
@@ -85,15 +85,12 @@ describe("separate processes with mutual TLS", () => {
       const timeMs = Date.UTC(2026, 2, 2);
       await pushNative(client, { filename: "shop", buildId, timeMs, address: 0x40_10_50 });
       await uploadDebugInfo(client, buildId, fixtureFile("c-gcc-fixed"));
-      const method = "querier.v1.QuerierService/SelectMergeStacktraces";
-      const query = { profileTypeID: TYPE, labelSelector: "{}", start: timeMs, end: timeMs + 1 };
-      const names = async (): Promise<string> =>
-        JSON.stringify(await new Tenant(urlOf(`/${method}`), "native").call(method, query));
-      await waitUntil(async () => !(await names()).includes("shop!0x"), {
+      const reader = { ...client, url: urlOf("/querier.v1.QuerierService/SelectMergeStacktraces") };
+      await waitUntil(async () => !(await nativeFrames(reader, timeMs)).includes("shop!0x401050"), {
         timeoutMs: 60_000,
         what: () => "names",
       });
-      expect(await names()).toContain('"checkout","price_of","scramble"');
+      expect(await nativeFrames(reader, timeMs)).toEqual(["main", "checkout", "price_of", "scramble"]);
     },
     TIMEOUT_MS,
   );

@@ -19,6 +19,8 @@ export interface History {
   readonly toMinute: number;
   readonly podCount?: number;
   readonly type?: keyof typeof TYPES;
+  /** The build ID of the binary `shop`, which contains the frames that are written as `0x…`. */
+  readonly buildId?: string;
   readonly at: (minute: number, pod: number) => PodMinute;
 }
 
@@ -33,7 +35,7 @@ export const SLOW = { ...USUAL, price: 4000 };
 
 /** Pushes one profile per pod and minute. */
 export async function pushHistory(tenant: Tenant, history: History): Promise<void> {
-  const { service, startMs, fromMinute = 0, toMinute, podCount = 1, at } = history;
+  const { service, startMs, fromMinute = 0, toMinute, podCount = 1, buildId, at } = history;
   const { name, sample, period, unit } = TYPES[history.type ?? "cpu"];
   const series = [];
   for (let minute = fromMinute; minute < toMinute; minute++) {
@@ -43,11 +45,16 @@ export async function pushHistory(tenant: Tenant, history: History): Promise<voi
         sampleTypes: [sample],
         periodType: period,
         period: 1,
+        ...(buildId && { mapping: { filename: "shop", buildId, hasFunctions: true } }),
         timeNanos: BigInt(startMs + minute * MINUTE_MS) * 1_000_000n,
         samples: Object.entries(costs).map(([stack, cost]) => ({
           stack: ["main", ...stack.split(";")]
             .reverse()
-            .map((frame) => ({ name: `main.${frame}`, file: `/app/${frame}.go`, line: 7 })),
+            .map((frame) =>
+              frame.startsWith("0x")
+                ? { name: "", address: Number(frame) }
+                : { name: `main.${frame}`, file: `/app/${frame}.go`, line: 7 },
+            ),
           values: [Math.round(cost * unit)],
         })),
       });

@@ -1,5 +1,7 @@
 import { buildElf, buildPprof } from "@hearth/testing";
 
+import { TYPE } from "../deletion/deletion-client.ts";
+
 export const LIST_BINARIES = "hearth.v1.BinariesService/ListUnsymbolizedBinaries";
 /** An address that does not fit in 32 bits. */
 export const ADDRESS = 0x7f_12_34_56_78_9a;
@@ -32,6 +34,17 @@ export async function pushNative(
   await post(client, "ingest?name=native&format=pprof", Buffer.from(profile));
 }
 
+/** Returns the names in the flame graph of the service `native` at one time, from the root. */
+export async function nativeFrames(client: Client, timeMs: number): Promise<string[]> {
+  const query = { profileTypeID: TYPE, labelSelector: "{}", start: timeMs, end: timeMs + 1 };
+  const answer = await post(
+    client,
+    "querier.v1.QuerierService/SelectMergeStacktraces",
+    JSON.stringify(query),
+  );
+  return (JSON.parse(answer) as { flamegraph: { names: string[] } }).flamegraph.names.slice(1);
+}
+
 export async function uploadDebugInfo(
   client: Client,
   gnuBuildId: string,
@@ -47,7 +60,7 @@ async function post(
   { url, tenant }: Client,
   path: string,
   body: string | Buffer<ArrayBuffer>,
-): Promise<void> {
+): Promise<string> {
   const type = typeof body === "string" ? "application/json" : "application/octet-stream";
   const response = await fetch(`${url}/${path}`, {
     method: "POST",
@@ -56,4 +69,5 @@ async function post(
   });
   const text = await response.text();
   if (!response.ok) throw new Error(`${path} responded with ${response.status}: ${text}`);
+  return text;
 }

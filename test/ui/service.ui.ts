@@ -1,7 +1,16 @@
 import { expect } from "@jest/globals";
+import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
 import type { Page } from "playwright-core";
 
-import { accessibilityFindings, browserTest, requestsOf, saveScreenshot, settle } from "./harness/index.ts";
+import { pushNative } from "../support/native-binaries.ts";
+import {
+  accessibilityFindings,
+  browserTest,
+  NOW_UNIX_MS,
+  requestsOf,
+  saveScreenshot,
+  settle,
+} from "./harness/index.ts";
 import { choose, paramOf, press } from "./page-actions.ts";
 
 const CHECKOUT = "service?service=checkout";
@@ -121,7 +130,35 @@ browserTest("binaries without symbols and warnings about incomplete results are 
   });
   expect(await page.innerText(".server-warning")).toContain("a block is damaged");
   await choose(page, "3 binaries without symbols");
-  expect(await page.innerText("dialog")).toMatch(/<jit>\s+aa11\s+not uploaded.*2 more/su);
+  expect(await page.innerText("dialog")).toMatch(/<jit>\s+aa11\s+0%\s+0%\s+missing.*2 more/su);
+});
+
+browserTest("a debug file that is dropped on the page names the frames of its binary", async (ui) => {
+  const server = await ui.startServer();
+  const { buildId } = FIXTURES["c-gcc-fixed"]!;
+  const frames = { filename: "/usr/bin/shop", buildId, timeMs: NOW_UNIX_MS - 60_000 };
+  for (const address of [0x40_10_50, 0x40_10_51])
+    await pushNative({ url: server.url, tenant: "anonymous" }, { ...frames, address });
+  const page = await ui.open("service?service=native", { server });
+  expect((await page.innerText(".profile-panel")).match(/shop!0x\S*/gu)).toEqual(["shop!0x…"]);
+
+  await page.evaluate(
+    (bytes) => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([Uint8Array.from(bytes)], "shop.debug"));
+      dataTransfer.items.add(new File(["notes"], "notes.txt"));
+      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+    },
+    [...fixtureFile("c-gcc-fixed")],
+  );
+  await page.getByRole("dialog", { name: "1 binary with symbols" }).waitFor({ timeout: 60_000 });
+  await settle(page);
+  expect(await page.innerText("dialog")).toMatch(
+    /shop.debug: Uploaded and indexed.\s+notes.txt: This is not an ELF.*shop\s+\w{40}\s+100%\s+100%\s+full$/su,
+  );
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "binaries");
+  expect(await page.innerText(".profile-panel")).toContain("scramble");
 });
 
 async function panesOf(page: Page): Promise<string[]> {

@@ -73,7 +73,7 @@ const NAMES: readonly (readonly [string, string, string])[] = [
   ["libz.so.1.2.13.deflate", "", "libz.so.deflate"],
   ["schedule+0x1a", "", "schedule"],
   ["schedule_[k]", "", "schedule_[k]"],
-  ["libz.so.1!0x4a10", "", "libz.so.1!0x4a10"],
+  ["libz.so.1!0x4a10", "", "libz.so.1!0x…"],
 ];
 
 describe("functionIdentity", () => {
@@ -139,6 +139,24 @@ describe("sourceFileOf", () => {
 });
 
 describe("identifyFunctions", () => {
+  it("merges the adjacent unnamed frames of a binary", () => {
+    const tree = identifyFunctions({
+      names: ["", "shop!0x10", "shop!0x20", "libz.so.1!0x10", "main"],
+      files: [],
+      parent: Uint32Array.of(0, 0, 1, 2, 3, 0, 5, 6),
+      name: Uint32Array.of(0, 1, 2, 3, 1, 2, 4, 1),
+    });
+    const pathOf = (node: number): string =>
+      node ? `${pathOf(tree.parent[node]!)}/${tree.names[tree.name[node]!]}` : "";
+    expect(Array.from(tree.parent, (_, node) => pathOf(node)).slice(1)).toEqual([
+      "/shop!0x…",
+      "/shop!0x…/libz.so.1!0x…",
+      "/shop!0x…/libz.so.1!0x…/shop!0x…",
+      "/shop!0x…/main",
+      "/shop!0x…/main/shop!0x…",
+    ]);
+  });
+
   it.each([
     ["a.js:f:1 a.js:g:5", "a.js:f a.js:g"],
     ["a/A.run a/A$$Lambda_.apply a/B$$SpringCGLIB$$0.get a/B.get", "a/A.run a/B.get"],

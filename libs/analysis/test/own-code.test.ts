@@ -79,7 +79,7 @@ describe("the owners in a single stack", () => {
     ],
     ["void com.acme.Shop.buy(int);int org.rare.Lib.run()", [], "own library"],
     ["void com.acme.Shop.buy(int);int org.rare.Lib.run()", ["org.rare."], "library own"],
-    ["python3.11!0x62;libc.so.6!0x27;burn;python3.11!0x5c", [], "runtime runtime own runtime"],
+    ["python3.11!0x62;libc.so.6!0x27;burn;python3.12!0x5c", [], "runtime runtime own runtime"],
     ["node!0xbb;V8::EntryFrame;burn;unknown!0x21", [], "runtime runtime own runtime"],
     ["node-exporter!0x3e;libz.so.1!0x44;linux-vdso.1.so!0x9", [], "own library runtime"],
   ])("of %s with the prefixes %j", (stack, prefixes, owners) => {

@@ -2,7 +2,13 @@
 import { heap } from "@hearth/columns";
 import { ResourceExhaustedError } from "@hearth/errors";
 import { mapAhead } from "@hearth/runtime";
-import { PairInterner, StringInterner, type MappingColumns, type Symbols } from "@hearth/symbols";
+import {
+  ALL_MAPPING_FLAGS,
+  PairInterner,
+  StringInterner,
+  type MappingColumns,
+  type Symbols,
+} from "@hearth/symbols";
 import { addressOf, elfAddress, type MappedRange } from "./addresses.ts";
 import type { IndexHeader } from "./format/index-header.ts";
 import { Call, Row, type IndexPage } from "./format/index-page.ts";
@@ -16,8 +22,6 @@ export interface SymbolIndex {
 const PAGES_AHEAD = 16;
 /** Inlined calls multiply the size of a profile, so there is a limit on the frames of a dataset. */
 const MAX_ADDED_FRAMES = 8_000_000;
-/** A mapping with functions, file names, lines and inlined calls. */
-const ALL_FLAGS = 15;
 
 /**
  * Returns symbols with the same stack traces and numbers of locations, in which every location that
@@ -200,7 +204,7 @@ function withNamedCopies(mappings: MappingColumns): MappingColumns {
     offsetHigh: extended(mappings.offsetHigh, count),
     filename: twice(mappings.filename),
     buildId: twice(mappings.buildId),
-    flags: extended(mappings.flags, count).fill(ALL_FLAGS, count),
+    flags: extended(mappings.flags, count).fill(ALL_MAPPING_FLAGS, count),
   };
 }
 

@@ -38,6 +38,9 @@ export interface MappingColumns {
   readonly flags: Uint8Array;
 }
 
+/** The flags of a mapping with functions, file names, lines and inlined calls. */
+export const ALL_MAPPING_FLAGS = 15;
+
 export interface FunctionColumns {
   /** `name`, `systemName` and `filename` hold indexes into the string table. */
   readonly name: Uint32Array;

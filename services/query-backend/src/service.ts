@@ -11,7 +11,7 @@ import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { OwnerRoom, type TaskThreads } from "@hearth/worker-pool";
 import { shareOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
-import { queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
+import { countNaming, queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
 import { SampleBackend } from "./sample-backend.ts";
 import { WatchedReads } from "./watched-reads.ts";
 import { QueryWorkers } from "./worker/query-workers.ts";
@@ -105,6 +105,7 @@ export class QueryBackendService implements AsyncDisposable {
       const invoke = (stop: AbortSignal) => this.#workers.invoke(request, stop);
       const response = await (this.#reads?.run(limitMs, invoke, signal) ?? invoke(signal));
       this.#metrics.fetchedBytes.inc(Number(response.usage?.fetchedBytes ?? 0n));
+      if (response.naming) countNaming(this.#metrics, response.naming);
       status = "success";
       return response;
     } finally {

@@ -49,4 +49,6 @@ export interface QueryContext {
   /** A signal that is aborted when the caller disconnects or the request deadline passes. */
   readonly signal: AbortSignal;
   readonly warnings: AnswerWarnings;
+  /** If present, it collects the entries of the backends' `NamingUsage.indexes`. */
+  readonly usedIndexes?: Map<string, string> | undefined;
 }

@@ -192,6 +192,7 @@ export function testFrontend(
         random: seededRandom(1),
       }),
       lastDeletion: (tenants, signal) => tenantDeletions.lastNumber(tenants, signal),
+      openBucket: async () => bucket,
       metrics,
       logger: noopLogger,
     }),

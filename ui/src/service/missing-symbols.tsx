@@ -1,12 +1,13 @@
 import type { BinariesService } from "@hearth/proto/hearth/v1";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 
 import { createClient } from "../api/client.ts";
 import { useConfig } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { Dialog } from "../controls/dialog.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
+import { onElfDrop } from "../file/open-file.ts";
 import { plural } from "../format/numbers.ts";
 import type { ServiceProps } from "./use-service.ts";
 
@@ -14,24 +15,36 @@ const client = createClient<typeof BinariesService>("hearth.v1.BinariesService")
 
 const Binaries = onDemand(async () => (await import("./binaries.tsx")).Binaries);
 
-/** Shows a button such as "3 binaries without symbols", if the service has any. */
-export function MissingSymbols({ service: { name, range } }: ServiceProps): VNode | null {
-  const [isOpen, setOpen] = useState(false);
+/** Shows a button such as "3 binaries without symbols", if the service has native binaries. */
+export function MissingSymbols({ service: { name, range, selection } }: ServiceProps): VNode | null {
+  // The dialog is open while there is a list of dropped files, even an empty one.
+  const [dropped, setDropped] = useState<readonly File[]>();
   const isOneTenant = !useConfig().tenant.includes("|");
-  const request = { serviceName: name, start: range.fromMs, end: range.toMs - 1 };
-  const { data } = useQuery(isOneTenant ? ["binaries", request] : undefined, (signal) =>
-    client("listUnsymbolizedBinaries", request, signal),
-  );
-  if (!data?.totalCount) return null;
-  const title = `${plural(data.totalCount, "binary", "binaries")} without symbols`;
+  const request = {
+    serviceName: name,
+    profileTypeId: selection.typeId,
+    start: range.fromMs,
+    end: range.toMs - 1,
+    includeNamed: true,
+  };
+  const load = (signal?: AbortSignal) => client("listUnsymbolizedBinaries", request, signal);
+  const { data } = useQuery(isOneTenant ? ["binaries", request] : undefined, load);
+  const count = data?.totalCount;
+  useLayoutEffect(() => {
+    onElfDrop.set(count ? setDropped : undefined);
+    return () => onElfDrop.set(undefined);
+  }, [count]);
+  if (!count) return null;
+  const unnamed = count - data.binaries!.filter(({ isNamed }) => isNamed).length;
+  const title = `${plural(unnamed || count, "binary", "binaries")} with${unnamed ? "out" : ""} symbols`;
   return (
     <>
-      <button class="button bare link" onClick={() => setOpen(true)}>
+      <button class="button bare link" onClick={() => setDropped([])}>
         {title}
       </button>
-      {isOpen && (
-        <Dialog title={title} onClose={() => setOpen(false)}>
-          <Binaries {...data} />
+      {dropped && (
+        <Dialog title={title} onClose={() => setDropped(undefined)}>
+          <Binaries list={data} load={load} dropped={dropped} />
         </Dialog>
       )}
     </>

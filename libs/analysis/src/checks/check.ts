@@ -59,6 +59,8 @@ export interface FinishedComparison extends Comparison {
   readonly finding: Finding;
   /** Identifies the setting for own code that the comparison used. */
   readonly ownCode?: string;
+  /** Identifies the debug information that it used. */
+  readonly symbols?: string | undefined;
 }
 
 /** A slowdown or a leak. It is kept, because it may last longer than the time that a plan sees. */

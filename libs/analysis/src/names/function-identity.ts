@@ -45,6 +45,8 @@ const DOTNET_RULES: readonly Rule[] = [
 ];
 
 const NATIVE_RULES: readonly Rule[] = [
+  // Addresses mean nothing to a reader and differ between builds, so a binary's frames are one.
+  [/!0x[\da-f]+$/u, "!0x…"],
   [/\+0x[\da-f]+$/u, ""],
   [/(?:\.(?:isra|part|constprop|llvm|lto_priv|cold)\.\d+)+(?:\.cold)?$|(?<=_\w{1,80})\.cold$/u, ""],
   [/(?:::\{\{closure\}\}|::\{(?:closure|async_block|async_fn)(?:_env)?#\d+\})+$/u, ""],
@@ -91,6 +93,11 @@ export function sourceFileOf(name: string, file: string): string {
 /** Tells whether an identity is that of a generated class, which only passes calls on. */
 export function isTrampoline(identity: string): boolean {
   return identity.includes("$$") && /\$\$(?:Lambda|\w{0,40}(?:CGLIB|Guice))\./u.test(identity);
+}
+
+/** Tells whether an identity stands for all unnamed frames of a binary: `libz.so.1!0x…`. */
+export function isUnnamed(identity: string): boolean {
+  return identity.endsWith("!0x…");
 }
 
 /** Tells whether a stored name is that of a closure which shares its container's identity. */

@@ -50,9 +50,9 @@ function parsed(syntax: Syntax, pkg: string, forms: [string, string, ...string[]
   return { syntax, package: pkg, file, short: forms[1] || forms[0], forms: distinct };
 }
 
-/** Parses a frame without symbols, such as `libz.so.1!0x4a10`. */
+/** Parses a frame without symbols, such as `libz.so.1!0x4a10`, or its identity. */
 function parseAddress(text: string): FunctionName | undefined {
-  const binary = /^([^!]+)!0x[\da-f]+$/u.exec(text)?.[1];
+  const binary = /^([^!]+)!0x(?:[\da-f]+|…)$/u.exec(text)?.[1];
   if (binary === undefined) return undefined;
   return parsed("plain", binary, [text, text, binary], /\.so\b/u.test(binary) ? binary : "");
 }

@@ -1,7 +1,7 @@
 import { PrefixTree } from "@hearth/symbols";
 
 import type { CallNodes, WeightedCallTree } from "../weighted-call-tree.ts";
-import { functionIdentity, isNamedClosure, isTrampoline } from "./function-identity.ts";
+import { functionIdentity, isNamedClosure, isTrampoline, isUnnamed } from "./function-identity.ts";
 
 /** A call tree whose names are function identities, together with the tree that it came from. */
 export interface FunctionTree extends CallNodes {
@@ -19,7 +19,7 @@ type StoredTree = Pick<CallNodes, "names" | "files" | "parent" | "name">;
 /**
  * Merges the nodes that differ only in their line, or in the spelling of their function's name.
  * Skips generated frames that only pass a call on, and closures that their container calls
- * directly, since a compiler may inline those.
+ * directly, since a compiler may inline those. Adjacent unnamed frames of a binary become one.
  */
 export function identifyFunctions(stored: StoredTree): FunctionTree {
   const indexes = new Map([["", 0]]);
@@ -35,7 +35,9 @@ export function identifyFunctions(stored: StoredTree): FunctionTree {
   });
   const names = [...indexes.keys()];
   const isSkipped = names.map(isTrampoline);
-  const isClosure = stored.names.map(isNamedClosure);
+  const joinsCaller = stored.names.map(
+    (name, i) => isNamedClosure(name) || isUnnamed(names[identityOf[i]!]!),
+  );
   const nodes = new PrefixTree();
   const nodeOf = new Uint32Array(stored.parent.length);
   for (let node = 1; node < nodeOf.length; node++) {
@@ -44,7 +46,7 @@ export function identifyFunctions(stored: StoredTree): FunctionTree {
     const identity = identityOf[name]!;
     // The root cannot take over a frame's self value.
     const skips =
-      caller !== 0 && (isSkipped[identity] || (isClosure[name] && nodes.frame[caller] === identity));
+      caller !== 0 && (isSkipped[identity] || (joinsCaller[name] && nodes.frame[caller] === identity));
     nodeOf[node] = skips ? caller : nodes.child(caller, identity);
   }
   const { parent, frame, count } = nodes;

@@ -91,7 +91,7 @@ function rankOf(name: Uint8Array, binding: number): number {
 async function decompressXz(compressed: Buffer, budget: Budget): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   try {
-    for await (const chunk of new xz.XzReadableStream(ReadableStream.from([compressed]))) {
+    for await (const chunk of new xz.XzReadableStream(new Blob([new Uint8Array(compressed)]).stream())) {
       // The chunks are copied when we join them.
       budget.take(2 * chunk.length);
       chunks.push(chunk);

@@ -40,6 +40,8 @@ const entrySchema = z.object({
   createdMs: z.number(),
   /** A hash of the setting for own code that the check used. */
   ownCode: z.string(),
+  /** Identifies the debug information that named the native frames, if there were any. */
+  symbols: z.string().optional(),
   json: z.string(),
 });
 
@@ -116,8 +118,8 @@ export function entryKey({
   return `${profileTypeId} ${serviceName.length} ${serviceName}${id}`;
 }
 
-function entryBytes({ serviceName, profileTypeId, id, json }: FindingEntry): number {
-  return ENTRY_BYTES + Buffer.byteLength(JSON.stringify(serviceName + profileTypeId + id + json));
+function entryBytes({ serviceName, profileTypeId, id, symbols = "", json }: FindingEntry): number {
+  return ENTRY_BYTES + Buffer.byteLength(JSON.stringify(serviceName + profileTypeId + id + symbols + json));
 }
 
 /** Keeps the regressions, and then the entries about the newest profiles, as long as they fit. */

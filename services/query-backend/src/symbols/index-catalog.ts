@@ -49,7 +49,12 @@ export class IndexCatalog {
     return this.#recent(`${build.tenant}/${build.buildId}`, freshMs, load, signal);
   }
 
-  async open(location: BuildLocation & IndexLocation, signal: AbortSignal): Promise<SymbolIndex> {
+  /** @param counts - is updated whenever a page is read. */
+  async open(
+    location: BuildLocation & IndexLocation,
+    counts: { pages: number; loadedPages: number },
+    signal: AbortSignal,
+  ): Promise<SymbolIndex> {
     const cached = <T>(part: string, load: (stop: AbortSignal) => Promise<[T, number]>, stop: AbortSignal) =>
       this.#cache.get(
         `index/${location.tenant}/${location.id}/${part}`,
@@ -79,16 +84,19 @@ export class IndexCatalog {
     );
     return {
       header,
-      page: (page) =>
-        cached(
+      page: (page) => {
+        counts.pages++;
+        return cached(
           `page/${page}`,
           async (stop) => {
+            counts.loadedPages++;
             const value = await readIndexPage(source(stop), header, page);
             const arrays = [value.rows, value.calls, value.strings.bytes, value.strings.offsets];
             return [value, arrays.reduce((sum, { byteLength }) => sum + byteLength, STATE_BYTES)];
           },
           signal,
-        ),
+        );
+      },
     };
   }
 

@@ -1,12 +1,15 @@
 import { hash } from "node:crypto";
+import { create } from "@bufbuild/protobuf";
 import type { IndexLocation } from "@hearth/debug-info";
 import { ResourceExhaustedError } from "@hearth/errors";
 import type { BuildLocation } from "@hearth/object-store";
+import { NamingUsageSchema, type NamingUsage } from "@hearth/proto/hearth/query/v1";
 import { deadline, mapAhead, throwIfAborted, type Clock } from "@hearth/runtime";
 import { symbolize, type SymbolIndex } from "@hearth/symbolizer";
 import type { Symbols } from "@hearth/symbols";
 import { unnamedBinaries, type FrameNamer, type FrameNaming } from "../leaf/frame-naming.ts";
 import { FRESH_MS, type IndexCatalog } from "./index-catalog.ts";
+import { noteIndex } from "./naming-usage.ts";
 
 export interface LeafNamerSettings {
   /** The tenants that want names, with their limits on the unnamed locations of a dataset. */
@@ -33,6 +36,7 @@ export class LeafNamer implements FrameNamer {
   readonly #buildIds = new Map<string, Promise<ReadonlySet<string> | undefined>>();
   readonly #indexes = new Map<string, Promise<Index | undefined>>();
   readonly #namings = new Map<string, Promise<FrameNaming | undefined>>();
+  readonly #usage = create(NamingUsageSchema);
   #waitUntilMs: number | undefined;
   #timeout: unknown;
 
@@ -40,6 +44,11 @@ export class LeafNamer implements FrameNamer {
     this.#settings = settings;
     this.#catalog = catalog;
     this.#clock = clock;
+  }
+
+  /** Undefined if the leaf had no frames to name. */
+  get usage(): NamingUsage | undefined {
+    return this.#namings.size > 0 ? this.#usage : undefined;
   }
 
   isEnabled(tenant: string): boolean {
@@ -58,6 +67,7 @@ export class LeafNamer implements FrameNamer {
 
   reportFailure(error: unknown): void {
     const isLimit = error instanceof ResourceExhaustedError;
+    this.#usage[isLimit ? "limitErrors" : "readErrors"]++;
     this.warnings.add(
       `${KEPT}: ${isLimit ? error.message : "their debug information cannot be read right now"}`,
     );
@@ -79,6 +89,9 @@ export class LeafNamer implements FrameNamer {
     const indexes = (await Array.fromAsync(mapAhead(candidates, CONCURRENT_LOOKUPS, lookUp))).filter(
       (each) => !!each,
     );
+    const indexIds = new Map(indexes.map(({ buildId, id }) => [buildId, id]));
+    for (const buildId of buildIds)
+      noteIndex(this.#usage, `${tenant}/${buildId}`, indexIds.get(buildId) ?? "");
     if (indexes.length === 0) return undefined;
     const maxLocations = this.#settings.maxLocations.get(tenant) || Infinity;
     return {
@@ -123,12 +136,16 @@ export class LeafNamer implements FrameNamer {
         `a service has more than ${maxLocations} of them in one block (-symbolizer.max-unresolved-locations)`,
       );
     }
-    const open = async (index: Index) => [index.buildId, await this.#catalog.open(index, signal)] as const;
+    const startMs = this.#clock.monotonicMs();
+    const open = async (index: Index) =>
+      [index.buildId, await this.#catalog.open(index, this.#usage, signal)] as const;
     const opened = new Map(await Array.fromAsync(mapAhead(indexes, CONCURRENT_LOOKUPS, open)));
     const byMapping = new Map<number, SymbolIndex>();
     for (const [mapping, buildId] of unnamedBinaries(symbols))
       if (opened.has(buildId)) byMapping.set(mapping, opened.get(buildId)!);
-    return symbolize(symbols, byMapping);
+    const named = await symbolize(symbols, byMapping);
+    this.#usage.seconds += (this.#clock.monotonicMs() - startMs) / 1000;
+    return named;
   }
 
   async #orWarn<T>(work: (stop: AbortSignal) => Promise<T>, signal: AbortSignal): Promise<T | undefined> {

@@ -81,6 +81,7 @@ async function answerLeaf(
   const response = toBinary(InvokeResponseSchema, {
     ...leafResponseToWire(answer, limit),
     warnings: [...namer.warnings],
+    naming: namer.usage,
   });
   return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
 }

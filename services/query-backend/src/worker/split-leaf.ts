@@ -13,6 +13,7 @@ import {
   type Query,
 } from "@hearth/proto/hearth/query/v1";
 import type { Work } from "./thread-loads.ts";
+import { joinNamingUsage } from "../symbols/naming-usage.ts";
 
 const GROUP_COUNT = 64;
 /** The cost of opening a dataset, as a number of bytes that could be decoded in the same time. */
@@ -94,6 +95,7 @@ export function joinResponses(
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
     knowsFilters: true,
     warnings: parts.flatMap(({ response }) => response.warnings),
+    naming: joinNamingUsage(parts.map(({ response }) => response.naming)),
   });
 }
 

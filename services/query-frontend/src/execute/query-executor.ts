@@ -178,11 +178,11 @@ export class QueryExecutor {
   }
 
   async #withReplanning<T>(
-    { signal, warnings }: QueryContext,
+    { signal, warnings, usedIndexes }: QueryContext,
     attempt: (attempt: Attempt) => Promise<T>,
   ): Promise<T> {
     using limit = deadline(this.#settings.timeoutMs, this.#deps.clock, signal);
-    const context = { signal: limit.signal, warnings };
+    const context = { signal: limit.signal, warnings, usedIndexes };
     try {
       return await attempt({ ...context, allowedOmissions: AllowedOmissions.DAMAGED });
     } catch (error) {
@@ -255,7 +255,7 @@ export class QueryExecutor {
     scope: QueryScope,
     query: Query,
     plan: QueryPlan<PlannedBlock>,
-    { signal, warnings, allowedOmissions }: Attempt,
+    { signal, warnings, usedIndexes, allowedOmissions }: Attempt,
   ): Promise<InvokeResponse[]> {
     const { maxResponseBytes } = this.#settings;
     const limit = new ResponseLimit(maxResponseBytes);
@@ -299,6 +299,9 @@ export class QueryExecutor {
           limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
           held.add(sizeBytes);
           for (const text of response.warnings) warnings.add(text);
+          for (const [build, id] of Object.entries(response.naming?.indexes ?? {}))
+            // If the leaves disagree, a file has just changed. The lower ID is the outdated one.
+            if (id <= (usedIndexes?.get(build) ?? id)) usedIndexes?.set(build, id);
           return response;
         }),
       );

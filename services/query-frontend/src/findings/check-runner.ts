@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import type { DueCheck } from "@hearth/analysis";
 import { CanceledError } from "@hearth/errors";
+import type { BucketReader } from "@hearth/object-store";
 import { OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { FindingEntry, StoredFindings } from "@hearth/tenant-config/store";
@@ -40,6 +41,7 @@ export interface CheckingFrontend extends QueryFrontend {
 export interface CheckRunnerDeps {
   readonly store: Pick<StoredFindings, "read" | "update" | "withoutDeleted">;
   readonly lastDeletion: (tenants: readonly string[], signal: AbortSignal) => Promise<number>;
+  readonly openBucket: () => Promise<BucketReader>;
   readonly metrics: QueryFrontendMetrics;
   readonly logger: Logger;
 }
@@ -75,9 +77,9 @@ export class CheckRunner implements AsyncDisposable {
     return this.deps.store.withoutDeleted(scope.tenants, this.#results.get(scopeKey(scope)) ?? [], signal);
   }
 
-  /** Drops results from memory once the bucket has them. */
-  drop(scope: CheckScope, stored: readonly CheckResult[]): void {
-    const dropped = new Set(stored);
+  /** Drops results from memory, because the bucket has them or because they are outdated. */
+  drop(scope: CheckScope, unwanted: readonly FindingEntry[]): void {
+    const dropped = new Set(unwanted);
     this.#remember(scope, (results) => results.filter((result) => !dropped.has(result)));
   }
 
@@ -151,7 +153,8 @@ export class CheckRunner implements AsyncDisposable {
     const key = scopeKey(scope);
     let bytes = 0;
     const kept = change(this.#results.peek(key) ?? []).filter(
-      ({ id, json }) => (bytes += 2 * (id.length + json.length) + RESULT_BYTES) <= SCOPE_BYTES,
+      ({ id, symbols = "", json }) =>
+        (bytes += 2 * (id.length + symbols.length + json.length) + RESULT_BYTES) <= SCOPE_BYTES,
     );
     this.#results.set(key, kept, Math.min(bytes, SCOPE_BYTES));
   }

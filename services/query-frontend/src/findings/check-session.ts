@@ -14,6 +14,7 @@ import {
   ownCodeHash,
 } from "./check-runner.ts";
 import type { ReviewNote } from "./review-schedule.ts";
+import { findOutdatedSymbols } from "./used-symbols.ts";
 
 /** The result of one check can make another one due: a scan, then its step, then a recovery. */
 const MAX_ROUNDS = 6;
@@ -43,6 +44,9 @@ export class CheckSession {
   readonly #known = new Map<string, FindingEntry | CheckResult>();
   readonly #newNotes: FindingEntry[] = [];
   readonly #tried = new Set<string>();
+  /** The entries whose symbols have not been looked at yet, and those that were out of date. */
+  readonly #unverified: Set<FindingEntry>;
+  readonly #outdated = new Set<FindingEntry>();
 
   /**
    * Loads the known results. If the bucket cannot be read, the call only gets a warning.
@@ -87,23 +91,26 @@ export class CheckSession {
       const key = entryKey(entry);
       if (entry.createdMs >= (this.#known.get(key)?.createdMs ?? 0)) this.#known.set(key, entry);
     }
+    this.#unverified = new Set([...this.#known.values()].filter(({ symbols }) => symbols !== undefined));
   }
 
   get isStored(): boolean {
     return this.#opening.stored !== undefined;
   }
 
-  review(task: SessionTask): Promise<Review> {
+  async review(task: SessionTask): Promise<Review> {
     const { serviceName: only } = task.options;
-    const entries = [...this.#known.values()].filter(
-      (entry) => (only === "" || entry.serviceName === only) && !isNote(entry),
-    );
+    const isWanted = (entry: FindingEntry): boolean =>
+      (only === "" || entry.serviceName === only) && !isNote(entry);
+    await this.#forgetOutdated([...this.#unverified].filter(isWanted));
+    const entries = [...this.#known.values()].filter(isWanted);
     for (const entry of entries)
       if ("warning" in entry && entry.warning) this.#call.warnings.add(entry.warning);
-    const known = entries.map(({ serviceName, profileTypeId, json }) => ({
-      serviceName,
-      profileTypeId,
-      json,
+    const known = entries.map((entry) => ({
+      serviceName: entry.serviceName,
+      profileTypeId: entry.profileTypeId,
+      json: entry.json,
+      isOutdated: this.#outdated.has(entry),
     }));
     return this.#frontend.merger.review({ ...task, known, ownCode: this.#ownCode }, this.#call);
   }
@@ -177,6 +184,26 @@ export class CheckSession {
     const { checks } = this.#frontend;
     await checks.deps.store.update(context.tenants[0]!, { put, remove }, this.#call.signal);
     checks.drop(context, results);
+  }
+
+  /** Makes the checks due again whose native frames would now have other names. */
+  async #forgetOutdated(entries: readonly FindingEntry[]): Promise<void> {
+    if (entries.length === 0) return;
+    for (const entry of entries) this.#unverified.delete(entry);
+    const { checks } = this.#frontend;
+    const { signal, warnings } = this.#call;
+    try {
+      const used = entries.map(({ symbols }) => symbols!);
+      const outdated = await findOutdatedSymbols(await checks.deps.openBucket(), used, signal);
+      for (const entry of entries.filter(({ symbols }) => outdated.has(symbols!))) {
+        this.#outdated.add(entry);
+        if (!entry.isRegression) this.#known.delete(entryKey(entry));
+      }
+      checks.drop(this.#opening.context, [...this.#outdated]);
+    } catch {
+      throwIfAborted(signal);
+      warnings.add("findings may show outdated names: the query frontend cannot read the bucket");
+    }
   }
 
   /**

@@ -8,6 +8,7 @@ import type { CheckTask, EncodedRecord } from "../merge/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { profileSelection } from "../request/selectors.ts";
+import { describeSymbols } from "./used-symbols.ts";
 
 const SCAN_STEP_MS = 5 * 60_000;
 
@@ -27,17 +28,17 @@ export async function runCheck(
     matchers: profileSelection(profileTypeId, labelSelector).matchers,
     range: end > oldestMs ? { startMs: Math.max(start, oldestMs), endMs: end - 1 } : undefined,
   });
-  const task = { serviceName, profileTypeId, ...setting };
+  const usedIndexes = new Map<string, string>();
+  const fetching = { ...call, usedIndexes };
+  const task = () => ({ serviceName, profileTypeId, ...setting, symbols: describeSymbols(usedIndexes) });
   if (check.type === "scan") {
     const { side } = check;
     const stepMs = isGauge(profileTypeId) ? cellStepMs(side.end - side.start, true) : SCAN_STEP_MS;
     const layout = { optionalGroupBy: ENDPOINT_LABELS, bySlot: true, stepMs };
-    const cells = await fetchCells(frontend, selectionOf(side), layout, call);
-    return frontend.merger.check({ ...task, check, cells }, call);
+    const cells = await fetchCells(frontend, selectionOf(side), layout, fetching);
+    return frontend.merger.check({ ...task(), check, cells }, call);
   }
   const query = { profileTypeId, a: selectionOf(check.a), b: selectionOf(check.b) };
-  return frontend.merger.check(
-    { ...task, check, inputs: await fetchComparison(frontend, query, call) },
-    call,
-  );
+  const inputs = await fetchComparison(frontend, query, fetching);
+  return frontend.merger.check({ ...task(), check, inputs }, call);
 }

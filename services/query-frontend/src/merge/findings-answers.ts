@@ -27,9 +27,7 @@ export function review({ usage, options, known, ownCode, format }: ReviewTask, l
   const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
   const recordsOf = ({ serviceName, profileTypeId }: Subject): CheckRecord[] =>
     withTheirChecks(
-      (byService.get(serviceName) ?? [])
-        .filter((entry) => entry.profileTypeId === profileTypeId)
-        .map(({ json }) => JSON.parse(json) as CheckRecord),
+      (byService.get(serviceName) ?? []).filter((entry) => entry.profileTypeId === profileTypeId),
       ownCode,
     );
   const { report, due, regressions } = reportChanges(
@@ -70,10 +68,10 @@ export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
 }
 
 export function finishCheck(task: CheckTask): EncodedRecord {
-  const { profileTypeId, prefixes } = task;
+  const { profileTypeId, prefixes, ownCode, symbols } = task;
   if ("cells" in task) {
     const options = { profileTypeId, prefixes, isGauge: isGauge(profileTypeId) };
-    return encodeRecord(task, finishScan(task.check, decodeCells(task.cells), options));
+    return { ...encodeRecord(task, finishScan(task.check, decodeCells(task.cells), options)), symbols };
   }
   // This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers.
   const options = {
@@ -84,21 +82,33 @@ export function finishCheck(task: CheckTask): EncodedRecord {
     maxRows: 1,
   };
   const { finding = NO_SAMPLES } = compareProfiles(decodeComparison(task.inputs), options);
-  return encodeRecord(task, { ...task.check, finding, ownCode: task.ownCode });
+  return encodeRecord(task, { ...task.check, finding, ownCode, symbols });
 }
 
 /** A regression is stored for longer than its check, so it supplies the check once that is gone. */
-function withTheirChecks(records: readonly CheckRecord[], ownCode: string): CheckRecord[] {
+function withTheirChecks(known: ReviewTask["known"], ownCode: string): CheckRecord[] {
+  const records = known.map(({ json }) => JSON.parse(json) as CheckRecord);
   const isKept = ({ key, timeMs }: CheckRecord): boolean =>
     records.some((other) => other.type !== "regression" && other.key === key && other.timeMs === timeMs);
-  const checks = records.flatMap((record) => (record.type === "regression" ? record.check : []));
+  const checks = records.flatMap((record, i) =>
+    record.type === "regression" && !known[i]!.isOutdated ? record.check : [],
+  );
   return [...records, ...checks.filter((check) => check.ownCode === ownCode && !isKept(check))];
 }
 
 function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckRecord): EncodedRecord {
   const isRegression = record.type === "regression";
   const id = `${isRegression ? "regression " : ""}${record.key} ${record.timeMs}`;
-  return { serviceName, profileTypeId, id, isRegression, ...extentOf(record), json: JSON.stringify(record) };
+  const symbols = record.type === "scan" ? undefined : (isRegression ? record.check : record).symbols;
+  return {
+    serviceName,
+    profileTypeId,
+    id,
+    isRegression,
+    symbols,
+    ...extentOf(record),
+    json: JSON.stringify(record),
+  };
 }
 
 function extentOf(record: CheckRecord): { startMs: number; endMs: number } {

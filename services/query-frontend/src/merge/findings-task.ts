@@ -12,7 +12,8 @@ export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "o
 export interface ReviewTask {
   readonly usage: UsageParts;
   readonly options: Omit<ChangeOptions, "grid">;
-  readonly known: readonly KnownRecord[];
+  /** An outdated record is a regression whose frames would now have other names. */
+  readonly known: readonly (KnownRecord & { readonly isOutdated: boolean })[];
   /** Identifies the current setting for own code. */
   readonly ownCode: string;
   /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
@@ -31,7 +32,11 @@ export interface Review {
 }
 
 /** The profiles that a check has fetched. */
-export type CheckTask = Subject & { readonly prefixes: readonly string[]; readonly ownCode: string } & (
+export type CheckTask = Subject & {
+  readonly prefixes: readonly string[];
+  readonly ownCode: string;
+  readonly symbols: string | undefined;
+} & (
     | { readonly check: PlannedComparison; readonly inputs: ComparisonInputs }
     | { readonly check: Scan; readonly cells: EncodedCells }
   );

@@ -69,7 +69,7 @@ const TASKS = {
   pprof: task({ encode: mergePprof, parts: ({ columns }) => columns }),
   // Drawing a graph is quadratic in its nodes, so even a small profile may take long.
   dot: task({ encode: drawDot, parts: ({ columns }) => columns, cost: () => Infinity }),
-  binaries: task({ encode: encodeBinariesAnswer, parts: (columns) => columns }),
+  binaries: task({ encode: encodeBinariesAnswer, parts: ({ columns }) => columns }),
   timeSeries: task({
     encode: encodeSeriesAnswer,
     parts: ({ reports }) => reports,

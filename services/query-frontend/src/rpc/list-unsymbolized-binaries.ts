@@ -15,11 +15,13 @@ import { PPROF_SECTIONS } from "../execute/planned-blocks.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import { columnsOf } from "../fetch/pprof-query.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
-import { NOT_STRIPPED, SERVICE_NAME_LABEL } from "../request/selectors.ts";
+import { NOT_STRIPPED, profileSelection, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import { lastHour, queriedRange, type RequestedTimes } from "../request/time-range.ts";
 
 export interface BinariesRequest extends RequestedTimes {
   readonly serviceName: string;
+  readonly profileTypeId: string;
+  readonly includeNamed: boolean;
 }
 
 const CONCURRENT_LOOKUPS = 16;
@@ -43,6 +45,7 @@ export async function listUnsymbolizedBinaries(
   const { tenants } = call;
   if (tenants.length !== 1) throw new InvalidArgumentError(`expected 1 tenant, got ${tenants.length}`);
   if (request.serviceName === "") throw new InvalidArgumentError("the name of the service is required");
+  const ofType = request.profileTypeId ? profileSelection(request.profileTypeId, "{}").matchers : [];
   const nowMs = frontend.clock.nowMs();
   const times = request.start === 0n && request.end === 0n ? lastHour(nowMs) : request;
   const range = queriedRange(times, frontend.limitsFor(tenants), nowMs);
@@ -50,12 +53,26 @@ export async function listUnsymbolizedBinaries(
   const matchers = [
     { name: SERVICE_NAME_LABEL, value: request.serviceName, type: MatchType.EQUAL },
     NOT_STRIPPED,
+    ...ofType,
   ];
   const scope = { tenants, range, matchers, sections: PPROF_SECTIONS };
   const reports = await frontend.executor.run(scope, { case: "pprof", value: { selector: {} } }, call);
-  const encoded = await frontend.merger.run("binaries", columnsOf(reports), call);
+  const task = {
+    columns: columnsOf(reports),
+    hasShares: ofType.length > 0,
+    includesNamed: request.includeNamed,
+  };
+  const encoded = await frontend.merger.run("binaries", task, call);
   const response = fromBinary(ListUnsymbolizedBinariesResponseSchema, encoded);
-  return { ...response, binaries: await withStates(frontend, response.binaries, call) };
+  // Without an uploaded file, the names of a binary have come from the profiler.
+  const binaries = (await withStates(frontend, response.binaries, call)).filter(
+    ({ isNamed, debugInfo }) => !isNamed || debugInfo === DebugInfoState.UPLOADED,
+  );
+  return {
+    ...response,
+    binaries,
+    totalCount: response.totalCount - response.binaries.length + binaries.length,
+  };
 }
 
 /**

@@ -10,7 +10,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/binaries.proto.
  */
 export const file_hearth_v1_binaries: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvYmluYXJpZXMucHJvdG8SCWhlYXJ0aC52MSJTCh9MaXN0VW5zeW1ib2xpemVkQmluYXJpZXNSZXF1ZXN0EhQKDHNlcnZpY2VfbmFtZRgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMiaAogTGlzdFVuc3ltYm9saXplZEJpbmFyaWVzUmVzcG9uc2USLwoIYmluYXJpZXMYASADKAsyHS5oZWFydGgudjEuVW5zeW1ib2xpemVkQmluYXJ5EhMKC3RvdGFsX2NvdW50GAIgASgNIp8BChJVbnN5bWJvbGl6ZWRCaW5hcnkSEAoIYnVpbGRfaWQYASABKAkSEQoJZmlsZV9uYW1lGAIgASgJEi0KCmRlYnVnX2luZm8YAyABKA4yGS5oZWFydGgudjEuRGVidWdJbmZvU3RhdGUSJAoFaW5kZXgYBCABKA4yFS5oZWFydGgudjEuSW5kZXhTdGF0ZRIPCgdwcm9ibGVtGAUgASgJKo0BCgpJbmRleFN0YXRlEhsKF0lOREVYX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUSU5ERVhfU1RBVEVfSU5ERVhJTkcQARIaChZJTkRFWF9TVEFURV9OQU1FU19PTkxZEAISFAoQSU5ERVhfU1RBVEVfRlVMTBADEhYKEklOREVYX1NUQVRFX0ZBSUxFRBAEKpEBCg5EZWJ1Z0luZm9TdGF0ZRIgChxERUJVR19JTkZPX1NUQVRFX1VOU1BFQ0lGSUVEEAASHAoYREVCVUdfSU5GT19TVEFURV9NSVNTSU5HEAESHQoZREVCVUdfSU5GT19TVEFURV9VUExPQURFRBACEiAKHERFQlVHX0lORk9fU1RBVEVfTk9fQlVJTERfSUQQAzKLAQoPQmluYXJpZXNTZXJ2aWNlEngKGExpc3RVbnN5bWJvbGl6ZWRCaW5hcmllcxIqLmhlYXJ0aC52MS5MaXN0VW5zeW1ib2xpemVkQmluYXJpZXNSZXF1ZXN0GisuaGVhcnRoLnYxLkxpc3RVbnN5bWJvbGl6ZWRCaW5hcmllc1Jlc3BvbnNlIgOQAgFiBnByb3RvMw");
+  fileDesc("ChhoZWFydGgvdjEvYmluYXJpZXMucHJvdG8SCWhlYXJ0aC52MSKDAQofTGlzdFVuc3ltYm9saXplZEJpbmFyaWVzUmVxdWVzdBIUCgxzZXJ2aWNlX25hbWUYASABKAkSDQoFc3RhcnQYAiABKAMSCwoDZW5kGAMgASgDEhcKD3Byb2ZpbGVfdHlwZV9pZBgEIAEoCRIVCg1pbmNsdWRlX25hbWVkGAUgASgIImgKIExpc3RVbnN5bWJvbGl6ZWRCaW5hcmllc1Jlc3BvbnNlEi8KCGJpbmFyaWVzGAEgAygLMh0uaGVhcnRoLnYxLlVuc3ltYm9saXplZEJpbmFyeRITCgt0b3RhbF9jb3VudBgCIAEoDSLaAQoSVW5zeW1ib2xpemVkQmluYXJ5EhAKCGJ1aWxkX2lkGAEgASgJEhEKCWZpbGVfbmFtZRgCIAEoCRItCgpkZWJ1Z19pbmZvGAMgASgOMhkuaGVhcnRoLnYxLkRlYnVnSW5mb1N0YXRlEiQKBWluZGV4GAQgASgOMhUuaGVhcnRoLnYxLkluZGV4U3RhdGUSDwoHcHJvYmxlbRgFIAEoCRIQCghpc19uYW1lZBgGIAEoCBISCgpzZWxmX3NoYXJlGAcgASgBEhMKC3RvdGFsX3NoYXJlGAggASgBKo0BCgpJbmRleFN0YXRlEhsKF0lOREVYX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUSU5ERVhfU1RBVEVfSU5ERVhJTkcQARIaChZJTkRFWF9TVEFURV9OQU1FU19PTkxZEAISFAoQSU5ERVhfU1RBVEVfRlVMTBADEhYKEklOREVYX1NUQVRFX0ZBSUxFRBAEKpEBCg5EZWJ1Z0luZm9TdGF0ZRIgChxERUJVR19JTkZPX1NUQVRFX1VOU1BFQ0lGSUVEEAASHAoYREVCVUdfSU5GT19TVEFURV9NSVNTSU5HEAESHQoZREVCVUdfSU5GT19TVEFURV9VUExPQURFRBACEiAKHERFQlVHX0lORk9fU1RBVEVfTk9fQlVJTERfSUQQAzKLAQoPQmluYXJpZXNTZXJ2aWNlEngKGExpc3RVbnN5bWJvbGl6ZWRCaW5hcmllcxIqLmhlYXJ0aC52MS5MaXN0VW5zeW1ib2xpemVkQmluYXJpZXNSZXF1ZXN0GisuaGVhcnRoLnYxLkxpc3RVbnN5bWJvbGl6ZWRCaW5hcmllc1Jlc3BvbnNlIgOQAgFiBnByb3RvMw");
 
 /**
  * @generated from message hearth.v1.ListUnsymbolizedBinariesRequest
@@ -35,6 +35,20 @@ export type ListUnsymbolizedBinariesRequest = Message<"hearth.v1.ListUnsymbolize
    * @generated from field: int64 end = 3;
    */
   end: bigint;
+
+  /**
+   * Reads only this profile type, and reports each binary's share of it. By default, all are read.
+   *
+   * @generated from field: string profile_type_id = 4;
+   */
+  profileTypeId: string;
+
+  /**
+   * Also lists the binaries whose frames have all been named with uploaded debug information.
+   *
+   * @generated from field: bool include_named = 5;
+   */
+  includeNamed: boolean;
 };
 
 /**
@@ -49,7 +63,7 @@ export const ListUnsymbolizedBinariesRequestSchema: GenMessage<ListUnsymbolizedB
  */
 export type ListUnsymbolizedBinariesResponse = Message<"hearth.v1.ListUnsymbolizedBinariesResponse"> & {
   /**
-   * The first 1,000 binaries, sorted by file name and then by build ID.
+   * The first 1,000 binaries, sorted by their self share, their file name and their build ID.
    *
    * @generated from field: repeated hearth.v1.UnsymbolizedBinary binaries = 1;
    */
@@ -106,6 +120,26 @@ export type UnsymbolizedBinary = Message<"hearth.v1.UnsymbolizedBinary"> & {
    * @generated from field: string problem = 5;
    */
   problem: string;
+
+  /**
+   * Whether all its frames have names. Such a binary is only listed with `include_named`.
+   *
+   * @generated from field: bool is_named = 6;
+   */
+  isNamed: boolean;
+
+  /**
+   * The fraction of the profile's total whose stacks end in this binary, and whose stacks have any
+   * frame of it. Both are 0 without a `profile_type_id`.
+   *
+   * @generated from field: double self_share = 7;
+   */
+  selfShare: number;
+
+  /**
+   * @generated from field: double total_share = 8;
+   */
+  totalShare: number;
 };
 
 /**
@@ -210,8 +244,8 @@ export const DebugInfoStateSchema: GenEnum<DebugInfoState> = /*@__PURE__*/
  */
 export const BinariesService: GenService<{
   /**
-   * Lists the binaries that have at least one unnamed frame in a service's profiles, across all
-   * profile types. The call takes exactly one tenant, and the limits of queries apply.
+   * Lists the binaries that have at least one unnamed frame in a service's profiles. The call
+   * takes exactly one tenant, and the limits of queries apply.
    *
    * @generated from rpc hearth.v1.BinariesService.ListUnsymbolizedBinaries
    */

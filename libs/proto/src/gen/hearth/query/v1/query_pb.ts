@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiOQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDSKJBAoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIABIsCgVjZWxscxgLIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1F1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAki8gEKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCSJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEipwEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkSFQoNaWRzX2luX2xhYmVscxgHIAEoCCKeAQoKVXNhZ2VRdWVyeRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhIKCnN0ZXBfY291bnQYAyABKA0SEAoIZ3JvdXBfYnkYBCADKAkSFAoMdGFsbGllZF90eXBlGAUgASgJEjEKCHNlbGVjdG9yGAYgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIlEKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3IiigEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISGwoOa2VlcF9sb2NhdGlvbnMYAiABKANIAIgBARIZChFhZ2dyZWdhdGVfY2FsbGVlcxgDIAEoCEIRCg9fa2VlcF9sb2NhdGlvbnMi4wEKCkNlbGxzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEAoIZ3JvdXBfYnkYAiADKAkSGQoRb3B0aW9uYWxfZ3JvdXBfYnkYAyADKAkSGwoTbWF4X29wdGlvbmFsX3ZhbHVlcxgEIAEoDRIPCgdieV9zbG90GAUgASgIEg8KB3N0ZXBfbXMYBiABKAMSEQoJc3Vtc19vbmx5GAcgASgIEhEKCW1heF9jZWxscxgIIAEoDRIQCghtYXhfc3VtcxgJIAEoDSK4AQoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uEhUKDWtub3dzX2ZpbHRlcnMYBCABKAgSEAoId2FybmluZ3MYBSADKAkiTgoIT21pc3Npb24SDQoFYmxvY2sYASABKA0SDwoHZGF0YXNldBgCIAEoDRISCgppc19taXNzaW5nGAMgASgIEg4KBnJlYXNvbhgEIAEoCSKVAwoGUmVwb3J0EjgKC2xhYmVsX25hbWVzGAEgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNSZXBvcnRIABI6CgxsYWJlbF92YWx1ZXMYAiABKAsyIi5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNSZXBvcnRIABIQCgZzZXJpZXMYAyABKAxIABIVCgt0aW1lX3NlcmllcxgEIAEoDEgAEisKBHRyZWUYBSABKAsyGy5oZWFydGgucXVlcnkudjEuVHJlZVJlcG9ydEgAEi0KBXBwcm9mGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUmVwb3J0SAASDwoFdXNhZ2UYByABKAxIABIyCgt2YWx1ZV9yYW5nZRgKIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5WYWx1ZVJhbmdlSAASLQoFY2VsbHMYCyABKAsyHC5oZWFydGgucXVlcnkudjEuQ2VsbHNSZXBvcnRIABISCghwcm9maWxlcxgMIAEoDEgAQggKBnJlcG9ydCIzChBMYWJlbE5hbWVzUmVwb3J0Eg0KBW5hbWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIjUKEUxhYmVsVmFsdWVzUmVwb3J0Eg4KBnZhbHVlcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSJBCgxTZXJpZXNSZXBvcnQSMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQiPwoQVGltZVNlcmllc1JlcG9ydBIrCgZzZXJpZXMYASADKAsyGy5oZWFydGgucXVlcnkudjEuVGltZVNlcmllcyLeAQoKVGltZVNlcmllcxIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIOCgZidWNrZXQYAiADKAMSCwoDc3VtGAMgAygBEg0KBWNvdW50GAQgAygDEjAKC2Fubm90YXRpb25zGAUgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkFubm90YXRpb24SLAoJZXhlbXBsYXJzGAYgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLkV4ZW1wbGFyEhQKDGZ1bmN0aW9uX3N1bRgHIAMoASJYCg5Qcm9maWxlc1JlcG9ydBIvCghwcm9maWxlcxgBIAMoCzIdLmhlYXJ0aC5xdWVyeS52MS5Gb3VuZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASKIAQoMRm91bmRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAwSDwoHdGltZV9tcxgCIAEoARINCgV2YWx1ZRgDIAEoARIuCgZsYWJlbHMYBCADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIUCgxzdW1tZWRfY291bnQYBSABKAEiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiGgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMImgKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseSKOAgoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAESHAoUdW5zdW1tZWRfaW50ZXJ2YWxfbXMYCSABKAEaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKIAQoKTGFiZWxUYWxseRIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEg0KBXRvdGFsGAMgASgBEhUKDXByb2ZpbGVfY291bnQYBCABKAESEAoIZmlyc3RfbXMYBSABKAESDwoHbGFzdF9tcxgGIAEoARIUCgxzaGFyZWRfY291bnQYByABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJ+CgtDZWxsc1JlcG9ydBIPCgdjb2x1bW5zGAEgASgMEjcKD29wdGlvbmFsX3ZhbHVlcxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhIKCmNlbGxfY291bnQYAyABKA0SEQoJc3VtX2NvdW50GAQgASgNIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiOQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDSKJBAoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIABIsCgVjZWxscxgLIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1F1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAki8gEKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCSJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEipwEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkSFQoNaWRzX2luX2xhYmVscxgHIAEoCCKeAQoKVXNhZ2VRdWVyeRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhIKCnN0ZXBfY291bnQYAyABKA0SEAoIZ3JvdXBfYnkYBCADKAkSFAoMdGFsbGllZF90eXBlGAUgASgJEjEKCHNlbGVjdG9yGAYgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIlEKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3IiigEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISGwoOa2VlcF9sb2NhdGlvbnMYAiABKANIAIgBARIZChFhZ2dyZWdhdGVfY2FsbGVlcxgDIAEoCEIRCg9fa2VlcF9sb2NhdGlvbnMi4wEKCkNlbGxzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEAoIZ3JvdXBfYnkYAiADKAkSGQoRb3B0aW9uYWxfZ3JvdXBfYnkYAyADKAkSGwoTbWF4X29wdGlvbmFsX3ZhbHVlcxgEIAEoDRIPCgdieV9zbG90GAUgASgIEg8KB3N0ZXBfbXMYBiABKAMSEQoJc3Vtc19vbmx5GAcgASgIEhEKCW1heF9jZWxscxgIIAEoDRIQCghtYXhfc3VtcxgJIAEoDSLmAQoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uEhUKDWtub3dzX2ZpbHRlcnMYBCABKAgSEAoId2FybmluZ3MYBSADKAkSLAoGbmFtaW5nGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLk5hbWluZ1VzYWdlItoBCgtOYW1pbmdVc2FnZRI6CgdpbmRleGVzGAEgAygLMikuaGVhcnRoLnF1ZXJ5LnYxLk5hbWluZ1VzYWdlLkluZGV4ZXNFbnRyeRIPCgdzZWNvbmRzGAIgASgBEhQKDGxpbWl0X2Vycm9ycxgDIAEoDRITCgtyZWFkX2Vycm9ycxgEIAEoDRINCgVwYWdlcxgFIAEoDRIUCgxsb2FkZWRfcGFnZXMYBiABKA0aLgoMSW5kZXhlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiTgoIT21pc3Npb24SDQoFYmxvY2sYASABKA0SDwoHZGF0YXNldBgCIAEoDRISCgppc19taXNzaW5nGAMgASgIEg4KBnJlYXNvbhgEIAEoCSKVAwoGUmVwb3J0EjgKC2xhYmVsX25hbWVzGAEgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNSZXBvcnRIABI6CgxsYWJlbF92YWx1ZXMYAiABKAsyIi5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNSZXBvcnRIABIQCgZzZXJpZXMYAyABKAxIABIVCgt0aW1lX3NlcmllcxgEIAEoDEgAEisKBHRyZWUYBSABKAsyGy5oZWFydGgucXVlcnkudjEuVHJlZVJlcG9ydEgAEi0KBXBwcm9mGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUmVwb3J0SAASDwoFdXNhZ2UYByABKAxIABIyCgt2YWx1ZV9yYW5nZRgKIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5WYWx1ZVJhbmdlSAASLQoFY2VsbHMYCyABKAsyHC5oZWFydGgucXVlcnkudjEuQ2VsbHNSZXBvcnRIABISCghwcm9maWxlcxgMIAEoDEgAQggKBnJlcG9ydCIzChBMYWJlbE5hbWVzUmVwb3J0Eg0KBW5hbWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIjUKEUxhYmVsVmFsdWVzUmVwb3J0Eg4KBnZhbHVlcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSJBCgxTZXJpZXNSZXBvcnQSMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQiPwoQVGltZVNlcmllc1JlcG9ydBIrCgZzZXJpZXMYASADKAsyGy5oZWFydGgucXVlcnkudjEuVGltZVNlcmllcyLeAQoKVGltZVNlcmllcxIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIOCgZidWNrZXQYAiADKAMSCwoDc3VtGAMgAygBEg0KBWNvdW50GAQgAygDEjAKC2Fubm90YXRpb25zGAUgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkFubm90YXRpb24SLAoJZXhlbXBsYXJzGAYgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLkV4ZW1wbGFyEhQKDGZ1bmN0aW9uX3N1bRgHIAMoASJYCg5Qcm9maWxlc1JlcG9ydBIvCghwcm9maWxlcxgBIAMoCzIdLmhlYXJ0aC5xdWVyeS52MS5Gb3VuZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASKIAQoMRm91bmRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAwSDwoHdGltZV9tcxgCIAEoARINCgV2YWx1ZRgDIAEoARIuCgZsYWJlbHMYBCADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIUCgxzdW1tZWRfY291bnQYBSABKAEiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiGgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMImgKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseSKOAgoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAESHAoUdW5zdW1tZWRfaW50ZXJ2YWxfbXMYCSABKAEaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKIAQoKTGFiZWxUYWxseRIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEg0KBXRvdGFsGAMgASgBEhUKDXByb2ZpbGVfY291bnQYBCABKAESEAoIZmlyc3RfbXMYBSABKAESDwoHbGFzdF9tcxgGIAEoARIUCgxzaGFyZWRfY291bnQYByABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJ+CgtDZWxsc1JlcG9ydBIPCgdjb2x1bW5zGAEgASgMEjcKD29wdGlvbmFsX3ZhbHVlcxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhIKCmNlbGxfY291bnQYAyABKA0SEQoJc3VtX2NvdW50GAQgASgNIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -728,6 +728,13 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
    * @generated from field: repeated string warnings = 5;
    */
   warnings: string[];
+
+  /**
+   * Absent unless some frames were sent with a build ID but no name.
+   *
+   * @generated from field: hearth.query.v1.NamingUsage naming = 6;
+   */
+  naming?: NamingUsage | undefined;
 };
 
 /**
@@ -736,6 +743,59 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 15);
+
+/**
+ * How a backend has named native frames.
+ *
+ * @generated from message hearth.query.v1.NamingUsage
+ */
+export type NamingUsage = Message<"hearth.query.v1.NamingUsage"> & {
+  /**
+   * The ID of the index that was used for each `tenant/build ID`, or an empty string if there was
+   * none. A response lists at most 32 binaries.
+   *
+   * @generated from field: map<string, string> indexes = 1;
+   */
+  indexes: { [key: string]: string };
+
+  /**
+   * The time spent on looking up addresses, which is 0 if the results were cached.
+   *
+   * @generated from field: double seconds = 2;
+   */
+  seconds: number;
+
+  /**
+   * Datasets or binaries that were not named, because of a limit or because of the bucket.
+   *
+   * @generated from field: uint32 limit_errors = 3;
+   */
+  limitErrors: number;
+
+  /**
+   * @generated from field: uint32 read_errors = 4;
+   */
+  readErrors: number;
+
+  /**
+   * The pages of indexes that were needed, and how many of those were not in the cache.
+   *
+   * @generated from field: uint32 pages = 5;
+   */
+  pages: number;
+
+  /**
+   * @generated from field: uint32 loaded_pages = 6;
+   */
+  loadedPages: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.NamingUsage.
+ * Use `create(NamingUsageSchema)` to create a new message.
+ */
+export const NamingUsageSchema: GenMessage<NamingUsage> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * A dataset that could not be read.
@@ -773,7 +833,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -861,7 +921,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -891,7 +951,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -918,7 +978,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 20);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -935,7 +995,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 21);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -952,7 +1012,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -1006,7 +1066,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * @generated from message hearth.query.v1.ProfilesReport
@@ -1032,7 +1092,7 @@ export type ProfilesReport = Message<"hearth.query.v1.ProfilesReport"> & {
  * Use `create(ProfilesReportSchema)` to create a new message.
  */
 export const ProfilesReportSchema: GenMessage<ProfilesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * @generated from message hearth.query.v1.FoundProfile
@@ -1073,7 +1133,7 @@ export type FoundProfile = Message<"hearth.query.v1.FoundProfile"> & {
  * Use `create(FoundProfileSchema)` to create a new message.
  */
 export const FoundProfileSchema: GenMessage<FoundProfile> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -1100,7 +1160,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -1149,7 +1209,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 26);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -1168,7 +1228,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 27);
+  messageDesc(file_hearth_query_v1_query, 28);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -1190,7 +1250,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 28);
+  messageDesc(file_hearth_query_v1_query, 29);
 
 /**
  * See `Usage` in `@hearth/analysis/usage`.
@@ -1249,7 +1309,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 29);
+  messageDesc(file_hearth_query_v1_query, 30);
 
 /**
  * The profiles that have one value of one label.
@@ -1300,7 +1360,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 30);
+  messageDesc(file_hearth_query_v1_query, 31);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -1320,7 +1380,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 31);
+  messageDesc(file_hearth_query_v1_query, 32);
 
 /**
  * @generated from message hearth.query.v1.CellsReport
@@ -1360,7 +1420,7 @@ export type CellsReport = Message<"hearth.query.v1.CellsReport"> & {
  * Use `create(CellsReportSchema)` to create a new message.
  */
 export const CellsReportSchema: GenMessage<CellsReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 32);
+  messageDesc(file_hearth_query_v1_query, 33);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -1387,7 +1447,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 33);
+  messageDesc(file_hearth_query_v1_query, 34);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions

@@ -1,0 +1,21 @@
+import { create } from "@bufbuild/protobuf";
+import { NamingUsageSchema, type NamingUsage } from "@hearth/proto/hearth/query/v1";
+
+const MAX_INDEXES = 32;
+const COUNTS = ["seconds", "limitErrors", "readErrors", "pages", "loadedPages"] as const;
+
+/** @param build - `tenant/build ID`. */
+export function noteIndex({ indexes }: NamingUsage, build: string, indexId: string): void {
+  if (Object.keys(indexes).length < MAX_INDEXES) indexes[build] ??= indexId;
+}
+
+/** Adds up the usage of the parts of a leaf. Returns undefined if none of them had any. */
+export function joinNamingUsage(parts: readonly (NamingUsage | undefined)[]): NamingUsage | undefined {
+  let sum: NamingUsage | undefined;
+  for (const part of parts.filter((each) => each !== undefined)) {
+    sum ??= create(NamingUsageSchema);
+    for (const field of COUNTS) sum[field] += part[field];
+    for (const [build, indexId] of Object.entries(part.indexes)) noteIndex(sum, build, indexId);
+  }
+  return sum;
+}

@@ -1,0 +1,40 @@
+/*
+ * The names of native frames change when debug information is uploaded, replaced or deleted. A
+ * result therefore lists the indexes that it was computed with, as `tenant/build ID=index ID`
+ * separated by spaces, and is computed again once one of them has changed.
+ */
+import { listBuildIds, readIndexState } from "@hearth/debug-info";
+import type { BucketReader } from "@hearth/object-store";
+import { mapAhead } from "@hearth/runtime";
+
+/** Further binaries of a result can change unnoticed. */
+const MAX_BINARIES = 32;
+const CONCURRENT_READS = 16;
+
+/** Returns undefined if the profiles had no frames to name. */
+export function describeSymbols(usedIndexes: ReadonlyMap<string, string>): string | undefined {
+  const items = Array.from(usedIndexes, ([build, id]) => `${build}=${id}`);
+  return items.slice(0, MAX_BINARIES).sort().join(" ") || undefined;
+}
+
+/** Returns those descriptions that name an index which is no longer the current one. */
+export async function findOutdatedSymbols(
+  bucket: BucketReader,
+  descriptions: readonly string[],
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const stored = new Map<string, Promise<ReadonlySet<string>>>();
+  const ifOutdated = async (item: string): Promise<string | undefined> => {
+    const [tenant = "", buildId = "", usedId] = item.split(/[/=]/u);
+    if (!stored.has(tenant)) stored.set(tenant, listBuildIds(bucket, tenant, signal));
+    const isStored = (await stored.get(tenant)!).has(buildId);
+    const found = isStored ? await readIndexState(bucket, { tenant, buildId }, signal) : undefined;
+    // There is no point in a new result before the new index is ready.
+    if (found?.state === "indexing") return undefined;
+    const id = (found && found.state !== "missing" && found.index?.id) || "";
+    return id === usedId ? undefined : item;
+  };
+  const items = [...new Set(descriptions.flatMap((text) => text.split(" ")))];
+  const outdated = new Set(await Array.fromAsync(mapAhead(items, CONCURRENT_READS, ifOutdated)));
+  return new Set(descriptions.filter((text) => text.split(" ").some((item) => outdated.has(item))));
+}

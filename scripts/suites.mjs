@@ -36,6 +36,10 @@ export const SUITES = {
     tools: ["actionlint"],
     tests: "test/workflows.suite.ts",
   },
+  slow: {
+    about: "Runs the tests that take too long for npm test: overload, recovery and recorded releases.",
+    tests: "*.slow.ts",
+  },
   cluster: {
     about: "Restarts, kills, freezes and scales 14 processes under load.",
     needs: "haproxy",

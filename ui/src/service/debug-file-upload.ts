@@ -15,7 +15,7 @@ const client = createClient<typeof DebuginfoService>(SERVICE);
 
 /** Linkers put the build ID at the start of a file, so that core dumps contain it. */
 const SEARCHED_BYTES = 1 << 16;
-/** The header of an ELF note of the type `NT_GNU_BUILD_ID`, with the ID's length, in hexadecimal. */
+/** The header of the ELF note `NT_GNU_BUILD_ID` in hexadecimal. It has the ID's length. */
 const BUILD_ID_NOTE = /^(?:.{8})*?04000000(..)00000003000000474e5500/u;
 /** Queries notice a new index within this time. */
 const POLL_MS = 3_000;

@@ -1,9 +1,12 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { ChangeReport } from "@hearth/analysis";
 import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
-import { LIST_BINARIES, uploadDebugInfo } from "../support/native-binaries.ts";
+import { runHearth } from "../rebuild/rebuild-command.ts";
+import { LIST_BINARIES } from "../support/native-binaries.ts";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
@@ -70,7 +73,10 @@ describe("a release whose native code is slower", () => {
         totalCount: 1,
       });
 
-      await uploadDebugInfo({ url: server.url, tenant: "acme" }, buildId, fixtureFile("c-gcc-fixed"));
+      writeFileSync(join(folder.path, "shop.debug"), fixtureFile("c-gcc-fixed"));
+      const asNpmStart = { npm_package_name: "hearth", INIT_CWD: folder.path };
+      const upload = ["debuginfo", "upload", "--url", server.url, "--tenant", "acme", "shop.debug"];
+      expect(await runHearth(upload, asNpmStart)).toMatchObject({ exitCode: 0, stderr: "" });
       await waitForSummary(/checkout|price_of|scramble/u);
       expect(await binaries({})).toEqual({});
       expect(await binaries({ profileTypeId: TYPE, includeNamed: true })).toMatchObject({

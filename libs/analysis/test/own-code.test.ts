@@ -58,6 +58,11 @@ describe("the owners in a single stack", () => {
       [],
       "standard library own library runtime",
     ],
+    [
+      "main@@/src/a.cpp;shop::Ledger::sum@@/src/b.h;absl::StrCat@@/src/absl/c.cc;rare::run;qsort_r@@./stdlib/./stdlib/msort.c",
+      [],
+      "own own library library runtime",
+    ],
     ["com/acme/Shop.buy;org/rare/Lib.run", ["org.rare"], "library own"],
     ["run (threading.py:1);get (django/views.py:1);buy (shop/views.py:1)", [], "standard library own"],
     [

@@ -16,9 +16,9 @@ interface BinariesProps {
 const STATES: Readonly<Record<string, string>> = {
   DEBUG_INFO_STATE_MISSING: "missing",
   DEBUG_INFO_STATE_UPLOADED: "uploaded",
-  DEBUG_INFO_STATE_NO_BUILD_ID: "needs a build ID: link it with -Wl,--build-id",
+  DEBUG_INFO_STATE_NO_BUILD_ID: "cannot be matched: the profile has no build ID for it",
   INDEX_STATE_INDEXING: "indexing",
-  INDEX_STATE_NAMES_ONLY: "names only",
+  INDEX_STATE_NAMES_ONLY: "names only; its debug file would add lines",
   INDEX_STATE_FULL: "full",
   INDEX_STATE_FAILED: "failed",
 };
@@ -28,8 +28,8 @@ export function Binaries({ list: { binaries = [], totalCount = 0 }, load, droppe
   return (
     <>
       <p>
-        The profiler sent only addresses for these binaries. Upload the unstripped binary or its debug file,
-        and functions and lines appear, in earlier profiles too.
+        The profiler sent only addresses for these binaries. They get functions and lines, in earlier profiles
+        too, from the unstripped binary or its debug file.
       </p>
       {may("write") ? <Uploads load={load} dropped={dropped} /> : <p>Uploading needs the role “write”.</p>}
       <table class="plain binaries">
@@ -69,7 +69,7 @@ function stateOf({
   const state = STATES[index ?? debugInfo] ?? "unknown";
   if (problem) return `${state}: ${problem}`;
   const hasGaps = !isNamed && (index === "INDEX_STATE_FULL" || index === "INDEX_STATE_NAMES_ONLY");
-  return hasGaps ? `${state}, but some addresses are in no function` : state;
+  return hasGaps ? `${state} (some frames stay unnamed)` : state;
 }
 
 function Uploads({ load, dropped }: Omit<BinariesProps, "list">): VNode {

@@ -2,7 +2,7 @@ import type { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
 import type { ListUnsymbolizedBinariesResponse } from "@hearth/proto/hearth/v1";
 
 import { createClient } from "../api/client.ts";
-import { request } from "../api/http.ts";
+import { request, serverWarning } from "../api/http.ts";
 import type { Json } from "../api/json.ts";
 import { invalidateQueries } from "../api/use-query.ts";
 import { after } from "../browser/clock.ts";
@@ -47,6 +47,8 @@ export async function uploadDebugFile(
     await client("uploadFinished", { gnuBuildId });
     report("Indexing…");
     report(await waitForIndex(gnuBuildId, load));
+    // The polls were warned about the missing index. Any other warning will come again.
+    serverWarning.set("");
     invalidateQueries();
   } catch (error) {
     report((error as Error).message);

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { commandLine } from "@hearth/config/command-line";
 import { systemClock, systemRandom } from "@hearth/runtime";
@@ -39,7 +40,9 @@ export async function run({ argv, host }: Invocation): Promise<number> {
   if (typeof credentials === "string") throw new UsageError(credentials);
   if (!URL.canParse(values.url)) throw new UsageError(`--url is not a valid URL: ${values.url}`);
   if (paths.length === 0) throw new UsageError("give at least one file or folder");
-  const files = await findDebugFiles(paths);
+  // `npm start` runs in the root of the clone, wherever the user has typed it.
+  const typedIn = host.env["npm_package_name"] === "hearth" && host.env["INIT_CWD"];
+  const files = await findDebugFiles(paths.map((path) => (typedIn ? resolve(typedIn, path) : path)));
   if (files.length === 0)
     throw new UsageError(`found no executable, library or debug file in ${paths.join(", ")}`);
   const dispatcher = new Agent({ connect: tlsOptions(credentials) });

@@ -65,6 +65,10 @@ const RUNTIME_LIBRARY =
 /** Matches a frame without symbols in the executable of an interpreter or the kernel. */
 const RUNTIME_ADDRESS = /^(?:python|pypy|node|ruby|perl|php(?:-fpm)?|java|dotnet|beam\.smp|vmlinux)[\d.]*!/u;
 
+/** Matches the source files of glibc, as Debian and other distributions record them. */
+const GLIBC_FILE =
+  /\/glibc-[^/]*\/|^\.\/(?:csu|dirent|elf|io|libio|locale|malloc|math|misc|nptl|nss|posix|resolv|signal|socket|stdio-common|stdlib|string|time|wcsmbs)\/\.\.?\//u;
+
 /** Returns the owner of a function, or undefined if its name and its stored file do not tell. */
 export function knownOwner(name: FunctionName, file: string): Owner | undefined {
   const pkg = name.package;
@@ -119,7 +123,8 @@ function scriptOwner(path: string): Owner {
 }
 
 function nativeFileOwner(file: string): Owner | undefined {
-  if (/^\/rustc\/|\/include\/c\+\+\//u.test(file)) return "standard";
+  if (GLIBC_FILE.test(file)) return "runtime";
+  if (/^\/rustc\/|\/include\/c\+\+\/|\/libstdc\+\+-v3\//u.test(file)) return "standard";
   if (/cargo\/(?:registry|git)\/|(?:^|\/)(?:vendor|third_party|external)\/|^\/usr\/include\//u.test(file))
     return "library";
   return file.endsWith(".rs") ? "own" : undefined;

@@ -37,6 +37,8 @@ interface Guess {
   readonly rule: OwnCode["rule"];
 }
 
+const CPP_FILE = /\.(?:cc|cpp|cxx|h|hh|hpp)$/u;
+
 /**
  * Decides whose code each function is. A plain prefix replaces the guess in the profiles in which
  * it matches a function, so one team's prefixes do not affect the services of another team. A
@@ -161,7 +163,8 @@ function describe(
     if (inKernel[i] === 1) return "runtime";
     // A Java class in the default package has a plain name, such as `Main.run`.
     if (/^[A-Z][\w$]*\./u.test(name.short) && isJava) return "own";
-    if (!isManaged) return organizationOf(name) === "" ? "own" : undefined;
+    const isOwnCpp = CPP_FILE.test(fileOf(i)) && !isPopularLibrary(name);
+    if (!isManaged) return organizationOf(name) === "" || isOwnCpp ? "own" : undefined;
     // In a managed language, native frames belong to the virtual machine or to an extension.
     return organizationOf(name) === "" || name.package.startsWith("java_") ? "runtime" : "library";
   };

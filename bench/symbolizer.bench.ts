@@ -22,7 +22,10 @@ export async function register(): Promise<void> {
   );
   // Without a range, the mapping leaves the addresses as they are.
   const none = new Uint32Array(symbols.mappings.flags.length);
-  const profile = { ...symbols, mappings: { ...symbols.mappings, startLow: none, limitLow: none } };
+  const profile = {
+    ...symbols,
+    mappings: { ...symbols.mappings, startLow: none, limitLow: none, limitHigh: none },
+  };
   const pages = await Promise.all(Array.from(index.header.pageStarts, (_, page) => index.page(page)));
   const cached = { ...index, page: async (page: number) => pages[page]! };
   if ((await symbolize(profile, new Map([[1, cached]]))) === profile)

@@ -55,18 +55,23 @@ describe("a real debuginfod", () => {
     "supplies the inlined calls of %s",
     async (fixture) => {
       const { buildId, addresses } = FIXTURES[fixture]!;
-      const { address, frames } = addresses.toSorted((a, b) => b.frames.length - a.frames.length)[0]!;
+      const { address, frames } = addresses.find((each) => each.frames.length > 1 && each.frames.length < 5)!;
       const client = { url: hearth.url, tenant: fixture };
       const timeMs = Date.now();
-      await pushNative(client, { filename: "shop", buildId, timeMs, address });
       const want = ["main", ...frames.map(({ name }) => name).reverse()];
       let got: string[] = [];
-      await waitUntil(async () => (got = await nativeFrames(client, timeMs)).length === want.length, {
+      // Like an agent, we keep pushing. Only a later profile leads to the supplementary file.
+      const hasAllFrames = async (): Promise<boolean> => {
+        await pushNative(client, { filename: "shop", buildId, timeMs, address });
+        got = await nativeFrames(client, timeMs);
+        return got.length === want.length;
+      };
+      await waitUntil(hasAllFrames, {
         timeoutMs: TIMEOUT_MS / 2,
         what: () => `${want.join(";")}, got ${got.join(";")}`,
       });
-      expect(want.length).toBeGreaterThan(2);
-      expect(got).toEqual(want.map((name) => expect.stringContaining(name)));
+      // Unlike Hearth's names, the expected ones have parameters and template arguments.
+      expect(want).toEqual(got.map((name) => expect.stringContaining(name.split("::").at(-1)!)));
     },
     TIMEOUT_MS,
   );

@@ -1,4 +1,4 @@
-/** What queries need to know about a tenant's debug information. They only read the bucket. */
+/** Tells queries about a tenant's debug information, without writing to the bucket. */
 import {
   debugInfoPrefix,
   parseDebugInfoKey,

@@ -5489,7 +5489,7 @@ components:
           $ref: "#/components/schemas/hearth.v1.DebugInfoState"
         index:
           $ref: "#/components/schemas/hearth.v1.IndexState"
-          description: What has become of the uploaded file. It is only set if there is one.
+          description: Tells how indexing the uploaded file went. It is only set if there is one.
         problem:
           type: string
           description: Why the file, or a part of it, could not be used.

@@ -19,7 +19,7 @@ export class NestedRanges {
     this.#memory = memory;
   }
 
-  /** Of two ranges with the same start, the one that is added later is the inner one. */
+  /** If two ranges have the same start, the one that is added later is the inner one. */
   add(start: number, end: number, value: number): void {
     if (this.#ranges.add(start, end, value) === MAX_RANGES)
       throw new ResourceExhaustedError(`a table has more than ${MAX_RANGES} ranges of code`);

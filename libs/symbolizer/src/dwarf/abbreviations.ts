@@ -49,7 +49,7 @@ const SLOTS = new Map<number, number>([
   [0x2130, Slot.splitFile],
 ]);
 
-/** What an entry describes. A `declaration` is a function without code. */
+/** Classifies an entry. A `declaration` is a function without code. */
 export const Kind = { other: 0, declaration: 1, function: 2, inlinedCall: 3 } as const;
 
 const TAG_INLINED_SUBROUTINE = 0x1d;

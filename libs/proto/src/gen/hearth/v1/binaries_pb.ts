@@ -108,7 +108,7 @@ export type UnsymbolizedBinary = Message<"hearth.v1.UnsymbolizedBinary"> & {
   debugInfo: DebugInfoState;
 
   /**
-   * What has become of the uploaded file. It is only set if there is one.
+   * Tells how indexing the uploaded file went. It is only set if there is one.
    *
    * @generated from field: hearth.v1.IndexState index = 4;
    */

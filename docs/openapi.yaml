@@ -35,6 +35,8 @@ tags:
     description: Queries for scripts and older clients.
   - name: Probes
     description: Checks for load balancers and Kubernetes.
+  - name: Assistants
+    description: The tools for coding assistants. See docs/mcp.md.
   - name: Sign-in
     description: Sessions for browsers, on every port. Without `-auth.file`, these routes answer 404.
   - name: Operators
@@ -624,6 +626,101 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListChangesResponse"
+        default:
+          $ref: "#/components/responses/Error"
+  /api/v1/pgo:
+    get:
+      operationId: getPgoProfile
+      tags:
+        - Queries
+      summary: Download a profile for Go's profile-guided optimization
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+        - name: from
+          in: query
+          description: The start of the period. The default is 24 hours before its end.
+          schema:
+            $ref: "#/components/schemas/Time"
+          example: now-1h
+        - name: until
+          in: query
+          description: The end of the period. The default is now.
+          schema:
+            $ref: "#/components/schemas/Time"
+          example: now
+        - name: service
+          in: query
+          description: The service. This or `selector` is required.
+          schema:
+            type: string
+          example: checkout
+        - name: selector
+          in: query
+          description: A label selector.
+          schema:
+            type: string
+          example: '{service_name="checkout"}'
+      responses:
+        "200":
+          description: An uncompressed pprof file. If there are no profiles, the status is 404 instead.
+          headers:
+            X-Hearth-Warning:
+              $ref: "#/components/headers/Warning"
+          content:
+            application/octet-stream:
+              schema:
+                type: string
+                contentMediaType: application/octet-stream
+        default:
+          $ref: "#/components/responses/Error"
+  /mcp:
+    post:
+      operationId: mcp
+      tags:
+        - Assistants
+      summary: Answer a coding assistant through the Model Context Protocol
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        description: One JSON-RPC message of at most 64 KiB.
+        content:
+          application/json:
+            schema:
+              type: object
+            example:
+              jsonrpc: "2.0"
+              id: 1
+              method: tools/list
+      responses:
+        "200":
+          description: The JSON-RPC response. For protocols before 2026, it is a server-sent event.
+          content:
+            application/json:
+              schema:
+                type: object
+            text/event-stream:
+              schema:
+                type: string
+        "202":
+          description: The message was a notification.
+        "400":
+          description: A JSON-RPC error, or an ordinary one for a batch or a body that is too large.
+          content:
+            application/json:
+              schema:
+                type: object
+        "406":
+          description: A JSON-RPC error, or an ordinary one for a batch or a body that is too large.
+          content:
+            application/json:
+              schema:
+                type: object
+        "415":
+          description: A JSON-RPC error, or an ordinary one for a batch or a body that is too large.
+          content:
+            application/json:
+              schema:
+                type: object
         default:
           $ref: "#/components/responses/Error"
   /sign-in:

@@ -15,6 +15,10 @@ if (major < 24) {
   process.exit(1);
 }
 
+// Other commands are short, so they skip the tuning below. Some also start programs of the user,
+// which must not inherit it.
+const [first = "-", ...others] = process.argv.slice(2);
+const isServer = first.startsWith("-") && !(first === "--help" && others.length === 0);
 const isInstalledByNpm = import.meta.url.includes("/node_modules/");
 
 // By default, glibc holds on to freed memory in per-thread arenas. Most of our data lives in
@@ -24,7 +28,7 @@ const isInstalledByNpm = import.meta.url.includes("/node_modules/");
 // with `execve`, which keeps the process ID.
 const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "131072" };
 const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
-if (process.platform === "linux" && process.execve !== undefined && !isMallocSet) {
+if (isServer && process.platform === "linux" && process.execve !== undefined && !isMallocSet) {
   // `npm start` and the image pass both flags, but npm's link to an installed command cannot.
   // Without the first, each thread keeps over 100 MB of garbage. The second spares the early
   // collections.
@@ -39,12 +43,13 @@ const cloneBundle = isClone ? (await import("./clone-bundle.mjs")).currentBundle
 
 // Caching compiled code shortens the startup of later runs. Setting the environment variable lets
 // worker threads use the cache too. If the folder is not writable, nothing is cached.
-process.env["NODE_COMPILE_CACHE"] ??= join(cloneBundle ?? cacheFolder(), "hearth");
-nodeModule.enableCompileCache(process.env["NODE_COMPILE_CACHE"]);
+const compileCache = process.env["NODE_COMPILE_CACHE"] ?? join(cloneBundle ?? cacheFolder(), "hearth");
+nodeModule.enableCompileCache(compileCache);
+if (isServer) process.env["NODE_COMPILE_CACHE"] = compileCache;
 
 // File syncs, compression and DNS lookups all share libuv's thread pool. The default of 4 threads
 // is not enough for a process that writes to both the metastore's log and the bucket.
-process.env["UV_THREADPOOL_SIZE"] ??= "8";
+if (isServer) process.env["UV_THREADPOOL_SIZE"] ??= "8";
 
 // A static import would run before the checks above, and without the compile cache.
 const { dispatch } =

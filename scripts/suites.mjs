@@ -40,6 +40,16 @@ export const SUITES = {
     about: "Runs the tests that take too long for npm test: overload, recovery and recorded releases.",
     tests: "*.slow.ts",
   },
+  gate: {
+    about: "Records real benchmarks, and counts the false alarms and misses of hearth check.",
+    needs: "go, and a machine that does nothing else",
+    file: "test/cli/gate.ts",
+  },
+  "other-tools": {
+    about: "Hands the commands' output to go build -pgo, DuckDB and the MCP inspector.",
+    needs: "go, a JDK and the npm registry",
+    tests: "test/cli/other-tools.suite.ts",
+  },
   cluster: {
     about: "Restarts, kills, freezes and scales 14 processes under load.",
     needs: "haproxy",

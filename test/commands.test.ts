@@ -6,10 +6,6 @@ import { describe, expect, it } from "@jest/globals";
 import { buildCatalog, sourceSettings } from "@hearth/config";
 
 import { COMMANDS } from "../cli/src/command-table.ts";
-import { UPLOAD_HELP } from "../cli/src/commands/debuginfo/upload.ts";
-import { DELETE_HELP } from "../cli/src/commands/delete-profiles/delete-arguments.ts";
-import { NEW_TOKEN_HELP } from "../cli/src/commands/token/new-token.ts";
-import { REVOKE_TOKEN_HELP } from "../cli/src/commands/token/revoke-token.ts";
 import { commandSchemas } from "../cli/src/settings/command-settings.ts";
 import { rebuildSchemas } from "../cli/src/commands/rebuild-index.ts";
 import { recoverSchemas } from "../cli/src/commands/recover-metastore.ts";
@@ -32,7 +28,7 @@ describe("the program's messages", () => {
       .filter(({ path }) => path !== "libs/config/src/command-line.ts")
       .map(({ path, text }) => ({ path, text: text.replaceAll(/^\s*(?:\/\/|\/?\*).*$/gmu, "") }));
     const spelledOut = new RegExp(
-      String.raw`npm (?:run|start)\b.*|\b(?:hearth|[Rr]un|with) ['"\x60]?(?:${NAMES})`,
+      String.raw`npm (?:run|start)\b.*|\b(?:hearth |[Rr]un ['"\x60]?|with ['"\x60])(?:${NAMES})\b`,
       "gu",
     );
     expect(sources.length).toBeGreaterThan(100);
@@ -44,6 +40,7 @@ describe("the manuals", () => {
   const manuals = filesOf(
     "*.md",
     "docs/**/*.md",
+    "docs/examples/*.yml",
     "deploy/**/*.{md,txt,tpl}",
     "deploy/helm/hearth/*.yaml",
     "services/*/README.md",
@@ -52,13 +49,9 @@ describe("the manuals", () => {
   const flagsOf = (schemas: Parameters<typeof buildCatalog>[0]) => [
     ...buildCatalog({ source: sourceSettings, ...schemas }).byFlag.keys(),
   ];
-  const flagsIn = (help: string) => [...help.matchAll(/^ {2}--([\w-]+)/gmu)].map(([, flag]) => flag!);
-  const known: Record<string, readonly string[]> = {
+  /** These commands also accept flags that their help does not list. */
+  const settings: Record<string, readonly string[]> = {
     "storage check": flagsOf(commandSchemas),
-    "debuginfo upload": flagsIn(UPLOAD_HELP),
-    "delete-profiles": flagsIn(DELETE_HELP),
-    "token new": [...flagsIn(NEW_TOKEN_HELP), "auth.file", "config.file"],
-    "token revoke": [...flagsIn(REVOKE_TOKEN_HELP), "auth.file", "config.file"],
     "rebuild-index": flagsOf(rebuildSchemas),
     "recover-metastore": flagsOf(recoverSchemas),
   };
@@ -72,13 +65,14 @@ describe("the manuals", () => {
     expect(matchesIn(manuals, swallowed)).toEqual([]);
   });
 
-  it.each(Object.entries(known))("give %s only flags that it has", (name, flags) => {
-    const call = new RegExp(String.raw`(?:hearth|npm start --) ${name}(?:\\\n|[^\n\x60])*`, "gu");
+  it.each(Object.entries(COMMANDS))("give %s only flags that it has", async (name, { load }) => {
+    const { options } = (await load()).run.parser!();
+    const own = options.flatMap(({ long = "", short = "" }) => [long.slice(2), short.slice(1)]);
+    const flags = new Set([...own, ...(settings[name] ?? [])]);
+    const call = new RegExp(String.raw`(?:hearth|npm start --) ${name}\b(?:\\\n|(?! -- )[^\n\x60|])*`, "gu");
     const calls = matchesIn(manuals, call);
     const isWrong = (line: string): boolean =>
-      [...line.matchAll(/ --?([a-z][\w.-]*)/gu)].some(
-        ([, flag]) => flag !== "help" && !flags.includes(flag!),
-      );
+      [...line.matchAll(/ --?([a-z][\w.-]*)/gu)].some(([, flag]) => flag !== "help" && !flags.has(flag!));
     expect(calls.length).toBeGreaterThan(0);
     expect(calls.filter(isWrong)).toEqual([]);
   });

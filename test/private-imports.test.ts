@@ -11,6 +11,11 @@ const PUBLIC_SUBPATHS = new Set([
   "@bufbuild/protobuf/codegenv2",
   "@bufbuild/protobuf/wire",
   "@bufbuild/protobuf/wkt",
+  "@modelcontextprotocol/client/stdio",
+  "@modelcontextprotocol/sdk/client/index.js",
+  "@modelcontextprotocol/sdk/client/stdio.js",
+  "@modelcontextprotocol/sdk/client/streamableHttp.js",
+  "@modelcontextprotocol/server/stdio",
   "ajv/dist/2020.js",
   "preact/hooks",
 ]);

@@ -5,6 +5,7 @@ import { gzipSync } from "node:zlib";
 
 import { exactToBigInt, heap } from "@hearth/columns";
 import { detectFormat } from "@hearth/formats";
+import type * as LocalFiles from "@hearth/formats/local-file";
 import { FORMATS } from "@hearth/formats/table";
 import { labelValue } from "@hearth/labels";
 import { stringAt } from "@hearth/symbols";
@@ -17,7 +18,6 @@ import { realFile, realFileNames } from "../libs/formats/test/real-files.ts";
 import { testBench } from "../services/distributor/test/support/fakes.ts";
 import { upload } from "../services/distributor/test/support/upload.ts";
 import { readFile as readAdHoc, treeOf } from "../services/tenant-api/src/ad-hoc/read-file.ts";
-import type * as LocalFiles from "../ui/src/local-profile/read-file.ts";
 
 /** The values by stack, for one sample type. A stack looks like `root;caller;leaf`. */
 type Stacks = Record<string, number>;
@@ -184,7 +184,7 @@ async function inBrowser(bytes: Uint8Array): Promise<Stacks[]> {
 let browser: typeof LocalFiles;
 
 beforeAll(async () => {
-  const entryPoints = [join(import.meta.dirname, "../ui/src/local-profile/read-file.ts")];
+  const entryPoints = [join(import.meta.dirname, "../libs/formats/src/local-file/read-file.ts")];
   const { outputFiles } = await build({ entryPoints, bundle: true, write: false, globalName: "bundle" });
   await stop();
   // oxlint-disable-next-line typescript/no-implied-eval -- the code is our own bundle

@@ -8,7 +8,9 @@ import { runProgram } from "./support/commands.ts";
 
 const FOLDER = join(import.meta.dirname, "..", ".github", "workflows");
 
-describe.each(readdirSync(FOLDER))("the workflow %s", (name) => {
+const EXAMPLE = join("..", "..", "docs", "examples", "performance-gate.yml");
+
+describe.each([...readdirSync(FOLDER), EXAMPLE])("the workflow %s", (name) => {
   it("passes actionlint", async () => {
     expect(await runProgram("actionlint", ["-no-color", join(FOLDER, name)])).toBe("");
   });

@@ -2,7 +2,9 @@ import type { RecommendedCommand } from "@hearth/config/command-line";
 import type { Command } from "./command.ts";
 
 export interface CommandRow {
-  /** Says what the command does, for the list of commands. */
+  /** The heading under which the list of commands shows the command. */
+  readonly group: string;
+  /** Says what the command does, in at most 58 characters. */
   readonly summary: string;
   /** Imports the command, so that no run pays for the code of the other commands. */
   readonly load: () => Promise<{ readonly run: Command }>;
@@ -11,32 +13,59 @@ export interface CommandRow {
 /** Commands by name. A name may have several words. */
 export type CommandTable = Readonly<Record<string, CommandRow>>;
 
-/** The row for a command line that names no command. */
-export const SERVER: CommandRow = { summary: "run the server", load: () => import("./commands/serve.ts") };
+const rowsOf =
+  (group: string) =>
+  (summary: string, load: CommandRow["load"]): CommandRow => ({ group, summary, load });
+const [look, gate, record, move, operate, setUp] = [
+  rowsOf("Look"),
+  rowsOf("Gate"),
+  rowsOf("Record"),
+  rowsOf("Move data"),
+  rowsOf("Operate"),
+  rowsOf("Set up"),
+];
 
-/** All commands, in the order of the help. Those that the server's messages name must be here. */
+/** The row for a command line that names no command. */
+export const SERVER: CommandRow = operate("run the server", () => import("./commands/serve.ts"));
+
+/** All commands, in the order of the help. Those that messages name must be here. */
 export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
-  "token new": { summary: "create a token for clients", load: () => import("./commands/token/new-token.ts") },
-  "token list": { summary: "list the tokens", load: () => import("./commands/token/list-tokens.ts") },
-  "token revoke": { summary: "remove a token", load: () => import("./commands/token/revoke-token.ts") },
-  "debuginfo upload": {
-    summary: "upload debug information, which names native frames",
-    load: () => import("./commands/debuginfo/upload.ts"),
-  },
-  "storage check": {
-    summary: "check access to the bucket",
-    load: () => import("./commands/storage-check.ts"),
-  },
-  "delete-profiles": {
-    summary: "delete profiles on request",
-    load: () => import("./commands/delete-profiles/delete-profiles.ts"),
-  },
-  "rebuild-index": {
-    summary: "restore the metastore's index from the bucket",
-    load: () => import("./commands/rebuild-index.ts"),
-  },
-  "recover-metastore": {
-    summary: "continue after most metastore nodes were lost",
-    load: () => import("./commands/recover-metastore.ts"),
-  },
+  services: look("list the services, those that got slower first", () => import("./commands/services.ts")),
+  changes: look("name the release, function and line that got slower", () => import("./commands/changes.ts")),
+  top: look("rank calls, functions, callers or lines", () => import("./commands/top.ts")),
+  labels: look("split a total by pod, version or another label", () => import("./commands/labels.ts")),
+  diff: look("compare two sources, or a release with its predecessor", () => import("./commands/diff.ts")),
+  open: look("show a file's flame graph in the browser", () => import("./commands/open.ts")),
+  check: gate("fail a build if a benchmark got slower", () => import("./commands/check.ts")),
+  exec: record("profile a run of node, java or go test", () => import("./commands/exec/exec.ts")),
+  record: record("fetch a profile from a pprof endpoint", () => import("./commands/record.ts")),
+  upload: move("send profile files to the server", () => import("./commands/upload.ts")),
+  get: move("save as pprof, folded stacks, speedscope or Parquet", () => import("./commands/get/get.ts")),
+  pgo: move("save a profile for go build -pgo", () => import("./commands/pgo.ts")),
+  "debuginfo upload": move(
+    "upload binaries, which name native frames",
+    () => import("./commands/debuginfo/upload.ts"),
+  ),
+  status: operate("tell whether the server is healthy", () => import("./commands/status.ts")),
+  arrivals: operate("show recent pushes, and why some were rejected", () => import("./commands/arrivals.ts")),
+  "token new": operate("create a token for clients", () => import("./commands/token/new-token.ts")),
+  "token list": operate("list the tokens", () => import("./commands/token/list-tokens.ts")),
+  "token revoke": operate("remove a token", () => import("./commands/token/revoke-token.ts")),
+  "storage check": operate("check access to the bucket", () => import("./commands/storage-check.ts")),
+  "delete-profiles": operate(
+    "delete profiles on request",
+    () => import("./commands/delete-profiles/delete-profiles.ts"),
+  ),
+  "rebuild-index": operate(
+    "restore the metastore's index from the bucket",
+    () => import("./commands/rebuild-index.ts"),
+  ),
+  "recover-metastore": operate(
+    "continue after most metastore nodes were lost",
+    () => import("./commands/recover-metastore.ts"),
+  ),
+  mcp: setUp("serve coding assistants over standard input and output", () => import("./commands/mcp.ts")),
+  complete: setUp("print the completion script for a shell", async () => ({
+    run: (await import("./commands/complete.ts")).completionOf(COMMANDS),
+  })),
 };

@@ -1,6 +1,9 @@
 import { InvalidArgumentError } from "@hearth/errors";
+import type { Command as Parser } from "commander";
 
 export interface Invocation {
+  /** The command's name, such as `token new`. */
+  readonly name: string;
   /** The arguments after the command's name. */
   readonly argv: readonly string[];
   /** The process, which provides the terminal, the environment and signals. */
@@ -10,10 +13,24 @@ export interface Invocation {
 }
 
 /**
- * Runs a command and returns its exit code. Every command must answer `--help`. If it throws, the
- * dispatcher prints the error and exits with 1, or with 2 for a {@link UsageError}.
+ * Runs a command and returns its exit code. If it throws, the dispatcher prints the error and
+ * chooses the exit code.
  */
-export type Command = (invocation: Invocation) => Promise<number>;
+export interface Command {
+  (invocation: Invocation): Promise<number>;
+  /** Describes the arguments and flags. Only the server has no parser. */
+  readonly parser?: () => Parser;
+}
+
+/** The exit codes of all commands. The server itself exits with 1 if it fails. */
+export const EXIT = {
+  success: 0,
+  /** `check` has found a regression, or `status` a problem. */
+  finding: 1,
+  usage: 2,
+  failure: 3,
+  tooLittleData: 4,
+} as const;
 
 /** The flags or settings are invalid, so the command has done nothing. */
 export class UsageError extends InvalidArgumentError {}
@@ -27,3 +44,6 @@ export function stopSignal(host: NodeJS.Process, reason?: Error): AbortSignal {
   for (const signal of ["SIGINT", "SIGTERM"] as const) host.once(signal, () => stop.abort(reason));
   return stop.signal;
 }
+
+/** The signal of a command that has nothing to clean up, so that Ctrl-C may simply kill it. */
+export const UNTIL_KILLED: AbortSignal = new AbortController().signal;

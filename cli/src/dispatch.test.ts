@@ -1,24 +1,19 @@
 import { describe, expect, it } from "@jest/globals";
 import { FailedPreconditionError } from "@hearth/errors";
+import { runInProcess } from "../test/run-in-process.ts";
 import { COMMANDS, type CommandTable } from "./command-table.ts";
 import { UsageError, type Command } from "./command.ts";
-import { dispatch } from "./dispatch.ts";
 
-async function hearth(line: string, table?: CommandTable) {
-  const printed = { stdout: "", stderr: "" };
-  const output = (name: keyof typeof printed) => ({
-    write: (text: string) => (printed[name] += text),
-    on: () => undefined,
-  });
-  const host = { stdout: output("stdout"), stderr: output("stderr"), env: {}, cwd: () => "/" };
-  const exitCode = await dispatch(line.split(" "), host as unknown as NodeJS.Process, table);
-  return { exitCode, ...printed };
-}
+const hearth = (line: string, table?: CommandTable) => runInProcess(line.split(" "), { table });
 
-const rowOf = (run: Command) => ({ summary: "a summary", load: async () => ({ run }) });
+const rowOf = (run: Command) => ({ group: "Test", summary: "a summary", load: async () => ({ run }) });
 const failing = (reason: Error) => rowOf(() => Promise.reject(reason));
 const TABLE: CommandTable = {
-  unused: { summary: "never loaded", load: () => Promise.reject(new Error("loaded needlessly")) },
+  unused: {
+    group: "Test",
+    summary: "never loaded",
+    load: () => Promise.reject(new Error("loaded needlessly")),
+  },
   "say it": rowOf(async ({ argv, host }) => {
     host.stdout.write(argv.join(" "));
     return 7;
@@ -27,20 +22,21 @@ const TABLE: CommandTable = {
   refused: failing(new FailedPreconditionError("not now")),
   broken: failing(new TypeError("a bug")),
 };
-const unknown = (name: string): string =>
-  `hearth: unknown command "${name}"; the commands are: unused, say it, misused, refused, broken\n`;
+const unknown = (name: string, advice = "see npm start -- --help"): string =>
+  `hearth: unknown command "${name}"; ${advice}\n`;
 
 describe("dispatch", () => {
   it.each([
     { line: "say it --loud twice", want: { exitCode: 7, stdout: "--loud twice" } },
     { line: "help say it", want: { exitCode: 7, stdout: "--help" } },
     { line: "misused", want: { exitCode: 2, stderr: "misused: wrong flag\n" } },
-    { line: "refused", want: { exitCode: 1, stderr: "refused: not now\n" } },
+    { line: "refused", want: { exitCode: 3, stderr: "refused: not now\n" } },
     {
       line: "broken",
-      want: { exitCode: 1, stderr: expect.stringMatching(/^broken: TypeError: a bug\n +at /u) },
+      want: { exitCode: 3, stderr: expect.stringMatching(/^broken: TypeError: a bug\n +at /u) },
     },
-    { line: "say", want: { exitCode: 2, stderr: unknown("say") } },
+    { line: "say", want: { exitCode: 2, stdout: expect.stringMatching(/say it +a summary/u) } },
+    { line: "refuse", want: { exitCode: 2, stderr: unknown("refuse", 'did you mean "refused"?') } },
     { line: "constructor", want: { exitCode: 2, stderr: unknown("constructor") } },
     { line: "help nothing", want: { exitCode: 2, stderr: unknown("nothing") } },
     {
@@ -55,7 +51,7 @@ describe("dispatch", () => {
     "lists the commands for %s",
     async (line) => {
       const stdout = expect.stringMatching(
-        / \[flags\] +run the server\n.* unused +never loaded\n.* say it /u,
+        / \[flags\] +runs the server.*\n\nTest:\n +unused +never loaded\n +say it /u,
       );
       expect(await hearth(line, TABLE)).toEqual({ exitCode: 0, stdout, stderr: "" });
     },
@@ -63,8 +59,16 @@ describe("dispatch", () => {
 });
 
 describe("every command", () => {
-  it.each(Object.keys(COMMANDS))("has its own help: %s", async (name) => {
-    const stdout = expect.stringMatching(new RegExp(`^Usage of ${name}:`, "u"));
-    expect(await hearth(`help ${name}`)).toEqual({ exitCode: 0, stdout, stderr: "" });
+  it.each(Object.keys(COMMANDS))("has help with examples that fits into 80 columns: %s", async (name) => {
+    const { stdout, ...rest } = await hearth(`help ${name}`);
+    expect(rest).toEqual({ exitCode: 0, stderr: "" });
+    expect(stdout).toMatch(new RegExp(`^Usage: npm start -- ${name} .*--json.*\\nExamples:\\n`, "su"));
+    const lines = stdout.replaceAll("npm start --", "hearth").split("\n");
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
+  });
+
+  it("does not repeat a token in an error", async () => {
+    const { stderr } = await hearth(`top x --tokn=hearth_${"a".repeat(64)}`);
+    expect(stderr).toMatch(/^top: unknown option '--tokn=hearth_…'/u);
   });
 });

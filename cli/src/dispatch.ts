@@ -1,7 +1,8 @@
-import { programName } from "@hearth/config/command-line";
-import { failureText } from "@hearth/errors";
+import { commandLine, programName } from "@hearth/config/command-line";
+import { closest, failureText } from "@hearth/errors";
+import { printable } from "@hearth/presentation/printable";
 import { COMMANDS, SERVER, type CommandRow, type CommandTable } from "./command-table.ts";
-import { UsageError } from "./command.ts";
+import { EXIT, UsageError } from "./command.ts";
 import { ignoreOutputErrors } from "./ignore-output-errors.ts";
 
 interface Call {
@@ -23,31 +24,23 @@ export async function dispatch(
   table: CommandTable = COMMANDS,
 ): Promise<number> {
   ignoreOutputErrors(host);
-  const commandsText = (): string => listCommands({ "[flags]": SERVER, ...table });
-  if (argv[0] === "help" && namesNoCommand(argv.slice(1))) {
-    host.stdout.write(`${commandsText()}For the flags of the server, run: ${programName()} -help\n`);
-    return 0;
+  const commandsText = (): string => overview(table);
+  if (argv[0] === "help" ? namesNoCommand(argv.slice(1)) : argv.length === 1 && argv[0] === "--help") {
+    host.stdout.write(commandsText());
+    return EXIT.success;
   }
   const words = argv[0] === "help" ? [...argv.slice(1), "--help"] : argv;
   const call = findCall(words, table);
-  if (!call) {
-    const group = Object.entries(table).filter(([name]) => name.startsWith(`${words[0]} `));
-    if (group.length > 1 && namesNoCommand(words.slice(1))) {
-      host.stdout.write(listCommands(Object.fromEntries(group)));
-      return words.some((word) => /^--?h(?:elp)?$/u.test(word)) ? 0 : 2;
-    }
-    const names = Object.keys(table).join(", ");
-    host.stderr.write(
-      `hearth: unknown command "${words.slice(0, group.length > 1 ? 2 : 1).join(" ")}"; the commands are: ${names}\n`,
-    );
-    return 2;
-  }
+  if (!call) return answerUnknown(words, table, host);
   try {
     const { run } = await call.row.load();
-    return await run({ argv: call.argv, host, commandsText });
+    return await run({ name: call.name, argv: call.argv, host, commandsText });
   } catch (error) {
-    host.stderr.write(`${call.name}: ${failureText(error)}\n`);
-    return error instanceof UsageError ? 2 : 1;
+    host.stderr.write(`${call.name}: ${failureText(error).split("\n").map(printable).join("\n")}\n`);
+    if (error instanceof UsageError) return EXIT.usage;
+    // Comparing the name spares us from loading the reports.
+    if (error instanceof Error && error.name === "NoDataError") return EXIT.tooLittleData;
+    return call.row === SERVER ? 1 : EXIT.failure;
   }
 }
 
@@ -61,14 +54,45 @@ function findCall(argv: readonly string[], table: CommandTable): Call | undefine
   return undefined;
 }
 
+function answerUnknown(words: readonly string[], table: CommandTable, host: NodeJS.Process): number {
+  const family = Object.entries(table).filter(([name]) => name.startsWith(`${words[0]} `));
+  if (family.length > 0 && namesNoCommand(words.slice(1))) {
+    host.stdout.write(`Commands:\n${family.map(rowText).join("")}`);
+    return words.some((word) => /^--?h(?:elp)?$/u.test(word)) ? EXIT.success : EXIT.usage;
+  }
+  const given = printable(words.slice(0, family.length > 0 ? 2 : 1).join(" "));
+  const guess = closest(given, Object.keys(table));
+  const advice = guess === undefined ? `see ${programName()} --help` : `did you mean "${guess}"?`;
+  host.stderr.write(`hearth: unknown command "${given}"; ${advice}\n`);
+  return EXIT.usage;
+}
+
 function namesNoCommand([first]: readonly string[]): boolean {
   return first === undefined || first.startsWith("-");
 }
 
-function listCommands(table: CommandTable): string {
+function overview(table: CommandTable): string {
   const program = programName();
-  const lines = Object.entries(table).map(
-    ([name, { summary }]) => `  ${program} ${name.padEnd(20)} ${summary}\n`,
-  );
-  return `Usage of hearth:\n${lines.join("")}\nEach command has its own -help.\n`;
+  const groups = Map.groupBy(Object.entries(table), ([, { group }]) => group);
+  return `Hearth stores profiles, and tells you which code made a service slower.
+
+Usage: ${program} COMMAND [arguments] [flags]
+       ${program} [flags]    runs the server; -help lists its flags
+
+${Array.from(groups, ([group, rows]) => `${group}:\n${rows.map(rowText).join("")}`).join("\n")}
+A source is a service, a label selector, or a profile file. Files need no
+server. Commands call http://localhost:4040 unless --url or HEARTH_URL is set.
+
+Examples:
+  ${commandLine("changes", "checkout")}
+  ${commandLine("top", "cpu.pprof")}
+  ${commandLine("exec", "-- node app.js")}
+
+Exit codes: 0 success, 1 a regression or problem was found, 2 invalid arguments,
+3 failure, 4 too little data. Each command has its own --help.
+`;
+}
+
+function rowText([name, { summary }]: readonly [string, CommandRow]): string {
+  return `  ${name.padEnd(19)} ${summary}\n`;
 }

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { ChangeReport, Comparison, ServiceChanges, ServiceFinding } from "@hearth/analysis";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { connectAssistant } from "../cli/mcp-clients.ts";
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -200,6 +201,27 @@ describe("findings, through two query frontends", () => {
         ["web", "process_cpu:cpu:nanoseconds:wall:nanoseconds", "slower"],
         ["web", HEAP, "leak"],
       ]);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "reach an assistant through any frontend, but only those of its tenant",
+    async () => {
+      await push("assisted", "api", release(USUAL, SLOW));
+      const explain = async (headers: Record<string, string>): Promise<string> => {
+        await using assistant = await connectAssistant(second.url, {
+          generation: "1.x",
+          transport: "http",
+          headers,
+        });
+        return (await assistant.call("explain_service", { service: "api" })).text;
+      };
+      expect(await explain({ "x-scope-orgid": "assisted" })).toMatch(
+        /2 needs about.*\.go:\d+.*&tenant=assisted$/su,
+      );
+      expect(await explain({ "x-scope-orgid": "stranger" })).toMatch(/^the server has no profiles/u);
+      await expect(explain({})).rejects.toMatchObject({ code: 401 });
     },
     TIMEOUT_MS,
   );

@@ -85,6 +85,7 @@ const FIXED_PAGES = [
 /** Matches the paths of recorded requests that deliberately target a nonexistent endpoint. */
 const UNKNOWN = /nothing$|\.v9\./iu;
 const PAGES = [
+  "/api/v1/pgo?from=now-1h&until=now&service=app&selector=%7B%7D",
   "/api/v1/changes?from=now-1h&until=now&service=app&selector=%7B%7D",
   "/pyroscope/label-values?label=service_name",
   "/pyroscope/render?query=process_cpu%3Acpu%3Ananoseconds%3Acpu%3Ananoseconds%7Bservice_name%3D%22app%22%7D&from=now-1h&until=now&max-nodes=100&format=json",

@@ -11,10 +11,13 @@ export const LAYERS = {
     "columns",
     "formats",
     "labels",
+    "mcp-tools",
     "otlp",
     "placement",
+    "presentation",
     "profile",
     "render",
+    "reports",
     "symbolizer",
     "symbols",
     "tree",
@@ -44,7 +47,7 @@ export const PURE_LIBRARIES: readonly string[] = [...LAYERS.data, "raft"];
 /** The only service that may import other services, and the only one that `cli/` may import. */
 export const COMPOSITION_ROOT = "standalone";
 
-/** The only service that may import the UI. */
+/** The only service that may import the UI. The command may too, in order to show a file. */
 export const SERVER_OF_THE_UI = "console";
 
 /**

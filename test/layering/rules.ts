@@ -91,7 +91,8 @@ function servicesStayApart(packages: readonly Package[]): string[] {
     if (other === undefined || other === pack || other.kind === "lib") return undefined;
     if (other.kind === "cli") return `${file.path} imports the command`;
     const importer = other.kind === "ui" ? SERVER_OF_THE_UI : COMPOSITION_ROOT;
-    const isAllowed = pack.kind === "cli" ? other.name === COMPOSITION_ROOT : pack.name === importer;
+    const isAllowed =
+      pack.kind === "cli" ? other.name === COMPOSITION_ROOT || other.kind === "ui" : pack.name === importer;
     return isAllowed ? undefined : `${file.path} imports the service ${other.name}`;
   });
 }

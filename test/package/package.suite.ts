@@ -1,7 +1,8 @@
 /** Builds the release, and uses it as a user would, outside the repository. */
 import { createHash } from "node:crypto";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -11,6 +12,10 @@ import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
 import { systemClock } from "@hearth/runtime";
 import { buildPprof, S3TestServer } from "@hearth/testing";
 
+import { COMMANDS } from "../../cli/src/command-table.ts";
+import { connectAssistant } from "../cli/mcp-clients.ts";
+import { shopSession } from "../cli/shop.ts";
+import { FILE_MASKS, replay } from "../cli/transcript.ts";
 import { runProgram } from "../support/commands.ts";
 import { longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -81,7 +86,7 @@ describe("the tarball", () => {
   });
 
   it("recommends commands that work, and keeps its cache in the user's folder", async () => {
-    expect(await user.run(user.program, ["help"])).toContain(`  ${user.program} rebuild-index `);
+    expect(await user.run(user.program, ["help"])).toContain(`  ${user.program} top `);
     expect(existsSync(user.path("cache", "hearth"))).toBe(true);
     expect(existsSync(user.installed("node_modules", ".cache"))).toBe(false);
   });
@@ -89,13 +94,67 @@ describe("the tarball", () => {
   it("can be installed globally", async () => {
     await user.npmInstall("--global", "--prefix", user.path("global"));
     expect(await user.run("hearth", ["-version"])).toBe(`hearth, version ${VERSION}\n`);
-    expect(await user.run("hearth", ["help"])).toContain("\n  hearth rebuild-index ");
+    expect(await user.run("hearth", ["help"])).toContain("\n  hearth top ");
   });
 
   it("is the same when it is built again", async () => {
     const script = join(import.meta.dirname, "..", "..", "scripts", "package.mjs");
     await user.run("node", [script, "--out", user.path("again")]);
     expect(digestOf(user.path("again", `hearth-${VERSION}.tgz`))).toBe(digestOf(user.tarball));
+  });
+});
+
+describe("the installed command", () => {
+  const profile = join(import.meta.dirname, "..", "cli", "runs", "go-audit.pprof");
+
+  it("prints the golden output in an empty folder", async () => {
+    const session = { cwd: emptyFolder("files"), env: user.env, program: [user.program], masks: FILE_MASKS };
+    const { got, want } = await replay("files", session);
+    expect(got).toBe(want);
+  });
+
+  it("shows a file in a browser, and to nobody else", async () => {
+    using child = spawn(user.program, ["open", profile, "--no-browser"], { env: user.env });
+    const url = String((await once(child.stdout, "data"))[0]).trim();
+    await using browser = await launchChromium();
+    const page = await browser.newPage();
+    const errors: string[] = [];
+    page.on("console", (message) => void (message.type() === "error" && errors.push(message.text())));
+    await page.goto(url);
+    await page.getByText("orders.Audit").first().waitFor();
+    expect(errors).toEqual([]);
+    expect((await fetch(new URL("/content", url))).status).toBe(404);
+  });
+
+  it("has a test above or below for every command", () => {
+    const golden = ["files", "installed"].map((name) =>
+      join(import.meta.dirname, "..", "cli", "golden", `${name}.txt`),
+    );
+    const lines = golden.map((path) => readFileSync(path, "utf8").match(/^\$ .*/gmu)).join();
+    expect(Object.keys(COMMANDS).filter((name) => !lines.includes(`hearth ${name}`))).toEqual([
+      "open",
+      "mcp",
+    ]);
+  });
+
+  it("loads none of the server's code for a client command", async () => {
+    const log = user.path("client-modules");
+    const env = {
+      NODE_OPTIONS: `--require "${join(import.meta.dirname, "record-modules.cjs")}"`,
+      LOADED_MODULES_FILE: log,
+    };
+    const withSettings = new Set(["storage check", "rebuild-index", "recover-metastore"]);
+    for (const name of Object.keys(COMMANDS).filter((each) => !withSettings.has(each)))
+      await user.run(user.program, [...name.split(" "), "--help"], env);
+    const loaded = new Set(readFileSync(log, "utf8").match(/^file:.*\.js$/gmu));
+    // The bundler names the source of each piece of code in a comment.
+    const sources = [...loaded].flatMap(
+      (url) => readFileSync(new URL(url), "utf8").match(/^\/\/ \S+\.[jt]s$/gmu) ?? [],
+    );
+    expect(sources).toContain("// cli/src/commands/top.ts");
+    expect(
+      sources.filter((path) => /^\/\/ (?:services\/|libs\/(?:server|rpc|raft|object-store)\/)/u.test(path)),
+    ).toEqual([]);
   });
 });
 
@@ -216,9 +275,27 @@ describe("the installed server", () => {
     expect(threads.filter((name) => !loaded.includes(`/${name}\n`))).toEqual([]);
   });
 
+  it("answers the client commands and MCP", async () => {
+    await using session = await shopSession(server.url, emptyFolder("client"));
+    const env = { ...user.env, ...session.env };
+    const masks = [[join(import.meta.dirname, "..", "cli"), "$TESTS"]] as const;
+    const { got, want } = await replay("installed", {
+      cwd: session.cwd,
+      env,
+      masks,
+      program: [user.program],
+    });
+    expect(got).toBe(want);
+    for (const transport of ["http", "stdio"] as const) {
+      const options = { generation: "1.x", transport, program: [process.execPath, user.program] } as const;
+      await using assistant = await connectAssistant(server.url, options);
+      expect((await assistant.call("explain_service", { service: "orders" })).text).toContain("main.go:38");
+    }
+  });
+
   it("is found by a subcommand", async () => {
     const output = await user.run(user.program, ["storage", "check", `-server-pid=${server.pid}`]);
-    expect(output).toMatch(/^Using the running server.*Hearth can use this bucket/su);
+    expect(output).toMatch(new RegExp(`^Checking ${user.path("app")}.*Hearth can use this bucket`, "su"));
   });
 
   it("shows the flame graph in a browser", async () => {
@@ -241,6 +318,11 @@ describe("the installed server", () => {
     expect(server.logs).not.toMatch(/level=error|"level":"error"|npm start/u);
   });
 });
+
+function emptyFolder(name: string): string {
+  mkdirSync(user.path(name));
+  return user.path(name);
+}
 
 function installedText(path: string): string {
   return readFileSync(user.installed(path), "utf8");

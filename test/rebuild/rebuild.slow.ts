@@ -69,7 +69,7 @@ describe("a server that lost its metastore's folders", () => {
         "not registered: segments/notes.txt: foreign: it is not the key of a block\n",
       );
       expect(result.stdout).toContain("Not registered: 1 foreign. Each is named above.\n");
-      expect(result.exitCode).toBe(1);
+      expect(result.exitCode).toBe(3);
       await using server = await ServerProcess.start(options);
       expect(await askForAll(server.url)).toEqual(pushed);
     },
@@ -125,7 +125,7 @@ describe("a command beside a running server, which sees only the name of its con
     },
     {
       command: "recover-metastore -accept-data-loss",
-      exitCode: 1,
+      exitCode: 3,
       says: /still running.*\n.* -metastore.raft.dir=\S*beside/u,
     },
   ])(
@@ -145,7 +145,7 @@ describe("a command beside a running server, which sees only the name of its con
       process.kill(server.pid, "SIGSTOP");
       const flags = [`-storage.filesystem.dir=${join(folder.path, "bucket", "team")}`, NO_WAIT];
       const result = await runRebuildCommand(flags).finally(() => process.kill(server.pid, "SIGCONT"));
-      expect(result).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("does not answer") });
+      expect(result).toMatchObject({ exitCode: 3, stderr: expect.stringContaining("does not answer") });
     },
     TIMEOUT_MS,
   );
@@ -158,7 +158,7 @@ describe("a command beside a running server, which sees only the name of its con
         `-metastore.raft.dir=${join(folder.path, "second")}`,
         "-metastore.takeover-wait=100s",
       ]);
-      expect(result).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("still running") });
+      expect(result).toMatchObject({ exitCode: 3, stderr: expect.stringContaining("still running") });
       expect(await askForAll(server.url)).toEqual(pushed);
     },
     TIMEOUT_MS,
@@ -167,7 +167,7 @@ describe("a command beside a running server, which sees only the name of its con
 
 describe("rebuild-index", () => {
   it.each([
-    { name: "a missing folder", flags: ["-storage.filesystem.dir=/nowhere/at/all"], exitCode: 1 },
+    { name: "a missing folder", flags: ["-storage.filesystem.dir=/nowhere/at/all"], exitCode: 3 },
     { name: "an unknown flag", flags: ["-storage.dir=/tmp"], exitCode: 2 },
   ])("does nothing with $name", async ({ flags, exitCode }) => {
     const result = await runRebuildCommand(flags);

@@ -11,7 +11,7 @@ const NODE_COMPILE_CACHE = join(import.meta.dirname, "..", "..", "node_modules",
  * variables from the developer's shell that could affect Hearth.
  */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
-  const foreign = /^(?:NODE_|HEARTH_|JEST_|OTEL_|AWS_)/u;
+  const foreign = /^(?:NODE_|HEARTH_|PROFILECLI_|JEST_|OTEL_|AWS_)/u;
   const kept = Object.entries(process.env).filter(([name]) => !foreign.test(name));
   return { ...Object.fromEntries(kept), NODE_COMPILE_CACHE };
 }

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
 
-import { readFile } from "../../ui/src/local-profile/read-file.ts";
+import { readFile } from "../../libs/formats/src/local-file/read-file.ts";
 import { accessibilityFindings, browserTest, saveScreenshot } from "./harness/index.ts";
 import { screenshotPath } from "./harness/screenshots.ts";
 import { choose } from "./page-actions.ts";

@@ -2,6 +2,8 @@
 import "./styles/tokens.css";
 import "./styles/base.css";
 import "./controls/controls.css";
+// Most views need this module. As a script of its own, it would cost more bytes and a request.
+import "./selection/selection.ts";
 
 import { render } from "preact";
 

@@ -1,10 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
-
-import { formatAddress, parseAddress } from "../src/address/address.ts";
-import { translatePyroscopeLink } from "../src/address/pyroscope-links.ts";
-import { addFilter, equals, formatFilters, parseFilters } from "../src/selection/filters.ts";
-import { parseWindow } from "../src/service/window.ts";
+import { formatAddress, parseAddress } from "@hearth/presentation/address";
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/presentation/filters";
 import {
   defaultFrom,
   editableTime,
@@ -12,7 +8,11 @@ import {
   presetRanges,
   rangeProblem,
   shiftRange,
-} from "../src/time/time-range.ts";
+} from "@hearth/presentation/time-range";
+import fc from "fast-check";
+
+import { translatePyroscopeLink } from "../src/address/pyroscope-links.ts";
+import { parseWindow } from "../src/service/window.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = new Date(2026, 1, 10, 19).getTime();

@@ -1,10 +1,10 @@
 import type { ChangeEvent, ChangeReport, Comparison, Finding, ServiceChanges } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
+import { changedCalls } from "@hearth/presentation/changed-calls";
+import { describeEvent, sidesOfEvent, sidesOfRelease, untoldRelease } from "@hearth/presentation/events";
+import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/presentation/profile-types";
+import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/presentation/verdicts";
 
-import { describeEvent, sidesOfEvent, sidesOfRelease, untoldRelease } from "../src/changes/events.ts";
-import { locationOf, shortVersion, statementOf, verdictLabel } from "../src/changes/verdicts.ts";
-import { changedCalls } from "../src/compare/changed-calls.ts";
-import { CPU_TYPE_ID, isEquivalentType, profileType } from "../src/format/profile-types.ts";
 import {
   buildOverview,
   describeServices,

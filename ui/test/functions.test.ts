@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
+import { formatAddress, parseAddress, type Address, type Params } from "@hearth/presentation/address";
+import { hasOnlyFirstLine } from "@hearth/presentation/verdicts";
 import fc from "fast-check";
 
-import { formatAddress, parseAddress, type Address, type Params } from "../src/address/address.ts";
 import { translatePyroscopeLink } from "../src/address/pyroscope-links.ts";
 import { translateSpanLink } from "../src/address/span-links.ts";
-import { hasOnlyFirstLine } from "../src/changes/verdicts.ts";
 import { formatMoney } from "../src/functions/amounts.ts";
 import { combineRankings } from "../src/functions/combine-rankings.ts";
 import { levelsOn, meanWithin, topSeries } from "../src/history/history.ts";

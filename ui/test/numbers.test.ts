@@ -1,11 +1,6 @@
 import { type Comparison, stepFor } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
-
-import { linePath } from "../src/chart/paths.ts";
-import { dropIncompleteSteps, limitSeries, limitVersions, spreadSparse, stack } from "../src/chart/series.ts";
-import { describeFactor, scalingOf } from "../src/compare/scaling.ts";
-import { blend } from "../src/flame/colors.ts";
-import { compareNames, languageOf, summarizePrefixes } from "../src/format/names.ts";
+import { compareNames, languageOf, summarizePrefixes } from "@hearth/presentation/names";
 import {
   formatBytes,
   formatChange,
@@ -13,8 +8,13 @@ import {
   formatNumber,
   formatSigned,
   plural,
-} from "../src/format/numbers.ts";
-import { CPU_TYPE_ID, fallbackType, profileType } from "../src/format/profile-types.ts";
+} from "@hearth/presentation/numbers";
+import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/presentation/profile-types";
+import { describeFactor, scalingOf } from "@hearth/presentation/scaling";
+
+import { linePath } from "../src/chart/paths.ts";
+import { dropIncompleteSteps, limitSeries, limitVersions, spreadSparse, stack } from "../src/chart/series.ts";
+import { blend } from "../src/flame/colors.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
 const NODE_CPU_ID = "process_cpu:cpu:nanoseconds:wall:nanoseconds";

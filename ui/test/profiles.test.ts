@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { readFile } from "@hearth/formats/local-file";
 import {
   analyzeProfile,
   CallTreeBuilder,
@@ -19,7 +20,6 @@ import { findFocus, focusId } from "../src/flame/focus-id.ts";
 import { frameTree, pathOf, ROOT, truncatedWeight, type FrameTree } from "../src/flame/frame-tree.ts";
 import { withFrameworkPaths } from "../src/flame/framework-frames.ts";
 import { barAt, barOf, layOut } from "../src/flame/layout.ts";
-import { readFile } from "../src/local-profile/read-file.ts";
 import { loadFocus } from "../src/profile/load-focus.ts";
 
 const anyStack = fc.array(fc.constantFrom("a", "b", "other", "ü x"), { minLength: 1, maxLength: 6 });
@@ -117,7 +117,8 @@ describe("exports", () => {
     async (format) => {
       await fc.assert(
         fc.asyncProperty(anyTree, async (tree) => {
-          const written = writeStacks({ type: "space", unit: "bytes", tree }, format);
+          const lines = { files: tree.names.map(() => ""), ...tree, line: Array.from(tree.parent, () => 0) };
+          const written = writeStacks({ type: "space", unit: "bytes", tree: lines, sampleValue: 0 }, format);
           // Without its extension, a collapsed file with a single frame could be any text.
           const { profiles } = await readFile(new File([written], `export.${format}`));
           expect(framesOf(profiles[0]!.tree)).toEqual(framesOf(tree));

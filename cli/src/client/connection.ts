@@ -1,52 +1,85 @@
-/** Turns the flags for credentials and certificates into what a call needs. */
+/** The flags and variables that say which server to call, and as whom. */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import { fileProblem } from "@hearth/config";
+import { CLIENT_VARIABLES } from "@hearth/config/command-line";
+import { Option } from "commander";
 import { UsageError } from "../command.ts";
+import type { Context } from "../define-command.ts";
+import { ServerApi, type Fetch, type ServerAddress } from "./server-api.ts";
 
-export interface Credentials {
-  readonly token?: string | undefined;
-  readonly tokenFile?: string | undefined;
-  readonly caFile?: string | undefined;
-  readonly certFile?: string | undefined;
-  readonly keyFile?: string | undefined;
+export interface ServerFlags {
+  readonly url?: string | undefined;
+  readonly tenant?: string;
+  readonly tenantId?: string;
+  readonly token?: string;
+  readonly tokenFile?: string;
+  readonly caFile?: string;
+  readonly certFile?: string;
+  readonly keyFile?: string;
 }
 
 export const DEFAULT_URL = "http://localhost:4040";
 
-export const CREDENTIAL_OPTIONS = {
-  token: { type: "string" },
-  "token-file": { type: "string" },
-  "ca-file": { type: "string" },
-  "cert-file": { type: "string" },
-  "key-file": { type: "string" },
-} as const;
-
-export function credentialsHelp(role: string): string {
-  return `  --token TOKEN        token with the role ${role}, for servers with -auth.file (default: HEARTH_TOKEN, which other
-                       users of this machine cannot see)
-  --token-file FILE    file that contains the token
-  --ca-file FILE       certificate authority of an https server, if Node does not know it
-  --cert-file FILE     client certificate, for servers that require one
-  --key-file FILE      private key of the client certificate`;
+/** @param role - the role that the command needs. */
+export function serverOptions(role: string): Option[] {
+  return [
+    new Option("--url <url>", `the server (default: HEARTH_URL, or ${DEFAULT_URL})`),
+    new Option("--tenant <id>", "the tenant (default: HEARTH_TENANT, or the token's)"),
+    new Option("--tenant-id <id>").hideHelp(),
+    new Option(
+      "--token <token>",
+      `a token with the role ${role} (default: HEARTH_TOKEN, which other users cannot see)`,
+    ),
+    new Option("--token-file <file>", "a file with the token").conflicts("token"),
+    new Option("--ca-file <file>", "the certificate authority of an https server"),
+    new Option("--cert-file <file>", "a client certificate"),
+    new Option("--key-file <file>", "its private key"),
+  ].map((option) => option.helpGroup("Server:"));
 }
 
-/** Returns the credentials that the flags give, or what is wrong with the flags. */
-export function credentialsOf(
-  values: Partial<Record<keyof typeof CREDENTIAL_OPTIONS, string>>,
-): Credentials | string {
-  const {
-    token,
-    "token-file": tokenFile,
-    "ca-file": caFile,
-    "cert-file": certFile,
-    "key-file": keyFile,
-  } = values;
-  if (token !== undefined && tokenFile !== undefined) return "give only one of --token and --token-file";
-  if ((certFile === undefined) !== (keyFile === undefined))
-    return "--cert-file and --key-file must be given together";
-  return { token, tokenFile, caFile, certFile, keyFile };
+/** Everything that calls need. The connection is opened by the first call. */
+export interface Connection {
+  readonly address: ServerAddress;
+  readonly fetch: Fetch;
+}
+
+/**
+ * @param ownCertPath - the certificate of the server on this machine, if that is the one to call.
+ *   We then trust exactly that certificate, because it is rarely issued for `localhost`.
+ * @throws {UsageError} if the flags are invalid.
+ */
+export function openConnection(flags: ServerFlags, context: Context, ownCertPath?: string): Connection {
+  const { host, resources } = context;
+  const url = flags.url ?? fromEnvironment("url", host.env) ?? DEFAULT_URL;
+  const parsed = URL.parse(url);
+  if (!parsed || !/^https?:$/u.test(parsed.protocol))
+    throw new UsageError(`the server's URL must start with http:// or https://: ${url}`);
+  if (parsed.password !== "" || parsed.username !== "")
+    throw new UsageError("the server's URL must not have credentials; set HEARTH_TOKEN instead");
+  const tenant = flags.tenant ?? flags.tenantId ?? fromEnvironment("tenant", host.env) ?? "";
+  const address = { url, tenant, token: readToken(flags, context) };
+  const trust = tlsOptions(flags, context, ownCertPath);
+  // Loading the HTTP client takes as long as analyzing a small file, which needs none.
+  let opening: Promise<Fetch> | undefined;
+  const open = async (): Promise<Fetch> => (await import("./open-agent.ts")).openAgent(trust, resources);
+  return { address, fetch: async (target, request) => await (await (opening ??= open()))(target, request) };
+}
+
+/** Returns a client for a command. Its warnings are printed when the command ends. */
+export function connect(flags: ServerFlags, role: string, context: Context): ServerApi {
+  const { address, fetch } = openConnection(flags, context);
+  return context.resources.adopt(new ServerApi(address, role, fetch), ({ warnings }) => {
+    for (const warning of warnings) context.terminal.warn(warning);
+  });
+}
+
+export function fromEnvironment(
+  what: keyof typeof CLIENT_VARIABLES,
+  env: NodeJS.ProcessEnv,
+): string | undefined {
+  return CLIENT_VARIABLES[what].map((name) => env[name]).find(Boolean);
 }
 
 type Trust = Pick<
@@ -55,23 +88,29 @@ type Trust = Pick<
 >;
 
 /** Returns the token, or an empty string if none is given. */
-export function readToken({ token, tokenFile }: Credentials, env: NodeJS.ProcessEnv): string {
+function readToken({ token, tokenFile }: ServerFlags, { host, pathOf }: Context): string {
   const text =
-    tokenFile === undefined ? (token ?? env["HEARTH_TOKEN"] ?? "") : read("--token-file", tokenFile);
+    tokenFile === undefined
+      ? (token ?? fromEnvironment("token", host.env) ?? "")
+      : read("--token-file", pathOf(tokenFile));
   // The error for an invalid header would show the token.
   if (/[^!-~]/u.test(text.trim())) throw new UsageError("the token must be a single word");
   return text.trim();
 }
 
-/**
- * @param ownCertPath - the certificate of the server on this machine, if that is the one to call.
- *   We then trust exactly that certificate, because it is rarely issued for `localhost`.
- */
-export function tlsOptions({ caFile, certFile, keyFile }: Credentials, ownCertPath?: string): Trust {
+function tlsOptions(
+  { caFile, certFile, keyFile }: ServerFlags,
+  { pathOf }: Context,
+  ownCertPath?: string,
+): Trust {
+  if ((certFile === undefined) !== (keyFile === undefined))
+    throw new UsageError("--cert-file and --key-file must be given together");
   return {
-    ...(caFile === undefined ? ownCertPath && trustingOnly(ownCertPath) : { ca: read("--ca-file", caFile) }),
-    ...(certFile !== undefined && { cert: read("--cert-file", certFile) }),
-    ...(keyFile !== undefined && { key: read("--key-file", keyFile) }),
+    ...(caFile === undefined
+      ? ownCertPath && trustingOnly(ownCertPath)
+      : { ca: read("--ca-file", pathOf(caFile)) }),
+    ...(certFile !== undefined && { cert: read("--cert-file", pathOf(certFile)) }),
+    ...(keyFile !== undefined && { key: read("--key-file", pathOf(keyFile)) }),
   };
 }
 

@@ -1,6 +1,7 @@
 import {
   create,
   fromJson,
+  toBinary,
   toJsonString,
   type DescMessage,
   type DescMethodUnary,
@@ -8,8 +9,11 @@ import {
   type MessageShape,
 } from "@bufbuild/protobuf";
 import { commandLine } from "@hearth/config/command-line";
-import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
+import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from "@hearth/errors";
+import type { ApiClient } from "@hearth/reports";
+import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
+import { UsageError } from "../command.ts";
 
 export interface ServerAddress {
   readonly url: string;
@@ -19,10 +23,13 @@ export interface ServerAddress {
   readonly token: string;
 }
 
-type Answer = Pick<Response, "ok" | "status" | "text">;
+/** How uploads wait for a server that is busy or restarting. */
+export const RETRIES: RetryPolicy = { attempts: 6, minBackoffMs: 500, maxBackoffMs: 15_000, isRetryable };
+
+type Answer = Pick<Response, "ok" | "status" | "arrayBuffer"> & { readonly headers: Pick<Headers, "get"> };
 export type Fetch = (
   address: string,
-  request: { method: string; headers: Record<string, string>; body: string | Blob; signal: AbortSignal },
+  request: { method: string; headers: Record<string, string>; body?: string | Blob; signal: AbortSignal },
 ) => Promise<Answer>;
 
 /**
@@ -30,14 +37,15 @@ export type Fetch = (
  * retry might succeed, and {@link FailedPreconditionError} otherwise. The error includes the
  * server's message.
  */
-export class ServerApi {
-  readonly #server: ServerAddress;
+export class ServerApi implements ApiClient {
+  readonly address: ServerAddress;
+  readonly warnings = new Set<string>();
   readonly #role: string;
   readonly #fetch: Fetch;
 
   /** @param role - the role that the calls need, which the advice for a refused token names. */
   constructor(server: ServerAddress, role: string, fetchImplementation: Fetch) {
-    this.#server = server;
+    this.address = server;
     this.#role = role;
     this.#fetch = fetchImplementation;
   }
@@ -52,44 +60,83 @@ export class ServerApi {
       toJsonString(input, create(input, request)),
       signal,
     );
-    return fromJson(output, JSON.parse(text), { ignoreUnknownFields: true });
+    try {
+      return fromJson(output, JSON.parse(text), { ignoreUnknownFields: true });
+    } catch (cause) {
+      throw new FailedPreconditionError(
+        `the answer is not from Hearth; check --url: url=${this.address.url}`,
+        { cause },
+      );
+    }
+  }
+
+  download<Q extends DescMessage>(
+    { parent, name, input }: DescMethodUnary<Q>,
+    request: MessageInitShape<Q>,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const body = new Blob([toBinary(input, create(input, request))]);
+    return this.#send(`${parent.typeName}/${name}`, { body, type: "application/proto" }, signal);
+  }
+
+  get(path: string, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#send(path, undefined, signal);
   }
 
   /** Sends JSON or a file, and returns the text of the response. */
   async post(path: string, body: string | Blob, signal: AbortSignal): Promise<string> {
-    const { url, tenant, token } = this.#server;
-    const address = `${url.replace(/\/+$/u, "")}/${path}`;
+    const type = typeof body === "string" ? "application/json" : "application/octet-stream";
+    return new TextDecoder().decode(await this.#send(path, { body, type }, signal));
+  }
+
+  async #send(
+    path: string,
+    content: { body: string | Blob; type: string } | undefined,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const { url, tenant, token } = this.address;
     const headers = {
-      "content-type": typeof body === "string" ? "application/json" : "application/octet-stream",
+      // Without this parameter, the server hides labels with dots, such as `service.version`.
+      accept: "*/*; allow-utf8-labelnames=true",
+      ...(content && { "content-type": content.type }),
       ...(tenant !== "" && { [TENANT_HEADER]: tenant }),
       ...(token !== "" && { authorization: `Bearer ${token}` }),
     };
+    const request = content ? { method: "POST", body: content.body } : { method: "GET" };
     let response: Answer;
-    let text: string;
+    let bytes: Uint8Array;
     try {
-      response = await this.#fetch(address, { method: "POST", headers, body, signal });
-      text = await response.text();
+      response = await this.#fetch(`${url.replace(/\/+$/u, "")}/${path}`, { ...request, headers, signal });
+      bytes = new Uint8Array(await response.arrayBuffer());
     } catch (error) {
       if (signal.aborted) throw signal.reason;
       const { code = "" } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
       const advice = /CERT|SIGNATURE|SSL|TLS/u.test(code)
         ? `TLS failed with ${code}; check --url, --ca-file and --cert-file`
-        : "check --url";
-      throw new UnavailableError(`cannot reach the server; ${advice}: url=${address}`, { cause: error });
+        : `check --url or HEARTH_URL${code && ` (${code})`}`;
+      throw new UnavailableError(`cannot reach the server; ${advice}: url=${url}`, { cause: error });
     }
     if (!response.ok) {
-      const message = messageOf(text) ?? `HTTP status ${response.status}: ${text}`;
+      const text = new TextDecoder().decode(bytes);
+      const message = messageOf(text) ?? `HTTP status ${response.status}: ${shorten(text.trim())}`;
+      if (message.includes("parsing label selector"))
+        throw new UsageError(
+          `${message}; a selector looks like '{region="eu"}', with quotes around each value`,
+        );
       throw hasTemporaryStatus(response)
         ? new UnavailableError(message)
         : new FailedPreconditionError(message + adviceFor(response.status, message, this.#role));
     }
-    return text;
+    const warning = response.headers.get("x-hearth-warning");
+    if (warning) this.warnings.add(warning);
+    return bytes;
   }
 }
 
 /** These statuses also have causes that no token would cure, such as a missing tenant. */
 function adviceFor(status: number, message: string, role: string): string {
-  if (!/\b(?:token|role)\b/u.test(message)) return "";
+  if (!/\b(?:token|role)\b/u.test(message))
+    return status === 401 && /tenant|org id/iu.test(message) ? "; give --tenant, or set HEARTH_TENANT" : "";
   if (status === 401) return "; give a valid token in HEARTH_TOKEN, --token-file or --token";
   if (status !== 403) return "";
   return `; check --tenant, or create a token with: ${commandLine("token new", `NAME --tenants TENANT --roles ${role}`)}`;
@@ -106,7 +153,8 @@ function hasTemporaryStatus({ status }: Answer): boolean {
 function messageOf(text: string): string | undefined {
   try {
     const { message, code } = JSON.parse(text) as { message?: unknown; code?: unknown };
-    return typeof message === "string" ? `${String(code)}: ${message}` : undefined;
+    if (typeof message !== "string") return undefined;
+    return code === "unknown" ? message : `${String(code)}: ${message}`;
   } catch {
     return undefined;
   }

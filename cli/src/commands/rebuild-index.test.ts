@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { loadSettings } from "@hearth/config";
 import { asksForHelp } from "../settings/settings-command.ts";
-import { rebuildHelpText, rebuildSchemas } from "./rebuild-index.ts";
+import { rebuildSchemas } from "./rebuild-index.ts";
 
 function load(argv: readonly string[], yaml = "") {
   const outcome = loadSettings(rebuildSchemas, {
@@ -39,15 +39,5 @@ describe("settings of rebuild-index", () => {
     );
     expect(settings.storage.filesystemDir).toBe("/data/bucket");
     expect(settings.metastore.raftDir).toBe("/data/raft");
-  });
-
-  it("include every flag that the help text names", () => {
-    const flags = [...rebuildHelpText().matchAll(/^ {2}-(\S+) \S+$/gmu)].map((match) => match[1]!);
-    expect(flags).toContain("metastore.raft.dir");
-    for (const flag of flags.filter(
-      (name) => !/backend|level|address|config|after-restore|pid/u.test(name),
-    )) {
-      expect(() => load([`-${flag}=x`])).not.toThrow();
-    }
   });
 });

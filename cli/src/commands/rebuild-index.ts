@@ -1,19 +1,12 @@
-import {
-  commandLine,
-  defineSettings,
-  loggingSettings,
-  setting,
-  sourceSettings,
-  type Setting,
-} from "@hearth/config";
+import { defineSettings, loggingSettings, setting, sourceSettings } from "@hearth/config";
 import { FailedPreconditionError } from "@hearth/errors";
 import type { RunningServer } from "@hearth/server/maintenance";
 import { runRebuild } from "@hearth/standalone/commands/rebuild-index";
 import type { HearthSettings } from "@hearth/standalone/settings";
-import type { Command } from "../command.ts";
+import { EXIT } from "../command.ts";
 import { bucketIdentity } from "../settings/choose-server.ts";
 import { commandSchemas } from "../settings/command-settings.ts";
-import { helpOf, settingsCommand } from "../settings/settings-command.ts";
+import { settingsCommand } from "../settings/settings-command.ts";
 
 /**
  * The settings of `rebuild-index`. The command accepts every server setting, so it can be run with
@@ -49,53 +42,43 @@ export const rebuildSchemas = {
   }),
 };
 
-const INTRODUCTION = `Usage of rebuild-index:
-Registers the blocks of a bucket with a metastore, using the metadata inside each block. It skips blocks that were
-compacted into others, and outputs of unfinished compactions. You can run it at any time, and stop it with Ctrl-C.
-It never takes the bucket from another metastore that is still running.
-
-  ${commandLine("rebuild-index")}
-      if the server runs on this machine
-  ${commandLine("rebuild-index", "-storage.filesystem.dir=DIR", "-metastore.raft.dir=DIR")}
-      if no server is running
-  ${commandLine("rebuild-index", "-storage.filesystem.dir=DIR", "-metastore.address=H:P")}
-      if the metastore runs elsewhere
-
-Exit codes: 0 all blocks registered, 1 some not registered (each one is named), 2 invalid settings.
-
-The command accepts all flags of the server. The relevant ones are:
-`;
-
-/** Registers every block in the bucket with the metastore. */
-export const run: Command = settingsCommand({
+export const run = settingsCommand({
+  description:
+    "Registers the blocks of a bucket with a metastore, using the metadata inside each block. It skips blocks that were compacted into others, and outputs of unfinished compactions. You can run it at any time, and stop it with Ctrl-C. It never takes the bucket from another metastore that is still running.",
   schemas: rebuildSchemas,
-  helpText: rebuildHelpText,
+  relevant: [
+    commandSchemas.maintenance.fields.serverPid,
+    sourceSettings.fields.configFile,
+    ...Object.values(commandSchemas.storage.fields).filter(({ isCommon }) => isCommon),
+    rebuildSchemas.addresses.fields.metastore,
+    commandSchemas.auth.fields.secretFile,
+    commandSchemas.metastore.fields.raftDir,
+    commandSchemas.metastore.fields.snapshotsDir,
+    commandSchemas.metastore.fields.serverId,
+    rebuildSchemas.rebuild.fields.afterRestore,
+    rebuildSchemas.logging.fields.level,
+  ],
+  examples: [
+    "# If the server runs on this machine",
+    "rebuild-index",
+    "# If no server is running",
+    "rebuild-index -storage.filesystem.dir=DIR -metastore.raft.dir=DIR",
+    "# If the metastore runs elsewhere",
+    "rebuild-index -storage.filesystem.dir=DIR -metastore.address=H:P",
+  ],
+  notes: ["Exit codes: 0 all blocks are registered, 2 invalid settings, 3 some are not, and each is named."],
   stopMessage: "stopped; run the command again to continue",
-  async run(settings, { server, given, host, stop }) {
+  async run(settings, { server, given, host, terminal, stop }) {
     if (server) expectFitting({ settings, given }, server);
     // The server's own -metastore.address may be unused, so only an address given to us counts.
     const address = (server ? given : settings).addresses.metastore;
     const removesMissing = settings.rebuild.afterRestore;
-    return await runRebuild({ settings, address, server, removesMissing }, host, stop);
+    const output = { stdout: terminal.lines, stderr: host.stderr };
+    const result = await runRebuild({ settings, address, server, removesMissing }, output, stop);
+    terminal.result(result);
+    return result.isComplete ? EXIT.success : EXIT.failure;
   },
 });
-
-export function rebuildHelpText(): string {
-  const { storage, addresses, metastore, logging } = rebuildSchemas;
-  const shown: readonly Setting<unknown>[] = [
-    commandSchemas.maintenance.fields.serverPid,
-    sourceSettings.fields.configFile,
-    ...Object.values(storage.fields).filter(({ isCommon }) => isCommon),
-    addresses.fields.metastore,
-    commandSchemas.auth.fields.secretFile,
-    metastore.fields.raftDir,
-    metastore.fields.snapshotsDir,
-    metastore.fields.serverId,
-    rebuildSchemas.rebuild.fields.afterRestore,
-    logging.fields.level,
-  ];
-  return `${INTRODUCTION}${shown.map(helpOf).join("")}`;
-}
 
 /** Refuses flags that a running server cannot honor. */
 function expectFitting(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { loadSettings, SettingsError } from "@hearth/config";
-import { recoverHelpText, recoverSchemas } from "./recover-metastore.ts";
+import { recoverSchemas } from "./recover-metastore.ts";
 
 function load(argv: readonly string[], yaml = "") {
   const outcome = loadSettings(recoverSchemas, {
@@ -37,13 +37,5 @@ describe("settings of recover-metastore", () => {
 
   it("do not read accept-data-loss from a file, where it would be left behind", () => {
     expect(() => load(["-config.file=server.yaml"], "accept_data_loss: true\n")).toThrow(SettingsError);
-  });
-
-  it("include every flag that the help text names", () => {
-    const flags = [...recoverHelpText().matchAll(/^ {2}-(\S+) \S+$/gmu)].map((match) => match[1]!);
-    expect(flags).toContain("accept-data-loss");
-    for (const flag of flags.filter((name) => !/config|accept/u.test(name))) {
-      expect(() => load([`-${flag}=x`])).not.toThrow();
-    }
   });
 });

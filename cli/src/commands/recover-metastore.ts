@@ -1,19 +1,12 @@
 import { resolve } from "node:path";
-import {
-  commandLine,
-  defineSettings,
-  setting,
-  shellWord,
-  sourceSettings,
-  type Setting,
-} from "@hearth/config";
+import { commandLine, defineSettings, setting, shellWord, sourceSettings } from "@hearth/config";
 import { FailedPreconditionError } from "@hearth/errors";
 import type { RunningServer } from "@hearth/server/maintenance";
 import { runRecover } from "@hearth/standalone/commands/recover-metastore";
 import type { HearthSettings } from "@hearth/standalone/settings";
-import type { Command } from "../command.ts";
+import { EXIT } from "../command.ts";
 import { commandSchemas } from "../settings/command-settings.ts";
-import { helpOf, settingsCommand } from "../settings/settings-command.ts";
+import { settingsCommand } from "../settings/settings-command.ts";
 
 const recoverySettings = defineSettings("Recovery", {
   acceptDataLoss: setting.bool({
@@ -30,41 +23,32 @@ const recoverySettings = defineSettings("Recovery", {
  */
 export const recoverSchemas = { ...commandSchemas, recovery: recoverySettings };
 
-const INTRODUCTION = `Usage of recover-metastore:
-Use this command if a majority of the metastore's nodes is lost for good. It turns one remaining node, which must be stopped,
-into the only member of a new group that continues from the end of its log. Anything that only the lost nodes had is lost.
-Without --accept-data-loss, nothing is changed.
+const NODE_SETTINGS = (["raftDir", "snapshotsDir", "serverId", "bootstrapPeers"] as const).map(
+  (name) => commandSchemas.metastore.fields[name],
+);
 
-  ${commandLine("recover-metastore")} -metastore.raft.dir=DIR -metastore.raft.snapshots-dir=DIR -metastore.raft.server-id=H:P
-
-Exit codes: 0 recovered, 1 refused or failed (with the reason), 2 nothing changed or invalid settings.
-
-The command accepts all flags of the server. The relevant ones are:
-`;
-
-/** Restarts a metastore group from a single surviving node. */
-export const run: Command = settingsCommand({
+export const run = settingsCommand({
+  description:
+    "Use this command if a majority of the metastore's nodes is lost for good. It turns one remaining node, which must be stopped, into the only member of a new group that continues from the end of its log. Anything that only the lost nodes had is lost. Without --accept-data-loss, nothing is changed.",
   schemas: recoverSchemas,
-  helpText: recoverHelpText,
+  relevant: [recoverySettings.fields.acceptDataLoss, sourceSettings.fields.configFile, ...NODE_SETTINGS],
+  examples: [
+    "recover-metastore -config.file=server.yaml",
+    "recover-metastore -config.file=server.yaml --accept-data-loss",
+  ],
+  notes: ["Exit codes: 0 recovered, 2 nothing was changed or the settings are invalid, 3 refused or failed."],
   stopMessage: "stopped; nothing was changed",
-  async run({ metastore, recovery }, { server, host, stop }) {
+  async run({ metastore, recovery }, { server, terminal, stop }) {
     if (server) throw new FailedPreconditionError(stopFirstText(server, metastore));
-    return await runRecover({ metastore, acceptDataLoss: recovery.acceptDataLoss }, host.stdout, stop);
+    const outcome = await runRecover(
+      { metastore, acceptDataLoss: recovery.acceptDataLoss },
+      terminal.lines,
+      stop,
+    );
+    terminal.result({ outcome });
+    return outcome === "recovered" ? EXIT.success : EXIT.usage;
   },
 });
-
-export function recoverHelpText(): string {
-  const { raftDir, snapshotsDir, serverId, bootstrapPeers } = commandSchemas.metastore.fields;
-  const shown: readonly Setting<unknown>[] = [
-    recoverySettings.fields.acceptDataLoss,
-    sourceSettings.fields.configFile,
-    raftDir,
-    snapshotsDir,
-    serverId,
-    bootstrapPeers,
-  ];
-  return `${INTRODUCTION}${shown.map(helpOf).join("")}`;
-}
 
 /** A stopped server cannot be asked for its settings, so we print those that matter. */
 function stopFirstText(

@@ -1,69 +1,57 @@
-import {
-  commandLine,
-  sharedSchemas,
-  sourceSettings,
-  type Setting,
-  type StorageSettings,
-} from "@hearth/config";
+import { sharedSchemas, sourceSettings, type StorageSettings } from "@hearth/config";
 import { failureText } from "@hearth/errors";
 import { accessSteps, bucketLocation, openObjectStore } from "@hearth/object-store";
 import { systemClock, systemRandom, throwIfAborted, UlidFactory } from "@hearth/runtime";
-import type { LogSink } from "@hearth/telemetry";
-import type { Command } from "../command.ts";
+import { EXIT } from "../command.ts";
+import type { Terminal } from "../output/terminal.ts";
 import { commandSchemas } from "../settings/command-settings.ts";
-import { helpOf, settingsCommand } from "../settings/settings-command.ts";
+import { settingsCommand } from "../settings/settings-command.ts";
 
-const INTRODUCTION = `Usage of storage check:
-Writes, reads, lists and deletes one small object, and explains every step that fails. It is safe to run while
-servers use the bucket.
-
-  ${commandLine("storage check")}
-      checks the bucket of the server that runs on this machine
-  ${commandLine("storage check", "-storage.backend=s3", "-storage.s3.bucket-name=profiles")}
-
-Exit codes: 0 all steps passed, 1 some failed, 2 invalid settings.
-
-The command accepts all flags of the server. The relevant ones are:
-`;
-
-/** Verifies that objects in the bucket can be written, read, listed and deleted. */
-export const run: Command = settingsCommand({
+export const run = settingsCommand({
+  description:
+    "Writes, reads, lists and deletes one small object, and explains every step that fails. It is safe to run while servers use the bucket.",
   schemas: commandSchemas,
-  helpText,
-  stopMessage: "stopped",
-  run: ({ storage }, { host, stop }) => checkStorage(storage, host.stdout, stop),
-});
-
-function helpText(): string {
-  const shown: readonly Setting<unknown>[] = [
+  relevant: [
     commandSchemas.maintenance.fields.serverPid,
     sourceSettings.fields.configFile,
-    ...Object.values(sharedSchemas.storage.fields),
-  ];
-  return `${INTRODUCTION}${shown.map(helpOf).join("")}`;
-}
+    ...Object.values(sharedSchemas.storage.fields).filter(({ isCommon }) => isCommon),
+  ],
+  examples: [
+    "# The bucket of the server that runs on this machine",
+    "storage check",
+    "storage check -storage.backend=s3 -storage.s3.bucket-name=profiles",
+  ],
+  stopMessage: "stopped",
+  run: ({ storage }, { terminal, stop }) => checkStorage(storage, terminal, stop),
+});
 
 /** Prints the result of each step, and returns the exit code. */
-async function checkStorage(settings: StorageSettings, out: LogSink, signal: AbortSignal): Promise<0 | 1> {
+async function checkStorage(
+  settings: StorageSettings,
+  terminal: Terminal,
+  signal: AbortSignal,
+): Promise<number> {
+  const out = terminal.lines;
   const deps = { clock: systemClock, random: systemRandom };
   out.write(`Checking ${bucketLocation(settings)}\n`);
   await using store = await openObjectStore(settings, deps, signal);
-  let hasFailed = false;
-  for (const { name, run } of accessSteps(store, new UlidFactory(deps).next())) {
+  const steps = [];
+  for (const { name, run: runStep } of accessSteps(store, new UlidFactory(deps).next())) {
     const startMs = deps.clock.monotonicMs();
-    try {
-      await run(signal);
-      out.write(`  ${name.padEnd(8)}ok      ${Math.round(deps.clock.monotonicMs() - startMs)} ms\n`);
-    } catch (error) {
-      throwIfAborted(signal);
-      hasFailed = true;
-      out.write(`  ${name.padEnd(8)}FAILED  ${failureText(error)}\n`);
-    }
+    const problem = await runStep(signal).then(() => undefined, failureText);
+    throwIfAborted(signal);
+    const elapsedMs = Math.round(deps.clock.monotonicMs() - startMs);
+    steps.push({ name, elapsedMs, problem });
+    out.write(
+      `  ${name.padEnd(8)}${problem === undefined ? `ok      ${elapsedMs} ms` : `FAILED  ${problem}`}\n`,
+    );
   }
-  out.write(
-    hasFailed
-      ? "Hearth needs all four operations; see docs/operate-storage.md.\n"
-      : "Hearth can use this bucket.\n",
+  const isUsable = steps.every(({ problem }) => problem === undefined);
+  terminal.result(
+    { bucket: bucketLocation(settings), isUsable, steps },
+    isUsable
+      ? "Hearth can use this bucket."
+      : "Hearth needs all four operations; see docs/operate-storage.md.",
   );
-  return hasFailed ? 1 : 0;
+  return isUsable ? EXIT.success : EXIT.failure;
 }

@@ -54,7 +54,7 @@ export async function findServer<S extends CommandSchemas>(
   const preferred = chooseServer(servers.filter(prefers), wish);
   const isSame = preferred.type === "one" && preferred.server.bucket === choice.server.bucket;
   const { server } = isSame ? preferred : choice;
-  host.stdout.write(
+  host.stderr.write(
     `Using the running server with the process ID ${server.pid} and the bucket ${server.bucket}.\n`,
   );
   return { given, server };

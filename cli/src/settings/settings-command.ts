@@ -1,13 +1,20 @@
 import type { AllSettings, Setting } from "@hearth/config";
 import { CanceledError } from "@hearth/errors";
-import { stopSignal, type Command, type Invocation } from "../command.ts";
+import { Option } from "commander";
+import { EXIT, stopSignal, type Command, type Invocation } from "../command.ts";
+import { parserOf, type Syntax } from "../define-command.ts";
+import { Terminal } from "../output/terminal.ts";
 import type { CommandSchemas } from "./command-settings.ts";
 import { commandSettings, findServer, type Search } from "./find-server.ts";
 import { asUsageError, readSettings } from "./read-settings.ts";
 
-export interface SettingsCommand<S extends CommandSchemas> {
+export interface SettingsCommand<S extends CommandSchemas> extends Pick<
+  Syntax,
+  "description" | "examples" | "notes"
+> {
   readonly schemas: S;
-  readonly helpText: () => string;
+  /** The settings that the help lists. */
+  readonly relevant: readonly Setting<unknown>[];
   /** The message to print if the command is interrupted by SIGINT or SIGTERM. */
   readonly stopMessage: string;
   /** Runs the command and returns its exit code. */
@@ -16,6 +23,7 @@ export interface SettingsCommand<S extends CommandSchemas> {
 
 export interface SettingsContext<S extends CommandSchemas> extends Search<S> {
   readonly host: NodeJS.Process;
+  readonly terminal: Terminal;
   readonly stop: AbortSignal;
 }
 
@@ -25,38 +33,58 @@ export interface SettingsContext<S extends CommandSchemas> extends Search<S> {
  * configuration file.
  */
 export function settingsCommand<S extends CommandSchemas>(command: SettingsCommand<S>): Command {
-  return (invocation) =>
-    runWithSettings(command, invocation).catch((error: unknown) => {
-      throw asUsageError(error);
-    });
+  const notes = [
+    "The command accepts all flags of the server, with one dash or two.",
+    ...(command.notes ?? []),
+  ];
+  const syntax = { ...command, notes, options: command.relevant.map(optionOf) };
+  const run = async (invocation: Invocation): Promise<number> => {
+    if (!asksForHelp(invocation.argv)) {
+      return await runWithSettings(command, invocation).catch((error: unknown) => {
+        throw asUsageError(error);
+      });
+    }
+    parserOf(syntax, invocation).outputHelp();
+    return EXIT.success;
+  };
+  return Object.assign(run, { parser: () => parserOf(syntax) });
 }
 
 async function runWithSettings<S extends CommandSchemas>(
-  { schemas, helpText, stopMessage, run }: SettingsCommand<S>,
-  { argv, host, commandsText }: Invocation,
+  { schemas, stopMessage, run }: SettingsCommand<S>,
+  { host, commandsText, ...invocation }: Invocation,
 ): Promise<number> {
-  if (asksForText(argv)) {
-    const outcome = asksForHelp(argv)
-      ? undefined
-      : readSettings(schemas, { argv, env: host.env, commandsText });
-    host.stdout.write(outcome?.type === "print" ? outcome.text : helpText());
-    return 0;
+  const argv = invocation.argv.filter((argument) => !/^--?json$/u.test(argument));
+  const outcome = asksForText(argv)
+    ? readSettings(schemas, { argv, env: host.env, commandsText })
+    : undefined;
+  if (outcome?.type === "print") {
+    host.stdout.write(outcome.text);
+    return EXIT.success;
   }
+  const terminal = new Terminal(host, argv.length < invocation.argv.length);
   const search = await findServer({ schemas, argv }, host);
   const settings = commandSettings({ schemas, argv }, search, host);
-  return await run(settings, { ...search, host, stop: stopSignal(host, new CanceledError(stopMessage)) });
+  return await run(settings, {
+    ...search,
+    host,
+    terminal,
+    stop: stopSignal(host, new CanceledError(stopMessage)),
+  });
 }
 
-/** Formats a setting for `-help`. */
-export function helpOf({ flag, kind, doc, ...field }: Setting<unknown>): string {
+/** Describes a setting for the help. The server's own parser reads it. */
+function optionOf({ flag, kind, doc, ...field }: Setting<unknown>): Option {
   const printed = kind.print(field.default);
-  return `  -${flag} ${kind.name}\n    \t${doc}${printed === "" ? "" : ` (default ${printed})`}\n`;
+  const hasDefault = !["", "false", "0"].includes(printed);
+  return new Option(
+    `--${flag}${kind.name === "bool" ? "" : " <value>"}`,
+    hasDefault ? `${doc} (default: ${printed})` : doc,
+  );
 }
 
 function asksForText(argv: readonly string[]): boolean {
-  return (
-    asksForHelp(argv) || argv.some((argument) => /^--?(?:help-all|modules|version)(?:=|$)/u.test(argument))
-  );
+  return argv.some((argument) => /^--?(?:help-all|modules|version)(?:=|$)/u.test(argument));
 }
 
 /** Returns whether the arguments include a help flag: `-h`, `-help`, `--h` or `--help`. */

@@ -94,3 +94,5 @@ export {
   type StepSums,
 } from "./functions/function-history.ts";
 export { stepFor } from "./usage/chart-step.ts";
+export { joinRuns, withPathsOf, type Run } from "./cells/join-runs.ts";
+export { judgeFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";

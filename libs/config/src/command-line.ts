@@ -4,6 +4,10 @@ import { fileURLToPath } from "node:url";
 
 /** The commands that messages may recommend. The compiler checks that `cli/` has them all. */
 export type RecommendedCommand =
+  | "changes"
+  | "top"
+  | "open"
+  | "exec"
   | "token new"
   | "token list"
   | "token revoke"
@@ -12,6 +16,18 @@ export type RecommendedCommand =
   | "delete-profiles"
   | "rebuild-index"
   | "recover-metastore";
+
+/** The variables from which commands learn how to call a server. The first one that is set wins. */
+export const CLIENT_VARIABLES = {
+  url: ["HEARTH_URL", "PROFILECLI_URL"],
+  tenant: ["HEARTH_TENANT", "HEARTH_TENANT_ID", "PROFILECLI_TENANT_ID"],
+  token: ["HEARTH_TOKEN", "PROFILECLI_TOKEN"],
+} as const;
+
+/** Tells whether a variable is meant for commands, so that the server must ignore it. */
+export function isClientVariable(name: string): boolean {
+  return Object.values(CLIENT_VARIABLES).some((names: readonly string[]) => names.includes(name));
+}
 
 /** Describes how this process was started. */
 export interface Launch {

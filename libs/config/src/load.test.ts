@@ -146,6 +146,13 @@ describe("loadSettings reads", () => {
       },
       want: {},
     },
+    {
+      name: "no variables that are meant for client commands",
+      given: {
+        env: { HEARTH_URL: "http://a", HEARTH_TENANT: "b", HEARTH_TENANT_ID: "b", HEARTH_TOKEN: "c" },
+      },
+      want: {},
+    },
     { name: "the file", given: { file: "server:\n  http_listen_port: 3\n" }, want: { port: 3 } },
     {
       name: "a different name in the file",

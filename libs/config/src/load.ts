@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
-import { InvalidArgumentError } from "@hearth/errors";
+import { closest, InvalidArgumentError } from "@hearth/errors";
+import { isClientVariable } from "./command-line.ts";
 import { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
-import { closest } from "./closest.ts";
 import { judgeFlag, judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
 import { expandVariables, referenceInFile, referenceInValue, unsetVariables } from "./expand-variables.ts";
 import { fileProblem } from "./file-problem.ts";
@@ -149,8 +149,7 @@ class Loader {
     for (const [name, text] of Object.entries(env)) {
       if (text === undefined) continue;
       if (name.startsWith("PYROSCOPE_")) this.#suggestOwnVariable(name);
-      // `HEARTH_TOKEN` is for commands that call a server.
-      if (!name.startsWith("HEARTH_") || name === "HEARTH_TOKEN") continue;
+      if (!name.startsWith("HEARTH_") || isClientVariable(name)) continue;
       const entry = this.#catalog.byEnvironment.get(name);
       if (entry !== undefined) this.#parse(entry, text, { where: name, rank: RANK.environment });
       else if (!isServiceLink(name, text)) this.#unknown(name, this.#catalog.byEnvironment.keys());

@@ -1,3 +1,4 @@
+import { closest } from "@hearth/errors";
 import {
   isAlias,
   isMap,
@@ -10,7 +11,6 @@ import {
   type YAMLMap,
 } from "yaml";
 import type { Catalog, Entry } from "./catalog.ts";
-import { closest } from "./closest.ts";
 import { BadValue } from "./kind.ts";
 import { received } from "./received.ts";
 

@@ -1,3 +1,4 @@
+export { closest } from "./closest.ts";
 export { Code } from "./code.ts";
 export {
   AlreadyExistsError,

@@ -12,7 +12,7 @@ export {
   type RebuildSettings,
 } from "./recovery/rebuild/rebuild-index.ts";
 export {
-  exitCodeOf,
+  isRebuilt,
   progressLine,
   summaryText,
   type RebuildCounts,
@@ -23,4 +23,4 @@ export type { Refusal, RefusalKind } from "./bucket/judge-object.ts";
 export { hasPeers } from "@hearth/raft-node";
 export { recoverMetastore, type RecoverMetastoreDeps } from "./recovery/lost-majority/recover-metastore.ts";
 export type { RecoveryOutcome, RecoveryStep } from "./recovery/lost-majority/recover-node.ts";
-export { outcomeText, recoveryExitCode, stepText } from "./recovery/lost-majority/recovery-text.ts";
+export { outcomeText, stepText } from "./recovery/lost-majority/recovery-text.ts";

@@ -42,7 +42,7 @@ export const alertSettings = defineSettings(
     externalUrl: setting.string({
       flag: "alerts.external-url",
       default: "",
-      doc: "URL at which people open Hearth's UI, including any path prefix, such as https://profiles.example.com. Alerts link to it.",
+      doc: "URL at which people open Hearth's UI, including any path prefix, such as https://profiles.example.com. Alerts and the results of MCP tools link to it.",
     }),
     labels: setting.list({
       flag: "alerts.labels",

@@ -48,6 +48,7 @@ import { addGateway } from "./parts/public-apis.ts";
 import { startCompactionWorker } from "./parts/start-compaction-worker.ts";
 import { processStatus, processUi } from "./parts/start-console.ts";
 import { startDistributor } from "./parts/start-distributor.ts";
+import { startMcp } from "./parts/start-mcp.ts";
 import { startMonitor } from "./parts/start-monitor.ts";
 import { startQueryFrontend } from "./parts/start-query-frontend.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
@@ -305,6 +306,7 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));
     if (backend && context.settings.queryBackend.warmUp) parts.push(warmUpPart(context, backend));
     addGateway(context, parts);
+    if (context.runs("query-frontend")) parts.push(await startMcp(context));
     if (context.runs("monitor")) parts.push(await startMonitor(context));
     return parts;
   }

@@ -1,7 +1,7 @@
-import { parseFilters } from "../selection/filters.ts";
+import { formatAddress, type Address } from "@hearth/presentation/address";
+import { parseFilters, splitSelector } from "@hearth/presentation/filters";
+
 import { findId, SPAN_LABELS } from "../selection/sample-ids.ts";
-import { splitSelector } from "../selection/selection.ts";
-import { formatAddress, type Address } from "./address.ts";
 
 /** The paths of Pyroscope's own pages, which bookmarks and dashboards may still link to. */
 export const PYROSCOPE_PATHS: readonly string[] = ["explore", "comparison", "comparison-diff"];

@@ -1,5 +1,13 @@
+import {
+  formatAddress,
+  parseAddress,
+  viewAt,
+  type Address,
+  type Params,
+  type View,
+} from "@hearth/presentation/address";
+
 import { Store, useStore } from "../browser/store.ts";
-import { formatAddress, parseAddress, viewAt, type Address, type Params, type View } from "./address.ts";
 import { translatePyroscopeLink } from "./pyroscope-links.ts";
 import { translateSpanLink } from "./span-links.ts";
 

@@ -1,6 +1,7 @@
-import { addFilter, equals, formatFilters, parseFilters } from "../selection/filters.ts";
+import { formatAddress, type Address } from "@hearth/presentation/address";
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/presentation/filters";
+
 import { findId, parseSpanId, SPAN_LABELS } from "../selection/sample-ids.ts";
-import { formatAddress, type Address } from "./address.ts";
 
 /**
  * Lets a tracing tool link to `?span_id=…` or `?trace_id=…`. With a service, the ID becomes a

@@ -1,7 +1,7 @@
+import { fallbackType } from "@hearth/presentation/profile-types";
 import { useLayoutEffect } from "preact/hooks";
 
 import { setParams } from "./router.ts";
-import { fallbackType } from "../format/profile-types.ts";
 
 /**
  * Changes the `type` parameter if the service has no profiles of that type, but of a substitute.

@@ -1,9 +1,9 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { ChangeReport, Comparison, LabelTotalsReport, ProfileAnalysis } from "@hearth/analysis";
 import type { AnalysisService } from "@hearth/proto/hearth/v1";
+import type { RequestJson } from "@hearth/presentation/json";
 
 import { createClient, type Client } from "./client.ts";
-import type { RequestJson } from "./json.ts";
 
 /**
  * The response type of each method. Unlike other services, AnalysisService also sends fields that

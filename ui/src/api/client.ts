@@ -1,8 +1,8 @@
 import type { MessageShape, DescService } from "@bufbuild/protobuf";
 import type { QuerierService } from "@hearth/proto/querier/v1";
+import type { Json, RequestJson } from "@hearth/presentation/json";
 
 import { request } from "./http.ts";
-import type { Json, RequestJson } from "./json.ts";
 
 export type Client<Service extends DescService> = <Method extends keyof Service["method"] & string>(
   method: Method,

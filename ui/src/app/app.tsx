@@ -1,3 +1,4 @@
+import { rangeProblem } from "@hearth/presentation/time-range";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 
@@ -8,7 +9,6 @@ import { loadProfileStats } from "../api/profile-stats.ts";
 import { useQuery } from "../api/use-query.ts";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
 import { Toasts } from "../controls/toast.tsx";
-import { rangeProblem } from "../time/time-range.ts";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 import { Header } from "./header.tsx";
 import { ServerWarning } from "./server-warning.tsx";

@@ -1,3 +1,4 @@
+import { parseTime, rangeProblem, resolveRange, shiftRange } from "@hearth/presentation/time-range";
 import type { VNode } from "preact";
 
 import { Account } from "../account/on-demand-account.ts";
@@ -12,7 +13,6 @@ import { toggleTheme, useTheme } from "../browser/theme.ts";
 import { Icon, IconButton } from "../controls/icon.tsx";
 import { TimePicker } from "../controls/time-picker.tsx";
 import { copyText } from "../controls/toast.tsx";
-import { parseTime, rangeProblem, resolveRange, shiftRange } from "../time/time-range.ts";
 import { advanceNow, setTimeRange, useNow, useRangeText } from "../time/use-time-range.ts";
 import { ShortcutHelp } from "./shortcut-help.tsx";
 import { TenantButton } from "./tenant.tsx";

@@ -1,6 +1,6 @@
+import type { View } from "@hearth/presentation/address";
 import type { ComponentType } from "preact";
 
-import type { View } from "../address/address.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { ServicesView } from "../services/services-view.tsx";
 

@@ -1,9 +1,9 @@
+import { arrivalsProblem, isRejected } from "@hearth/presentation/arrivals";
+import { plural } from "@hearth/presentation/numbers";
+import { formatClock } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
-import { plural } from "../format/numbers.ts";
-import { formatClock } from "../format/times.ts";
-import { arrivalsProblem, isRejected } from "./arrivals.ts";
 import { useArrivals } from "./use-arrivals.ts";
 import "./arrivals.css";
 

@@ -1,9 +1,9 @@
 import type { ArrivalsService } from "@hearth/proto/hearth/v1";
+import { withUpdate, type Arrivals } from "@hearth/presentation/arrivals";
 
 import { createClient } from "../api/client.ts";
 import { callStream } from "../api/stream.ts";
 import { after } from "../browser/clock.ts";
-import { withUpdate, type Arrivals } from "./arrivals.ts";
 
 /** Either the latest arrivals, or the reason why they are unavailable. Empty while connecting. */
 export interface Feed {

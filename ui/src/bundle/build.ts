@@ -2,10 +2,10 @@ import { stat } from "node:fs/promises";
 import { basename, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { brotliCompress, gzip } from "node:zlib";
+import type { View } from "@hearth/presentation/address";
 
 import { build, stop, type BuildOptions, type Metafile, type OutputFile, type Plugin } from "esbuild";
 
-import type { View } from "../address/address.ts";
 import type { Bundle, Manifest } from "./bundle.ts";
 
 export interface Build extends Bundle {

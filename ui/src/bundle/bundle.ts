@@ -1,7 +1,16 @@
-import type { View } from "../address/address.ts";
+import type { View } from "@hearth/presentation/address";
 
 /** The URL of the assets, relative to the base path. */
 export const ASSET_PATH = "ui/assets";
+
+/** The content types of the assets, by extension. */
+export const ASSET_TYPES: Readonly<Record<string, string>> = {
+  ".js": "text/javascript; charset=utf-8",
+  ".css": "text/css; charset=utf-8",
+  ".map": "application/json",
+  ".svg": "image/svg+xml",
+  ".woff2": "font/woff2",
+};
 
 /** The built UI. */
 export interface Bundle {

@@ -1,4 +1,5 @@
-import type { View } from "../address/address.ts";
+import type { View } from "@hearth/presentation/address";
+
 import { ASSET_PATH, type Manifest } from "./bundle.ts";
 
 /** Forbids inline scripts and styles, `eval`, framing, and all requests to other origins. */
@@ -22,6 +23,7 @@ export const CONTENT_SECURITY_POLICY = [
  * @param config - a `UiConfig` as JSON, escaped for HTML. It lets the UI load its data one round
  *   trip earlier. If it is empty, the UI requests the configuration instead.
  * @param session - a `UiSession` in the same form, or "" without authentication.
+ * @param file - a profile that is served as `content` beside the page, with its name escaped.
  */
 export function renderUiPage(
   { script, viewScripts, style, font, icon }: Manifest,
@@ -30,11 +32,19 @@ export function renderUiPage(
     baseHref,
     config,
     session,
-  }: { view: View | undefined; baseHref: string; config: string; session: string },
+    file,
+  }: {
+    view: View | undefined;
+    baseHref: string;
+    config: string;
+    session: string;
+    file?: { name: string; format: string };
+  },
 ): string {
   const preloads = (view ? viewScripts[view] : []).map(
     (name) => `<link rel="modulepreload" href="${ASSET_PATH}/${name}">\n`,
   );
+  const served = file ? ` data-file="${file.name}" data-format="${file.format}"` : "";
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -47,7 +57,7 @@ export function renderUiPage(
 ${config === "" && session === "" ? '<link rel="preload" href="ui/config" as="fetch" crossorigin>\n' : ""}<link rel="stylesheet" href="${ASSET_PATH}/${style}">
 <script type="module" src="${ASSET_PATH}/${script}"></script>
 ${preloads.join("")}</head>
-<body data-config="${config}"${session && ` data-session="${session}"`}><noscript>Hearth needs JavaScript to show profiles.</noscript></body>
+<body data-config="${config}"${session && ` data-session="${session}"`}${served}><noscript>Hearth needs JavaScript to show profiles.</noscript></body>
 </html>
 `;
 }

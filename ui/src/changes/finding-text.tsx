@@ -1,9 +1,9 @@
 import { parseFunctionName, type FindingCause } from "@hearth/analysis";
+import { typeParam } from "@hearth/presentation/profile-types";
+import { hasOnlyFirstLine, locationOf, shortVersion } from "@hearth/presentation/verdicts";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
-import { typeParam } from "../format/profile-types.ts";
-import { hasOnlyFirstLine, locationOf, shortVersion } from "./verdicts.ts";
 
 /** Shows text in which backticks enclose the names of functions. */
 export function Sentence({ text }: { readonly text: string }): VNode {

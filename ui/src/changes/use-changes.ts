@@ -1,8 +1,8 @@
 import type { ChangeEvent, ServiceChanges } from "@hearth/analysis";
+import { profileType, type ProfileType } from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
 
 import { analysis } from "../api/analysis.ts";
-import { profileType, type ProfileType } from "../format/profile-types.ts";
-import type { TimeRange } from "../time/time-range.ts";
 import { useChecked, type CheckedQuery } from "./use-checked.ts";
 
 export interface Changes extends Partial<ServiceChanges> {

@@ -1,7 +1,7 @@
 import type { TimeGrid } from "@hearth/analysis";
+import type { TimeRange } from "@hearth/presentation/time-range";
 import type { ComponentChildren, VNode } from "preact";
 
-import type { TimeRange } from "../time/time-range.ts";
 import { fractionAt, rangeOfSteps } from "./grid.ts";
 import { gapsOf, type ChartData } from "./series.ts";
 import { timeTicks } from "./ticks.ts";

@@ -1,8 +1,8 @@
 import { VERSION_LABELS, type TimeGrid } from "@hearth/analysis";
+import { NO_VALUE } from "@hearth/presentation/names";
+import { profileType } from "@hearth/presentation/profile-types";
 
 import { querier } from "../api/client.ts";
-import { NO_VALUE } from "../format/names.ts";
-import { profileType } from "../format/profile-types.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";
 import { gridFor } from "./grid.ts";
 import {

@@ -1,6 +1,6 @@
 import type { TimeGrid } from "@hearth/analysis";
+import { compareNames } from "@hearth/presentation/names";
 
-import { compareNames } from "../format/names.ts";
 import { runsOf, type Run } from "./paths.ts";
 
 /** The number of colors in the palette. */

@@ -1,13 +1,13 @@
+import { formatShare } from "@hearth/presentation/numbers";
+import type { ProfileType } from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import { formatRange } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 
 import { useSize } from "../browser/layout.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { Tooltip } from "../controls/tooltip.tsx";
-import { formatShare } from "../format/numbers.ts";
-import type { ProfileType } from "../format/profile-types.ts";
-import { formatRange } from "../format/times.ts";
-import type { TimeRange } from "../time/time-range.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { Band, Gaps, Markers, TimeAxis, type Marker } from "./annotations.tsx";
 import { rangeOfSteps } from "./grid.ts";

@@ -1,9 +1,9 @@
 import type { TimeGrid } from "@hearth/analysis";
+import type { TimeRange } from "@hearth/presentation/time-range";
 import type { DOMAttributes } from "preact";
 import { useState } from "preact/hooks";
 
 import type { Point } from "../controls/placement.ts";
-import type { TimeRange } from "../time/time-range.ts";
 import { rangeOfSteps } from "./grid.ts";
 
 export interface Cursor {

@@ -1,12 +1,12 @@
 import type { Comparison } from "@hearth/analysis";
+import { changedCalls, type ChangedCall } from "@hearth/presentation/changed-calls";
+import { formatEstimate } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { setParams } from "../address/router.ts";
-import { formatEstimate } from "../format/numbers.ts";
 import { CallName, subjectOf } from "../profile/function-names.tsx";
 import { rowHandlers } from "../profile/virtual-list.tsx";
-import { changedCalls, type ChangedCall } from "./changed-calls.ts";
 
 /** With this many rows in each list, both lists fit on a small laptop's screen. */
 const FOLDED_ROWS = 3;

@@ -1,9 +1,9 @@
+import { profileType } from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
 
 import { ExportMenu } from "../export/export-menu.tsx";
 import { SelectionExports } from "../export/on-demand-exports.ts";
 import { ALL_ROWS, comparisonTable } from "../export/tables.ts";
-import { profileType } from "../format/profile-types.ts";
 import { comparisonSource } from "../profile/server-source.ts";
 import { describeSelection } from "../selection/selection.ts";
 import type { Sides } from "./use-sides.ts";

@@ -1,3 +1,6 @@
+import { hasFilter, selectorOf } from "@hearth/presentation/filters";
+import { sortTypeIds, typeParam } from "@hearth/presentation/profile-types";
+import { formatTime } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
@@ -12,11 +15,7 @@ import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState } from "../controls/pane.tsx";
 import { TimePicker } from "../controls/time-picker.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
-import { sortTypeIds, typeParam } from "../format/profile-types.ts";
-import { formatTime } from "../format/times.ts";
 import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
-import { hasFilter } from "../selection/filters.ts";
-import { selectorOf } from "../selection/selection.ts";
 import { useTypeFallback } from "../address/use-type-fallback.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { CompareExport } from "./compare-export.tsx";

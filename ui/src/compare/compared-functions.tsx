@@ -1,13 +1,13 @@
 import type { Comparison } from "@hearth/analysis";
+import { formatSigned } from "@hearth/presentation/numbers";
+import type { Scaling } from "@hearth/presentation/scaling";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
-import { formatSigned } from "../format/numbers.ts";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { FunctionName } from "../profile/function-names.tsx";
 import { VirtualList } from "../profile/virtual-list.tsx";
-import type { Scaling } from "./scaling.ts";
 
 interface ComparedFunctionsProps {
   readonly listed: Comparison;

@@ -1,9 +1,9 @@
 import type { Finding } from "@hearth/analysis";
+import { formatFilters } from "@hearth/presentation/filters";
 import type { VNode } from "preact";
 
 import { useAddress } from "../address/router.ts";
 import { Lines } from "../lines/on-demand-lines.ts";
-import { formatFilters } from "../selection/filters.ts";
 import type { Sides } from "./use-sides.ts";
 
 interface ComparedLinesProps {

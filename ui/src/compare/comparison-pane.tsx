@@ -1,4 +1,9 @@
 import type { Comparison, Normalization } from "@hearth/analysis";
+import { formatFilters } from "@hearth/presentation/filters";
+import { formatShare } from "@hearth/presentation/numbers";
+import { profileType } from "@hearth/presentation/profile-types";
+import { scalingOf } from "@hearth/presentation/scaling";
+import { formatRange, formatTime } from "@hearth/presentation/times";
 import type { ComponentChildren, VNode } from "preact";
 import { useRef } from "preact/hooks";
 
@@ -6,22 +11,17 @@ import { setParams, useAddress } from "../address/router.ts";
 import type { Changes } from "../changes/use-changes.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
-import { formatShare } from "../format/numbers.ts";
-import { profileType } from "../format/profile-types.ts";
-import { formatRange, formatTime } from "../format/times.ts";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { GraphPane } from "../profile/graph-pane.tsx";
 import { comparisonSource } from "../profile/server-source.ts";
 import { RemoveStackFilters } from "../profile/stack-filter-controls.tsx";
 import { useAnalysis, useSearch, type Analysis } from "../profile/use-analysis.ts";
-import { formatFilters } from "../selection/filters.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { CallLists } from "./call-lists.tsx";
 import { ComparedFunctions } from "./compared-functions.tsx";
 import { ComparedLines } from "./compared-lines.tsx";
 import { Findings } from "./findings.tsx";
 import { ReleaseNote } from "./release-note.tsx";
-import { scalingOf } from "./scaling.ts";
 import { useEarliestMs, type Side, type Sides } from "./use-sides.ts";
 
 const NORMALIZATIONS: Record<Normalization, string> = { work: "Same work", rate: "Totals", share: "Shares" };

@@ -1,11 +1,11 @@
 import type { Comparison, Finding } from "@hearth/analysis";
+import { formatChange } from "@hearth/presentation/numbers";
+import type { ProfileType } from "@hearth/presentation/profile-types";
+import { statementOf, toneOf } from "@hearth/presentation/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { linkWith } from "../address/router.ts";
 import { Sentence } from "../changes/finding-text.tsx";
-import { statementOf, toneOf } from "../changes/verdicts.ts";
-import { formatChange } from "../format/numbers.ts";
-import type { ProfileType } from "../format/profile-types.ts";
 import type { Sides } from "./use-sides.ts";
 
 export interface FindingsProps {

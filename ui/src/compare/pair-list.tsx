@@ -1,17 +1,17 @@
 import { VERSION_LABELS } from "@hearth/analysis";
+import { compareNames } from "@hearth/presentation/names";
+import { plural } from "@hearth/presentation/numbers";
+import { sortTypeIds, typeParam } from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import { shortVersion } from "@hearth/presentation/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";
 import { useQuery } from "../api/use-query.ts";
-import { shortVersion } from "../changes/verdicts.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
-import { compareNames } from "../format/names.ts";
-import { plural } from "../format/numbers.ts";
-import { sortTypeIds, typeParam } from "../format/profile-types.ts";
 import { fetchLabelSets } from "../api/label-sets.ts";
-import type { TimeRange } from "../time/time-range.ts";
 import { useTimeRange } from "../time/use-time-range.ts";
 import { timePairs } from "./pairs.ts";
 import { useEarliestMs } from "./use-sides.ts";

@@ -1,12 +1,11 @@
 import { VERSION_LABELS, type LabelTotals, type Release } from "@hearth/analysis";
-
-import type { Params } from "../address/address.ts";
-import { sidesOfRelease } from "../changes/events.ts";
-import { shortVersion } from "../changes/verdicts.ts";
-import { compareNames } from "../format/names.ts";
-import { formatDuration } from "../format/times.ts";
-import { addFilter, equals, formatFilters, type Filter } from "../selection/filters.ts";
-import type { TimeRange } from "../time/time-range.ts";
+import type { Params } from "@hearth/presentation/address";
+import { sidesOfRelease } from "@hearth/presentation/events";
+import { addFilter, equals, formatFilters, type Filter } from "@hearth/presentation/filters";
+import { compareNames } from "@hearth/presentation/names";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import { formatDuration } from "@hearth/presentation/times";
+import { shortVersion } from "@hearth/presentation/verdicts";
 
 /** A ready-made choice of sides A and B. */
 export interface Pair {

@@ -1,14 +1,14 @@
 import type { Release } from "@hearth/analysis";
+import { sidesOfRelease } from "@hearth/presentation/events";
+import { addFilter, equals, formatFilters, hasFilter } from "@hearth/presentation/filters";
+import { formatTime } from "@hearth/presentation/times";
+import { shortVersion, verdictLabel } from "@hearth/presentation/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";
 import { analysis } from "../api/analysis.ts";
 import { useQuery } from "../api/use-query.ts";
-import { sidesOfRelease } from "../changes/events.ts";
 import type { Changes } from "../changes/use-changes.ts";
-import { shortVersion, verdictLabel } from "../changes/verdicts.ts";
-import { formatTime } from "../format/times.ts";
-import { addFilter, equals, formatFilters, hasFilter } from "../selection/filters.ts";
 import { analysisFields } from "../selection/selection.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import type { Side, Sides } from "./use-sides.ts";

@@ -1,11 +1,12 @@
+import { parseFilters, type Filter, selectorOf } from "@hearth/presentation/filters";
+import { CPU_TYPE_ID } from "@hearth/presentation/profile-types";
+import { rangeProblem, resolveRange, type RangeText } from "@hearth/presentation/time-range";
+
 import { useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
-import { CPU_TYPE_ID } from "../format/profile-types.ts";
-import { parseFilters, type Filter } from "../selection/filters.ts";
-import { selectorOf, type Selection } from "../selection/selection.ts";
+import type { Selection } from "../selection/selection.ts";
 import { stackFilterOf } from "../selection/stack-filters.ts";
-import { rangeProblem, resolveRange, type RangeText } from "../time/time-range.ts";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 
 export interface Side {

@@ -1,7 +1,7 @@
+import { formatFilters, parseFilters, removeFilter, type Filter } from "@hearth/presentation/filters";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 
-import { formatFilters, parseFilters, removeFilter, type Filter } from "../selection/filters.ts";
 import { FilterMenu, type FilterMenuProps } from "./filter-menu.tsx";
 import { Icon, IconButton } from "./icon.tsx";
 import { MenuButton } from "./menu.tsx";

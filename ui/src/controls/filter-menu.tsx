@@ -1,13 +1,18 @@
+import {
+  addFilter,
+  formatFilters,
+  isUserLabel,
+  parseFilters,
+  selectorOf,
+} from "@hearth/presentation/filters";
+import { compareNames } from "@hearth/presentation/names";
+import type { TimeRange } from "@hearth/presentation/time-range";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { querier } from "../api/client.ts";
 import { useQuery } from "../api/use-query.ts";
-import { compareNames } from "../format/names.ts";
-import { addFilter, formatFilters, isUserLabel, parseFilters } from "../selection/filters.ts";
 import { withPastedId } from "../selection/sample-ids.ts";
-import { selectorOf } from "../selection/selection.ts";
-import type { TimeRange } from "../time/time-range.ts";
 import { MenuItem, useCloseMenu } from "./menu.tsx";
 import { Pane } from "./pane.tsx";
 

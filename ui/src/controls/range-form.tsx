@@ -1,14 +1,14 @@
-import type { VNode } from "preact";
-import { useId, useState } from "preact/hooks";
-
-import { useConfig } from "../api/config.ts";
 import {
   editableTime,
   portableTime,
   rangeProblem,
   type RangeProblem,
   type RangeText,
-} from "../time/time-range.ts";
+} from "@hearth/presentation/time-range";
+import type { VNode } from "preact";
+import { useId, useState } from "preact/hooks";
+
+import { useConfig } from "../api/config.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { useCloseMenu } from "./menu.tsx";
 

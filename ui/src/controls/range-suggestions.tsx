@@ -1,9 +1,9 @@
+import { fixedRange, rangeProblem } from "@hearth/presentation/time-range";
+import { formatTime } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 
 import { useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
-import { formatTime } from "../format/times.ts";
-import { fixedRange, rangeProblem } from "../time/time-range.ts";
 import { setTimeRange, useNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
 
 const LAST_DAY = { from: "now-24h", to: "now" };

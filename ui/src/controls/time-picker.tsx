@@ -1,7 +1,7 @@
+import { describeRange, presetRanges } from "@hearth/presentation/time-range";
 import type { VNode } from "preact";
 
 import { useConfig } from "../api/config.ts";
-import { describeRange, presetRanges } from "../time/time-range.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { Icon } from "./icon.tsx";
 import { MenuButton, MenuItem } from "./menu.tsx";

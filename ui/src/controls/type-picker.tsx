@@ -1,6 +1,6 @@
+import { profileType, sortTypeIds } from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
 
-import { profileType, sortTypeIds } from "../format/profile-types.ts";
 import { Icon } from "./icon.tsx";
 import { MenuButton, MenuItem } from "./menu.tsx";
 

@@ -1,10 +1,10 @@
+import { CPU_TYPE_ID } from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
 
 import { chosenTenant, serverUrl } from "../api/http.ts";
 import { MenuItem } from "../controls/menu.tsx";
 import { orReload } from "../controls/on-demand.tsx";
 import { copyText } from "../controls/toast.tsx";
-import { CPU_TYPE_ID } from "../format/profile-types.ts";
 import { filtersOf, findId, idNoun, PROFILE_ID, SPAN_LABELS, withoutIds } from "../selection/sample-ids.ts";
 import type { Selection } from "../selection/selection.ts";
 import { curlCommand, profilecliCommand } from "./commands.ts";

@@ -1,6 +1,6 @@
 import type { Comparison, ProfileAnalysis, ServiceChanges } from "@hearth/analysis";
+import type { ProfileType } from "@hearth/presentation/profile-types";
 
-import type { ProfileType } from "../format/profile-types.ts";
 import type { Table } from "./csv.ts";
 
 /** The analysis options that return every function. */

@@ -1,18 +1,21 @@
+import type { FileFormat } from "@hearth/formats/table";
+import { typesOfFile } from "@hearth/presentation/file-types";
+import { formatBytes } from "@hearth/presentation/numbers";
+import { formatterFor } from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
+import { useEffect } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
 import { useStore } from "../browser/store.ts";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { ExportMenu, StackExports } from "../export/export-menu.tsx";
 import { ALL_ROWS, functionTable } from "../export/tables.ts";
-import { formatBytes } from "../format/numbers.ts";
-import { formatterFor, sortTypeIds } from "../format/profile-types.ts";
 import type { TaskResult } from "../local-profile/profile-worker.ts";
 import { useOwnCodePrefixes } from "../own-code/own-code-prefixes.ts";
 import { ProfilePanel } from "../profile/profile-panel.tsx";
 import type { SourceOptions } from "../profile/source.ts";
 import { DropZone, FileButton } from "./drop-zone.tsx";
-import { currentFile, type OpenFile } from "./open-file.ts";
+import { currentFile, openFile, type OpenFile } from "./open-file.ts";
 import "./file.css";
 
 interface FileProfileProps extends OpenFile {
@@ -23,6 +26,7 @@ interface FileProfileProps extends OpenFile {
 export function FileView(): VNode {
   const opened = useStore(currentFile);
   const prefixes = useOwnCodePrefixes();
+  useEffect(() => void openServedFile(), []);
   return opened?.content ? (
     <FileProfile {...opened} content={opened.content} prefixes={prefixes} />
   ) : (
@@ -30,12 +34,18 @@ export function FileView(): VNode {
   );
 }
 
+/** The command `open` serves a file beside the page, and names it in the page. */
+async function openServedFile(): Promise<void> {
+  const { file: name, format } = document.body.dataset;
+  if (!name || currentFile.value) return;
+  const content = await (await fetch("content")).blob();
+  await openFile(new File([content], name), (format || undefined) as FileFormat | undefined);
+}
+
 function FileProfile({ id, file, worker, content, prefixes }: FileProfileProps): VNode {
   const { sampleTypes, format, warnings } = content;
-  const typeIds = sampleTypes.map(({ kind, type, unit }) => `${kind || type}:${type}:${unit}`);
+  const { typeIds, usual } = typesOfFile(format, sampleTypes);
   const sample = useAddress().get("sample");
-  // By convention, a pprof file lists its main type last.
-  const usual = format === "pprof" ? typeIds.length - 1 : typeIds.indexOf(sortTypeIds(typeIds)[0]!);
   const index = sample && typeIds[Number(sample)] ? Number(sample) : usual;
   const { type, unit } = sampleTypes[index]!;
   const load = (options: SourceOptions): Promise<TaskResult<"analyze">> =>

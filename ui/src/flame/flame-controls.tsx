@@ -1,3 +1,4 @@
+import type { Format } from "@hearth/presentation/numbers";
 import type { ComponentType, VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
@@ -5,7 +6,6 @@ import { Menu, MenuItem } from "../controls/menu.tsx";
 import type { Point } from "../controls/placement.ts";
 import { copyText } from "../controls/toast.tsx";
 import { Tooltip } from "../controls/tooltip.tsx";
-import type { Format } from "../format/numbers.ts";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";
 import { FrameDetails, spokenDetails } from "./frame-details.tsx";
 import { type FrameTree, nameOf, ROOT } from "./frame-tree.ts";

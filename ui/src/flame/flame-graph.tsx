@@ -1,8 +1,8 @@
+import type { Format } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { useSize } from "../browser/layout.ts";
-import type { Format } from "../format/numbers.ts";
 import { FlameCanvas } from "./flame-canvas.tsx";
 import { type FrameActions, FlameControls } from "./flame-controls.tsx";
 import { isOther } from "./frame-tree.ts";

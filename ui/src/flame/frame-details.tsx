@@ -1,6 +1,6 @@
+import { type Format, formatChange, formatShare } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 
-import { type Format, formatChange, formatShare } from "../format/numbers.ts";
 import { nameOf, ROOT } from "./frame-tree.ts";
 import { OWNER_NAMES, OwnerSwatch } from "./owner-swatch.tsx";
 import { isOtherBar, type Scene } from "./scene.ts";

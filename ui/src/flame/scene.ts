@@ -1,6 +1,6 @@
 import { OTHER_NAME } from "@hearth/analysis";
+import { formatShare } from "@hearth/presentation/numbers";
 
-import { formatShare } from "../format/numbers.ts";
 import { chainForms, fitText, type Measure } from "./bar-text.ts";
 import { diffFill, LIGHT, type Palette, type Rgb } from "./colors.ts";
 import { type FrameTree, isOther, ROOT } from "./frame-tree.ts";

@@ -1,4 +1,5 @@
-import { formatShare } from "../format/numbers.ts";
+import { formatShare } from "@hearth/presentation/numbers";
+
 import type { Measure } from "./bar-text.ts";
 import { layOutCaption } from "./caption.ts";
 import { hexColor } from "./colors.ts";

@@ -1,5 +1,5 @@
-import { formatBytes, formatNumber, type Format } from "../format/numbers.ts";
-import type { ProfileType } from "../format/profile-types.ts";
+import { formatBytes, formatNumber, type Format } from "@hearth/presentation/numbers";
+import type { ProfileType } from "@hearth/presentation/profile-types";
 
 /** Returns the format for the amounts of `ListTopFunctions`, with their unit. */
 export function amountFormat(unit: string, type: ProfileType): Format {

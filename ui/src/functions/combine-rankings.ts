@@ -1,6 +1,5 @@
 import type { ListTopFunctionsResponse, TopFunction } from "@hearth/proto/hearth/v1";
-
-import type { Json } from "../api/json.ts";
+import type { Json } from "@hearth/presentation/json";
 
 export type Ranking = Json<ListTopFunctionsResponse>;
 

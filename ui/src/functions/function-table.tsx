@@ -1,12 +1,12 @@
 import { parseFunctionName, type Owner } from "@hearth/analysis";
 import type { ServiceAmount } from "@hearth/proto/hearth/v1";
+import type { Json } from "@hearth/presentation/json";
+import { formatShare } from "@hearth/presentation/numbers";
+import { typeParam, type ProfileType } from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
-import type { Json } from "../api/json.ts";
 import { OwnerSwatch } from "../flame/owner-swatch.tsx";
-import { formatShare } from "../format/numbers.ts";
-import { typeParam, type ProfileType } from "../format/profile-types.ts";
 import { amountFormat, formatMoney } from "./amounts.ts";
 import type { Ranking } from "./combine-rankings.ts";
 

@@ -1,3 +1,11 @@
+import {
+  CPU_TYPE_ID,
+  isEquivalentType,
+  profileType,
+  sortTypeIds,
+  typeNoun,
+  typeParam,
+} from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";
@@ -8,14 +16,6 @@ import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
-import {
-  CPU_TYPE_ID,
-  isEquivalentType,
-  profileType,
-  sortTypeIds,
-  typeNoun,
-  typeParam,
-} from "../format/profile-types.ts";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { useSettledSearch } from "../profile/use-settled-search.ts";
 import { useTimeRange } from "../time/use-time-range.ts";

@@ -1,8 +1,9 @@
+import { equals, formatFilters } from "@hearth/presentation/filters";
+import { NO_VALUE } from "@hearth/presentation/names";
+import { profileType } from "@hearth/presentation/profile-types";
+
 import { analysisService } from "../api/analysis.ts";
 import { spreadSparse, type ChartData, type Series } from "../chart/series.ts";
-import { NO_VALUE } from "../format/names.ts";
-import { profileType } from "../format/profile-types.ts";
-import { equals, formatFilters } from "../selection/filters.ts";
 import { filtersOf } from "../selection/sample-ids.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { levelsOn, topSeries, type History } from "./history.ts";

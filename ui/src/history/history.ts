@@ -1,9 +1,9 @@
 import { NO_PROFILES, parseFunctionName, type TimeGrid } from "@hearth/analysis";
 import type { GetFunctionHistoryResponse } from "@hearth/proto/hearth/v1";
+import type { Json } from "@hearth/presentation/json";
+import type { TimeRange } from "@hearth/presentation/time-range";
 
-import type { Json } from "../api/json.ts";
 import { meanOf, OTHERS_COLOR, type Series } from "../chart/series.ts";
-import type { TimeRange } from "../time/time-range.ts";
 
 export type History = Json<GetFunctionHistoryResponse>;
 

@@ -1,8 +1,8 @@
 import type { ChangeEvent, FindingCause } from "@hearth/analysis";
 import type { VersionLines } from "@hearth/proto/hearth/v1";
+import type { Json } from "@hearth/presentation/json";
+import { isRegression } from "@hearth/presentation/verdicts";
 
-import type { Json } from "../api/json.ts";
-import { isRegression } from "../changes/verdicts.ts";
 import type { LineCost } from "./listing.ts";
 
 export type Version = Json<VersionLines>;

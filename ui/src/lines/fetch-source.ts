@@ -1,6 +1,6 @@
 import type { VersionLines } from "@hearth/proto/hearth/v1";
+import type { Json } from "@hearth/presentation/json";
 
-import type { Json } from "../api/json.ts";
 import { vcs, withSession } from "./github-session.ts";
 
 export interface SourceFile {

@@ -1,13 +1,13 @@
 import { parseFunctionName } from "@hearth/analysis";
+import { formatShare, plural, type Format } from "@hearth/presentation/numbers";
+import { hasOnlyFirstLine } from "@hearth/presentation/verdicts";
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 
 import { linkWith } from "../address/router.ts";
 import { useQuery } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
-import { hasOnlyFirstLine } from "../changes/verdicts.ts";
 import { maxOf } from "../chart/paths.ts";
-import { formatShare, plural, type Format } from "../format/numbers.ts";
 import { listCallees, type CallContext } from "./callees.ts";
 import { fetchSource } from "./fetch-source.ts";
 import { listRows, type FileLines, type LineCost } from "./listing.ts";

@@ -1,15 +1,15 @@
+import { NO_VALUE } from "@hearth/presentation/names";
+import { formatShare } from "@hearth/presentation/numbers";
+import { profileType, typeNoun } from "@hearth/presentation/profile-types";
+import { hasOnlyFirstLine, shortVersion } from "@hearth/presentation/verdicts";
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";
 import { analysisService } from "../api/analysis.ts";
 import { useQuery } from "../api/use-query.ts";
-import { hasOnlyFirstLine, shortVersion } from "../changes/verdicts.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState, Pane } from "../controls/pane.tsx";
-import { NO_VALUE } from "../format/names.ts";
-import { formatShare } from "../format/numbers.ts";
-import { profileType, typeNoun } from "../format/profile-types.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { causesIn, type JudgedEvent, type Version } from "./callees.ts";
 import { FileListing } from "./file-listing.tsx";

@@ -1,6 +1,5 @@
 import type { LineCost as LineCostMessage } from "@hearth/proto/hearth/v1";
-
-import type { Json } from "../api/json.ts";
+import type { Json } from "@hearth/presentation/json";
 
 export type LineCost = Json<LineCostMessage>;
 

@@ -6,9 +6,8 @@ import {
   type WeightedCallTree,
 } from "@hearth/analysis";
 import type { TypedCallTree } from "@hearth/formats";
+import { readFile, type FileOptions } from "@hearth/formats/local-file";
 import { writeStacks, type StackFormat } from "@hearth/render/stacks";
-
-import { readFile, type FileOptions } from "./read-file.ts";
 
 let opened: readonly TypedCallTree[] = [];
 /** The trees that have been analyzed. Exports use `opened`, which has the names as stored. */
@@ -19,7 +18,10 @@ const TASKS = {
     const { profiles, ...rest } = await readFile(file, options);
     opened = profiles;
     identified = [];
-    return { ...rest, sampleTypes: profiles.map(({ kind, type, unit }) => ({ kind, type, unit })) };
+    return {
+      ...rest,
+      sampleTypes: profiles.map(({ kind, type, unit, sampleValue }) => ({ kind, type, unit, sampleValue })),
+    };
   },
   analyze: (index: number, options: AnalysisOptions) =>
     analyzeProfile((identified[index] ??= identifyWeightedTree(opened[index]!.tree)), options),

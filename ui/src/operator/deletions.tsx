@@ -1,19 +1,19 @@
 import type { ProfileDeletionService, Reach } from "@hearth/proto/hearth/deletion/v1";
+import type { Json } from "@hearth/presentation/json";
+import { formatBytes, plural } from "@hearth/presentation/numbers";
+import { parseTime } from "@hearth/presentation/time-range";
+import { formatTime } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { createClient } from "../api/client.ts";
 import { useConfig } from "../api/config.ts";
-import type { Json } from "../api/json.ts";
 import { session } from "../api/session.ts";
 import { invalidateQueries, useQuery } from "../api/use-query.ts";
 import { nowMs } from "../browser/clock.ts";
 import { Dialog } from "../controls/dialog.tsx";
 import { Pane } from "../controls/pane.tsx";
-import { formatBytes, plural } from "../format/numbers.ts";
-import { formatTime } from "../format/times.ts";
 import { Row, Section } from "../server/section.tsx";
-import { parseTime } from "../time/time-range.ts";
 
 const REFRESH_MS = 5000;
 const FIELDS = [

@@ -1,4 +1,5 @@
 import type { Owner, ProfileAnalysis } from "@hearth/analysis";
+import { type Format, formatShare } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
@@ -6,7 +7,6 @@ import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { useMediaQuery } from "../browser/layout.ts";
 import { MenuItem } from "../controls/menu.tsx";
 import { copyText } from "../controls/toast.tsx";
-import { type Format, formatShare } from "../format/numbers.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";

@@ -1,4 +1,5 @@
 import { parseFunctionName } from "@hearth/analysis";
+import { type Format, formatShare, plural } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 
@@ -22,7 +23,6 @@ import {
   truncatedWeight,
 } from "../flame/frame-tree.ts";
 import { withFrameworkPaths } from "../flame/framework-frames.ts";
-import { type Format, formatShare, plural } from "../format/numbers.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FoldToggle, useIsFolded } from "./fold-toggle.tsx";
 import { loadFocus } from "./load-focus.ts";

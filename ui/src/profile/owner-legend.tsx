@@ -1,4 +1,6 @@
 import type { Owner, ProfileAnalysis } from "@hearth/analysis";
+import { summarizePrefixes } from "@hearth/presentation/names";
+import { formatShare } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
@@ -6,8 +8,6 @@ import { may } from "../api/config.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { ROOT, truncatedWeight } from "../flame/frame-tree.ts";
 import { OWNER_NAMES, OwnerSwatch } from "../flame/owner-swatch.tsx";
-import { summarizePrefixes } from "../format/names.ts";
-import { formatShare } from "../format/numbers.ts";
 import type { Analysis } from "./use-analysis.ts";
 
 const OwnCodeDialog = onDemand(async () => (await import("../own-code/own-code-dialog.tsx")).OwnCodeDialog);

@@ -1,4 +1,5 @@
 import type { ProfileAnalysis } from "@hearth/analysis";
+import { type Format, formatShare } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";
@@ -7,7 +8,6 @@ import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
-import { type Format, formatShare } from "../format/numbers.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FunctionList } from "./function-list.tsx";
 import { GraphPane } from "./graph-pane.tsx";

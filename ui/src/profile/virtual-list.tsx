@@ -1,3 +1,4 @@
+import { plural } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
@@ -7,7 +8,6 @@ import { useStore } from "../browser/store.ts";
 import { Menu } from "../controls/menu.tsx";
 import { EmptyState } from "../controls/pane.tsx";
 import { pointedInGraph, pointedInList } from "../flame/pointed-function.ts";
-import { plural } from "../format/numbers.ts";
 import { useSearchText } from "./use-settled-search.ts";
 
 /** This many rows are rendered beyond each edge, so that arrow keys always find a next row. */

@@ -1,9 +1,8 @@
 import type { ListedProfile as ListedProfileMessage } from "@hearth/proto/hearth/v1";
-
-import type { Json } from "../api/json.ts";
-import { compareNames } from "../format/names.ts";
-import { sortTypeIds } from "../format/profile-types.ts";
-import { isUserLabel } from "../selection/filters.ts";
+import { isUserLabel } from "@hearth/presentation/filters";
+import type { Json } from "@hearth/presentation/json";
+import { compareNames } from "@hearth/presentation/names";
+import { sortTypeIds } from "@hearth/presentation/profile-types";
 
 export type ListedProfile = Json<ListedProfileMessage>;
 

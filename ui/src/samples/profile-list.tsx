@@ -1,3 +1,7 @@
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/presentation/filters";
+import { plural } from "@hearth/presentation/numbers";
+import { profileType } from "@hearth/presentation/profile-types";
+import { formatTime } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";
@@ -5,10 +9,6 @@ import { analysisService } from "../api/analysis.ts";
 import { useQuery } from "../api/use-query.ts";
 import { MenuItem } from "../controls/menu.tsx";
 import { Pane } from "../controls/pane.tsx";
-import { plural } from "../format/numbers.ts";
-import { profileType } from "../format/profile-types.ts";
-import { formatTime } from "../format/times.ts";
-import { addFilter, equals, formatFilters, parseFilters } from "../selection/filters.ts";
 import { findId, PROFILE_ID, withoutIds } from "../selection/sample-ids.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { useNow } from "../time/use-time-range.ts";

@@ -1,3 +1,7 @@
+import { formatFilters, type Filter } from "@hearth/presentation/filters";
+import { profileType, typeParam } from "@hearth/presentation/profile-types";
+import { fixedRange, type TimeRange } from "@hearth/presentation/time-range";
+import { formatRange, formatTime } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
@@ -5,11 +9,7 @@ import { analysisService } from "../api/analysis.ts";
 import { useConfig } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
-import { profileType, typeParam } from "../format/profile-types.ts";
-import { formatRange, formatTime } from "../format/times.ts";
-import { formatFilters, type Filter } from "../selection/filters.ts";
 import { idNoun } from "../selection/sample-ids.ts";
-import { fixedRange, type TimeRange } from "../time/time-range.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { spanParts, type SpanPart } from "./listed-profiles.ts";
 import "./span-search.css";

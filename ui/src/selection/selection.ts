@@ -1,5 +1,5 @@
-import { profileType } from "../format/profile-types.ts";
-import { equals, formatFilters, parseFilters, type Filter } from "./filters.ts";
+import { profileType } from "@hearth/presentation/profile-types";
+
 import { filtersOf, findId, PROFILE_ID, withoutIds } from "./sample-ids.ts";
 import { describeStackFilter, type StackFilter } from "./stack-filters.ts";
 
@@ -25,20 +25,6 @@ export interface SelectionFields {
 export interface AnalysisFields extends Omit<SelectionFields, "profileTypeID" | "profileIdSelector"> {
   readonly profileTypeId: string;
   readonly filter: StackFilter | undefined;
-}
-
-export function selectorOf(service: string, filters: readonly Filter[] = []): string {
-  return `{${formatFilters([equals("service_name", service), ...filters])}}`;
-}
-
-/** Splits a label selector into its service, and its other matchers without braces. */
-export function splitSelector(selector: string): { service: string; filters: string } {
-  const matchers = selector.trim().replace(/^\{(.*)\}$/su, "$1");
-  const { filters, error } = parseFilters(matchers);
-  const service = filters.find(({ name, operator }) => name === "service_name" && operator === "=");
-  // Text that we cannot parse is passed on, so that the view reports the error.
-  const rest = error ? matchers : formatFilters(filters.filter((filter) => filter !== service));
-  return { service: service?.value ?? "", filters: rest };
 }
 
 /**

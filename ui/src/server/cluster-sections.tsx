@@ -1,13 +1,13 @@
 import type { ClusterService } from "@hearth/proto/hearth/v1";
+import { isReady, stateOf, type Cluster } from "@hearth/presentation/health";
+import { formatBytes } from "@hearth/presentation/numbers";
+import { formatDuration } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 
 import { createClient } from "../api/client.ts";
 import { session } from "../api/session.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { Pane } from "../controls/pane.tsx";
-import { formatBytes } from "../format/numbers.ts";
-import { formatDuration } from "../format/times.ts";
-import { isReady, stateOf, type Cluster } from "./health.ts";
 import { Row, Section } from "./section.tsx";
 
 const REFRESH_MS = 5000;

@@ -1,8 +1,8 @@
+import type { Cluster } from "@hearth/presentation/health";
+import { plural } from "@hearth/presentation/numbers";
+import { formatAgo } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 
-import { plural } from "../format/numbers.ts";
-import { formatAgo } from "../format/times.ts";
-import type { Cluster } from "./health.ts";
 import { Row, Rows, Section } from "./section.tsx";
 
 const REASONS: Readonly<Record<string, { readonly title: string; readonly remedy: string }>> = {

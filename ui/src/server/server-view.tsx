@@ -1,14 +1,14 @@
+import { arrivalsProblem } from "@hearth/presentation/arrivals";
+import { clusterProblem } from "@hearth/presentation/health";
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";
 import type { ServedPages } from "../api/served-pages.ts";
 import { useQuery } from "../api/use-query.ts";
-import { arrivalsProblem } from "../arrivals/arrivals.ts";
 import { useArrivals } from "../arrivals/use-arrivals.ts";
 import { Pane } from "../controls/pane.tsx";
 import { SendInstructions } from "../onboarding/send-instructions.tsx";
 import { ChangedSettings, Processes, useCluster } from "./cluster-sections.tsx";
-import { clusterProblem } from "./health.ts";
 import { RefusedPushes } from "./refused-pushes.tsx";
 import { Headline, Section } from "./section.tsx";
 import { fetchServedPages, ServerNav } from "./server-nav.tsx";

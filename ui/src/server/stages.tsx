@@ -1,8 +1,8 @@
+import { isReady, type Cluster } from "@hearth/presentation/health";
+import { formatBytes, formatCount, formatNanos, formatNumber } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 
 import { Sparkline } from "../chart/sparkline.tsx";
-import { formatBytes, formatCount, formatNanos, formatNumber } from "../format/numbers.ts";
-import { isReady, type Cluster } from "./health.ts";
 
 type Point = NonNullable<Cluster["current"]>;
 

@@ -1,15 +1,15 @@
 import type { LimitsService } from "@hearth/proto/hearth/v1";
+import { isAccepted, isRejected, type Arrival, type Arrivals } from "@hearth/presentation/arrivals";
+import { compareNames } from "@hearth/presentation/names";
+import { plural } from "@hearth/presentation/numbers";
+import { formatAgo } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
 import { createClient } from "../api/client.ts";
 import { may, useConfig } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
-import { isAccepted, isRejected, type Arrival, type Arrivals } from "../arrivals/arrivals.ts";
 import { Pane } from "../controls/pane.tsx";
-import { compareNames } from "../format/names.ts";
-import { plural } from "../format/numbers.ts";
-import { formatAgo } from "../format/times.ts";
 import { Row, Rows, Section } from "./section.tsx";
 
 /**

@@ -1,9 +1,9 @@
+import { formatShare } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { may } from "../api/config.ts";
 import { serverUrl } from "../api/http.ts";
-import { formatShare } from "../format/numbers.ts";
 import { uploadDebugFile, type BinaryList } from "./debug-file-upload.ts";
 
 interface BinariesProps {

@@ -1,22 +1,22 @@
 import type { ChangeEvent, Release } from "@hearth/analysis";
-import type { ComponentChildren, VNode } from "preact";
-
-import type { Params } from "../address/address.ts";
-import { linkTo } from "../address/router.ts";
-import { CheckStatus } from "../changes/check-status.tsx";
+import type { Params } from "@hearth/presentation/address";
 import {
   describeCoincidence,
   describeEvent,
   sidesOfEvent,
   sidesOfRelease,
   untoldRelease,
-} from "../changes/events.ts";
+} from "@hearth/presentation/events";
+import { profileType, typeParam } from "@hearth/presentation/profile-types";
+import { formatTime } from "@hearth/presentation/times";
+import { shortVersion, toneOf, type Tone } from "@hearth/presentation/verdicts";
+import type { ComponentChildren, VNode } from "preact";
+
+import { linkTo } from "../address/router.ts";
+import { CheckStatus } from "../changes/check-status.tsx";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
 import { useLeaks } from "../changes/use-changes.ts";
-import { shortVersion, toneOf, type Tone } from "../changes/verdicts.ts";
 import { Icon } from "../controls/icon.tsx";
-import { profileType, typeParam } from "../format/profile-types.ts";
-import { formatTime } from "../format/times.ts";
 import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps } from "./use-service.ts";
 

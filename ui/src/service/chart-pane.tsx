@@ -1,22 +1,22 @@
 import { parseFunctionName } from "@hearth/analysis";
+import { formatFilters, parseFilters, removeFilter } from "@hearth/presentation/filters";
+import { formatShare } from "@hearth/presentation/numbers";
+import { fixedRange, rangeProblem, type TimeRange } from "@hearth/presentation/time-range";
+import { formatDuration, formatRange } from "@hearth/presentation/times";
+import { shortVersion, verdictLabel } from "@hearth/presentation/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { currentAddress, linkTo, setParams, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
-import { shortVersion, verdictLabel } from "../changes/verdicts.ts";
 import { TimeChart } from "../chart/time-chart.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { Pane } from "../controls/pane.tsx";
-import { formatShare } from "../format/numbers.ts";
-import { formatDuration, formatRange } from "../format/times.ts";
 import { FunctionLegend } from "../history/function-legend.tsx";
 import { meanWithin } from "../history/history.ts";
-import { formatFilters, parseFilters, removeFilter } from "../selection/filters.ts";
 import { filtersOf, findId, ID_LABELS, idNoun, labelFilters, PROFILE_ID } from "../selection/sample-ids.ts";
 import { stackFilterParams } from "../selection/stack-filters.ts";
-import { fixedRange, rangeProblem, type TimeRange } from "../time/time-range.ts";
 import { setTimeRange, useNow } from "../time/use-time-range.ts";
 import type { Service, ServiceProps } from "./use-service.ts";
 import { formatWindow } from "./window.ts";

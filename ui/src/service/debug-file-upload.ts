@@ -1,12 +1,12 @@
 import type { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
 import type { ListUnsymbolizedBinariesResponse } from "@hearth/proto/hearth/v1";
+import type { Json } from "@hearth/presentation/json";
+import { formatBytes } from "@hearth/presentation/numbers";
 
 import { createClient } from "../api/client.ts";
 import { request, serverWarning } from "../api/http.ts";
-import type { Json } from "../api/json.ts";
 import { invalidateQueries } from "../api/use-query.ts";
 import { after } from "../browser/clock.ts";
-import { formatBytes } from "../format/numbers.ts";
 
 export type BinaryList = Json<ListUnsymbolizedBinariesResponse>;
 

@@ -1,10 +1,10 @@
+import { profileType, typeParam } from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
 
 import { linkWith, setParams, useAddress } from "../address/router.ts";
 import { FilterError } from "../controls/filter-menu.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState } from "../controls/pane.tsx";
-import { profileType, typeParam } from "../format/profile-types.ts";
 import type { ServiceProps, Totals } from "./use-service.ts";
 
 const SilentService = onDemand(async () => (await import("./silent-service.tsx")).SilentService);

@@ -1,4 +1,16 @@
 import type { LabelTotals, LabelValueTotal } from "@hearth/analysis";
+import {
+  addFilter,
+  equals,
+  formatFilters,
+  hasFilter,
+  removeFilter,
+  type Filter,
+} from "@hearth/presentation/filters";
+import { NO_VALUE } from "@hearth/presentation/names";
+import { formatShare } from "@hearth/presentation/numbers";
+import { typeParam } from "@hearth/presentation/profile-types";
+import { fixedRange } from "@hearth/presentation/time-range";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
@@ -8,19 +20,7 @@ import { pointedSeries } from "../chart/time-chart.tsx";
 import { OTHERS_COLOR } from "../chart/series.ts";
 import { Icon } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
-import { NO_VALUE } from "../format/names.ts";
-import { formatShare } from "../format/numbers.ts";
-import { typeParam } from "../format/profile-types.ts";
-import {
-  addFilter,
-  equals,
-  formatFilters,
-  hasFilter,
-  removeFilter,
-  type Filter,
-} from "../selection/filters.ts";
 import { stackFilterParams } from "../selection/stack-filters.ts";
-import { fixedRange } from "../time/time-range.ts";
 import { groupLabels } from "./labels.ts";
 import type { Service, ServiceProps, Totals } from "./use-service.ts";
 

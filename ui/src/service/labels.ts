@@ -1,7 +1,6 @@
 import { VERSION_LABELS, type LabelTotals } from "@hearth/analysis";
-
-import { compareNames } from "../format/names.ts";
-import { isUserLabel, type Filter } from "../selection/filters.ts";
+import { isUserLabel, type Filter } from "@hearth/presentation/filters";
+import { compareNames } from "@hearth/presentation/names";
 
 export interface LabelGroups {
   /** The labels that have several values, have a filter, or split the chart. */

@@ -1,4 +1,5 @@
 import type { BinariesService } from "@hearth/proto/hearth/v1";
+import { plural } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
@@ -8,7 +9,6 @@ import { useQuery } from "../api/use-query.ts";
 import { Dialog } from "../controls/dialog.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { onElfDrop } from "../file/open-file.ts";
-import { plural } from "../format/numbers.ts";
 import type { ServiceProps } from "./use-service.ts";
 
 const client = createClient<typeof BinariesService>("hearth.v1.BinariesService");

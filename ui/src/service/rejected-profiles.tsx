@@ -1,10 +1,10 @@
+import { recentRejections } from "@hearth/presentation/arrivals";
+import { plural } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
 import { useQuery } from "../api/use-query.ts";
-import { recentRejections } from "../arrivals/arrivals.ts";
 import { arrivalsClient } from "../arrivals/follow-arrivals.ts";
-import { plural } from "../format/numbers.ts";
 
 /** Links to the Server view if the service's data is incomplete because pushes were rejected. */
 export function RejectedProfiles({ serviceName }: { readonly serviceName: string }): VNode | null {

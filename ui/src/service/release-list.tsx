@@ -1,12 +1,12 @@
+import { sidesOfRelease } from "@hearth/presentation/events";
+import { typeParam } from "@hearth/presentation/profile-types";
+import { formatTime } from "@hearth/presentation/times";
+import { shortVersion, toneOf, verdictLabel } from "@hearth/presentation/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { linkTo } from "../address/router.ts";
-import { sidesOfRelease } from "../changes/events.ts";
-import { shortVersion, toneOf, verdictLabel } from "../changes/verdicts.ts";
 import { onDemand } from "../controls/on-demand.tsx";
-import { typeParam } from "../format/profile-types.ts";
-import { formatTime } from "../format/times.ts";
 import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps } from "./use-service.ts";
 

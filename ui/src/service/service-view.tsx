@@ -1,7 +1,9 @@
+import { sidesOfEvent } from "@hearth/presentation/events";
+import { formatFilters } from "@hearth/presentation/filters";
+import { CPU_TYPE_ID, profileType, typeParam } from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
 
 import { linkTo, setParams, useAddress } from "../address/router.ts";
-import { sidesOfEvent } from "../changes/events.ts";
 import { FilterChips } from "../controls/filter-chips.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { ErrorState } from "../controls/pane.tsx";
@@ -9,13 +11,11 @@ import { TypePicker } from "../controls/type-picker.tsx";
 import { ExportMenu } from "../export/export-menu.tsx";
 import { SelectionExports } from "../export/on-demand-exports.ts";
 import { ALL_ROWS, functionTable } from "../export/tables.ts";
-import { CPU_TYPE_ID, profileType, typeParam } from "../format/profile-types.ts";
 import { Lines } from "../lines/on-demand-lines.ts";
 import { ProfilePanel } from "../profile/profile-panel.tsx";
 import { serverSource } from "../profile/server-source.ts";
 import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
 import { SpanSearch } from "../samples/on-demand-span-search.ts";
-import { formatFilters } from "../selection/filters.ts";
 import { findId, labelFilters, SPAN_LABELS } from "../selection/sample-ids.ts";
 import { describeSelection } from "../selection/selection.ts";
 import { stackFilterParams } from "../selection/stack-filters.ts";

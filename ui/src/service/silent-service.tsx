@@ -1,3 +1,5 @@
+import { selectorOf } from "@hearth/presentation/filters";
+import { formatDuration } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
@@ -6,8 +8,6 @@ import { useConfig } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
-import { formatDuration } from "../format/times.ts";
-import { selectorOf } from "../selection/selection.ts";
 import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps } from "./use-service.ts";
 

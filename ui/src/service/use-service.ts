@@ -1,4 +1,8 @@
 import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
+import { parseFilters, type Filter, selectorOf } from "@hearth/presentation/filters";
+import { languageOf } from "@hearth/presentation/names";
+import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
 import { useRef } from "preact/hooks";
 
 import { useAddress } from "../address/router.ts";
@@ -7,10 +11,7 @@ import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
 import type { CheckedQuery } from "../changes/use-checked.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
-import { languageOf } from "../format/names.ts";
-import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "../format/profile-types.ts";
 import { fetchNarrowedChart, fetchTopChart, type SplitChart } from "../history/fetch-history.ts";
-import { parseFilters, type Filter } from "../selection/filters.ts";
 import {
   filtersOf,
   findId,
@@ -19,9 +20,8 @@ import {
   SPAN_LABELS,
   withoutIds,
 } from "../selection/sample-ids.ts";
-import { selectorOf, type Selection } from "../selection/selection.ts";
+import type { Selection } from "../selection/selection.ts";
 import { stackFilterOf } from "../selection/stack-filters.ts";
-import type { TimeRange } from "../time/time-range.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { splitLabel } from "./labels.ts";
 import { parseWindow } from "./window.ts";

@@ -1,16 +1,16 @@
 import type { ChangeReport } from "@hearth/analysis";
-
-import { analysis } from "../api/analysis.ts";
-import { fetchLabelSets } from "../api/label-sets.ts";
-import { LANGUAGE_LABELS } from "../format/names.ts";
+import { LANGUAGE_LABELS } from "@hearth/presentation/names";
 import {
   CPU_TYPE_ID,
   isEquivalentType,
   profileType,
   sortTypeIds,
   type ProfileType,
-} from "../format/profile-types.ts";
-import type { TimeRange } from "../time/time-range.ts";
+} from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
+
+import { analysis } from "../api/analysis.ts";
+import { fetchLabelSets } from "../api/label-sets.ts";
 import { buildOverview, describeServices, type Overview, type ServiceInfo } from "./overview.ts";
 
 const MAX_LABEL_VALUES = 10_000;

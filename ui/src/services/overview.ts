@@ -1,9 +1,9 @@
 import type { ChangeReport, Finding, ServiceChanges } from "@hearth/analysis";
+import { compareNames, languageOf } from "@hearth/presentation/names";
+import { sortTypeIds } from "@hearth/presentation/profile-types";
+import { isRegression } from "@hearth/presentation/verdicts";
 
 import type { Leak } from "../changes/use-changes.ts";
-import { isRegression } from "../changes/verdicts.ts";
-import { compareNames, languageOf } from "../format/names.ts";
-import { sortTypeIds } from "../format/profile-types.ts";
 
 /** Smaller changes count as noise, and get no color. */
 export const MIN_CHANGE = 0.05;

@@ -1,5 +1,6 @@
+import { typeParam } from "@hearth/presentation/profile-types";
+
 import { linkTo } from "../address/router.ts";
-import { typeParam } from "../format/profile-types.ts";
 import type { ServiceInfo, ServiceRow } from "./overview.ts";
 
 export function serviceLink(service: ServiceInfo | ServiceRow): string {

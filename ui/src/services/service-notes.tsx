@@ -1,7 +1,7 @@
+import { plural } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 
 import { onDemand } from "../controls/on-demand.tsx";
-import { plural } from "../format/numbers.ts";
 import type { ServiceInfo, ServiceRow } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
 

@@ -1,23 +1,23 @@
 import { NO_PROFILES, type ChangeEvent, type Release } from "@hearth/analysis";
-import type { VNode } from "preact";
-import { useState } from "preact/hooks";
-
-import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
-import { useIsPhone } from "../browser/layout.ts";
 import {
   describeCoincidence,
   describeEvent,
   sidesOfEvent,
   sidesOfRelease,
   untoldRelease,
-} from "../changes/events.ts";
+} from "@hearth/presentation/events";
+import { formatChange, formatSigned } from "@hearth/presentation/numbers";
+import { isEquivalentType, profileType, typeParam } from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import { formatDuration, formatTime } from "@hearth/presentation/times";
+import { shortVersion, statementOf, toneOf } from "@hearth/presentation/verdicts";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
+import { useIsPhone } from "../browser/layout.ts";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
-import { shortVersion, statementOf, toneOf } from "../changes/verdicts.ts";
 import { Sparkline } from "../chart/sparkline.tsx";
-import { formatChange, formatSigned } from "../format/numbers.ts";
-import { isEquivalentType, profileType, typeParam } from "../format/profile-types.ts";
-import { formatDuration, formatTime } from "../format/times.ts";
-import type { TimeRange } from "../time/time-range.ts";
 import { useNow } from "../time/use-time-range.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
 import { canCompare, heatOf, MIN_CHANGE, type ServiceRow } from "./overview.ts";

@@ -1,9 +1,9 @@
+import { isEquivalentType } from "@hearth/presentation/profile-types";
 import type { VNode } from "preact";
 
 import { ExportMenu } from "../export/export-menu.tsx";
 import { SelectionExports } from "../export/on-demand-exports.ts";
 import { serviceTable } from "../export/tables.ts";
-import { isEquivalentType } from "../format/profile-types.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
 import type { ServiceRow } from "./overview.ts";
 

@@ -1,3 +1,5 @@
+import { typeParam } from "@hearth/presentation/profile-types";
+import { formatDuration } from "@hearth/presentation/times";
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 
@@ -13,8 +15,6 @@ import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
-import { typeParam } from "../format/profile-types.ts";
-import { formatDuration } from "../format/times.ts";
 import { SpanSearch } from "../samples/on-demand-span-search.ts";
 import { parseSpanId } from "../selection/sample-ids.ts";
 import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";

@@ -1,8 +1,8 @@
+import { formatChange, plural } from "@hearth/presentation/numbers";
 import type { VNode } from "preact";
 
 import { navigate } from "../address/router.ts";
 import { Store, useStore } from "../browser/store.ts";
-import { formatChange, plural } from "../format/numbers.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
 import { canCompare, heatOf, matchesSearch, sortRows } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";

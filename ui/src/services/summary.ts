@@ -1,5 +1,6 @@
-import { plural } from "../format/numbers.ts";
-import type { ProfileType } from "../format/profile-types.ts";
+import { plural } from "@hearth/presentation/numbers";
+import type { ProfileType } from "@hearth/presentation/profile-types";
+
 import { MIN_CHANGE, regressionsOf, type Overview, type ServiceRow } from "./overview.ts";
 
 const GROUP_NAMES = new Map([

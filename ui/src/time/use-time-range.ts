@@ -1,9 +1,10 @@
+import { defaultFrom, resolveRange, type RangeText, type TimeRange } from "@hearth/presentation/time-range";
+
 import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
 import { nowMs } from "../browser/clock.ts";
 import { Store, useStore } from "../browser/store.ts";
-import { defaultFrom, resolveRange, type RangeText, type TimeRange } from "./time-range.ts";
 
 /** When the user switches views, `pinnedNowMs` is reset to the present if it is older than this. */
 const MAX_NOW_AGE_MS = 60_000;

@@ -52,7 +52,11 @@ it("skips what the server has, and goes on after a file that it refuses", async 
     random: seededRandom(1),
     out: { write: (part: string) => (text += part) },
   };
-  expect(await uploadFiles(await findDebugFiles([folder]), deps, new AbortController().signal)).toBe(1);
+  expect(await uploadFiles(await findDebugFiles([folder]), deps, new AbortController().signal)).toEqual({
+    uploaded: 1,
+    skipped: 1,
+    failed: 1,
+  });
   expect(text.replaceAll(/ \S+ \(.*\):/gu, "").split("\n")).toEqual([
     "[1/3] the server has it",
     "[2/3] failed: invalid_argument: too large",

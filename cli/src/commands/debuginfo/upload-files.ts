@@ -1,10 +1,10 @@
 import { openAsBlob } from "node:fs";
 import { basename } from "node:path";
-import { failureText, isRetryable } from "@hearth/errors";
+import { failureText } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
-import { retry, throwIfAborted, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
+import { retry, throwIfAborted, type Clock, type Random } from "@hearth/runtime";
 import { Detail } from "@hearth/symbolizer";
-import type { ServerApi } from "../../client/server-api.ts";
+import { RETRIES, type ServerApi } from "../../client/server-api.ts";
 import type { DebugFile } from "./find-files.ts";
 
 export interface UploadDeps {
@@ -14,11 +14,10 @@ export interface UploadDeps {
   readonly out: { write(text: string): unknown };
 }
 
-const RETRIES: RetryPolicy = { attempts: 6, minBackoffMs: 500, maxBackoffMs: 15_000, isRetryable };
 const { shouldInitiateUpload, uploadFinished } = DebuginfoService.method;
 
 /**
- * Uploads the files that the server wants, and prints a line for each. Returns the exit code.
+ * Uploads the files that the server wants, and prints a line for each.
  *
  * @throws if the server cannot be reached or refuses an offer, because that would affect all files.
  */
@@ -26,7 +25,7 @@ export async function uploadFiles(
   files: readonly DebugFile[],
   deps: UploadDeps,
   signal: AbortSignal,
-): Promise<number> {
+): Promise<Record<"uploaded" | "skipped" | "failed", number>> {
   const { api, out } = deps;
   const patiently = <T>(call: () => Promise<T>): Promise<T> => retry(call, RETRIES, deps, signal);
   const counts = { uploaded: 0, skipped: 0, failed: 0 };
@@ -56,5 +55,5 @@ export async function uploadFiles(
     }
   }
   out.write(`${counts.uploaded} uploaded, ${counts.skipped} already there, ${counts.failed} failed\n`);
-  return counts.failed > 0 ? 1 : 0;
+  return counts;
 }

@@ -2,33 +2,65 @@ import { userInfo } from "node:os";
 import { resolve } from "node:path";
 import { FailedPreconditionError } from "@hearth/errors";
 import { systemClock, systemRandom } from "@hearth/runtime";
-import { Agent, fetch } from "undici";
-import { stopSignal, UsageError, type Invocation } from "../../command.ts";
-import { DEFAULT_URL, readToken, tlsOptions } from "../../client/connection.ts";
-import { DELETE_HELP, readDeleteArguments } from "./delete-arguments.ts";
+import { Option } from "commander";
+import {
+  DEFAULT_URL,
+  fromEnvironment,
+  openConnection,
+  serverOptions,
+  type ServerFlags,
+} from "../../client/connection.ts";
+import { EXIT, stopSignal } from "../../command.ts";
+import { defineCommand } from "../../define-command.ts";
+import { taskOf, type DeleteFlags } from "./delete-arguments.ts";
 import { DeletionApi } from "./deletion-api.ts";
 import { runDelete } from "./run-delete.ts";
 
-/** Requests a deletion, or lists earlier ones. */
-export async function run({ argv, host }: Invocation): Promise<number> {
-  const parsed = readDeleteArguments(argv, userInfo().username);
-  if (parsed.type === "help") {
-    host.stdout.write(DELETE_HELP);
-    return 0;
-  }
-  if (parsed.type === "wrong") throw new UsageError(parsed.problem);
-  const stop = stopSignal(host);
-  const { url, pid, tenant } = parsed.server;
-  const token = readToken(parsed.credentials, host.env);
-  const found = url === undefined ? await findAddress(pid, host) : { url };
-  const dispatcher = new Agent({ connect: tlsOptions(parsed.credentials, found.certPath) });
-  await using _ = { [Symbol.asyncDispose]: () => dispatcher.destroy() };
-  const api = new DeletionApi({ url: found.url, tenant, token }, (address, request) =>
-    fetch(address, { ...request, dispatcher }),
-  );
-  const deps = { api, clock: systemClock, random: systemRandom, out: host.stdout };
-  return await runDelete(parsed.task, deps, stop);
-}
+export const run = defineCommand<DeleteFlags & ServerFlags & { serverPid?: string }>({
+  description:
+    "Deletes profiles of a tenant. Queries no longer return them once the command has finished; their bytes are removed from the bucket some time later (docs/delete-profiles.md). This cannot be undone.",
+  options: [
+    new Option("--selector <selector>", "the series to delete; {} selects all"),
+    new Option("--from <time>", "the start, in RFC 3339 or Unix milliseconds (default: the oldest profile)"),
+    new Option("--to <time>", "the end, which is excluded (default and maximum: now)"),
+    new Option("--start <time>").hideHelp().conflicts("from"),
+    new Option("--end <time>").hideHelp().conflicts("to"),
+    new Option("--reason <text>", "why, recorded for audits"),
+    new Option("--by <name>", "who asks, recorded for audits (default: your user name)"),
+    new Option("--dry-run", "only show how much would be deleted"),
+    new Option(
+      "--wait",
+      "show progress until the bytes are removed; Ctrl-C stops waiting, but not the deletion",
+    ),
+    new Option("--list", "list the tenant's deletions, newest first"),
+    ...serverOptions("delete"),
+    new Option("--server-pid <pid>", "the server's process ID, if several run on this machine").helpGroup(
+      "Server:",
+    ),
+  ],
+  examples: [
+    `delete-profiles --selector '{service_name="shop"}' --dry-run`,
+    `delete-profiles --selector '{}' --reason "customer left" --wait`,
+    "delete-profiles --list",
+  ],
+  notes: ["Without --url and HEARTH_URL, the command looks for a server that runs on this machine."],
+  async run(_, flags, context) {
+    const { host, terminal } = context;
+    const task = taskOf(flags, userInfo().username);
+    const url = flags.url ?? (flags.serverPid === undefined ? fromEnvironment("url", host.env) : undefined);
+    const found = url === undefined ? await findAddress(flags.serverPid, host) : { url };
+    const { address, fetch } = openConnection({ ...flags, url: found.url }, context, found.certPath);
+    const deps = {
+      api: new DeletionApi(address, fetch),
+      clock: systemClock,
+      random: systemRandom,
+      out: terminal.lines,
+    };
+    const { isDone, ...result } = await runDelete(task, deps, stopSignal(host));
+    terminal.result(result);
+    return isDone ? EXIT.success : EXIT.failure;
+  },
+});
 
 async function findAddress(
   pid: string | undefined,

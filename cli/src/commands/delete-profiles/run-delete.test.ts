@@ -43,15 +43,15 @@ function server(...answers: (Deletion | Error | undefined)[]) {
   };
   const clock = { sleep: async (_: number, signal?: AbortSignal) => signal?.throwIfAborted() };
   const out = { write: (text: string) => lines.push(text.trimEnd()) > 0 };
-  const run = (task: DeleteTask, signal = new AbortController().signal): Promise<0 | 1> =>
-    runDelete(task, { api, clock, random: seededRandom(1), out }, signal);
+  const run = async (task: DeleteTask, signal = new AbortController().signal): Promise<boolean> =>
+    (await runDelete(task, { api, clock, random: seededRandom(1), out }, signal)).isDone;
   return { run, lines, requests };
 }
 
 describe("delete-profiles", () => {
   it("prints how much is affected, and the state of the deletion", async () => {
     const { run, lines, requests } = server();
-    expect(await run(TASK)).toBe(0);
+    expect(await run(TASK)).toBe(true);
     expect(lines).toEqual([
       "affects 1 whole blocks and parts of 2: at most 3 profiles, 4 bytes",
       "7 {} 0..1970-01-01T00:00:00.001Z requested 0: why [rewriting: 3 blocks left]",
@@ -61,7 +61,7 @@ describe("delete-profiles", () => {
 
   it("changes nothing in a dry run", async () => {
     const { run, lines } = server();
-    expect(await run({ ...TASK, isDryRun: true })).toBe(0);
+    expect(await run({ ...TASK, isDryRun: true })).toBe(true);
     expect(lines).toEqual(["would affect 1 whole blocks and parts of 2: at most 3 profiles, 4 bytes"]);
   });
 
@@ -73,7 +73,7 @@ describe("delete-profiles", () => {
       deletion("removing", { pendingObjects: 5n }),
       deletion("gone"),
     );
-    expect(await run({ ...TASK, waits: true })).toBe(0);
+    expect(await run({ ...TASK, waits: true })).toBe(true);
     expect(lines.slice(2)).toEqual([
       "rewriting: 2 blocks left, 1 of them quarantined",
       "removing: 5 objects left",
@@ -82,13 +82,15 @@ describe("delete-profiles", () => {
   });
 
   it("fails if the server no longer knows the deletion, or if waiting is aborted", async () => {
-    expect(await server(undefined).run({ ...TASK, waits: true })).toBe(1);
-    expect(await server(deletion("rewriting")).run({ ...TASK, waits: true }, AbortSignal.abort())).toBe(1);
+    expect(await server(undefined).run({ ...TASK, waits: true })).toBe(false);
+    expect(await server(deletion("rewriting")).run({ ...TASK, waits: true }, AbortSignal.abort())).toBe(
+      false,
+    );
   });
 
   it("lists deletions", async () => {
     const { run, lines } = server();
-    expect(await run({ type: "list" })).toBe(0);
+    expect(await run({ type: "list" })).toBe(true);
     expect(lines).toEqual([
       "7 {} 0..1970-01-01T00:00:00.001Z requested 0 by ops: why [gone]",
       "7 {} 0..1970-01-01T00:00:00.001Z requested 0: why [ended]",

@@ -1,5 +1,11 @@
+import { toJson, type JsonObject } from "@bufbuild/protobuf";
 import { DomainError, UnavailableError } from "@hearth/errors";
-import type { Deletion, Reach } from "@hearth/proto/hearth/deletion/v1";
+import {
+  DeleteProfilesResponseSchema,
+  DeletionSchema,
+  type Deletion,
+  type Reach,
+} from "@hearth/proto/hearth/deletion/v1";
 import type { Clock, Random } from "@hearth/runtime";
 import type { LogSink } from "@hearth/telemetry";
 import type { DeleteTask } from "./delete-arguments.ts";
@@ -22,14 +28,19 @@ const MAX_FAILED_POLLS = 150;
 /**
  * Requests a deletion or lists earlier deletions, depending on `task`.
  *
- * @returns the exit code.
+ * @returns whether the task is done, and the JSON form of the server's last answers.
  * @throws {DomainError} if the server rejects the request or cannot be reached.
  */
-export async function runDelete(task: DeleteTask, deps: RunDeleteDeps, signal: AbortSignal): Promise<0 | 1> {
+export async function runDelete(
+  task: DeleteTask,
+  deps: RunDeleteDeps,
+  signal: AbortSignal,
+): Promise<JsonObject & { isDone: boolean }> {
   const { api, out } = deps;
   if (task.type === "list") {
-    for (const deletion of await api.list(signal)) out.write(`${deletionLine(deletion)}\n`);
-    return 0;
+    const deletions = await api.list(signal);
+    for (const deletion of deletions) out.write(`${deletionLine(deletion)}\n`);
+    return { isDone: true, deletions: deletions.map((each) => toJson(DeletionSchema, each)) };
   }
   const requestId = new Uint8Array(16);
   // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- not an array
@@ -46,12 +57,19 @@ export async function runDelete(task: DeleteTask, deps: RunDeleteDeps, signal: A
     out.write(`${dryRun ? "would keep" : "keeps"}: ${answer.keeps.join("; ")}\n`);
   }
   const { deletion } = answer;
-  if (!deletion) return dryRun ? 0 : 1;
+  const json = toJson(DeleteProfilesResponseSchema, answer) as JsonObject;
+  if (!deletion) return { ...json, isDone: dryRun };
   out.write(`${deletionLine(deletion)}\n`);
-  return task.waits ? await waitUntilGone(deletion.number, deps, signal) : 0;
+  const last = task.waits ? await waitUntilGone(deletion.number, deps, signal) : deletion;
+  return { ...json, deletion: toJson(DeletionSchema, last ?? deletion), isDone: last !== undefined };
 }
 
-async function waitUntilGone(number: bigint, deps: RunDeleteDeps, signal: AbortSignal): Promise<0 | 1> {
+/** Returns the finished deletion, or undefined if we did not see it finish. */
+async function waitUntilGone(
+  number: bigint,
+  deps: RunDeleteDeps,
+  signal: AbortSignal,
+): Promise<Deletion | undefined> {
   const { api, clock, out } = deps;
   let last = "";
   for (let failedPolls = 0; ;) {
@@ -62,12 +80,11 @@ async function waitUntilGone(number: bigint, deps: RunDeleteDeps, signal: AbortS
       const line = deletion ? progressLine(deletion) : "the server no longer knows this deletion";
       if (line !== last) out.write(`${line}\n`);
       last = line;
-      if (!deletion) return 1;
-      if (deletion.state === "gone" || deletion.state === "ended") return 0;
+      if (!deletion || deletion.state === "gone" || deletion.state === "ended") return deletion;
     } catch (error) {
       if (signal.aborted) {
         out.write("stopped waiting; the deletion continues\n");
-        return 1;
+        return undefined;
       }
       const mayRecover = error instanceof UnavailableError && ++failedPolls < MAX_FAILED_POLLS;
       if (!mayRecover || !(error instanceof DomainError)) throw error;

@@ -11,68 +11,80 @@ import {
 } from "@hearth/auth";
 import { commandLine, parseDuration, programName, shellWord } from "@hearth/config";
 import { systemClock, systemRandom } from "@hearth/runtime";
-import type { Invocation } from "../../command.ts";
+import { Argument, Option } from "commander";
+import { defineCommand, usageError, type Context } from "../../define-command.ts";
 import { clientSettings } from "./client-settings.ts";
-import { authFilePath, FILE_HELP, onlyName, readArguments, usageError } from "./token-arguments.ts";
+import { authFilePath, fileOptions, type FileFlags } from "./token-arguments.ts";
 import { RELOAD_NOTE, tokenFacts } from "./token-text.ts";
 
-const COMMAND = commandLine("token new");
 const DEFAULT_URL = "http://localhost:4040";
 const MAX_LIFETIME_MS = 100 * 365 * 86_400_000;
 
-export const NEW_TOKEN_HELP = `Usage of token new:
-Creates a token, adds its hash to the token file, and shows it once, together with the settings for clients. It creates
-the file if necessary, and needs no running server.
+interface Flags extends FileFlags {
+  readonly roles?: readonly string[];
+  readonly tenants?: readonly string[];
+  readonly expires?: string;
+  readonly rotate?: boolean;
+  readonly url: string;
+  readonly quiet?: boolean;
+}
 
-  ${COMMAND} shop-agents --tenants shop --roles write
-  ${COMMAND} grafana --tenants shop,ads --roles read,edit --expires 90d
-  ${COMMAND} prometheus --tenants all --roles monitor --quiet > token.txt
-  ${COMMAND} grafana --rotate
+export const run = defineCommand<Flags>({
+  description:
+    "Creates a token, adds its hash to the token file, and shows it once, together with the settings for clients. It creates the file if necessary, and needs no running server.",
+  arguments: [new Argument("<name>", "says who has the token")],
+  options: [
+    new Option("--roles <role,...>", "what it may do; see below").argParser(addToList),
+    new Option(
+      "--tenants <id,...>",
+      "the tenants in which it has these roles, or the word all (default: anonymous)",
+    ).argParser(addToList),
+    new Option(
+      "--expires <when>",
+      "a date (at 00:00 UTC), an RFC 3339 time, or a duration such as 90d (default: never)",
+    ),
+    new Option(
+      "--rotate",
+      "give an existing token another secret, and keep the old ones valid until you revoke them; --expires then applies to all",
+    ),
+    new Option("--url <url>", "the server's address, for the settings that are shown").default(DEFAULT_URL),
+    new Option("-q, --quiet", "print only the token"),
+    ...fileOptions(),
+  ],
+  examples: [
+    "token new shop-agents --tenants shop --roles write",
+    "token new grafana --tenants shop,ads --roles read,edit --expires 90d",
+    "token new prometheus --tenants all --roles monitor --quiet",
+    "token new grafana --rotate",
+  ],
+  notes: [
+    `Roles:
+  write    push profiles
+  read     run queries and use the UI
+  edit     change a tenant's settings, rules and ad hoc files
+  delete   delete profiles and tenants
+  monitor  read metrics and operator pages; needs --tenants all
+  operate  change the cluster, and monitor it; needs --tenants all`,
+    "Tenants count only with -auth.multitenancy-enabled.",
+  ],
+  run: createToken,
+});
 
-  --roles ROLE,...     write    push profiles
-                       read     run queries and use the UI
-                       edit     change a tenant's settings, rules and ad hoc files
-                       delete   delete profiles and tenants
-                       monitor  read metrics and operator pages; needs --tenants all
-                       operate  change the cluster, and monitor it; needs --tenants all
-  --tenants ID,...     the tenants in which it has these roles, or the word all (default: anonymous). They count only
-                       with -auth.multitenancy-enabled
-  --expires WHEN       a date (at 00:00 UTC), an RFC 3339 time, or a duration such as 90d (default: never)
-  --rotate             gives an existing token another secret, and keeps the old ones valid until you revoke them.
-                       --expires then applies to all of them
-  --url URL            the server's address, for the settings that are shown (default: ${DEFAULT_URL})
-  --quiet              prints only the token
-${FILE_HELP}
-
-Exit codes: 0 success, 1 failure, 2 invalid arguments.
-`;
-
-const OPTIONS = {
-  roles: { type: "string", multiple: true },
-  tenants: { type: "string", multiple: true },
-  expires: { type: "string" },
-  rotate: { type: "boolean" },
-  url: { type: "string", default: DEFAULT_URL },
-  quiet: { type: "boolean", short: "q" },
-} as const;
-
-export async function run({ argv, host }: Invocation): Promise<number> {
-  const { values, positionals } = readArguments(argv, OPTIONS);
-  if (values.help) {
-    host.stdout.write(NEW_TOKEN_HELP);
-    return 0;
-  }
+async function createToken(
+  [name = ""]: readonly string[],
+  values: Flags,
+  { host, terminal }: Context,
+): Promise<void> {
   const nowMs = systemClock.nowMs();
-  const name = onlyName(positionals);
   const url = serverUrl(values.url);
   const token = newToken(systemRandom);
   const sha256 = hashToken(token);
-  const tenants = values.tenants && listOf(values.tenants);
+  const { tenants } = values;
   const entry = {
     name,
     sha256: [sha256],
     tenants: tenants?.includes("all") && tenants.length === 1 ? ("all" as const) : tenants,
-    roles: listOf(values.roles ?? []),
+    roles: values.roles ?? [],
     expires: values.expires === undefined ? undefined : expiryOf(values.expires, nowMs),
   };
   if (values.rotate && (values.roles || tenants))
@@ -95,12 +107,12 @@ export async function run({ argv, host }: Invocation): Promise<number> {
     throw usageError(`${name} has expired; revoke it, and create it again`);
   });
   const created = { entry: tokensByHash.get(sha256)!, token, url, path, isNewFile };
-  host.stdout.write(values.quiet ? `${token}\n` : report(created, nowMs));
-  return 0;
+  const facts = { ...tokenFacts(created.entry, nowMs), token, file: path };
+  terminal.result(facts, values.quiet ? token : report(created, nowMs));
 }
 
-function listOf(flags: readonly string[]): string[] {
-  return [...new Set(flags.flatMap((list) => list.split(",").map((item) => item.trim())))];
+function addToList(text: string, list: readonly string[] = []): string[] {
+  return [...new Set([...list, ...text.split(",").map((item) => item.trim())])];
 }
 
 /** Turns a duration into a time, and leaves other text for the file's rules to judge. */
@@ -151,5 +163,5 @@ function report({ entry, token, url, path, isNewFile }: Created, nowMs: number):
       ? [`Once all clients have the new secret, run:\n${revocations.join("\n")}`]
       : []),
   ];
-  return `${paragraphs.join("\n\n")}\n`;
+  return paragraphs.join("\n\n");
 }

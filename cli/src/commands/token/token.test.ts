@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { hashToken, parseAuthFile } from "@hearth/auth";
 import { parse } from "yaml";
-import { dispatch } from "../../dispatch.ts";
+import { runInProcess } from "../../../test/run-in-process.ts";
 import { clientSettings } from "./client-settings.ts";
 
 let dir = "";
@@ -27,14 +27,8 @@ beforeEach(() => {
 afterEach(() => rmSync(dir, { recursive: true }));
 
 async function token(line: string, env: NodeJS.ProcessEnv = { HEARTH_AUTH_FILE: path }) {
-  const printed = { stdout: "", stderr: "" };
-  const output = (name: keyof typeof printed) => ({
-    write: (text: string) => (printed[name] += text),
-    on: () => undefined,
-  });
-  const host = { stdout: output("stdout"), stderr: output("stderr"), env };
-  const exitCode = await dispatch(`token ${line}`.trim().split(" "), host as unknown as NodeJS.Process);
-  return { exitCode, ...printed, secret: /hearth_\w{64}/u.exec(printed.stdout)?.[0] ?? "" };
+  const result = await runInProcess(`token ${line}`.trim().split(" "), { env });
+  return { ...result, secret: /hearth_\w{64}/u.exec(result.stdout)?.[0] ?? "" };
 }
 
 const text = () => readFileSync(path, "utf8");
@@ -69,9 +63,9 @@ describe("token new", () => {
   });
 
   it.each([
-    ["new --roles read", "name is missing"],
+    ["new --roles read", "missing required argument 'name'"],
     ["new a", "--roles is required"],
-    ["new a --roles read edit", "with commas"],
+    ["new a --roles read edit", "too many arguments"],
     ["new a --roles admin", "must be one of"],
     ["new a/b --roles read", "name must have"],
     ["new a --roles monitor --tenants shop", "tenants: all"],
@@ -82,7 +76,7 @@ describe("token new", () => {
     ["new a --roles read --expires 2020-01-01", "in the past"],
     ["new a --roles read --url localhost:4040", "--url must start"],
     ["new a --rotate --roles read", "keeps the token's tenants and roles"],
-    ["new a --role read", "Unknown option"],
+    ["new a --role read", "Did you mean --roles?"],
   ])("refuses %s", async (line, problem) => {
     expect(await token(line)).toMatchObject({
       exitCode: 2,
@@ -107,7 +101,7 @@ describe("a token's life", () => {
   it("has a second secret only on request, and until the first is revoked", async () => {
     const first = (await token("new a --tenants shop --roles read")).secret;
     expect(await token("new a --roles write")).toMatchObject({
-      exitCode: 1,
+      exitCode: 3,
       stderr: expect.stringContaining("--rotate"),
       secret: "",
     });
@@ -142,7 +136,7 @@ describe("the file", () => {
     "is left alone by %s if it is invalid",
     async (line) => {
       writeFileSync(path, "tokenz: []");
-      expect(await token(line)).toMatchObject({ exitCode: 1, stdout: "" });
+      expect(await token(line)).toMatchObject({ exitCode: 3, stdout: "" });
       expect([text(), existsSync(`${path}.lock`)]).toEqual(["tokenz: []", false]);
     },
   );

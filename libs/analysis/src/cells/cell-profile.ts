@@ -25,6 +25,8 @@ export interface Cell {
   /** Self values in sparse form: node `nodes[i]` has `values[i]`. A node may occur twice. */
   readonly nodes: ArrayLike<number>;
   readonly values: ArrayLike<number>;
+  /** The value of one sample, if it is known. Stored profiles don't have it. */
+  readonly sampleValue?: number;
 }
 
 /** Cells that share one tree. No two cells have the same labels, slot and start. */

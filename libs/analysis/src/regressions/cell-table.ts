@@ -57,8 +57,9 @@ export function totalOf(cells: readonly Cell[]): number {
   return sum(cells.map(({ values }) => sum(values)));
 }
 
-/** Profiles don't say how many samples they have, but many rare stacks have exactly one. */
+/** Stored profiles don't say how many samples they have, but many rare stacks have exactly one. */
 function sampleValueOf(cells: readonly Cell[]): number {
+  if (cells[0]?.sampleValue) return cells[0].sampleValue;
   let smallest = Infinity;
   let count = 0;
   for (const { values } of cells) {

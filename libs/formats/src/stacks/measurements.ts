@@ -1,8 +1,10 @@
+import { WORD } from "@hearth/columns";
 import { addressName } from "@hearth/symbols";
 
 import { mendPprof, type MendOptions } from "../mend/mend-pprof.ts";
 import { openPprof } from "../mend/open-pprof.ts";
 import type { WorkingProfile } from "../mend/working-profile.ts";
+import type { LabelSet } from "../parsed/parsed-profile.ts";
 import type { ProfilePart } from "../read-profile-file.ts";
 import { netValues, type NetValues } from "./net-values.ts";
 
@@ -16,6 +18,10 @@ export interface Measurement {
   readonly unit: string;
   /** Whether stacks are left out because their values add up to less than 0. */
   readonly hasNegativeStacks: boolean;
+  /** The sampling interval, or 0 if the profile states none in the unit of these samples. */
+  readonly period: number;
+  /** Calls `visit` for each label of each sample, with the sample's value. */
+  eachLabel(visit: (name: string, value: string, amount: number) => void): void;
   /** Adds the samples to a tree, under the names that they would have in the server's answers. */
   addTo(tree: TreeSink): void;
 }
@@ -24,7 +30,8 @@ export interface Measurement {
 export interface TreeSink {
   /** Returns the number of a name. The file is that of the name's function, or empty. */
   name(text: string, file: string): number;
-  child(parent: number, name: number): number;
+  /** @param line - the source line of the frame, or 0 if it is unknown. */
+  child(parent: number, name: number, line: number): number;
   /** Adds `high · 2^52 + low` to a node. A sample without frames is added to the root. */
   addSelf(node: number, low: number, high: number): void;
   /** Whether stacks whose value is 0 get nodes too. */
@@ -41,16 +48,19 @@ export function* measurementsOf(
   parts: Iterable<ProfilePart>,
   options: MeasurementOptions = {},
 ): Generator<Measurement> {
-  for (const { kind, pprof } of parts) {
+  for (const { kind, pprof, labels = [] } of parts) {
     const profile = openPprof(pprof);
     mendPprof(profile, options);
     const values = netValues(profile);
+    const { periodType, period } = profile.pprof;
     for (const [column, { type, unit }] of profile.pprof.sampleTypes.entries()) {
       yield {
         kind,
         type: profile.text(type),
         unit: profile.text(unit),
         hasNegativeStacks: values.negativeColumns.has(column),
+        period: periodType && profile.text(periodType.unit) === profile.text(unit) ? Number(period) : 0,
+        eachLabel: (visit) => eachLabel({ profile, values, column, labels }, visit),
         addTo: (tree) => addSamples(tree, profile, values, column),
       };
     }
@@ -60,7 +70,7 @@ export function* measurementsOf(
 function addSamples(tree: TreeSink, profile: WorkingProfile, values: NetValues, column: number): void {
   const { stackLocations, stackStart, stackEnd } = profile;
   const { samples, sampleTypes } = profile.pprof;
-  const namesOf = locationNames(profile, tree);
+  const framesOf = locationFrames(profile, tree);
   for (let sample = 0; sample < samples.count; sample++) {
     const at = sample * sampleTypes.length + column;
     if (values.isLeftOut?.[at] === 1) continue;
@@ -68,33 +78,60 @@ function addSamples(tree: TreeSink, profile: WorkingProfile, values: NetValues, 
     if (low === 0 && high === 0 && tree.keepsZeros !== true) continue;
     let node = 0;
     for (let frame = stackEnd[sample]! - 1; frame >= stackStart[sample]!; frame--)
-      for (const name of namesOf(stackLocations[frame]!)) node = tree.child(node, name);
+      for (const { name, line } of framesOf(stackLocations[frame]!)) node = tree.child(node, name, line);
     tree.addSelf(node, low, high);
   }
 }
 
-/** Returns a function that maps a location to the names of its frames, outermost first. */
-function locationNames(profile: WorkingProfile, tree: TreeSink): (location: number) => Uint32Array {
+/** @param part.labels - the labels that all samples have. */
+function eachLabel(
+  part: { profile: WorkingProfile; values: NetValues; column: number; labels: LabelSet },
+  visit: (name: string, value: string, amount: number) => void,
+): void {
+  const { profile, values, column } = part;
+  const { samples, sampleTypes, labels } = profile.pprof;
+  const texts: string[] = [];
+  const textOf = (index: number): string => (texts[index] ??= profile.text(index));
+  for (let sample = 0; sample < samples.count; sample++) {
+    const at = sample * sampleTypes.length + column;
+    const amount = values.isLeftOut?.[at] === 1 ? 0 : values.low[at]! + (values.high?.[at] ?? 0) * WORD;
+    if (amount === 0) continue;
+    for (const { name, value } of part.labels) visit(name, value, amount);
+    for (let label = samples.labelEnd[sample - 1] ?? 0; label < samples.labelEnd[sample]!; label++)
+      if (labels.text[label] !== 0) visit(textOf(labels.key[label]!), textOf(labels.text[label]!), amount);
+  }
+}
+
+interface Frame {
+  readonly name: number;
+  readonly line: number;
+}
+
+/** Returns a function that maps a location to its frames, outermost first. */
+function locationFrames(profile: WorkingProfile, tree: TreeSink): (location: number) => Frame[] {
   const { bytes, stringStart, stringEnd } = profile;
   const { locations, lines, functions, mappings } = profile.pprof;
   // Many functions may share one long string, which must not be decoded for each of them.
   const texts: string[] = [];
   const byFunction: number[] = [];
-  const byLocation: Uint32Array[] = [];
+  const byLocation: Frame[][] = [];
   const textOf = (index: number): string => (texts[index] ??= profile.text(index));
   const nameOf = (index: number): number =>
     (byFunction[index] ??= tree.name(textOf(functions.name[index]!), textOf(functions.filename[index]!)));
-  const resolve = (location: number): Uint32Array => {
-    const called = lines.functionIndex.subarray(
-      locations.firstLine[location],
-      locations.firstLine[location + 1],
+  const resolve = (location: number): Frame[] => {
+    const first = locations.firstLine[location]!;
+    const called = Array.from(
+      lines.functionIndex.subarray(first, locations.firstLine[location + 1]),
+      (index, i) => ({
+        name: nameOf(index),
+        line: Math.max(0, lines.line[first + i]! | 0),
+      }),
     );
-    if (called.length > 0) return called.map(nameOf).reverse();
+    if (called.length > 0) return called.reverse();
     const path = mappings.filename[locations.mapping[location]!]!;
     const address = { low: locations.addressLow[location]!, high: locations.addressHigh?.[location] ?? 0 };
-    return Uint32Array.of(
-      tree.name(addressName(bytes.subarray(stringStart[path], stringEnd[path]), address), ""),
-    );
+    const text = addressName(bytes.subarray(stringStart[path], stringEnd[path]), address);
+    return [{ name: tree.name(text, ""), line: 0 }];
   };
   return (location) => (byLocation[location] ??= resolve(location));
 }

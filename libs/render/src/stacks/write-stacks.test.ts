@@ -11,7 +11,8 @@ function written(format: StackFormat): Blob {
   const builder = new CallTreeBuilder();
   builder.addStack(["main"], 2);
   builder.addStack(["main", "idle", "a;b\nc"], LARGE);
-  return writeStacks({ tree: builder.build(), type: "space", unit: "bytes" }, format);
+  const tree = { ...builder.build(), files: ["", "", "", ""], line: [0, 7, 8, 9] };
+  return writeStacks({ tree, sampleValue: 0, type: "space", unit: "bytes" }, format);
 }
 
 describe("writeStacks", () => {
@@ -21,13 +22,14 @@ describe("writeStacks", () => {
 
   it("writes a pprof profile whose stacks start at the leaf", async () => {
     const profile = fromBinary(ProfileSchema, new Uint8Array(await written("pprof").arrayBuffer()));
-    const nameAt = (locationId: bigint): string | undefined => {
+    const nameAt = (locationId: bigint): string => {
       const line = profile.location.find(({ id }) => id === locationId)?.line[0];
-      return profile.stringTable[Number(profile.function.find(({ id }) => id === line?.functionId)?.name)];
+      const name = profile.function.find(({ id }) => id === line?.functionId)?.name;
+      return `${profile.stringTable[Number(name)]}:${line?.line}`;
     };
     expect(profile.sample.map(({ locationId, value }) => [locationId.map(nameAt), value])).toEqual([
-      [["main"], [2n]],
-      [["a;b\nc", "idle", "main"], [BigInt(LARGE)]],
+      [["main:7"], [2n]],
+      [["a;b\nc:9", "idle:8", "main:7"], [BigInt(LARGE)]],
     ]);
   });
 });

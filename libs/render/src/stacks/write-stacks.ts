@@ -1,9 +1,8 @@
-import type { WeightedCallTree } from "@hearth/analysis";
+import type { Run } from "@hearth/analysis";
 import { WireWriter } from "@hearth/columns/protobuf";
 
 /** A call tree together with what its values measure. */
-export interface StackProfile {
-  readonly tree: WeightedCallTree;
+export interface StackProfile extends Run {
   /** The sample type, such as `cpu`. */
   readonly type: string;
   readonly unit: string;
@@ -17,18 +16,19 @@ const TWO_32 = 2 ** 32;
 
 export type StackFormat = keyof typeof WRITERS;
 
-/** Encodes all stacks of a profile. The output has no line numbers or labels. */
+/** Encodes all stacks of a profile. The output has no labels, and only pprof has lines. */
 export function writeStacks(profile: StackProfile, format: StackFormat): Blob {
   return new Blob(WRITERS[format](profile));
 }
 
 function writeCollapsed({ tree }: StackProfile): FilePart[] {
-  // The format has no escaping, so replace its separators (semicolons and line breaks) in names.
-  const names = tree.names.map((name) => name.replaceAll(";", ":").replaceAll(/[\r\n]/gu, " "));
+  // The format has no escaping, so replace its separators in names. Other control characters could
+  // command a terminal.
+  const names = tree.names.map((name) => name.replaceAll(";", ":").replaceAll(/\p{Cc}/gu, " "));
   // It has no files either, so functions that differ only in their file share a line.
   const lines = new Map<string, number>();
   for (const { stack, value } of stacksOf(tree)) {
-    const text = stack.map((name) => names[name]).join(";");
+    const text = stack.map((node) => names[tree.name[node]!]).join(";");
     lines.set(text, (lines.get(text) ?? 0) + value);
   }
   return Array.from(lines, ([text, value]) => `${text} ${value}\n`);
@@ -42,17 +42,17 @@ function writeSpeedscope({ tree, type, unit }: StackProfile): FilePart[] {
     unit: SPEEDSCOPE_UNITS.has(unit) ? unit : "none",
     startValue: 0,
     endValue: stacks.reduce((sum, { value }) => sum + value, 0),
-    samples: stacks.map(({ stack }) => stack),
+    samples: stacks.map(({ stack }) => stack.map((node) => tree.name[node])),
     weights: stacks.map(({ value }) => value),
   };
-  const frames = tree.names.map((name, index) => ({ name, file: tree.files?.[index] || undefined }));
+  const frames = tree.names.map((name, index) => ({ name, file: tree.files[index] || undefined }));
   const $schema = "https://www.speedscope.app/file-format-schema.json";
   return [JSON.stringify({ $schema, exporter: "Hearth", shared: { frames }, profiles: [profile] })];
 }
 
-/** A name's index also serves as its string index, function ID and location ID. */
-function writePprof({ tree, type, unit }: StackProfile): FilePart[] {
-  const { names, files = names.map(() => "") } = tree;
+/** A name's index also serves as its string index and function ID. */
+function writePprof({ tree, type, unit, sampleValue }: StackProfile): FilePart[] {
+  const { names, files } = tree;
   const out = new WireWriter();
   const nested = (field: number, write: () => void): void => {
     const start = out.begin(field);
@@ -61,36 +61,51 @@ function writePprof({ tree, type, unit }: StackProfile): FilePart[] {
   };
   const encoder = new TextEncoder();
   for (const text of [...names, ...files, type, unit]) out.bytes(6, encoder.encode(text)); // string_table
-  nested(1, () => {
-    out.number(1, 2 * names.length); // sample_type.type
-    out.number(2, 2 * names.length + 1); // sample_type.unit
-  });
+  const writeType = (): void => {
+    out.number(1, 2 * names.length); // type
+    out.number(2, 2 * names.length + 1); // unit
+  };
+  nested(1, writeType); // sample_type
+  if (sampleValue >= 1) {
+    nested(11, writeType); // period_type
+    out.number(12, Math.round(sampleValue)); // period
+  }
   for (let id = 1; id < names.length; id++) {
     nested(5, () => {
       out.number(1, id); // function.id
       out.number(2, id); // function.name
       out.number(4, names.length + id); // function.filename
     });
-    nested(4, () => {
-      out.number(1, id); // location.id
-      nested(4, () => out.number(1, id)); // location.line.function_id
-    });
   }
+  const locations = new Map<string, number>();
+  const locationOf = Array.from(tree.name, (name, node) => {
+    const key = `${name} ${tree.line[node]}`;
+    if (node === 0 || locations.has(key)) return locations.get(key) ?? 0;
+    locations.set(key, locations.size + 1);
+    nested(4, () => {
+      out.number(1, locations.size); // location.id
+      nested(4, () => {
+        out.number(1, name); // location.line.function_id
+        out.number(2, tree.line[node]!); // location.line.line
+      });
+    });
+    return locations.size;
+  });
   for (const { stack, value } of stacksOf(tree)) {
     nested(2, () => {
-      for (const id of stack.toReversed()) out.number(1, id); // sample.location_id
+      for (const node of stack.toReversed()) out.number(1, locationOf[node]!); // sample.location_id
       out.wide(2, value % TWO_32, Math.floor(value / TWO_32)); // sample.value
     });
   }
   return [out.finish()];
 }
 
-/** Lists the stacks that have a value, each as indexes of names with the root first. */
-function stacksOf({ parent, name, self }: WeightedCallTree): { stack: number[]; value: number }[] {
+/** Lists the stacks that have a value, each as its nodes with the root first. */
+function stacksOf({ parent, self }: Run["tree"]): { stack: number[]; value: number }[] {
   return Array.from(self).flatMap((value, leaf) => {
     if (value === 0) return [];
     const stack: number[] = [];
-    for (let node = leaf; node !== 0; node = parent[node]!) stack.push(name[node]!);
+    for (let node = leaf; node !== 0; node = parent[node]!) stack.push(node);
     return { stack: stack.toReversed(), value };
   });
 }

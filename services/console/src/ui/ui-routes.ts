@@ -1,18 +1,18 @@
 import { extname } from "node:path";
 
 import { NotFoundError } from "@hearth/errors";
+import { VIEW_PATHS, viewAt } from "@hearth/presentation/address";
 import { acceptsEncoding, callerOf, needs } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
 import {
   ASSET_PATH,
+  ASSET_TYPES,
   type BundleLoader,
   OPERATOR_PAGES,
   type ServedPages,
   CONTENT_SECURITY_POLICY,
   PYROSCOPE_PATHS,
   renderUiPage,
-  VIEW_PATHS,
-  viewAt,
   type Bundle,
   type UiConfig,
 } from "@hearth/ui";
@@ -29,14 +29,6 @@ export interface UiOptions extends SessionOptions {
   /** The path prefix that a reverse proxy removes from requests, if it is configured. */
   readonly baseUrl: string;
 }
-
-const CONTENT_TYPES: Readonly<Record<string, string>> = {
-  ".js": "text/javascript; charset=utf-8",
-  ".css": "text/css; charset=utf-8",
-  ".map": "application/json",
-  ".svg": "image/svg+xml",
-  ".woff2": "font/woff2",
-};
 
 /** The encodings of precompressed assets, best first. */
 const ENCODINGS = [
@@ -113,7 +105,7 @@ export function redirectToSlash(url: string): string | undefined {
 }
 
 function sendAsset(reply: FastifyReply, { files }: Bundle, name: string): FastifyReply {
-  const type = CONTENT_TYPES[extname(name)];
+  const type = ASSET_TYPES[extname(name)];
   if (type === undefined || !files.has(name))
     throw new NotFoundError("this version of the UI has no such file; reload the page");
   const accepted = reply.request.headers["accept-encoding"];

@@ -8,13 +8,14 @@ import type { QueryCall } from "../query-frontend.ts";
 import type { CheckingFrontend } from "../findings/check-runner.ts";
 import { changes } from "./changes.ts";
 import { listLabelValues } from "./label-values.ts";
+import { pgo } from "./pgo.ts";
 import { QueryParameters } from "./query-parameters.ts";
 import { renderDiff } from "./render-diff.ts";
 import { render, renderDot } from "./render.ts";
 
 /**
- * A route handler. If it returns a string, the string is sent as plain text. Bytes are treated as
- * already encoded JSON, and any other value is serialized to JSON.
+ * A route handler. If it returns a string, the string is sent as plain text. Bytes are sent as they
+ * are, and any other value is serialized to JSON.
  */
 type Answer = (
   frontend: CheckingFrontend,
@@ -27,14 +28,15 @@ type Answer = (
  * on the server to turn the error into a JSON response.
  */
 export function registerRenderRoutes(app: FastifyInstance, frontend: CheckingFrontend): void {
-  const answers: readonly (readonly [path: string, answer: Answer])[] = [
+  const answers: readonly (readonly [path: string, answer: Answer, type?: string])[] = [
     ["/pyroscope/render", renderInFormat],
     ["/pyroscope/render-diff", renderDiff],
     ["/pyroscope/label-values", listLabelValues],
     ["/api/v1/changes", changes],
+    ["/api/v1/pgo", pgo, "application/octet-stream"],
   ];
-  for (const [path, answer] of answers) {
-    app.get(path, needs("read"), (request, reply) => respond(frontend, answer, request, reply));
+  for (const [path, answer, type = "application/json"] of answers) {
+    app.get(path, needs("read"), (request, reply) => respond(frontend, { answer, type }, request, reply));
   }
 }
 
@@ -45,7 +47,7 @@ const renderInFormat: Answer = (frontend, parameters, call) =>
 
 async function respond(
   frontend: CheckingFrontend,
-  answer: Answer,
+  { answer, type }: { answer: Answer; type: string },
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
@@ -67,7 +69,7 @@ async function respond(
     const warning = call.warnings.header;
     if (warning !== undefined) void reply.header(WARNING_HEADER, warning);
     if (typeof body === "string") return reply.type("text/plain").send(body);
-    return reply.type("application/json").send(body instanceof Uint8Array ? body : JSON.stringify(body));
+    return reply.type(type).send(body instanceof Uint8Array ? body : JSON.stringify(body));
   } finally {
     reply.raw.off("close", onClose);
   }

@@ -3,8 +3,8 @@ import { createClient, type Transport } from "@connectrpc/connect";
 import { DomainError, FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {
   defaultRebuildSettings,
-  exitCodeOf,
   hasPeers,
+  isRebuilt,
   OUTAGE_RETRIES,
   progressLine,
   rebuildClients,
@@ -41,14 +41,14 @@ export interface Terminal {
  * Runs the `rebuild-index` command. It opens the configured bucket and metastore, registers every
  * block in the bucket, and closes both again.
  *
- * @returns the exit code.
+ * @returns the summary as JSON.
  * @throws {FailedPreconditionError} if the bucket does not exist or the metastore cannot be used.
  */
 export async function runRebuild(
   { settings, address, server, removesMissing }: RebuildRequest,
   terminal: Terminal,
   signal: AbortSignal,
-): Promise<0 | 1> {
+): Promise<{ readonly isComplete: boolean; readonly counts: object }> {
   const logger = createLogger(settings.logging, { clock: systemClock, sink: terminal.stderr });
   const failed = new AbortController();
   const fail = (problem: string): void => failed.abort(new UnavailableError(problem));
@@ -73,7 +73,8 @@ export async function runRebuild(
   );
   failed.signal.throwIfAborted();
   terminal.stdout.write(summaryText(summary));
-  return exitCodeOf(summary);
+  const counts = { ...summary.counts, refused: Object.fromEntries(summary.counts.refused) };
+  return { isComplete: isRebuilt(summary), counts };
 }
 
 /** How long one request pauses compaction. We repeat the request long before the pause ends. */
@@ -207,10 +208,10 @@ function withoutPorts(settings: HearthSettings, address: string): HearthSettings
   return { ...settings, auth, httpTls, metastore: { ...settings.metastore, bindAddress: "" } };
 }
 
-function observerOn({ stdout, stderr }: Terminal): RebuildObserver {
+function observerOn({ stderr }: Terminal): RebuildObserver {
   return {
     onRefusal: ({ key, kind, reason }) => void stderr.write(`not registered: ${key}: ${kind}: ${reason}\n`),
     onDoubt: (key) => void stderr.write(`doubtful: ${key}\n`),
-    onProgress: (counts, elapsedMs) => void stdout.write(`${progressLine(counts, elapsedMs)}\n`),
+    onProgress: (counts, elapsedMs) => void stderr.write(`${progressLine(counts, elapsedMs)}\n`),
   };
 }

@@ -1,7 +1,6 @@
 import {
   outcomeText,
   recoverMetastore,
-  recoveryExitCode,
   stepText,
   type MetastoreSettings,
   type RecoveryStep,
@@ -12,7 +11,7 @@ import type { LogSink } from "@hearth/telemetry";
 /**
  * Recovers a stopped metastore node from its data directories, and prints the outcome.
  *
- * @returns the exit code.
+ * @returns "recovered", or what a dry run has found.
  * @throws {FailedPreconditionError} if the metastore cannot be recovered.
  * @throws {KvLockedError} if a server is using the directories.
  */
@@ -20,9 +19,9 @@ export async function runRecover(
   { metastore, acceptDataLoss }: { readonly metastore: MetastoreSettings; readonly acceptDataLoss: boolean },
   stdout: LogSink,
   signal: AbortSignal,
-): Promise<0 | 2> {
+): Promise<"planned" | "unfinished" | "recovered"> {
   const deps = { clock: systemClock, onStep: (step: RecoveryStep) => void stdout.write(stepText(step)) };
   const outcome = await recoverMetastore(deps, metastore, acceptDataLoss, signal);
   stdout.write(outcomeText(outcome));
-  return recoveryExitCode(outcome);
+  return outcome.type;
 }

@@ -3,7 +3,7 @@ import type { DescService } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 import { FailedPreconditionError, invariant } from "@hearth/errors";
 import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
-import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { AnalysisService, ArrivalsService } from "@hearth/proto/hearth/v1";
 import { PusherService } from "@hearth/proto/push/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
@@ -20,7 +20,7 @@ import type { Part } from "./part.ts";
 const PROVIDERS = {
   "query-frontend": {
     addressIn: (settings: HearthSettings) => settings.smallServices.queryFrontendAddress,
-    services: [QuerierService, AnalysisService, SettingsService, RecordingRulesService],
+    services: [QuerierService, AnalysisService, ArrivalsService, SettingsService, RecordingRulesService],
   },
   distributor: {
     addressIn: (settings: HearthSettings) => settings.addresses.distributor,

@@ -43,14 +43,6 @@ export function outcomeText(outcome: RecoveryOutcome): string {
   }
 }
 
-/**
- * Returns the exit code of the recovery command: 0 if the node is ready to start, or 2 if nothing
- * was changed.
- */
-export function recoveryExitCode(outcome: RecoveryOutcome): 0 | 2 {
-  return outcome.type === "recovered" ? 0 : 2;
-}
-
 function plannedText(survivor: Survivor): string {
   const { identity, end } = survivor;
   return [

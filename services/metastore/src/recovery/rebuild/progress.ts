@@ -129,10 +129,7 @@ export function summaryText({ counts, elapsedMs, outcome, outdatedCount }: Rebui
   ].join("\n");
 }
 
-/**
- * Returns the exit code for a rebuild: 0 if every block that belongs in the index was registered,
- * and 1 otherwise.
- */
-export function exitCodeOf({ counts, outcome }: RebuildSummary): 0 | 1 {
-  return outcome === "complete" && refusedCount(counts) === 0 ? 0 : 1;
+/** Tells whether every block that belongs in the index was registered. */
+export function isRebuilt({ counts, outcome }: RebuildSummary): boolean {
+  return outcome === "complete" && refusedCount(counts) === 0;
 }

@@ -1,12 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { Survivor } from "../../../src/recovery/lost-majority/plan-survivor.ts";
-import type { RecoveryOutcome } from "../../../src/recovery/lost-majority/recover-node.ts";
-import {
-  outcomeText,
-  recoveryExitCode,
-  stepText,
-} from "../../../src/recovery/lost-majority/recovery-text.ts";
+import { outcomeText, stepText } from "../../../src/recovery/lost-majority/recovery-text.ts";
 
 const identity = { clusterId: "ab".repeat(16), recoveryEpoch: 0, nodeId: "a:1/0" };
 const survivor: Survivor = {
@@ -84,15 +79,5 @@ reading it back
 replacing the old state
 `,
     );
-  });
-});
-
-describe("the exit code", () => {
-  it.each<{ outcome: RecoveryOutcome; want: number }>([
-    { outcome: { type: "recovered", recovered, survivor }, want: 0 },
-    { outcome: { type: "planned", survivor }, want: 2 },
-    { outcome: { type: "unfinished", recovered }, want: 2 },
-  ])("of $outcome.type is $want", ({ outcome, want }) => {
-    expect(recoveryExitCode(outcome)).toBe(want);
   });
 });

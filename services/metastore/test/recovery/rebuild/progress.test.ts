@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import {
-  exitCodeOf,
+  isRebuilt,
   NOTHING_YET,
   progressLine,
   summaryText,
@@ -57,13 +57,13 @@ describe("the summary", () => {
     {
       name: "everything is registered",
       summary: { counts: { ...counts, registered: 12 }, elapsedMs: 3_000, outcome: "complete" as const },
-      exitCode: 0,
+      isComplete: true,
       text: "The index is rebuilt: 12 of 12 objects registered in 3.0 s, 4 blocks/s.\n",
     },
     {
       name: "missing objects are not a failure",
       summary: { counts: { ...counts, gone: 3 }, elapsedMs: 3_000, outcome: "complete" as const },
-      exitCode: 0,
+      isComplete: true,
       text:
         "The index is rebuilt: 9 of 12 objects registered in 3.0 s, 3 blocks/s.\n" +
         "Removed from the bucket meanwhile: 3.\n",
@@ -75,7 +75,7 @@ describe("the summary", () => {
         elapsedMs: 3_000,
         outcome: "complete" as const,
       },
-      exitCode: 0,
+      isComplete: true,
       text:
         "The index is rebuilt: 9 of 12 objects registered in 3.0 s, 3 blocks/s.\n" +
         "Superseded: 2. They were compacted into others that are registered.\n" +
@@ -85,7 +85,7 @@ describe("the summary", () => {
     {
       name: "objects that could not be registered are a failure",
       summary: { counts: { ...counts, refused }, elapsedMs: 3_000, outcome: "complete" as const },
-      exitCode: 1,
+      isComplete: false,
       text:
         "The index is rebuilt: 9 of 12 objects registered in 3.0 s, 3 blocks/s.\n" +
         "Not registered: 2 damaged, 1 misplaced. Each is named above.\n",
@@ -93,11 +93,11 @@ describe("the summary", () => {
     {
       name: "stopping early is a failure",
       summary: { counts, elapsedMs: 3_000, outcome: "stopped" as const },
-      exitCode: 1,
+      isComplete: false,
       text: "Stopped before the end: 9 objects registered in 3.0 s. Run it again: registered blocks are kept.\n",
     },
-  ])("$name", ({ summary, exitCode, text }) => {
-    expect(exitCodeOf(summary)).toBe(exitCode);
+  ])("$name", ({ summary, isComplete, text }) => {
+    expect(isRebuilt(summary)).toBe(isComplete);
     expect(summaryText(summary)).toBe(text);
   });
 });

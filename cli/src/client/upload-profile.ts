@@ -1,0 +1,67 @@
+import { gunzipSync } from "node:zlib";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { detectFormat } from "@hearth/formats";
+import { ProfileSchema } from "@hearth/proto/google/v1";
+import { retry, systemClock, systemRandom } from "@hearth/runtime";
+import { Option } from "commander";
+import { usageError } from "../define-command.ts";
+import { RETRIES, type ServerApi } from "./server-api.ts";
+
+export interface UploadTarget {
+  /** The parameter `name` of `/ingest`: the service with its labels. */
+  readonly name: string;
+  readonly format?: string | undefined;
+  /** Replaces the time that a file states. */
+  readonly timeMs?: number | undefined;
+}
+
+export function labelOption(): Option {
+  return new Option("-l, --label <name=value>", "add a label to the upload; may be repeated").argParser(
+    (label, labels: readonly string[] | undefined) => [...(labels ?? []), label],
+  );
+}
+
+/** @throws {UsageError} if a label is invalid. */
+export function uploadTarget(service: string, labels: readonly string[] = []): UploadTarget {
+  const tags = labels.map((label) => {
+    const [, name, value] = /^([a-zA-Z_][\w.]*)=(.+)$/su.exec(label) ?? [];
+    if (name === undefined) throw usageError(`a label must look like version=1.2.0: ${label}`);
+    return `${name}=${JSON.stringify(value)}`;
+  });
+  if (!/^[\w./-]+$/u.test(service))
+    throw usageError(`a service's name may have only letters, digits and _.-/: ${service}`);
+  return { name: `${service}{${tags.join(",")}}` };
+}
+
+/** Sends a file to `/ingest`, and retries if the server is busy. Returns the server's warnings. */
+export async function uploadProfile(
+  api: ServerApi,
+  file: Blob,
+  target: UploadTarget,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { name, format, timeMs } = target;
+  const { detected, content } = await inspect(file);
+  // A file without a time gets the same one in every attempt, so that the server counts it once.
+  const from = timeMs ?? (detected === "jfr" ? undefined : systemClock.nowMs());
+  const query = new URLSearchParams({ name, ...(format && { format }), ...(from && { from: String(from) }) });
+  // The server keeps the time of a pprof file. Of two values for a field, protobuf takes the last.
+  const timeField = (): Uint8Array<ArrayBuffer> =>
+    toBinary(ProfileSchema, create(ProfileSchema, { timeNanos: BigInt(timeMs!) * 1_000_000n }));
+  const body = detected === "pprof" && timeMs !== undefined ? new Blob([content, timeField()]) : file;
+  const send = () => api.post(`ingest?${query.toString()}`, body, signal);
+  const answer = await retry(send, RETRIES, { clock: systemClock, random: systemRandom }, signal);
+  return answer.startsWith("{") ? ((JSON.parse(answer) as { warnings?: string[] }).warnings ?? []) : [];
+}
+
+async function inspect(
+  file: Blob,
+): Promise<{ detected: string | undefined; content: Uint8Array<ArrayBuffer> }> {
+  let content = new Uint8Array(await file.arrayBuffer());
+  try {
+    content = gunzipSync(content, { maxOutputLength: 2 ** 30 });
+  } catch {
+    // The file is not compressed, or else the server will say what is wrong with it.
+  }
+  return { detected: detectFormat(content), content };
+}

@@ -1,0 +1,82 @@
+import { join } from "node:path";
+import { formatBytes } from "@hearth/presentation/numbers";
+import { parseMoment } from "@hearth/reports";
+import { InvalidArgumentError, Option } from "commander";
+import { defineCommand, usageError } from "../../define-command.ts";
+import { saveFile } from "../../output/save-file.ts";
+import {
+  SOURCE_NOTE,
+  sourceArgument,
+  sourceOptions,
+  Sources,
+  type SourceFlags,
+} from "../../sources/sources.ts";
+import { encodeProfile, formatOfPath, type StackFormat } from "../../sources/write-profile.ts";
+
+interface Flags extends SourceFlags {
+  readonly output: string;
+  readonly format?: StackFormat | "parquet";
+  readonly by?: readonly string[];
+  readonly step?: number;
+}
+
+export const run = defineCommand<Flags>({
+  description:
+    "Writes all samples of a source in another format. Parquet is for SQL: it is a folder with the tables series, samples and frames.",
+  arguments: [sourceArgument()],
+  options: [
+    new Option("-o, --output <path>", "the file or folder to write, or - for standard output").default("-"),
+    new Option(
+      "-f, --format <format>",
+      "by default, what the file's name says, or folded on standard output",
+    ).choices(["pprof", "folded", "speedscope", "parquet"]),
+    new Option("--by <labels>", "Parquet: keep only these labels, such as pod,version").argParser((list) =>
+      list.split(","),
+    ),
+    new Option(
+      "--step <duration>",
+      "Parquet: keep samples apart in steps of this length, such as 5m",
+    ).argParser(durationMs),
+    ...sourceOptions(),
+  ],
+  examples: [
+    "get checkout --from 1h -o checkout.pprof",
+    "get app.jfr > app.folded",
+    "get checkout --format parquet --step 15m -o tables/",
+  ],
+  notes: [SOURCE_NOTE],
+  async run([name = ""], flags, context) {
+    const { host, pathOf, terminal } = context;
+    const { output, by, step: stepMs } = flags;
+    const format =
+      flags.format ??
+      (output === "-" ? "folded" : /\/$|\.parquet$/u.test(output) ? "parquet" : formatOfPath(output));
+    if (format !== "parquet" && (by || stepMs))
+      throw usageError("--by and --step apply only to --format parquet");
+    if (
+      output === "-" &&
+      (terminal.isJson || format === "parquet" || (format === "pprof" && host.stdout.isTTY))
+    )
+      throw usageError(`${terminal.isJson ? "--json" : format} needs --output`);
+    const source = await new Sources(flags, context).open(name);
+    if (output === "-") return terminal.write(await encodeProfile(source, format as StackFormat));
+    const files =
+      format === "parquet"
+        ? Object.entries(
+            await (await import("./parquet.ts")).encodeTables(source, { by, stepMs }, terminal),
+          ).map(([table, content]) => ({ path: join(output, `${table}.parquet`), content }))
+        : [{ path: output, content: await encodeProfile(source, format, output.endsWith(".gz")) }];
+    for (const { path, content } of files) {
+      await saveFile(pathOf(path), content, host.pid);
+      terminal.note(`Saved ${path} (${formatBytes(content.length)}).`);
+    }
+    return terminal.result({ ...source.facts, format, files: files.map(({ path }) => path) });
+  },
+});
+
+function durationMs(text: string): number {
+  if (!/^[1-9]\d{0,3}[smhd]$/u.test(text))
+    throw new InvalidArgumentError("Use a duration such as 30s, 5m or 1h.");
+  const anyTimeMs = 2 ** 42;
+  return anyTimeMs - parseMoment(text, anyTimeMs);
+}

@@ -1,0 +1,61 @@
+import { FileSource, reportFunction, reportTop } from "@hearth/reports";
+import { Option } from "commander";
+import { defineCommand, limitOption } from "../define-command.ts";
+import {
+  rethrowAsUsage,
+  SOURCE_NOTE,
+  sourceArgument,
+  sourceOptions,
+  Sources,
+  type SourceFlags,
+} from "../sources/sources.ts";
+
+interface Flags extends SourceFlags {
+  readonly functions?: boolean;
+  readonly total?: boolean;
+  readonly search?: string;
+  readonly callers?: string;
+  readonly lines?: string;
+  readonly limit: number;
+}
+
+const LIST_FLAGS = ["functions", "total", "search"];
+
+export const run = defineCommand<Flags>({
+  description:
+    "Ranks code by what it uses. By default, each row is one of your own functions together with what it calls, and the rows add up to the total.",
+  arguments: [sourceArgument()],
+  options: [
+    new Option("--functions", "rank all functions by what they use themselves"),
+    new Option("--total", "rank all functions including their callees"),
+    new Option("--search <text>", "list only names that contain this text"),
+    new Option("--callers <function>", "list a function's callers and callees").conflicts(LIST_FLAGS),
+    new Option("--lines <function>", "list a function's source lines").conflicts([...LIST_FLAGS, "callers"]),
+    limitOption(20),
+    ...sourceOptions(),
+  ],
+  examples: [
+    "top checkout",
+    "top 'checkout{region=\"eu\"}' --type alloc --from 30m",
+    "top checkout --lines Matches",
+    "top cpu.pprof --functions",
+  ],
+  notes: [SOURCE_NOTE, "A function may be given by any part of its name that only it has."],
+  async run([name = ""], flags, context) {
+    const { callers, lines, search, limit } = flags;
+    const sources = new Sources(flags, context);
+    const source = await sources.open(name);
+    const functionName = callers ?? lines;
+    if (functionName !== undefined) {
+      const sections = [callers === undefined ? "lines" : "callers"] as const;
+      await context.terminal.show(
+        await reportFunction(source, { functionName, sections, limit }).catch(rethrowAsUsage),
+      );
+      return;
+    }
+    const list = flags.total ? "total" : flags.functions ? "self" : "calls";
+    const report = await reportTop(source, { list, search, limit, showsLines: source instanceof FileSource });
+    await context.terminal.show(report);
+    if (report.lead && name !== "-") sources.suggestLines(name, report.lead);
+  },
+});

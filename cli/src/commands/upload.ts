@@ -1,0 +1,64 @@
+import { DomainError, failureText, isRetryable } from "@hearth/errors";
+import type { FileFormat } from "@hearth/formats/table";
+import { parseMoment, Server } from "@hearth/reports";
+import { systemClock } from "@hearth/runtime";
+import { Argument, Option } from "commander";
+import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
+import { labelOption, uploadProfile, uploadTarget } from "../client/upload-profile.ts";
+import { EXIT, UNTIL_KILLED, UsageError } from "../command.ts";
+import { defineCommand } from "../define-command.ts";
+import { findFiles, openFile } from "../sources/local-files.ts";
+import { asUsage, inputFormatOption } from "../sources/sources.ts";
+
+interface Flags extends ServerFlags {
+  readonly service: string;
+  readonly label?: readonly string[];
+  readonly time?: string;
+  readonly inputFormat?: FileFormat;
+}
+
+export const run = defineCommand<Flags>({
+  description: "Sends profile files in any format to the server. It retries while the server is busy.",
+  arguments: [new Argument("<files...>", "files, folders of them, or - for standard input")],
+  options: [
+    new Option("-s, --service <name>", "the service to store them under").makeOptionMandatory(),
+    labelOption(),
+    new Option("--time <time>", "store them at this time, such as now (default: the file's own time)"),
+    inputFormatOption(),
+    ...serverOptions("write"),
+  ],
+  examples: [
+    "upload cpu.pprof --service checkout --label version=2.14.0",
+    "upload recordings/ --service batch --time now",
+  ],
+  async run(names, flags, context) {
+    const { host, pathOf, terminal } = context;
+    const { service, time } = flags;
+    const timeMs = time === undefined ? undefined : asUsage(() => parseMoment(time, systemClock.nowMs()));
+    const target = { ...uploadTarget(service, flags.label), format: flags.inputFormat, timeMs };
+    const found = await Promise.all(names.map((name) => findFiles(name, pathOf(name))));
+    const missing = names.find((_, index) => !found[index]);
+    if (missing !== undefined) throw new UsageError(`${missing} is not a profile, or a folder with profiles`);
+    const api = connect(flags, "write", context);
+    const files = [];
+    for (const path of found.flatMap((paths) => paths!)) {
+      terminal.progress(`Uploading ${path}…`);
+      try {
+        const warnings = await uploadProfile(api, await openFile(path, host.stdin), target, UNTIL_KILLED);
+        for (const warning of warnings) terminal.warn(`${path}: ${warning}`);
+        files.push({ path, isUploaded: true, warnings });
+        if (!terminal.isJson) terminal.lines.write(`Uploaded ${path}.\n`);
+      } catch (error) {
+        // If the server is away, the other files would fail too, and as slowly.
+        if (!(error instanceof DomainError) || isRetryable(error)) throw error;
+        const problem =
+          failureText(error) + (error.message.includes("reject_older_than") ? "; add --time now" : "");
+        files.push({ path, isUploaded: false, problem });
+        terminal.note(`upload: ${path}: ${problem}`);
+      }
+    }
+    const link = new Server(api, api.address, UNTIL_KILLED).link("service", { service });
+    terminal.result({ service, files, link }, files.some(({ isUploaded }) => isUploaded) ? link : "");
+    return files.every(({ isUploaded }) => isUploaded) ? EXIT.success : EXIT.failure;
+  },
+});

@@ -1,0 +1,95 @@
+import { openAsBlob, statSync, type Stats } from "node:fs";
+import { readdir, readFile as readBytes } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { DomainError, FailedPreconditionError, NotFoundError } from "@hearth/errors";
+import type { FileFormat } from "@hearth/formats/table";
+import { compareNames } from "@hearth/presentation/names";
+import { NoDataError, type LocalFile } from "@hearth/reports";
+import { UsageError } from "../command.ts";
+
+const PROFILE_NAME =
+  /(?:\.(?:pprof|prof|pb|pgo|jfr|cpuprofile|heapprofile|folded|collapsed|speedscope\.json|perf)|\b(?:cpu|mem|heap)\.out)(?:\.gz)?$/u;
+
+/**
+ * Returns the files that a source names, or undefined if it names a service or a selector. A folder
+ * stands for the profiles in it.
+ *
+ * @param path - where the file would be. `-` is standard input.
+ * @throws {UsageError} if the name can only be a path, but there is no such file.
+ */
+export async function findFiles(name: string, path: string): Promise<string[] | undefined> {
+  if (name === "-") return [name];
+  const stats = statOf(path);
+  const isPath =
+    /^(?:\.{0,2}[/\\]|[A-Z]:\\)|\/$|\.(?:gz|txt|json|out)$/u.test(name) || PROFILE_NAME.test(name);
+  if (!stats && isPath) throw new UsageError(`there is no file ${name}`);
+  if (!stats) return undefined;
+  // The binary or the source folder of a service often has the service's name.
+  if (!stats.isDirectory())
+    return isPath || /[./]/u.test(name) || (stats.mode & 0o100) === 0 ? [path] : undefined;
+  const names = (await readdir(path)).filter((each) => PROFILE_NAME.test(each)).sort(compareNames);
+  if (names.length === 0 && isPath) throw new NoDataError(`the folder ${name} has no profiles`);
+  return names.length > 0 ? names.map((each) => join(path, each)) : undefined;
+}
+
+/**
+ * Returns a file's bytes. A regular file is read only when they are needed.
+ *
+ * @param stdin - without it, pipes and devices are refused too, because one may be standard input.
+ */
+export async function openFile(path: string, stdin: NodeJS.ReadableStream | undefined): Promise<File> {
+  if (path === "-" && stdin) return new File([await buffer(stdin)], "stdin");
+  try {
+    if (statSync(path).isFile()) return new File([await openAsBlob(path)], basename(path));
+    if (stdin) return new File([await readBytes(path)], basename(path));
+  } catch (cause) {
+    throw new UsageError(`cannot read ${path}: ${(cause as Error).message.split(",")[0]}`, { cause });
+  }
+  throw new UsageError(`${path} is not a regular file`);
+}
+
+/**
+ * Parses a profile in any format.
+ *
+ * @throws {NoDataError} if it has no samples.
+ * @throws {FailedPreconditionError} if it is unreadable.
+ */
+export async function parseFile(path: string, file: File, format?: FileFormat): Promise<LocalFile> {
+  const { readFile } = await import("@hearth/formats/local-file");
+  if (file.size === 0) throw new NoDataError(`the file ${path} is empty`);
+  try {
+    return { path, content: await readFile(file, { format }) };
+  } catch (cause) {
+    if (!(cause instanceof DomainError || cause instanceof DOMException)) throw cause;
+    // The parsers' advice is worded for the parameters of /ingest.
+    const message = `${path}: ${cause.message.replaceAll(/\bformat=/gu, "--input-format=")}`;
+    throw cause instanceof NotFoundError
+      ? new NoDataError(`in the file ${message}`)
+      : new FailedPreconditionError(message, { cause });
+  }
+}
+
+/** Parses a file on disk, together with the output of `go test` if that is beside it. */
+export async function readLocalFile(
+  path: string,
+  stdin: NodeJS.ReadableStream | undefined,
+  format?: FileFormat,
+): Promise<LocalFile> {
+  const file = await parseFile(path, await openFile(path, stdin), format);
+  // For `cpu.pprof`, the output is in `cpu.pprof.txt` or `cpu.txt`.
+  for (const beside of [`${path}.txt`, path.replace(/(?:\.\w+)?(?:\.gz)?$/u, ".txt")]) {
+    const text = beside === path ? "" : await readBytes(beside, "utf8").catch(() => "");
+    if (/^(?:Benchmark|goos:|FAIL)/mu.test(text)) return { ...file, benchmarkOutput: text };
+  }
+  return file;
+}
+
+/** A long selector is not even a valid path. */
+function statOf(path: string): Stats | undefined {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,128 @@
+/** What `exec` and `record` do with the profiles that they have recorded. */
+import { existsSync, statSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { extname, join } from "node:path";
+import { commandLine, shellWord } from "@hearth/config/command-line";
+import { FileSource, reportTop } from "@hearth/reports";
+import { Option } from "commander";
+import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
+import { labelOption, uploadProfile, uploadTarget, type UploadTarget } from "../client/upload-profile.ts";
+import { UNTIL_KILLED } from "../command.ts";
+import { limitOption, usageError, type Context } from "../define-command.ts";
+import { saveFile } from "../output/save-file.ts";
+import { parseFile } from "./local-files.ts";
+import { encodeProfile, formatOfPath } from "./write-profile.ts";
+
+export interface RecordingFlags extends ServerFlags {
+  readonly output?: string;
+  readonly service?: string;
+  readonly label?: readonly string[];
+  readonly type?: string;
+  readonly limit: number;
+}
+
+/** One run of a program. */
+export interface Recording {
+  /** Node.js writes a file for each of its threads and processes. */
+  readonly files: readonly File[];
+  /** What `go test` printed, if it ran benchmarks. */
+  readonly benchmarkOutput?: string | undefined;
+}
+
+export function recordingOptions(): Option[] {
+  return [
+    new Option(
+      "-o, --output <path>",
+      "save the profile to this file, or add it to this folder if the path ends in /",
+    ),
+    new Option("-s, --service <name>", "upload the profile as this service"),
+    labelOption(),
+    limitOption(15),
+    ...serverOptions("write"),
+  ];
+}
+
+/** Saves and uploads recordings as the flags say, and shows their sum in the end. */
+export class Recordings {
+  readonly #flags: RecordingFlags;
+  readonly #context: Context;
+  readonly #upload: { readonly api: ReturnType<typeof connect>; readonly target: UploadTarget } | undefined;
+  readonly #sources: FileSource[] = [];
+  readonly #saved: string[] = [];
+
+  /** @throws {UsageError} at once, so that a mistake does not cost a long recording. */
+  constructor(flags: RecordingFlags, context: Context) {
+    const { service, label } = flags;
+    if (service === undefined && label) throw usageError("--label needs --service");
+    this.#flags = flags;
+    this.#context = context;
+    this.#upload =
+      service === undefined
+        ? undefined
+        : { api: connect(flags, "write", context), target: uploadTarget(service, label) };
+  }
+
+  /** @throws {NoDataError} if the recording has no samples. */
+  async add({ files, benchmarkOutput }: Recording): Promise<void> {
+    const parsed = await Promise.all(files.map((file) => parseFile(file.name, file)));
+    const source = new FileSource("", parsed, this.#flags.type);
+    this.#sources.push(source);
+    if (this.#flags.output !== undefined)
+      await this.#save(this.#flags.output, source, { files, benchmarkOutput });
+    if (!this.#upload) return;
+    const { api, target } = this.#upload;
+    for (const file of files)
+      for (const warning of await uploadProfile(api, file, target, UNTIL_KILLED))
+        this.#context.terminal.warn(warning);
+    this.#context.terminal.note(`Uploaded as ${this.#flags.service}.`);
+  }
+
+  /** @param name - says what was recorded. */
+  async show(name: string): Promise<void> {
+    const { limit, type, service } = this.#flags;
+    const { terminal } = this.#context;
+    const files = this.#sources.flatMap((source) => source.files);
+    for (const warning of new Set(files.flatMap(({ content }) => content.warnings))) terminal.warn(warning);
+    const report = await reportTop(new FileSource(name, files, type), {
+      list: "calls",
+      limit,
+      showsLines: true,
+    });
+    await terminal.show({ ...report, data: { ...report.data, files: this.#saved, service } });
+    const last = this.#saved.at(-1);
+    if (last !== undefined) terminal.hint("Flame graph", commandLine("open", shellWord(last)));
+  }
+
+  async #save(output: string, source: FileSource, { files, benchmarkOutput }: Recording): Promise<void> {
+    const { host, pathOf, terminal } = this.#context;
+    const extension = files.length === 1 ? extname(files[0]!.name) : ".pprof";
+    const isFolder =
+      /[/\\]$/u.test(output) || statSync(pathOf(output), { throwIfNoEntry: false })?.isDirectory();
+    const typed = isFolder ? this.#nextRun(output, extension) : output;
+    // The profiler's own file has all of its types and labels, so we convert only if we must.
+    const isNative =
+      files.length === 1 &&
+      (extension === ".pprof" ? formatOfPath(typed) === "pprof" : typed.endsWith(extension));
+    if (!isNative && /\.(?:jfr|cpuprofile)$/u.test(typed))
+      terminal.warn(
+        `${typed} is written as pprof, because the recording is not a single file of that format`,
+      );
+    const content = isNative
+      ? await files[0]!.bytes()
+      : await encodeProfile(source, formatOfPath(typed), typed.endsWith(".gz"));
+    await saveFile(pathOf(typed), content, host.pid);
+    const beside = `${pathOf(typed)}.txt`;
+    if (benchmarkOutput !== undefined) await saveFile(beside, Buffer.from(benchmarkOutput), host.pid);
+    // The results of an earlier benchmark must not be taken for those of this profile.
+    else await rm(beside, { force: true });
+    this.#saved.push(typed);
+    terminal.note(`Saved ${typed}.`);
+  }
+
+  #nextRun(folder: string, extension: string): string {
+    for (let number = 1; ; number++) {
+      const path = join(folder, `run-${number}${extension}`);
+      if (!existsSync(this.#context.pathOf(path))) return path;
+    }
+  }
+}

@@ -1,0 +1,133 @@
+import { parseFunctionName } from "@hearth/analysis";
+import { programName, shellWord } from "@hearth/config/command-line";
+import { InvalidArgumentError } from "@hearth/errors";
+import { FILE_FORMATS, type FileFormat } from "@hearth/formats/table";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import {
+  DEFAULT_LENGTH,
+  FileSource,
+  parsePeriod,
+  Server,
+  ServerSource,
+  TYPE_NAMES,
+  type Source,
+} from "@hearth/reports";
+import { systemClock } from "@hearth/runtime";
+import { Argument, Option } from "commander";
+import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
+import { UNTIL_KILLED, UsageError } from "../command.ts";
+import type { Context } from "../define-command.ts";
+import { findFiles, readLocalFile } from "./local-files.ts";
+
+export interface SourceFlags extends ServerFlags {
+  readonly type?: string | undefined;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  readonly inputFormat?: FileFormat | undefined;
+}
+
+export const SOURCE_NOTE = `A source is a service, a selector such as 'checkout{region="eu"}' or '{namespace="shop"}', a profile file in any format, a folder of such files, or - for standard input. Files need no server.`;
+
+export function sourceArgument(name = "<source>", description = "a service, a selector or a file"): Argument {
+  return new Argument(name, description);
+}
+
+export function typeOption(fallback = "cpu, or a file's main type"): Option {
+  return new Option("-t, --type <type>", `${TYPE_NAMES.join(", ")}, or a sample type (default: ${fallback})`);
+}
+
+export function periodOptions(fallback = `${DEFAULT_LENGTH} before the end`): Option[] {
+  return [
+    new Option(
+      "--from <time>",
+      `the start, such as 30m for that long ago, 14:30 or 2026-03-02T14:30:00Z (default: ${fallback})`,
+    ),
+    new Option("--to <time>", "the end (default: now)"),
+  ];
+}
+
+export function inputFormatOption(): Option {
+  return new Option("--input-format <format>", "the format of a file, if it cannot be detected").choices(
+    FILE_FORMATS,
+  );
+}
+
+/** The flags of a command that reads sources. */
+export function sourceOptions(): Option[] {
+  return [typeOption(), ...periodOptions(), inputFormatOption(), ...serverOptions("read")];
+}
+
+/** Opens the sources that a command line names. It calls the server only if one needs it. */
+export class Sources {
+  readonly #flags: SourceFlags;
+  readonly #context: Context;
+  readonly #nowMs = systemClock.nowMs();
+  #server: Server | undefined;
+
+  constructor(flags: SourceFlags, context: Context) {
+    this.#flags = flags;
+    this.#context = context;
+  }
+
+  get server(): Server {
+    if (this.#server) return this.#server;
+    const api = connect(this.#flags, "read", this.#context);
+    this.#context.terminal.progress(`Asking ${api.address.url}…`);
+    return (this.#server = new Server(api, api.address, UNTIL_KILLED));
+  }
+
+  /** @param own - replaces the command's times. */
+  range(own: Pick<SourceFlags, "from" | "to"> = this.#flags): TimeRange {
+    return asUsage(() => parsePeriod(own, this.#nowMs));
+  }
+
+  /** @param own - replaces the command's type or times. */
+  async open(name: string, own: Pick<SourceFlags, "type" | "from" | "to"> = {}): Promise<Source> {
+    const { type, ...period } = { ...this.#flags, ...own };
+    const { host, pathOf, terminal } = this.#context;
+    const paths = await findFiles(name, pathOf(name));
+    if (!paths) return await ServerSource.open(this.server, { name, type, range: this.range(period) });
+    const files = [];
+    for (const path of paths) {
+      terminal.progress(`Reading ${path}…`);
+      files.push(await readLocalFile(path, host.stdin, this.#flags.inputFormat));
+    }
+    for (const warning of new Set(files.flatMap(({ content }) => content.warnings))) terminal.warn(warning);
+    return new FileSource(name === "-" ? "standard input" : name, files, type);
+  }
+
+  /** Suggests the command that shows a function's lines, with a name that is easy to type. */
+  suggestLines(source: string, functionName: string): void {
+    const { syntax, short } = parseFunctionName(functionName);
+    // The short names of a script's functions lack their file, so they are often ambiguous.
+    this.suggest(
+      "Lines",
+      "top",
+      source,
+      "--lines",
+      syntax === "go" || syntax === "java" ? short : functionName,
+    );
+  }
+
+  /** Suggests a command that looks at the same profiles. It leaves out the token. */
+  suggest(purpose: string, ...words: readonly string[]): void {
+    const flags = (["type", "from", "to", "url", "tenant"] as const).flatMap((name) => {
+      const value = this.#flags[name];
+      return value === undefined ? [] : [`--${name}`, value];
+    });
+    this.#context.terminal.hint(purpose, [programName(), ...[...words, ...flags].map(shellWord)].join(" "));
+  }
+}
+
+/** Turns a library's complaint about its input into a mistake in the command line. */
+export function asUsage<Result>(action: () => Result): Result {
+  try {
+    return action();
+  } catch (error) {
+    return rethrowAsUsage(error);
+  }
+}
+
+export function rethrowAsUsage(error: unknown): never {
+  throw error instanceof InvalidArgumentError ? new UsageError(error.message, { cause: error }) : error;
+}

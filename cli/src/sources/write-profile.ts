@@ -1,0 +1,32 @@
+import { gzipSync } from "node:zlib";
+import { joinRuns, sumCells } from "@hearth/analysis";
+import { writeStacks } from "@hearth/render/stacks";
+import { ServerSource, type Source } from "@hearth/reports";
+
+export type StackFormat = "pprof" | "folded" | "speedscope";
+
+/** Returns the format that a file's name asks for. The default is pprof, which loses the least. */
+export function formatOfPath(path: string): StackFormat {
+  if (/\.(?:folded|collapsed|txt)(?:\.gz)?$/u.test(path)) return "folded";
+  return /\.json(?:\.gz)?$/u.test(path) ? "speedscope" : "pprof";
+}
+
+/** Encodes all samples of a source. pprof is always gzipped, as its specification asks. */
+export async function encodeProfile(
+  source: Source,
+  format: StackFormat,
+  isGzipped = false,
+): Promise<Uint8Array> {
+  if (format === "pprof" && source instanceof ServerSource) return gzipSync(await source.download());
+  const runs = await source.runs();
+  const { tree, cells } = joinRuns(runs);
+  const [, type = "", unit = ""] = source.type.id.split(":");
+  const profile = {
+    tree: { ...tree, self: sumCells(tree, cells) },
+    sampleValue: runs[0]?.sampleValue ?? 0,
+    type,
+    unit,
+  };
+  const bytes = await writeStacks(profile, format === "folded" ? "collapsed" : format).bytes();
+  return isGzipped || format === "pprof" ? gzipSync(bytes) : bytes;
+}

@@ -1,0 +1,53 @@
+import { NotFoundError } from "@hearth/errors";
+
+import type { FileFormat } from "../formats.ts";
+import { readProfileFile, type ProfileFile } from "../read-profile-file.ts";
+import { callTreesOf, type TypedCallTree } from "../stacks/call-trees.ts";
+import { pushedProfiles } from "./push-body.ts";
+import { unwrap } from "./unwrap.ts";
+
+export interface FileOptions {
+  /** Overrides format detection. */
+  readonly format?: FileFormat | undefined;
+  /** Whether the file came from this server, and must keep the stacks that its flame graph has. */
+  readonly isQueryResult?: boolean;
+}
+
+export interface FileContent {
+  readonly format: FileFormat;
+  /** One profile for each sample type that has samples. */
+  readonly profiles: readonly TypedCallTree[];
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Reads a file as the server would. It may also be the body of an agent's request.
+ *
+ * @throws {InvalidArgumentError} if the file is unreadable.
+ * @throws {NotFoundError} if it has no samples.
+ */
+export async function readFile(
+  blob: Blob,
+  { format, isQueryResult }: FileOptions = {},
+): Promise<FileContent> {
+  const content = await unwrap(blob);
+  const warnings: string[] = [];
+  const file =
+    (format === undefined ? await readPush(content) : undefined) ??
+    readProfileFile(content, {
+      stated: format,
+      fileName: blob instanceof File ? blob.name : undefined,
+      warn: (message) => warnings.push(message),
+    });
+  const { trees, warnings: omissions } = callTreesOf(file, { isQueryResult });
+  warnings.push(...omissions);
+  if (trees.length === 0) throw new NotFoundError(warnings[0] ?? "There are no samples.");
+  return { format: file.format, profiles: trees, warnings };
+}
+
+async function readPush(content: Uint8Array): Promise<ProfileFile | undefined> {
+  const parts = [];
+  for (const profile of pushedProfiles(content))
+    parts.push({ kind: "", pprof: await unwrap(new Blob([profile.slice()])) });
+  return parts.length > 0 ? { format: "pprof", parts } : undefined;
+}

@@ -1,0 +1,57 @@
+import { InvalidArgumentError } from "@hearth/errors";
+
+/** Size limit after decompression. Without it, a small gzipped file could use up all memory. */
+const MAX_BYTES = 512e6;
+const FORM_START = /^--([\w'()+,./:=?-]{1,70})\r\n/u;
+
+/** Returns the profile in a file, which may be gzipped or be the body of an agent's request. */
+export async function unwrap(file: Blob): Promise<Uint8Array> {
+  let content = await decompress(file);
+  const start = new TextDecoder().decode(await content.slice(0, 80).arrayBuffer());
+  const boundary = FORM_START.exec(start)?.[1];
+  if (boundary !== undefined) content = await decompress(await profileInForm(content, boundary));
+  if (content.size > MAX_BYTES)
+    throw new InvalidArgumentError(
+      `The profile is larger than ${MAX_BYTES / 1e6} MB. Record for a shorter time.`,
+    );
+  return new Uint8Array(await content.arrayBuffer());
+}
+
+/** Removes one layer of gzip, if there is any. Like the server, we refuse a second one. */
+async function decompress(file: Blob): Promise<Blob> {
+  if (!(await isGzip(file))) return file;
+  const content = await gunzip(file);
+  if (await isGzip(content))
+    throw new InvalidArgumentError("The file is compressed twice. Compress it only once.");
+  return content;
+}
+
+async function isGzip(file: Blob): Promise<boolean> {
+  const start = new Uint8Array(await file.slice(0, 2).arrayBuffer());
+  return start[0] === 0x1f && start[1] === 0x8b;
+}
+
+/** Decompresses a file. Stops early once the output exceeds `MAX_BYTES`. */
+async function gunzip(file: Blob): Promise<Blob> {
+  const reader = file.stream().pipeThrough(new DecompressionStream("gzip")).getReader();
+  const parts: Uint8Array<ArrayBuffer>[] = [];
+  try {
+    for (let sizeBytes = 0; sizeBytes <= MAX_BYTES;) {
+      const { value } = await reader.read();
+      if (!value) break;
+      parts.push(value);
+      sizeBytes += value.length;
+    }
+  } catch (cause) {
+    throw new InvalidArgumentError("The gzip data is damaged or incomplete.", { cause });
+  }
+  return new Blob(parts);
+}
+
+async function profileInForm(body: Blob, boundary: string): Promise<Blob> {
+  const headers = { "Content-Type": `multipart/form-data; boundary="${boundary}"` };
+  const form = await new Response(body, { headers }).formData();
+  const part = form.get("profile") ?? form.get("jfr");
+  if (part === null) throw new InvalidArgumentError('The form has no part named "profile" or "jfr".');
+  return new Blob([part]);
+}

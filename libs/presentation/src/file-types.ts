@@ -1,0 +1,16 @@
+import { sortTypeIds } from "./profile-types.ts";
+
+/** Lists the IDs of a file's sample types, and the index of the one to show by default. */
+export function typesOfFile(
+  format: string,
+  sampleTypes: readonly { kind: string; type: string; unit: string; sampleValue: number }[],
+): { typeIds: string[]; usual: number } {
+  const typeIds = sampleTypes.map(({ kind, type, unit }) => `${kind || type}:${type}:${unit}`);
+  // By convention, a pprof file lists its main type last.
+  if (format === "pprof") return { typeIds, usual: typeIds.length - 1 };
+  const common = typeIds.indexOf(sortTypeIds(typeIds)[0]!);
+  // If the CPU time is derived from wall-clock samples, the user has asked for those.
+  const isDerived =
+    sampleTypes[0]!.type === "wall" && sampleTypes[0]!.sampleValue === sampleTypes[common]!.sampleValue;
+  return { typeIds, usual: isDerived ? 0 : common };
+}

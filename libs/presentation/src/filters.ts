@@ -1,0 +1,100 @@
+export type Operator = "=" | "!=" | "=~" | "!~";
+
+export interface Filter {
+  readonly name: string;
+  readonly operator: Operator;
+  readonly value: string;
+}
+
+export interface ParsedFilters {
+  /** The filters up to the first syntax error. */
+  readonly filters: readonly Filter[];
+  readonly error?: { readonly message: string; readonly index: number };
+}
+
+const PLAIN_NAME = /^[a-zA-Z_]\w*$/u;
+
+/** The four tokens of a filter, each with the description that an error message uses. */
+const TOKENS = [
+  [/^(?:[a-zA-Z_][\w.]*|"(?:[^"\\]|\\.)+")/u, "a label name"],
+  [/^(?:=~|!~|!=|=)/u, "=, !=, =~ or !~"],
+  [/^"(?:[^"\\]|\\.)*"/u, "a value in double quotes"],
+  [/^(?:,|$)/u, "a comma"],
+] as const;
+
+/** Parses label matchers without braces, such as `region="eu",version=~"2.*"`. */
+export function parseFilters(text: string): ParsedFilters {
+  const filters: Filter[] = [];
+  let rest = text.trimStart();
+  while (rest !== "") {
+    const tokens: string[] = [];
+    for (const [pattern, expected] of TOKENS) {
+      const index = text.length - rest.length;
+      const token = pattern.exec(rest)?.[0];
+      if (token === undefined) return { filters, error: { message: `Expected ${expected}`, index } };
+      try {
+        tokens.push(token.startsWith('"') ? (JSON.parse(token) as string) : token);
+      } catch {
+        return { filters, error: { message: "Write a backslash as \\\\", index } };
+      }
+      rest = rest.slice(token.length).trimStart();
+    }
+    const [name = "", operator, value = ""] = tokens;
+    filters.push({ name, operator: operator as Operator, value });
+  }
+  return { filters };
+}
+
+export function formatFilters(filters: readonly Filter[]): string {
+  return filters
+    .map(
+      ({ name, operator, value }) =>
+        (PLAIN_NAME.test(name) ? name : JSON.stringify(name)) + operator + JSON.stringify(value),
+    )
+    .join(",");
+}
+
+export function selectorOf(service: string, filters: readonly Filter[] = []): string {
+  return `{${formatFilters([equals("service_name", service), ...filters])}}`;
+}
+
+/** Splits a label selector into its service, and its other matchers without braces. */
+export function splitSelector(selector: string): { service: string; filters: string } {
+  const matchers = selector.trim().replace(/^\{(.*)\}$/su, "$1");
+  const { filters, error } = parseFilters(matchers);
+  const service = filters.find(({ name, operator }) => name === "service_name" && operator === "=");
+  // Text that we cannot parse is passed on, so that the view reports the error.
+  const rest = error ? matchers : formatFilters(filters.filter((filter) => filter !== service));
+  return { service: service?.value ?? "", filters: rest };
+}
+
+export function equals(name: string, value: string): Filter {
+  return { name, operator: "=", value };
+}
+
+export function hasFilter(filters: readonly Filter[], filter: Filter): boolean {
+  return filters.some((other) => isSame(other, filter));
+}
+
+/**
+ * Adds a filter. An `=` filter replaces all filters on the same label. Any other filter replaces
+ * only the `=` filters on that label, so exclusions accumulate.
+ */
+export function addFilter(filters: readonly Filter[], filter: Filter): Filter[] {
+  const isReplaced = (other: Filter): boolean =>
+    other.name === filter.name && (filter.operator === "=" || other.operator === "=");
+  return [...removeFilter(filters, filter).filter((other) => !isReplaced(other)), filter];
+}
+
+export function removeFilter(filters: readonly Filter[], filter: Filter): Filter[] {
+  return filters.filter((other) => !isSame(other, filter));
+}
+
+/** Returns whether a label is worth offering as a filter within one service. */
+export function isUserLabel(name: string): boolean {
+  return !name.startsWith("__") && name !== "service_name" && name !== "pyroscope_spy";
+}
+
+function isSame(a: Filter, b: Filter): boolean {
+  return a.name === b.name && a.operator === b.operator && a.value === b.value;
+}

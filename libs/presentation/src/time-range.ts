@@ -1,0 +1,124 @@
+import { parseTimeMs } from "@hearth/runtime/parse-time";
+
+import { formatDuration, formatRange } from "./times.ts";
+
+/** A period in Unix milliseconds. It includes its start but not its end. */
+export interface TimeRange {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A time range as it is typed or written in the URL, such as `now-3h` to `now`. */
+export interface RangeText {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** A tenant's limits on time ranges. A value of 0 means that there is no limit. */
+export interface RangeLimits {
+  readonly maxQueryLengthMs: number;
+  readonly maxQueryLookbackMs: number;
+}
+
+export interface RangeProblem {
+  readonly field: keyof RangeText;
+  readonly message: string;
+}
+
+const UNITS = { s: "second", m: "minute", h: "hour", d: "day", w: "week" } as const;
+const PRESETS = ["5m", "15m", "1h", "3h", "6h", "12h", "24h", "3d", "7d", "30d"];
+const RELATIVE = /^now-(\d+)([smhdw])$/u;
+const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/u;
+
+/**
+ * Parses the times that the server accepts, and also local times such as `14:30` or `2026-03-02`.
+ * Returns Unix milliseconds, or NaN if the text is invalid.
+ */
+export function parseTime(text: string, nowMs: number): number {
+  const [, hours, minutes, seconds = "0"] = TIME_OF_DAY.exec(text) ?? [];
+  if (hours) return new Date(nowMs).setHours(Number(hours), Number(minutes), Number(seconds), 0);
+  // Whoever types a small number doesn't mean a time in January 1970.
+  return /^\d{1,7}$/u.test(text) ? NaN : parseTimeMs(text, nowMs, true);
+}
+
+export function resolveRange({ from, to }: RangeText, nowMs: number): TimeRange {
+  return { fromMs: parseTime(from, nowMs), toMs: parseTime(to, nowMs) };
+}
+
+export function fixedRange({ fromMs, toMs }: TimeRange): RangeText {
+  return { from: String(fromMs), to: String(toMs) };
+}
+
+/** Explains why a range cannot be queried, or returns undefined if it can. */
+export function rangeProblem(text: RangeText, nowMs: number, limits: RangeLimits): RangeProblem | undefined {
+  const field = (["from", "to"] as const).find((name) => !(parseTime(text[name], nowMs) > 0));
+  if (field) return { field, message: `“${text[field]}” is not a valid time.` };
+  const { fromMs, toMs } = resolveRange(text, nowMs);
+  const { maxQueryLengthMs: length, maxQueryLookbackMs: lookback } = limits;
+  if (fromMs >= toMs) return { field: "to", message: "The end must be after the start." };
+  if (length > 0 && toMs - fromMs > length)
+    return {
+      field: "from",
+      message: `A range can span at most ${formatDuration(length)} (max_query_length).`,
+    };
+  if (lookback > 0 && nowMs - fromMs > lookback)
+    return {
+      field: "from",
+      message: `You can go back at most ${formatDuration(lookback)} (max_query_lookback).`,
+    };
+  return undefined;
+}
+
+export function presetRanges(nowMs: number, limits: RangeLimits): RangeText[] {
+  return PRESETS.map((length) => ({ from: `now-${length}`, to: "now" })).filter(
+    (preset) => !rangeProblem(preset, nowMs, limits),
+  );
+}
+
+/**
+ * Picks the default start of the time range, normally three hours ago. A new server gets a shorter
+ * range, because its few profiles would be hard to see on a three-hour chart.
+ */
+export function defaultFrom(oldestProfileMs: number, nowMs: number, limits: RangeLimits): string {
+  const ageMs = nowMs - oldestProfileMs;
+  const minutes = ageMs < 14 * 60_000 ? 15 : ageMs < 59 * 60_000 ? 60 : 180;
+  const limitMs = Math.min(limits.maxQueryLengthMs || Infinity, limits.maxQueryLookbackMs || Infinity);
+  const allowed = Math.min(minutes, Math.floor(limitMs / 60_000));
+  return allowed % 60 === 0 ? `now-${allowed / 60}h` : `now-${allowed}m`;
+}
+
+/**
+ * Moves a range by half its length. If the range would reach the present, returns a relative range
+ * that ends at `now`.
+ */
+export function shiftRange({ fromMs, toMs }: TimeRange, direction: -1 | 1, nowMs: number): RangeText {
+  const shiftMs = direction * Math.round((toMs - fromMs) / 2);
+  if (direction < 0 || toMs + shiftMs < nowMs)
+    return fixedRange({ fromMs: fromMs + shiftMs, toMs: toMs + shiftMs });
+  const minutes = Math.ceil((toMs - fromMs) / 60_000);
+  return { from: minutes % 60 === 0 ? `now-${minutes / 60}h` : `now-${minutes}m`, to: "now" };
+}
+
+/** Returns a label such as "Last 3 hours" or "19 Dec, 14:30 to 15:00". */
+export function describeRange(text: RangeText, nowMs: number): string {
+  const [, count, unit] = RELATIVE.exec(text.from) ?? [];
+  if (unit && text.to === "now") {
+    const noun = UNITS[unit as keyof typeof UNITS];
+    return count === "1" ? `Last ${noun}` : `Last ${count} ${noun}s`;
+  }
+  const range = resolveRange(text, nowMs);
+  return range.fromMs < range.toMs ? formatRange(range, nowMs) : "Invalid time range";
+}
+
+/** Turns a Unix time into a local date and time that is easy to edit. Other text is unchanged. */
+export function editableTime(text: string): string {
+  const date = new Date(/^\d+$/u.test(text) ? parseTime(text, 0) : NaN);
+  if (Number.isNaN(date.getTime())) return text;
+  const local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000);
+  return local.toISOString().slice(0, 19).replace("T", " ").replace(/:00$/u, "");
+}
+
+/** Turns a local time into a Unix time, so that a URL means the same in every time zone. */
+export function portableTime(text: string, nowMs: number): string {
+  return text.startsWith("now") ? text : String(parseTime(text, nowMs));
+}

@@ -1,0 +1,174 @@
+import type { Finding } from "@hearth/analysis";
+import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/presentation/events";
+import { splitSelector } from "@hearth/presentation/filters";
+import { formatEstimate } from "@hearth/presentation/numbers";
+import { typeParam } from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import { formatTime } from "@hearth/presentation/times";
+import { shortVersion, toneOf } from "@hearth/presentation/verdicts";
+
+import {
+  fetchFleet,
+  isCurrentRegression,
+  pendingNote,
+  typeOf,
+  type FleetQuery,
+  type TypedEvent,
+} from "./fleet.ts";
+import { describeBuild } from "./function-detail.ts";
+import { describePeriod } from "./period.ts";
+import {
+  callPair,
+  location,
+  paragraph,
+  sentence,
+  table,
+  text,
+  value,
+  type Block,
+  type Paragraph,
+  type Report,
+} from "./report.ts";
+import { times, type Server } from "./server.ts";
+import { ServerSource, type Selection } from "./sources/server-source.ts";
+import { nameTypes } from "./sources/type-names.ts";
+import { callTable, withPositions } from "./top.ts";
+
+/** The number of events that the report on one service describes. */
+const MAX_EVENTS = 3;
+/** The number of call pairs that are shown if nothing got slower. */
+const TOP_CALLS = 5;
+
+/**
+ * Describes the changes of all services, regressions first.
+ *
+ * @throws {NoDataError} if there are no profiles.
+ */
+export async function reportChanges(
+  server: Server,
+  query: FleetQuery & { readonly limit: number },
+): Promise<Report> {
+  const { range, limit } = query;
+  const fleet = await fetchFleet(server, query);
+  const all = fleet.services.flatMap(({ serviceName, events }) =>
+    events.map((event) => ({ serviceName, ...event })),
+  );
+  const events = all.slice(0, limit);
+  const blocks = events.map((event) => {
+    const { headline = "", text: rest, ...block } = eventParagraph(event, range);
+    const cause = toneOf(event.finding) === "quiet" ? undefined : event.finding?.causes[0];
+    const where = cause && location(cause) ? text` See ${location(cause)}.` : "";
+    return { ...block, headline: text`${value(event.serviceName)}: ${headline}`, text: [rest, where] };
+  });
+  const more =
+    all.length > limit ? [paragraph(`${all.length - limit} more changes are not shown.`, "quiet")] : [];
+  return {
+    blocks: [
+      paragraph(`${all.length > 0 ? "Changes" : "Nothing changed"} from ${describePeriod(range)}`),
+      ...blocks,
+      ...more,
+      ...pendingNote(fleet),
+    ],
+    link: server.link("services", { from: range.fromMs, to: range.toMs }),
+    data: { ...range, events, eventCount: all.length, pendingChecks: fleet.pendingChecks },
+  };
+}
+
+/**
+ * Answers "why is this service slow?": with the release, function and line that are responsible, or
+ * else with the code that uses the most. As in the UI, changes are those of the whole service.
+ *
+ * @throws {NoDataError} if there are no profiles.
+ */
+export async function explainService(server: Server, selection: Selection): Promise<Report> {
+  const { range } = selection;
+  const source = await ServerSource.open(server, selection);
+  const { service: serviceName, filters } = splitSelector(source.selector);
+  if (serviceName === "")
+    return await reportChanges(server, { ...selection, selector: source.selector, limit: 4 * MAX_EVENTS });
+  const type = selection.type ?? (source.type.name === "CPU" ? undefined : source.type.id);
+  const fleet = await fetchFleet(server, { range, type, serviceName });
+  const { events, releases } = fleet.services[0]!;
+  const blocks: Block[] = [paragraph(source.caption)];
+  if (filters !== "" && events.length > 0)
+    blocks.push(paragraph("The changes are those of the whole service.", "quiet"));
+  for (const event of events.slice(0, MAX_EVENTS))
+    blocks.push(eventParagraph(event, range), ...(await causesOf(source, event)));
+  const leak = events.find(({ type: kind }) => kind === "leak");
+  const release = untoldRelease({ events, releases }, leak, range);
+  if (release?.finding) {
+    const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
+    blocks.push({ ...paragraph(sentence(release.finding.summary), toneOf(release.finding)), headline });
+  }
+  blocks.push(...pendingNote(fleet));
+  const data = { ...source.facts, serviceName, events, releases, pendingChecks: fleet.pendingChecks };
+  const regression = events.find(isCurrentRegression);
+  if (regression) {
+    const params = {
+      service: serviceName,
+      type: typeParam(regression.profileTypeId),
+      ...sidesOfEvent(regression, range),
+    };
+    const isOfThisType = regression.profileTypeId === source.type.id;
+    const lead = isOfThisType ? regression.finding?.causes[0]?.functionName : undefined;
+    return { blocks, link: server.link("compare", params), lead, data };
+  }
+  const { total, callCount, calls: top } = await source.analyze({ maxRows: TOP_CALLS });
+  const calls = await withPositions(source, top);
+  blocks.push(
+    paragraph("No current regression was found. This code uses the most:"),
+    callTable(source, { calls, total, callCount }),
+  );
+  return {
+    blocks,
+    link: source.link(),
+    lead: calls[0]?.caller || calls[0]?.callee,
+    data: { ...data, calls },
+  };
+}
+
+function eventParagraph(event: TypedEvent, { toMs }: TimeRange): Paragraph {
+  const { headline, detail, time } = describeEvent(event, typeOf(event), toMs);
+  return {
+    type: "paragraph",
+    headline: sentence(headline.endsWith(".") ? headline : `${headline}.`),
+    text: sentence([`${time}.`, detail, describeCoincidence(event)].filter(Boolean).join(" ")),
+    tone: event.isOver ? "quiet" : toneOf(event.finding),
+  };
+}
+
+async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[]> {
+  const { finding, profileTypeId } = event;
+  if (!finding?.b || !isCurrentRegression(event) || finding.causes.length === 0) return [];
+  const { labelSelector, start: fromMs, end: toMs } = finding.b;
+  const { functionName } = finding.causes[0]!;
+  const request = { profileTypeId, labelSelector, ...times({ fromMs, toMs }), functionName };
+  const [version] = (await source.server.analysis("getLineCosts", request)).versions;
+  const build = version && describeBuild(version);
+  return [
+    causeTable(finding),
+    finding.verdict === "leak"
+      ? paragraph(`The leak is in the profiles of the type ${nameTypes([profileTypeId]).join()}.`, "quiet")
+      : loadNote(event, finding),
+    ...(build ? [build] : []),
+  ];
+}
+
+function causeTable({ causes }: Finding): Block {
+  const rows = causes.map((cause) => ({
+    cells: [
+      formatEstimate(cause.change),
+      callPair({ ...cause, caller: cause.functionName }),
+      location(cause),
+    ],
+  }));
+  return table("cause", [">Change", "Your code → what it calls", "Line"], rows);
+}
+
+/** Of sides that ran together, the load only reflects how many instances each had. */
+function loadNote({ totalChange }: TypedEvent, { loadChange, isSideBySide }: Finding): Block {
+  const rest = isSideBySide
+    ? ". The versions ran side by side"
+    : `, and its load by ${formatEstimate(loadChange)}`;
+  return paragraph(`The service’s total changed by ${formatEstimate(totalChange)}${rest}.`, "quiet");
+}

@@ -1,0 +1,232 @@
+import { judgeFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/analysis";
+import { InvalidArgumentError } from "@hearth/errors";
+import { formatEstimate, formatShare } from "@hearth/presentation/numbers";
+import { typeNoun } from "@hearth/presentation/profile-types";
+
+import { reportServerComparison } from "../comparison.ts";
+import {
+  callPair,
+  code,
+  location,
+  paragraph,
+  table,
+  text,
+  value,
+  type Block,
+  type Report,
+  type Text,
+} from "../report.ts";
+import { ServerSource } from "../sources/server-source.ts";
+import type { Sides, Source } from "../sources/source.ts";
+import { withPositions } from "../top.ts";
+import { commonType, compareRuns, meanCosts } from "./compare-runs.ts";
+import { findWorkloads, isTimed, type CheckedSide, type Workload } from "./workloads.ts";
+
+export interface CheckOptions {
+  /** The largest increase that passes, as a fraction. */
+  readonly maxIncrease: number;
+  /** Call pairs that changed by less than this fraction of A's total are not listed. */
+  readonly minShare: number;
+  /** The standard deviation of identical runs, as a fraction. The default depends on the type. */
+  readonly noise?: number | undefined;
+}
+
+export type CheckVerdict = "passed" | "regression" | "inconclusive";
+export type CheckReport = Report<{ readonly verdict: CheckVerdict }>;
+
+/** The standard deviation of the time that identical runs take on a shared machine. */
+export const TIME_NOISE = 0.12;
+/** Allocations hardly depend on the machine. */
+const COUNT_NOISE = 0.02;
+/** A check that would not notice twice the cost cannot vouch for anything. */
+const MAX_INVISIBLE_CHANGE = 1;
+/** Below this share of unchanged code, the load of production traffic is a guess. */
+const MIN_UNCHANGED_SHARE = 0.5;
+/** If production traffic costs this much more per instance, we cannot rule out slower code. */
+const MAX_UNEXPLAINED_RISE = 0.3;
+const MAX_CALLS = 10;
+
+const HEADLINES = { passed: "Passed.", regression: "Regression.", inconclusive: "Cannot tell." };
+
+interface Judged extends FixedWorkVerdict {
+  readonly workload: Workload;
+  readonly comparison: Comparison | undefined;
+}
+
+/**
+ * Decides whether B costs more than A for the same work. Missing data never passes.
+ *
+ * @throws {InvalidArgumentError} if the sides cannot be compared.
+ */
+export async function reportCheck(sides: Sides<CheckedSide>, options: CheckOptions): Promise<CheckReport> {
+  const [a, b] = [sides.a.source, sides.b.source];
+  const isWorkStated = sides.a.operations !== undefined || sides.a.benchmarkOutputs !== undefined;
+  if (isWorkStated || !(a instanceof ServerSource || b instanceof ServerSource))
+    return await checkFixedWork(sides, options);
+  if (a instanceof ServerSource && b instanceof ServerSource) return await checkTraffic({ a, b }, options);
+  throw new InvalidArgumentError(
+    "a file and a service do different amounts of work; state the work of each side",
+  );
+}
+
+/** Returns the report for a check that had nothing to compare. */
+export function inconclusive(reason: string): CheckReport {
+  const gap = reason.replace(/^./u, (first) => first.toUpperCase()).replace(/(?<![.?])$/u, ".");
+  const data = { verdict: "inconclusive" as const, gaps: [gap] };
+  return { blocks: [verdictBlock("inconclusive", gap)], data };
+}
+
+async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions): Promise<CheckReport> {
+  const [a, b] = [sides.a.source, sides.b.source];
+  const typeId = commonType({ a, b });
+  const found = await findWorkloads(sides);
+  const noise = options.noise ?? (isTimed(a) ? TIME_NOISE : COUNT_NOISE);
+  const judged = found.workloads
+    .map((workload) => judge(workload, typeId, { ...options, noise, testCount: found.workloads.length }))
+    .sort((x, y) => Number(y.verdict === "slower") - Number(x.verdict === "slower") || y.change - x.change);
+  const gaps = [...new Set([...found.gaps, ...a.gaps, ...b.gaps])];
+  const invisible = Math.max(MAX_INVISIBLE_CHANGE, options.maxIncrease);
+  if (judged.some((each) => each.workload.costs && each.smallestVisibleChange > invisible))
+    gaps.push("The runs differ so much that even twice the cost might not show. Record more of them.");
+  const [worst] = judged;
+  const verdict =
+    worst?.verdict === "slower" ? "regression" : gaps.length > 0 || !worst ? "inconclusive" : "passed";
+  const calls =
+    worst && verdict === "regression" ? await withPositions(b, changedCalls(worst, options.minShare)) : [];
+  const rows = calls.map((call) => ({
+    cells: [formatEstimate(call.change), callPair(call), location(call)],
+  }));
+  const data = {
+    verdict,
+    ...options,
+    noise,
+    a: a.facts,
+    b: b.facts,
+    results: judged.map(factsOf),
+    calls,
+    gaps,
+  } as const;
+  return {
+    blocks: [
+      verdictBlock(
+        verdict,
+        verdict === "inconclusive" ? gaps.join(" ") : explain(worst!, a, options.maxIncrease),
+      ),
+      ...(verdict === "regression" ? gaps.map((gap) => paragraph(gap, "quiet")) : []),
+      ...(worst?.workload.costs ? [resultTable(judged, a)] : []),
+      ...(rows.length > 0 ? [table("call", [">Of A", "Your code → what it calls", "Line"], rows)] : []),
+    ],
+    link: b.link(),
+    data,
+  };
+}
+
+function judge(workload: Workload, typeId: string, options: Parameters<typeof judgeFixedWork>[1]): Judged {
+  const { runs, costs } = workload;
+  const levels = costs ? meanCosts(costs) : { a: 1, b: 1 };
+  const comparison = runs.a.length > 0 && runs.b.length > 0 ? compareRuns(runs, typeId, levels) : undefined;
+  return { ...judgeFixedWork({ ...workload, finding: comparison?.finding }, options), workload, comparison };
+}
+
+/** Splits the increase among the call pairs, and lists the largest parts, also negative ones. */
+function changedCalls({ comparison, basis }: Judged, minShare: number) {
+  if (!comparison) return [];
+  const scale = basis === "total" ? comparison.scales.rate : comparison.scales.work;
+  return comparison.calls
+    .map(({ caller, callee, a, b }) => ({ caller, callee, change: (b * scale - a) / comparison.a.total }))
+    .filter(({ change }) => Math.abs(change) >= minShare)
+    .sort((x, y) => Math.abs(y.change) - Math.abs(x.change))
+    .slice(0, MAX_CALLS)
+    .sort((x, y) => y.change - x.change);
+}
+
+function explain(worst: Judged, source: Source, maxIncrease: number): Text {
+  const { verdict, change, workload, comparison, smallestVisibleChange } = worst;
+  const subject = workload.name === "" ? "The same work" : value(workload.name);
+  const resource = typeNoun(source.type);
+  const amount = `about ${percent(change)} ${change > 0 ? "more" : "less"} ${resource}`;
+  const limit = `the limit is ${formatShare(maxIncrease).replace(".0%", "%")}`;
+  if (verdict === "slower") {
+    const finding = comparison?.finding;
+    const cause =
+      finding?.verdict === "slower" && finding.change > change / 2 ? finding.causes[0] : undefined;
+    const busy = isTimed(source)
+      ? " A busier machine has the same effect, so if in doubt, record the sides in turns."
+      : "";
+    const even = finding?.verdict === "uniform" ? ` It is spread evenly across the code.${busy}` : "";
+    return text`${subject} needs ${amount}; ${limit}.${cause ? text` The clearest part is in ${code(cause.functionName)}.` : even}`;
+  }
+  const blind =
+    smallestVisibleChange > maxIncrease
+      ? ` A uniform slowdown of less than ${percent(smallestVisibleChange)} would not show; more runs lower that.`
+      : "";
+  if (verdict === "faster") return text`${subject} needs ${amount}.`;
+  if (verdict === "noise")
+    return text`${subject} took ${amount}, but identical runs can differ that much.${blind}`;
+  return `Nothing clearly needs more ${resource}; ${limit}.${blind}`;
+}
+
+function resultTable(judged: readonly Judged[], { type }: Source): Block {
+  const notes = { slower: "slower", faster: "faster", noise: "may be noise", unchanged: "" };
+  const rows = judged.map(({ workload: { name, costs }, verdict, basis }) => {
+    const { a, b } = meanCosts(costs!);
+    const runs = `${costs!.a.length}, ${costs!.b.length}`;
+    const note = verdict === "slower" && basis === "functions" ? "slower in a part" : notes[verdict];
+    return {
+      cells: [
+        name && value(name),
+        type.formatTotal(a),
+        type.formatTotal(b),
+        formatEstimate(b / a - 1),
+        runs,
+        note,
+      ],
+      ...(verdict === "slower" && { tone: "more" as const }),
+    };
+  });
+  const per = judged[0]!.workload.name === "" ? "" : " per op";
+  return table("benchmark", ["Benchmark", `>A${per}`, `>B${per}`, ">Change", ">Runs", ""], rows);
+}
+
+function factsOf({ workload: { name, costs }, ...judged }: Judged): object {
+  const { verdict, basis, change, changeLow, changeHigh, smallestVisibleChange } = judged;
+  return { name, costs, verdict, basis, change, changeLow, changeHigh, smallestVisibleChange };
+}
+
+/** The work of production traffic is unknown, so only the server's comparison of shares applies. */
+async function checkTraffic(
+  sources: Sides<ServerSource>,
+  { maxIncrease }: CheckOptions,
+): Promise<CheckReport> {
+  const { comparison, blocks, link, data } = await reportServerComparison(sources, MAX_CALLS);
+  const { a, b, finding, unchangedShare, sameWorkChange } = comparison;
+  const isSlower =
+    (finding?.verdict === "slower" || finding?.verdict === "leak") && finding.change > maxIncrease;
+  const rise = b.total / b.profileCount / (a.total / a.profileCount) - 1;
+  const unexplained = sources.a.type.isGauge ? rise : (1 + rise) / (1 + sameWorkChange) - 1;
+  const gaps = [...sources.b.gaps];
+  if (!sources.a.type.isGauge && (finding?.verdict === "unclear" || unchangedShare < MIN_UNCHANGED_SHARE))
+    gaps.push("Too much changed to separate load from code.");
+  else if ((finding?.smallestVisibleChange ?? Infinity) > Math.max(maxIncrease, MAX_UNEXPLAINED_RISE))
+    gaps.push("There are too few samples.");
+  else if (unexplained > Math.max(maxIncrease, MAX_UNEXPLAINED_RISE))
+    gaps.push(
+      `Each instance uses ${percent(rise)} more, which may be load or uniformly slower code. State the work of each side to tell them apart.`,
+    );
+  const verdict = isSlower ? "regression" : gaps.length > 0 ? "inconclusive" : "passed";
+  const reasons = {
+    regression: `The increase is above the limit of ${percent(maxIncrease)}.`,
+    inconclusive: gaps.join(" "),
+    passed: `No increase in ${typeNoun(sources.a.type)} above the limit of ${percent(maxIncrease)} was found.`,
+  };
+  const facts = { verdict, maxIncrease, ...data, gaps } as const;
+  return { blocks: [verdictBlock(verdict, reasons[verdict]), ...blocks], link, data: facts };
+}
+
+function verdictBlock(verdict: CheckVerdict, reason: Text): Block {
+  return { ...paragraph(reason, verdict === "passed" ? "less" : "more"), headline: HEADLINES[verdict] };
+}
+
+function percent(change: number): string {
+  return `${Math.round(100 * Math.abs(change))}%`;
+}

@@ -1,0 +1,47 @@
+import { compareProfiles, joinRuns, withPathsOf, type Comparison, type Run } from "@hearth/analysis";
+import { InvalidArgumentError } from "@hearth/errors";
+
+import { totalOf } from "../sources/file-source.ts";
+import { quote } from "../sources/no-data.ts";
+import type { Sides, Source } from "../sources/source.ts";
+
+/**
+ * Compares the runs of two programs.
+ *
+ * @param costs - what each side's level is. By default, it is the mean total of a run.
+ */
+export function compareRuns(
+  runs: Sides<readonly Run[]>,
+  profileTypeId: string,
+  costs?: Sides<number>,
+): Comparison {
+  const { tree, cells } = joinRuns([...withPathsOf(runs.b, runs.a), ...runs.b]);
+  const sideOf = (key: "a" | "b") => {
+    const total = runs[key].reduce((sum, run) => sum + totalOf(run), 0);
+    return {
+      cells: key === "a" ? cells.slice(0, runs.a.length) : cells.slice(runs.a.length),
+      profileCount: runs[key].length,
+      // A level is a total per second, so we let each unit of work last one second.
+      coveredMs: 1000 * (costs ? total / costs[key] : runs[key].length),
+    };
+  };
+  return compareProfiles(
+    { tree, a: sideOf("a"), b: sideOf("b"), isGauge: false },
+    { profileTypeId, omitGraph: true },
+  );
+}
+
+/** @throws {InvalidArgumentError} if the values of the sides have different units. */
+export function commonType({ a, b }: Sides<Source>): string {
+  if (a.type.unit === b.type.unit) return a.type.id;
+  throw new InvalidArgumentError(
+    `cannot compare ${a.type.unit} in ${quote(a.name)} with ${b.type.unit} in ${quote(b.name)}`,
+  );
+}
+
+/** Returns the geometric mean, since costs are compared by their ratio. */
+export function meanCosts({ a, b }: Sides<readonly number[]>): Sides<number> {
+  const meanOf = (costs: readonly number[]): number =>
+    Math.exp(costs.reduce((sum, cost) => sum + Math.log(cost), 0) / costs.length);
+  return { a: meanOf(a), b: meanOf(b) };
+}

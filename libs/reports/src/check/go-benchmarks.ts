@@ -1,0 +1,55 @@
+/*
+ * `go test -bench` runs each benchmark for about a second, so a slower version has the same CPU
+ * time and fewer iterations. We must divide by the iterations, but the profile also covers the
+ * trial runs with which Go chooses their number, and Go doesn't print those. So we take the cost of
+ * an iteration from Go's output, and only its split among functions from the profile.
+ */
+import type { Run } from "@hearth/analysis";
+
+import { keepStacks } from "./keep-stacks.ts";
+
+/** The values of one metric, by benchmark. With `-count`, a benchmark has several. */
+export type BenchmarkResults = ReadonlyMap<string, readonly number[]>;
+
+/**
+ * Reads the output of `go test -bench`.
+ *
+ * @param metric - a unit such as `ns/op`.
+ * @remarks Source: https://go.dev/design/14313-benchmark-format
+ */
+export function parseBenchmarks(output: string, metric: string): BenchmarkResults {
+  const results = new Map<string, number[]>();
+  let name: string | undefined;
+  for (const line of output.split("\n")) {
+    // If a benchmark prints something, its name and its result end up on different lines.
+    name = /^Benchmark\S*(?=\s|$)/u.exec(line)?.[0] ?? name;
+    const [iterations = "", ...fields] = line
+      .replace(/^Benchmark\S*/u, "")
+      .trim()
+      .split(/\s+/u);
+    const value = Number(fields[fields.indexOf(metric) - 1]);
+    if (name !== undefined && /^\d+$/u.test(iterations) && value >= 0)
+      results.set(name, [...(results.get(name) ?? []), value]);
+  }
+  return results;
+}
+
+export function hasFailed(output: string): boolean {
+  return /^(?:FAIL|--- FAIL|panic:)/mu.test(output);
+}
+
+/** Returns the metric that measures the same as a profile type. */
+export function metricOf(profileTypeId: string): string {
+  if (/:alloc_space:/u.test(profileTypeId)) return "B/op";
+  return /:alloc_objects:/u.test(profileTypeId) ? "allocs/op" : "ns/op";
+}
+
+export function isBenchmarkRun({ tree }: Run): boolean {
+  return tree.names.some((name) => name.startsWith("testing.(*B)."));
+}
+
+/** Keeps the stacks of one benchmark. We cannot tell those of its sub-benchmarks apart. */
+export function stacksOfBenchmark(run: Run, benchmark: string): Run {
+  const [functionName] = benchmark.split(/[/-]/u);
+  return keepStacks(run, (name) => `${name}.`.includes(`.${functionName}.`));
+}

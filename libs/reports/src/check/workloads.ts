@@ -1,0 +1,122 @@
+import type { Run } from "@hearth/analysis";
+import { plural } from "@hearth/presentation/numbers";
+
+import { totalOf } from "../sources/file-source.ts";
+import { quote } from "../sources/no-data.ts";
+import type { Sides, Source } from "../sources/source.ts";
+import { hasFailed, isBenchmarkRun, metricOf, parseBenchmarks, stacksOfBenchmark } from "./go-benchmarks.ts";
+import { keepStacks } from "./keep-stacks.ts";
+
+export interface CheckedSide {
+  readonly source: Source;
+  /** The number of operations in each run, if the user has stated it. */
+  readonly operations?: number | undefined;
+  /** Replaces the source's own output of `go test -bench`. */
+  readonly benchmarkOutputs?: readonly string[];
+}
+
+/** One piece of work that both sides have done. */
+export interface Workload {
+  /** The name of the benchmark, or an empty string for the whole program. */
+  readonly name: string;
+  /** The runs that have samples. */
+  readonly runs: Sides<readonly Run[]>;
+  /** The cost of one unit of work in each run. Undefined if the amount of work is unknown. */
+  readonly costs: Sides<readonly number[]> | undefined;
+  /** The variance of the logarithm of B ÷ A that is due to sampling. */
+  readonly samplingVariance: number;
+}
+
+export interface Workloads {
+  readonly workloads: readonly Workload[];
+  /** Sentences that say which data is missing. If there are any, the check must not pass. */
+  readonly gaps: readonly string[];
+}
+
+/** With fewer samples on a side, even a large change in one function would not show. */
+const MIN_SAMPLES = 30;
+
+/** Works out what the two sides can be compared by. */
+export async function findWorkloads(sides: Sides<CheckedSide>): Promise<Workloads> {
+  // V8 reports the time in which a program waits as a function.
+  const runsOf = async ({ source }: CheckedSide) =>
+    (await source.runs()).map((run) => keepStacks(run, (name) => name === "(idle)", false));
+  const runs = { a: await runsOf(sides.a), b: await runsOf(sides.b) };
+  const isCounted = sides.a.operations !== undefined;
+  const hasOutput = [sides.a, sides.b].some((side) => outputsOf(side).length > 0);
+  return hasOutput && !isCounted ? benchmarks(sides, runs) : wholeProgram(sides, runs);
+}
+
+function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Workloads {
+  const gaps = (["a", "b"] as const).flatMap((key) => {
+    const name = quote(sides[key].source.name);
+    const count = sampleCount(runs[key]);
+    if (runs[key].length === 0 || runs[key].some((run) => totalOf(run) === 0))
+      return `${name} has a run without samples.`;
+    return count < MIN_SAMPLES
+      ? `${name} has only ${plural(Math.round(count), "sample")}; at least ${MIN_SAMPLES} are needed, so run it for longer.`
+      : [];
+  });
+  if (gaps.length > 0) return { workloads: [], gaps };
+  if (sides.a.operations === undefined && [...runs.a, ...runs.b].some(isBenchmarkRun)) {
+    const gap =
+      "These Go benchmarks ran for a fixed time, so their totals cannot show code that is uniformly slower. " +
+      "Save the output of go test beside each profile, as cpu.txt for cpu.pprof, or state the work.";
+    return { workloads: [{ name: "", runs, costs: undefined, samplingVariance: 0 }], gaps: [gap] };
+  }
+  const costsOf = (key: "a" | "b"): number[] =>
+    runs[key].map((run) => totalOf(run) / (sides[key].operations ?? 1));
+  // A timer misses the total by at most one sample. Allocations are sampled at random instead.
+  const varianceOf = (count: number): number => (isTimed(sides.a.source) ? 1 / count ** 2 : 1 / count);
+  const samplingVariance = varianceOf(sampleCount(runs.a)) + varianceOf(sampleCount(runs.b));
+  return {
+    workloads: [{ name: "", runs, costs: { a: costsOf("a"), b: costsOf("b") }, samplingVariance }],
+    gaps,
+  };
+}
+
+function benchmarks(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Workloads {
+  const metric = metricOf(sides.a.source.type.id);
+  const gaps: string[] = [];
+  const [a, b] = [sides.a, sides.b].map((side) => {
+    const { source } = side;
+    const output = outputsOf(side).join("\n");
+    const results = parseBenchmarks(output, metric);
+    const hint = metric === "ns/op" ? "" : "; add -benchmem";
+    if (hasFailed(output)) gaps.push(`The benchmarks of ${quote(source.name)} failed.`);
+    else if (results.size === 0)
+      gaps.push(`${quote(source.name)} has no benchmark results in ${metric}${hint}.`);
+    return results;
+  });
+  if (gaps.length > 0) return { workloads: [], gaps };
+  const workloads = [...a!].flatMap(([name, before]) => {
+    const after = b!.get(name);
+    if (!after) {
+      gaps.push(`${quote(name)} is missing in ${quote(sides.b.source.name)}.`);
+      return [];
+    }
+    const own = (all: readonly Run[]) =>
+      all.map((run) => stacksOfBenchmark(run, name)).filter((run) => totalOf(run) > 0);
+    // Go rounds allocations to whole numbers, and a ratio needs more than 0.
+    const costs = { a: before.map((cost) => cost || 0.5), b: after.map((cost) => cost || 0.5) };
+    return { name, runs: { a: own(runs.a), b: own(runs.b) }, costs, samplingVariance: 0 };
+  });
+  return { workloads, gaps };
+}
+
+function outputsOf({ source, benchmarkOutputs }: CheckedSide): readonly string[] {
+  return benchmarkOutputs ?? source.benchmarkOutputs;
+}
+
+/** Tells whether a source's values depend on the speed of the machine. */
+export function isTimed({ type }: Source): boolean {
+  return type.unit.endsWith("seconds") || /:samples:count/u.test(type.id);
+}
+
+/** Returns Infinity if the files don't say how many samples they have. */
+function sampleCount(runs: readonly Run[]): number {
+  return runs.reduce(
+    (sum, run) => sum + (run.sampleValue > 0 ? totalOf(run) / run.sampleValue : Infinity),
+    0,
+  );
+}

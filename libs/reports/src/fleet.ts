@@ -1,0 +1,106 @@
+import type { ChangeEvent, ServiceChanges } from "@hearth/analysis";
+import { isEquivalentType, profileType, type ProfileType } from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import { isRegression } from "@hearth/presentation/verdicts";
+
+import { paragraph, type Block } from "./report.ts";
+import { times, type Server } from "./server.ts";
+import { noProfiles } from "./sources/server-source.ts";
+import { chooseType } from "./sources/type-names.ts";
+
+export interface FleetQuery {
+  readonly range: TimeRange;
+  /** See `chooseType`. The default is CPU time, together with the leaks of the live heap. */
+  readonly type?: string | undefined;
+  readonly selector?: string | undefined;
+  /** Returns only this service. Unlike the selector, it does not affect any number. */
+  readonly serviceName?: string | undefined;
+}
+
+export interface Fleet {
+  /** The most important service comes first. */
+  readonly services: readonly ServiceState[];
+  readonly pendingChecks: number;
+}
+
+export interface ServiceState extends Partial<
+  Pick<ServiceChanges, "level" | "periodChange" | "profileTypeId">
+> {
+  readonly serviceName: string;
+  /** All profile types of the service. It has no level if the wanted one is not among them. */
+  readonly profileTypeIds: readonly string[];
+  /** Regressions that still last come first. */
+  readonly events: readonly TypedEvent[];
+  readonly releases: ServiceChanges["releases"];
+}
+
+export interface TypedEvent extends ChangeEvent {
+  readonly profileTypeId: string;
+}
+
+/**
+ * Fetches the level and the changes of services, as the UI's first page shows them.
+ *
+ * @throws {NoDataError} if there are no profiles.
+ */
+export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fleet> {
+  const { range, selector: labelSelector = "{}", serviceName = "" } = query;
+  const all = await server.services(range, labelSelector);
+  const known = [...all].filter(([name]) => serviceName === "" || name === serviceName);
+  if (known.length === 0) throw await noProfiles(server, { name: serviceName || labelSelector, range });
+  const ids = [...new Set(known.flatMap(([, own]) => own))];
+  const list = (profileTypeId: string) =>
+    server.analysis("listChanges", { profileTypeId, labelSelector, serviceName, ...times(range) });
+  const chosen = query.type && chooseType(query.type, ids, serviceName || "the server");
+  const [reports, heaps] = await Promise.all([
+    Promise.all((chosen ? ids.filter((id) => isEquivalentType(id, chosen)) : [""]).map(list)),
+    Promise.all(ids.filter((id) => !chosen && profileType(id).name === "Live heap").map(list)),
+  ]);
+  const listed = new Map(reports.flatMap(({ services }) => services).map((each) => [each.serviceName, each]));
+  const leaks = Map.groupBy(
+    heaps.flatMap(({ services }) => services),
+    (each) => each.serviceName,
+  );
+  const services = [...new Set([...listed.keys(), ...known.map(([name]) => name)])].map(
+    (name): ServiceState => {
+      const changes = listed.get(name);
+      const leaked = (leaks.get(name) ?? []).flatMap(eventsOf).filter(isCurrentRegression);
+      const { level, periodChange, profileTypeId } = changes ?? {};
+      return {
+        serviceName: name,
+        ...(changes && { level: level!, profileTypeId: profileTypeId! }),
+        ...(periodChange !== undefined && { periodChange }),
+        profileTypeIds: all.get(name) ?? [],
+        events: firstWhere(isCurrentRegression, [...(changes ? eventsOf(changes) : []), ...leaked]),
+        releases: changes?.releases ?? [],
+      };
+    },
+  );
+  return {
+    services: firstWhere(({ events }) => events.some(isCurrentRegression), services),
+    pendingChecks: [...reports, ...heaps].reduce((sum, { pendingChecks }) => sum + pendingChecks, 0),
+  };
+}
+
+export function isCurrentRegression({ finding, isOver }: ChangeEvent): boolean {
+  return !isOver && isRegression(finding);
+}
+
+export function typeOf({ profileTypeId = "" }: { readonly profileTypeId?: string }): ProfileType {
+  return profileType(profileTypeId);
+}
+
+export function pendingNote({ pendingChecks }: Fleet): Block[] {
+  return pendingChecks > 0
+    ? [paragraph("Some checks have not run yet, so findings may be missing.", "quiet")]
+    : [];
+}
+
+function eventsOf({ events, profileTypeId }: ServiceChanges): TypedEvent[] {
+  return events.map((event) => ({ ...event, profileTypeId }));
+}
+
+/** Moves the items that pass a test to the front, and otherwise keeps their order. */
+function firstWhere<Item>(test: (item: Item) => boolean, items: readonly Item[]): Item[] {
+  return items.toSorted((a, b) => Number(test(b)) - Number(test(a)));
+}

@@ -1,0 +1,28 @@
+export { describeArrival, fetchArrivals, reportArrivals } from "./arrivals.ts";
+export { explainService, reportChanges } from "./changes.ts";
+export { inconclusive, reportCheck, TIME_NOISE, type CheckReport } from "./check/check.ts";
+export type { CheckedSide } from "./check/workloads.ts";
+export { reportComparison, sidesOfVersion } from "./comparison.ts";
+export { reportFunction } from "./function-detail.ts";
+export { reportLabels } from "./labels.ts";
+export { DEFAULT_LENGTH, parseMoment, parsePeriod } from "./period.ts";
+export {
+  omittedRows,
+  paragraph,
+  spell,
+  table,
+  type Block,
+  type Paragraph,
+  type Report,
+  type Style,
+  type Table,
+} from "./report.ts";
+export { Server, type ApiClient, type Site } from "./server.ts";
+export { reportServices } from "./services.ts";
+export { FileSource, type LocalFile } from "./sources/file-source.ts";
+export { NoDataError } from "./sources/no-data.ts";
+export { selectorFor, ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
+export type { Sides, Source } from "./sources/source.ts";
+export { TYPE_NAMES } from "./sources/type-names.ts";
+export { reportStatus } from "./status.ts";
+export { reportTop } from "./top.ts";

@@ -1,0 +1,43 @@
+import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { parseTime, type TimeRange } from "@hearth/presentation/time-range";
+import { formatClock } from "@hearth/presentation/times";
+
+export const DEFAULT_LENGTH = "3h";
+
+/**
+ * Parses a time range. Apart from the times of the UI, a duration such as `2h` means that long ago.
+ * By default, the range ends now and starts three hours before its end.
+ *
+ * @throws {InvalidArgumentError} if a time is invalid, or the range is empty.
+ */
+export function parsePeriod(
+  { from, to = "now" }: { readonly from?: string | undefined; readonly to?: string | undefined },
+  nowMs: number,
+): TimeRange {
+  const toMs = parseMoment(to, nowMs);
+  const fromMs = from === undefined ? parseMoment(DEFAULT_LENGTH, toMs) : parseMoment(from, nowMs);
+  if (fromMs >= toMs) throw new InvalidArgumentError("the end of the time range must be after its start");
+  return { fromMs, toMs };
+}
+
+/** Returns a time in Unix milliseconds. See {@link parsePeriod}. */
+export function parseMoment(text: string, nowMs: number): number {
+  const timeMs = parseTime(/^(?:\d+[a-z]+)+$/u.test(text) ? `now-${text}` : text, nowMs);
+  if (timeMs > 0) return timeMs;
+  throw new InvalidArgumentError(
+    `"${shorten(text)}" is not a time; use 2h for two hours ago, 14:30, 2026-03-02 or 2026-03-02T14:30:00Z`,
+  );
+}
+
+/** Describes a range in local time, such as "2026-03-10 16:00 to 19:00 UTC+1". */
+export function describePeriod({ fromMs, toMs }: TimeRange): string {
+  const withSeconds = toMs - fromMs < 300_000;
+  const endDay = dayOf(toMs) === dayOf(fromMs) ? "" : `${dayOf(toMs)} `;
+  const offsetHours = -new Date(toMs).getTimezoneOffset() / 60;
+  const zone = offsetHours === 0 ? "UTC" : `UTC${offsetHours > 0 ? "+" : ""}${offsetHours}`;
+  return `${dayOf(fromMs)} ${formatClock(fromMs, withSeconds)} to ${endDay}${formatClock(toMs, withSeconds)} ${zone}`;
+}
+
+function dayOf(timeMs: number): string {
+  return new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+}

@@ -1,0 +1,133 @@
+/*
+ * A report is an answer in two forms: blocks of text for people and assistants, and data for
+ * programs. The blocks don't say how they look, so that a terminal, a Markdown summary and an MCP
+ * result can each lay them out. Text from profiles is untrusted, and reaches a reader only through
+ * `spell`, which removes control characters.
+ */
+import type { CallPair } from "@hearth/analysis";
+import { plural } from "@hearth/presentation/numbers";
+import { printable } from "@hearth/presentation/printable";
+import { shortVersion, type Tone } from "@hearth/presentation/verdicts";
+
+export interface Report<Data = object> {
+  readonly blocks: readonly Block[];
+  /** The page of the UI that shows the same. Local files have none. */
+  readonly link?: string | undefined;
+  /** The function that deserves a closer look, if there is one. */
+  readonly lead?: string | undefined;
+  /** The answer as JSON, with full names and exact values. */
+  readonly data: Data;
+}
+
+export type Block = Paragraph | Table;
+
+export interface Paragraph {
+  readonly type: "paragraph";
+  /** The part to emphasize. */
+  readonly headline?: Text;
+  readonly text: Text;
+  readonly tone?: Tone;
+}
+
+export interface Table {
+  readonly type: "table";
+  readonly columns: readonly Column[];
+  readonly rows: readonly Row[];
+  /** The number of rows that exist, including those that were left out. */
+  readonly rowCount: number;
+  /** Names one row, such as "function". */
+  readonly noun: string;
+}
+
+export interface Column {
+  readonly title: string;
+  readonly isNumber?: boolean;
+}
+
+export interface Row {
+  readonly cells: readonly Text[];
+  /** The row's part of the whole, from 0 to 1, which a terminal draws as a bar. */
+  readonly share?: number;
+  readonly tone?: Tone;
+}
+
+/** A name that comes from a profile. A value is a service, a label, a version or the like. */
+export interface Name {
+  readonly kind: "function" | "value" | "location";
+  readonly text: string;
+}
+
+export type Text = string | Name | readonly Text[];
+
+/** Says how to write each kind of text. The functions get printable text. */
+export type Style = Readonly<Record<Name["kind"] | "words", (text: string) => string>>;
+
+export function spell(content: Text, style: Style): string {
+  if (typeof content === "string") return style.words(typeable(printable(content)));
+  if ("kind" in content) return style[content.kind](printable(content.text));
+  return content.map((part) => spell(part, style)).join("");
+}
+
+/** Joins words and names, as in text`in ${code(name)}`. */
+export function text(words: TemplateStringsArray, ...parts: readonly Text[]): Text {
+  return words.flatMap((each, index) => [each, parts[index] ?? ""]);
+}
+
+export function code(functionName: string): Name {
+  return { kind: "function", text: functionName };
+}
+
+export function value(name: string): Name {
+  return { kind: "value", text: name };
+}
+
+/** Returns a source position such as `shop/sku.go:42`, or no text if the profiles have none. */
+export function location({ file, line }: { readonly file: string; readonly line: number }): Text {
+  if (file === "") return line > 0 ? `line ${line}` : "";
+  return { kind: "location", text: file.replace(/^file:\/\//u, "") + (line > 0 ? `:${line}` : "") };
+}
+
+export function callPair({ caller, callee }: Pick<CallPair, "caller" | "callee">): Text {
+  return caller && callee ? text`${code(caller)} → ${code(callee)}` : code(caller || callee);
+}
+
+/** Converts a sentence of the server, in which backticks enclose the names of functions. */
+export function sentence(summary: string): Text {
+  return summary.split("`").map((part, index) => (index % 2 === 0 ? shortVersion(part) : code(part)));
+}
+
+export function paragraph(content: Text, tone?: Tone): Paragraph {
+  return { type: "paragraph", text: content, ...(tone && { tone }) };
+}
+
+/** @param titles - the columns. A title that starts with `>` is that of a column of numbers. */
+export function table(
+  noun: string,
+  titles: readonly string[],
+  rows: readonly Row[],
+  rowCount = rows.length,
+): Table {
+  const columns = titles.map((title) => ({
+    title: title.replace(/^>/u, ""),
+    isNumber: title.startsWith(">"),
+  }));
+  // A column that is empty in every row, such as that of lines, would only raise questions.
+  const isUsed = (_: unknown, index: number): boolean => rows.some(({ cells }) => cells[index] !== "");
+  return {
+    type: "table",
+    noun,
+    rowCount,
+    columns: columns.filter(isUsed),
+    rows: rows.map((row) => ({ ...row, cells: row.cells.filter(isUsed) })),
+  };
+}
+
+/** Returns a note such as "12 more functions", or "" if no row is left out. */
+export function omittedRows({ rows, rowCount, noun }: Table): string {
+  return rowCount > rows.length ? plural(rowCount - rows.length, `more ${noun}`) : "";
+}
+
+/** Replaces the UI's thin space and minus sign, so that the output can be searched and parsed. */
+function typeable(words: string): string {
+  return words.replaceAll("\u2009", " ").replaceAll("\u2212", "-");
+}

@@ -1,0 +1,120 @@
+import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
+import type {
+  ChangeReport,
+  Comparison,
+  HistoryReport,
+  LabelTotalsReport,
+  LineCosts,
+  ProfileAnalysis,
+} from "@hearth/analysis";
+import { formatAddress, type Params, type View } from "@hearth/presentation/address";
+import { sortTypeIds } from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { QuerierService } from "@hearth/proto/querier/v1";
+
+/** Calls the public API on behalf of one user. Failed calls reject with a `DomainError`. */
+export interface ApiClient {
+  call<Q extends DescMessage, R extends DescMessage>(
+    method: DescMethodUnary<Q, R>,
+    request: MessageInitShape<Q>,
+    signal: AbortSignal,
+  ): Promise<MessageShape<R>>;
+  /** Like `call`, but it returns the response as binary protobuf. */
+  download<Q extends DescMessage>(
+    method: DescMethodUnary<Q>,
+    request: MessageInitShape<Q>,
+    signal: AbortSignal,
+  ): Promise<Uint8Array>;
+  /** The warnings of all responses so far. They usually mean that an answer is incomplete. */
+  readonly warnings: Set<string>;
+}
+
+/** Where people find the UI. */
+export interface Site {
+  readonly url: string;
+  /** The tenant that links name, or an empty string. */
+  readonly tenant: string;
+}
+
+interface Analyses {
+  readonly analyzeProfile: ProfileAnalysis;
+  readonly compareProfiles: Comparison;
+  readonly getFunctionHistory: HistoryReport;
+  readonly getLabelTotals: LabelTotalsReport;
+  readonly getLineCosts: LineCosts;
+  readonly listChanges: ChangeReport;
+}
+
+type AnalysisRequest<Method extends keyof Analyses> = MessageInitShape<
+  (typeof AnalysisService.method)[Method]["input"]
+>;
+
+/** A server, as seen by one command or tool call. */
+export class Server {
+  readonly api: ApiClient;
+  readonly signal: AbortSignal;
+  readonly #site: Site;
+
+  constructor(api: ApiClient, site: Site, signal: AbortSignal) {
+    this.api = api;
+    this.signal = signal;
+    this.#site = site;
+  }
+
+  /** Calls `AnalysisService`, and returns the answer in the form that `@hearth/analysis` has. */
+  async analysis<Method extends keyof Analyses>(
+    name: Method,
+    request: AnalysisRequest<Method>,
+  ): Promise<Analyses[Method]> {
+    const method: DescMethodUnary = AnalysisService.method[name];
+    return plain(await this.api.call(method, request, this.signal)) as Analyses[Method];
+  }
+
+  /** Lists the distinct values of some labels, or of all labels if `labelNames` is empty. */
+  async labelSets(
+    selector: string,
+    labelNames: string[],
+    range: TimeRange,
+  ): Promise<Record<string, string>[]> {
+    const request = { matchers: [selector], labelNames, ...closedTimes(range) };
+    const { labelsSet } = await this.api.call(QuerierService.method.series, request, this.signal);
+    return labelsSet.map(({ labels }) => Object.fromEntries(labels.map(({ name, value }) => [name, value])));
+  }
+
+  /** Returns the IDs of each service's profile types, the most common ones first. */
+  async services(range: TimeRange, selector = "{}"): Promise<Map<string, string[]>> {
+    const sets = await this.labelSets(selector, ["service_name", "__profile_type__"], range);
+    const groups = Map.groupBy(sets, (labels) => labels["service_name"] ?? "");
+    return new Map(
+      Array.from(groups, ([name, own]) => [
+        name,
+        sortTypeIds(own.flatMap((labels) => labels["__profile_type__"] ?? [])),
+      ]),
+    );
+  }
+
+  link(view: View, params: Params = {}): string {
+    const { url, tenant } = this.#site;
+    return url.replace(/\/+$/u, "") + formatAddress(view, { ...params, tenant }).slice(1);
+  }
+}
+
+/** Converts a range to the fields of a hearth.v1 request. */
+export function times({ fromMs, toMs }: TimeRange): { start: bigint; end: bigint } {
+  return { start: BigInt(fromMs), end: BigInt(toMs) };
+}
+
+/** Converts a range to the fields of a querier.v1 request, whose range includes its end. */
+export function closedTimes({ fromMs, toMs }: TimeRange): { start: bigint; end: bigint } {
+  return times({ fromMs, toMs: toMs - 1 });
+}
+
+/** Turns a message into plain data. Its 64-bit integers are times, which fit into a number. */
+function plain(value: unknown): unknown {
+  if (typeof value === "bigint") return Number(value);
+  if (Array.isArray(value)) return value.map(plain);
+  if (typeof value !== "object" || value === null) return value;
+  const fields = Object.entries(value).filter(([name]) => !name.startsWith("$"));
+  return Object.fromEntries(fields.map(([name, field]) => [name, plain(field)]));
+}

@@ -1,0 +1,89 @@
+import { describeEvent } from "@hearth/presentation/events";
+import { formatChange, plural } from "@hearth/presentation/numbers";
+import { typeParam } from "@hearth/presentation/profile-types";
+import { formatDuration } from "@hearth/presentation/times";
+import { shortVersion, toneOf, verdictLabel } from "@hearth/presentation/verdicts";
+
+import {
+  fetchFleet,
+  isCurrentRegression,
+  pendingNote,
+  typeOf,
+  type FleetQuery,
+  type TypedEvent,
+} from "./fleet.ts";
+import { describePeriod } from "./period.ts";
+import { paragraph, table, text, value, type Report, type Row, type Text } from "./report.ts";
+import type { Server } from "./server.ts";
+import { NoDataError, quote, suggest } from "./sources/no-data.ts";
+import { nameTypes } from "./sources/type-names.ts";
+
+export interface ServicesOptions extends FleetQuery {
+  /** Lists only the services whose names contain this text, ignoring case. */
+  readonly search?: string | undefined;
+  readonly limit: number;
+  readonly showsTypes: boolean;
+}
+
+/**
+ * Lists services with their level and their most important change.
+ *
+ * @throws {NoDataError} if there are none.
+ */
+export async function reportServices(
+  server: Server,
+  options: ServicesOptions,
+): Promise<Report & { readonly regressed: string | undefined }> {
+  const { range, search = "", limit } = options;
+  const fleet = await fetchFleet(server, options);
+  const found = fleet.services.filter(({ serviceName }) =>
+    serviceName.toLowerCase().includes(search.toLowerCase()),
+  );
+  if (found.length === 0) {
+    const names = fleet.services.map(({ serviceName }) => serviceName);
+    throw new NoDataError(`no service contains ${quote(search)}${suggest(search, names)}`);
+  }
+  const services = found.slice(0, limit);
+  const measured = fleet.services.find(({ level }) => level !== undefined);
+  const rows = services.map((service): Row => {
+    const {
+      level,
+      periodChange,
+      events: [event],
+    } = service;
+    return {
+      cells: [
+        value(service.serviceName),
+        level === undefined ? "–" : typeOf(service).formatLevel(level),
+        periodChange === undefined ? "" : formatChange(periodChange),
+        event ? summarize(event, range.toMs) : "",
+        options.showsTypes || level === undefined ? nameTypes(service.profileTypeIds).join(" ") : "",
+      ],
+      ...(event && isCurrentRegression(event) && { tone: toneOf(event.finding) }),
+    };
+  });
+  const trend = `>vs ${formatDuration(range.toMs - range.fromMs)} ago`;
+  const titles = ["Service", `>${measured ? typeOf(measured).name : "CPU"}`, trend, "What happened", "Types"];
+  const type = options.type && measured ? typeParam(typeOf(measured).id) : "";
+  return {
+    blocks: [
+      paragraph(`${plural(found.length, "service")}, ${describePeriod(range)}`),
+      table("service", titles, rows, found.length),
+      ...pendingNote(fleet),
+    ],
+    link: server.link("services", { find: search, type, from: range.fromMs, to: range.toMs }),
+    regressed: found.find(({ events }) => events.some(isCurrentRegression))?.serviceName,
+    data: { ...range, services, serviceCount: found.length, pendingChecks: fleet.pendingChecks },
+  };
+}
+
+/** Describes an event in a few words, such as "slower, +28% since 2.14.0". */
+function summarize(event: TypedEvent, nowMs: number): Text {
+  const { finding, release, isOver, totalChange } = event;
+  const { headline, time } = describeEvent(event, typeOf(event), nowMs);
+  const when = time.replace(/^./u, (first) => first.toLowerCase());
+  if (event.type === "spike") return `${headline} ${when}`;
+  if (toneOf(finding) === "quiet") return `${formatChange(totalChange)} ${when}, ${verdictLabel(finding)}`;
+  const cause = release && !isOver ? text`since ${value(shortVersion(release.version))}` : when;
+  return text`${event.type === "leak" ? "memory " : ""}${verdictLabel(finding)} ${cause}`;
+}

@@ -1,0 +1,33 @@
+import { closest, NotFoundError, shorten } from "@hearth/errors";
+
+/** The question was valid, but there are no samples that could answer it. */
+export class NoDataError extends NotFoundError {}
+
+const MAX_SUGGESTIONS = 5;
+/** Long names are not compared, because the time grows with the square of the length. */
+const MAX_COMPARED_LENGTH = 64;
+const MAX_COMPARED_NAMES = 2000;
+
+/**
+ * Returns the end of a message about an unknown name, such as `; did you mean "checkout"?`. If no
+ * name is similar, it lists the first ones.
+ */
+export function suggest(wanted: string, names: readonly string[]): string {
+  if (names.length === 0) return "";
+  const lower = wanted.toLowerCase();
+  const similar = names.filter((name) => name.toLowerCase().includes(lower));
+  const nearest =
+    wanted.length > MAX_COMPARED_LENGTH ? undefined : closest(wanted, names.slice(0, MAX_COMPARED_NAMES));
+  const guesses = [...new Set(nearest === undefined ? similar : [nearest, ...similar])];
+  if (guesses.length > 0) return `; did you mean ${quoted(guesses, " or ")}?`;
+  const more = names.length > MAX_SUGGESTIONS ? `, and ${names.length - MAX_SUGGESTIONS} more` : "";
+  return `; there ${names.length > 1 ? "are" : "is"} ${quoted(names, ", ")}${more}`;
+}
+
+export function quote(name: string): string {
+  return `"${shorten(name)}"`;
+}
+
+function quoted(names: readonly string[], separator: string): string {
+  return names.slice(0, MAX_SUGGESTIONS).map(quote).join(separator);
+}

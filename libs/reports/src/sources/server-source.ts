@@ -1,0 +1,195 @@
+import {
+  VERSION_LABELS,
+  type LineCosts,
+  type ProfileAnalysis,
+  type ProfileTypeUsage,
+  type Run,
+} from "@hearth/analysis";
+import { NotFoundError } from "@hearth/errors";
+import type { Params } from "@hearth/presentation/address";
+import { equals, formatFilters, splitSelector } from "@hearth/presentation/filters";
+import type { Format } from "@hearth/presentation/numbers";
+import {
+  isEquivalentType,
+  profileType,
+  sortTypeIds,
+  typeParam,
+  type ProfileType,
+} from "@hearth/presentation/profile-types";
+import type { TimeRange } from "@hearth/presentation/time-range";
+import { QuerierService } from "@hearth/proto/querier/v1";
+
+import { describePeriod } from "../period.ts";
+import { text, value, type Text } from "../report.ts";
+import { closedTimes, times, type Server } from "../server.ts";
+import { NoDataError, quote, suggest } from "./no-data.ts";
+import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
+import { chooseType } from "./type-names.ts";
+
+export interface Selection {
+  /** A service, a selector, or a service with matchers: `checkout{region="eu"}`. */
+  readonly name: string;
+  /** See `chooseType`. The default is CPU time, or else the most common type that there is. */
+  readonly type?: string | undefined;
+  readonly range: TimeRange;
+}
+
+/** The profiles that a selector finds on a server. */
+export class ServerSource implements Source {
+  readonly server: Server;
+  readonly name: string;
+  readonly selector: string;
+  readonly range: TimeRange;
+  readonly type: ProfileType;
+  readonly usage: ProfileTypeUsage;
+  readonly format: Format;
+  readonly benchmarkOutputs = [];
+
+  /** @throws {NoDataError} with the nearest names, if there are no such profiles. */
+  static async open(server: Server, selection: Selection): Promise<ServerSource> {
+    const { name, type, range } = selection;
+    const request = { labelSelector: selectorFor(name), ...times(range) };
+    const usages = (await server.analysis("getLabelTotals", request)).profileTypes.filter(
+      ({ total }) => total > 0,
+    );
+    const ids = sortTypeIds(usages.map(({ profileTypeId }) => profileTypeId));
+    if (ids.length === 0) throw await noProfiles(server, selection);
+    const id = type === undefined ? ids[0]! : chooseType(type, ids, quote(name));
+    for (const other of ids.filter((each) => each !== id && type !== id && isEquivalentType(each, id)))
+      server.api.warnings.add(
+        `the profiles of the type ${other} are left out, because they cannot be added to ${id}`,
+      );
+    return new ServerSource(
+      server,
+      selection,
+      usages.find(({ profileTypeId }) => profileTypeId === id)!,
+    );
+  }
+
+  private constructor(server: Server, { name, range }: Selection, usage: ProfileTypeUsage) {
+    this.server = server;
+    this.name = name;
+    this.selector = selectorFor(name);
+    this.range = range;
+    this.type = profileType(usage.profileTypeId);
+    this.usage = usage;
+    this.format = (amount) => this.type.formatLevel((amount / usage.total) * usage.level);
+  }
+
+  get caption(): Text {
+    const { type, usage } = this;
+    const level = type.formatLevel(usage.level) + (type.isGauge ? " per instance" : "");
+    return text`${type.name} of ${value(this.name)}: ${level}, ${describePeriod(this.range)}`;
+  }
+
+  get facts(): object {
+    const { profileTypeId, total, level, profileCount } = this.usage;
+    const { selector, range, type } = this;
+    return { selector, ...range, profileTypeId, unit: type.unit, total, level, profileCount };
+  }
+
+  get gaps(): readonly string[] {
+    return [...this.server.api.warnings];
+  }
+
+  /** The fields that select these profiles in a request to `AnalysisService`. */
+  get fields(): { profileTypeId: string; labelSelector: string; start: bigint; end: bigint } {
+    return { profileTypeId: this.type.id, labelSelector: this.selector, ...times(this.range) };
+  }
+
+  analyze(options: ListOptions): Promise<ProfileAnalysis> {
+    const maxNodes = options.functionName ? MAX_GRAPH_NODES : 0;
+    return this.server.analysis("analyzeProfile", {
+      ...this.fields,
+      options: { ...options, omitGraph: true, maxNodes },
+    });
+  }
+
+  lines(functionName: string): Promise<LineCosts> {
+    return this.server.analysis("getLineCosts", { ...this.fields, functionName });
+  }
+
+  async labels(): Promise<LabelBreakdown[]> {
+    const { labels } = await this.server.analysis("getLabelTotals", this.fields);
+    return labels.map(({ name, values, valueCount }) => ({
+      name,
+      values: values.map((each) => ({ ...each, share: each.total / this.usage.total })),
+      valueCount,
+    }));
+  }
+
+  /** @throws {NoDataError} if no version label has this value. */
+  async ofVersion(version: string): Promise<ServerSource> {
+    const versions = (await this.labels())
+      .filter(({ name }) => VERSION_LABELS.includes(name))
+      .flatMap(({ name, values }) => values.map((each) => equals(name, each.value)));
+    const found = versions.find((each) => each.value === version);
+    if (!found) {
+      const known = versions.map((each) => each.value);
+      throw new NoDataError(`${quote(this.name)} has no version ${quote(version)}${suggest(version, known)}`);
+    }
+    const name = withMatchers(this.name, formatFilters([found]));
+    return await ServerSource.open(this.server, { name, type: this.type.id, range: this.range });
+  }
+
+  /** Returns the sum of the profiles, or of a part of them, as an uncompressed pprof file. */
+  download(selector = this.selector, range = this.range): Promise<Uint8Array> {
+    const { api, signal } = this.server;
+    const request = { profileTypeID: this.type.id, labelSelector: selector, ...closedTimes(range) };
+    return api.download(QuerierService.method.selectMergeProfile, request, signal);
+  }
+
+  /** Returns one run with the sum of the profiles, or none if the given part has no samples. */
+  async runs(selector?: string, range?: TimeRange): Promise<readonly Run[]> {
+    const { readFile } = await import("@hearth/formats/local-file");
+    const pprof = new Blob([await this.download(selector, range)]);
+    try {
+      return pprof.size === 0
+        ? []
+        : (await readFile(pprof, { format: "pprof", isQueryResult: true })).profiles;
+    } catch (error) {
+      if (error instanceof NotFoundError) return [];
+      throw error;
+    }
+  }
+
+  link(params: Params = {}): string {
+    const { service, filters } = splitSelector(this.selector);
+    const common = { type: typeParam(this.type.id), from: this.range.fromMs, to: this.range.toMs };
+    return service === ""
+      ? this.server.link("functions", common)
+      : this.server.link("service", { service, q: filters, ...common, ...params });
+  }
+}
+
+/** Turns a name as in {@link Selection} into a label selector. */
+export function selectorFor(name: string): string {
+  const [service, matchers] = splitName(name);
+  return `{${[service && formatFilters([equals("service_name", service)]), matchers].filter(Boolean).join(",")}}`;
+}
+
+/** Adds matchers, with or without braces, to a name as in {@link Selection}. */
+export function withMatchers(name: string, more: string): string {
+  const [service, matchers] = splitName(name);
+  const all = [matchers, more.trim().replace(/^\{(.*)\}$/su, "$1")].filter(Boolean);
+  return all.length > 0 ? `${service}{${all.join(",")}}` : name;
+}
+
+function splitName(name: string): [service: string, matchers: string] {
+  const [, service, matchers] = /^([^{]*)\{(.*)\}$/su.exec(name.trim()) ?? [];
+  if (service !== undefined) return [service.trim(), matchers!.trim().replace(/,$/u, "")];
+  return /[=~]\s*["']/u.test(name) ? ["", name] : [name, ""];
+}
+
+/** Explains why a selection is empty. */
+export async function noProfiles(server: Server, { name, range }: Selection): Promise<NoDataError> {
+  const { service } = splitSelector(selectorFor(name));
+  const names = [...(await server.services(range)).keys()].sort();
+  const period = describePeriod(range);
+  if (names.length === 0) return new NoDataError(`the server has no profiles from ${period}`);
+  if (service === "" || names.includes(service))
+    return new NoDataError(`${quote(name)} has no samples from ${period}`);
+  return new NoDataError(
+    `no service ${quote(service)} has profiles from ${period}${suggest(service, names)}`,
+  );
+}

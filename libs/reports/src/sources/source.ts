@@ -1,0 +1,64 @@
+import type { LineCosts, ProfileAnalysis, Run } from "@hearth/analysis";
+import type { Params } from "@hearth/presentation/address";
+import type { Format } from "@hearth/presentation/numbers";
+import type { ProfileType } from "@hearth/presentation/profile-types";
+
+import type { Text } from "../report.ts";
+
+/** Profiles of one type, from a server or from files. A source is never empty. */
+export interface Source {
+  /** The service, selector or path, as the user wrote it. */
+  readonly name: string;
+  readonly type: ProfileType;
+  /** Says what the profiles are and how large, such as "CPU of cpu.pprof: 1.20 s". */
+  readonly caption: Text;
+  /** The same for programs. It has the `unit` of all values. */
+  readonly facts: object;
+  /** Formats a sum of samples: as a level for a server, and as it is for files. */
+  readonly format: Format;
+  /** The reasons why samples may be missing. */
+  readonly gaps: readonly string[];
+  /** What `go test -bench` printed for the runs, as far as that is known. */
+  readonly benchmarkOutputs: readonly string[];
+  analyze(options: ListOptions): Promise<ProfileAnalysis>;
+  lines(functionName: string): Promise<LineCosts>;
+  labels(): Promise<readonly LabelBreakdown[]>;
+  /** Returns all stacks, with one run for each file. */
+  runs(): Promise<readonly Run[]>;
+  /** Returns the page of the UI that shows the profiles, if there is one. */
+  link(params?: Params): string | undefined;
+}
+
+/** The two sides of a comparison. A is the older one. */
+export interface Sides<Value> {
+  readonly a: Value;
+  readonly b: Value;
+}
+
+export interface ListOptions {
+  /** The row limit of each list. Half of the functions are chosen by self, and half by total. */
+  readonly maxRows: number;
+  readonly search?: string;
+  /** The function whose callers and callees are wanted. */
+  readonly functionName?: string;
+}
+
+export interface LabelBreakdown {
+  readonly name: string;
+  /** The largest first. The empty value stands for the samples without the label. */
+  readonly values: readonly LabelAmount[];
+  /** The number of values, including those that were left out. */
+  readonly valueCount: number;
+}
+
+export interface LabelAmount {
+  readonly value: string;
+  readonly total: number;
+  /** The value's part of the source's total. */
+  readonly share: number;
+  /** Only profiles from a server have a level. */
+  readonly level?: number;
+}
+
+/** The node limit of the graphs of callers and callees, of which reports need only one level. */
+export const MAX_GRAPH_NODES = 1000;

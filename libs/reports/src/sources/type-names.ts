@@ -1,0 +1,57 @@
+import { isEquivalentType, sortTypeIds } from "@hearth/presentation/profile-types";
+
+import { NoDataError, quote } from "./no-data.ts";
+
+/** Short names for the profile types that every SDK calls something else. */
+const SHORT_NAMES: Readonly<Record<string, RegExp>> = {
+  cpu: /^[^:]*:cpu(?:_time)?:/u,
+  wall: /^[^:]*:wall:/u,
+  alloc: /^[^:]*:alloc_(?:space|size|in_new_tlab_bytes|sample_bytes):/u,
+  "alloc-objects": /^[^:]*:alloc_(?:objects|samples|in_new_tlab_objects|sample_objects):/u,
+  inuse: /^[^:]*:(?:inuse_space|live_bytes):/u,
+  "inuse-objects": /^[^:]*:(?:inuse_objects|live):/u,
+  goroutines: /^[^:]*:goroutines?:/u,
+  mutex: /^mutex:delay:/u,
+  block: /^block:delay:/u,
+};
+
+export const TYPE_NAMES: readonly string[] = Object.keys(SHORT_NAMES);
+
+/**
+ * Returns the profile type that the user means.
+ *
+ * @param wanted - a short name, a sample type such as `alloc_space`, the start of an ID such as
+ *   `mutex:contentions`, or an ID.
+ * @param owner - names what has the types, for the error.
+ * @throws {NoDataError} if none of the types fits.
+ */
+export function chooseType(wanted: string, typeIds: readonly string[], owner: string): string {
+  const id = findType(wanted, typeIds);
+  if (id !== undefined) return id;
+  throw new NoDataError(
+    `${owner} has no profiles of the type ${quote(wanted)}; it has ${nameTypes(typeIds).join(", ")}`,
+  );
+}
+
+/** Returns the shortest name of each type that {@link chooseType} accepts for it. */
+export function nameTypes(typeIds: readonly string[]): string[] {
+  return sortTypeIds(typeIds).map((id) => {
+    const [kind = "", sampleType = ""] = id.split(":");
+    return (
+      [...TYPE_NAMES, sampleType, `${kind}:${sampleType}`].find((name) => findType(name, typeIds) === id) ??
+      id
+    );
+  });
+}
+
+function findType(wanted: string, typeIds: readonly string[]): string | undefined {
+  const sorted = sortTypeIds(typeIds);
+  const name = wanted === "heap" ? "inuse" : wanted;
+  const pattern = Object.hasOwn(SHORT_NAMES, name) ? SHORT_NAMES[name] : undefined;
+  return (
+    sorted.find((id) => id === name || pattern?.test(id)) ??
+    sorted.find((id) => id.split(":")[1] === name) ??
+    sorted.find((id) => id.startsWith(`${name}:`)) ??
+    sorted.find((id) => name.includes(":") && isEquivalentType(id, name))
+  );
+}

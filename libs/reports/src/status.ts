@@ -1,0 +1,103 @@
+import { toJson } from "@bufbuild/protobuf";
+import { DomainError, isRetryable } from "@hearth/errors";
+import { arrivalsProblem } from "@hearth/presentation/arrivals";
+import { clusterProblem, isReady, stateOf, type Cluster } from "@hearth/presentation/health";
+import { formatBytes, formatCount, formatNumber } from "@hearth/presentation/numbers";
+import { formatDuration } from "@hearth/presentation/times";
+import { ClusterService } from "@hearth/proto/hearth/v1";
+
+import { fetchArrivals, summarizeArrivals } from "./arrivals.ts";
+import { paragraph, table, value, type Block, type Report } from "./report.ts";
+import type { Server } from "./server.ts";
+
+export interface Status {
+  /** The worst problem of the installation or of the tenant's pushes, or null. */
+  readonly problem: string | null;
+}
+
+/**
+ * Describes the health of an installation and of a tenant's pushes. The two need different roles,
+ * so a part that the server refuses is left out.
+ *
+ * @throws {DomainError} if the server is unavailable, or refuses both.
+ */
+export async function reportStatus(server: Server): Promise<Report<Status>> {
+  const [cluster, arrivals] = await Promise.all([
+    fetchCluster(server).catch(refusal),
+    fetchArrivals(server, { limit: 100 }).catch(refusal),
+  ]);
+  if (cluster instanceof Error && arrivals instanceof Error) throw arrivals;
+  const known = {
+    cluster: cluster instanceof Error ? undefined : cluster,
+    arrivals: arrivals instanceof Error ? undefined : arrivals,
+  };
+  const problem =
+    (known.cluster && clusterProblem(known.cluster)) ??
+    (known.arrivals && arrivalsProblem(known.arrivals)) ??
+    null;
+  const { counts, profilesPerMinute } = known.arrivals ?? {};
+  const data = { problem, ...known.cluster, profilesPerMinute, counts };
+  const processes = cluster instanceof Error ? [missing("the processes", cluster)] : describeCluster(cluster);
+  const pushes =
+    arrivals instanceof Error ? missing("the tenant’s pushes", arrivals) : summarizeArrivals(arrivals);
+  const hasOnlyPushProblem = problem !== null && !(known.cluster && clusterProblem(known.cluster));
+  return {
+    blocks: hasOnlyPushProblem ? [pushes, ...processes] : [...processes, pushes],
+    link: server.link("status"),
+    data,
+  };
+}
+
+async function fetchCluster({ api, signal }: Server): Promise<Cluster> {
+  const { listProcesses, getMetricHistory, listRefusedPushes } = ClusterService.method;
+  const options = { alwaysEmitImplicit: true };
+  const [processes, { current }, refused] = await Promise.all([
+    api.call(listProcesses, {}, signal),
+    api
+      .call(getMetricHistory, {}, signal)
+      .then((history) => toJson(getMetricHistory.output, history, options) as Cluster),
+    api.call(listRefusedPushes, {}, signal),
+  ]);
+  return {
+    ...(toJson(listProcesses.output, processes, options) as Cluster),
+    current,
+    refused: toJson(listRefusedPushes.output, refused, options) as Cluster["refused"],
+  };
+}
+
+function describeCluster(cluster: Cluster): Block[] {
+  const { processes = [], notes = [], current = {} } = cluster;
+  const problem = clusterProblem(cluster);
+  const rows = processes.map((each) => ({
+    cells: [
+      value(each.name ?? ""),
+      stateOf(each),
+      each.version ?? "",
+      each.version ? formatDuration(Number(each.uptimeMs)) : "",
+      each.version ? formatBytes(Number(each.memoryBytes)) : "",
+      each.problem || (processes.length > 1 ? (each.parts?.join(", ") ?? "") : ""),
+    ],
+    ...(!isReady(each) && { tone: "more" as const }),
+  }));
+  const { acceptedProfilesPerSecond = 0, readsPerSecond = 0, waitingSegments = 0, blocks = 0 } = current;
+  return [
+    {
+      ...paragraph(notes.join(" "), problem ? "more" : "less"),
+      headline: `${problem ?? "All processes are ready"}.`,
+    },
+    table("process", ["Process", "State", "Version", ">Up", ">Memory", ""], rows),
+    paragraph(
+      `Received: ${formatNumber(acceptedProfilesPerSecond)} profiles/s. Queried: ${formatNumber(readsPerSecond)} reads/s. ` +
+        `Blocks: ${formatCount(blocks)}, and ${formatCount(waitingSegments)} segments wait for compaction.`,
+    ),
+  ];
+}
+
+function refusal(error: unknown): DomainError {
+  if (error instanceof DomainError && !isRetryable(error)) return error;
+  throw error;
+}
+
+function missing(what: string, error: Error): Block {
+  return paragraph(`Cannot show ${what}: ${error.message}`, "quiet");
+}

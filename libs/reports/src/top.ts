@@ -1,0 +1,114 @@
+import type { CallPair, CallPairTotal, LineCost } from "@hearth/analysis";
+import { formatShare } from "@hearth/presentation/numbers";
+
+import {
+  callPair,
+  code,
+  location,
+  paragraph,
+  table,
+  text,
+  value,
+  type Block,
+  type Report,
+  type Text,
+} from "./report.ts";
+import { NoDataError, quote } from "./sources/no-data.ts";
+import type { Source } from "./sources/source.ts";
+
+export interface TopOptions {
+  /** Call pairs, or functions by their self value or by their total. */
+  readonly list: "calls" | "self" | "total";
+  readonly search?: string | undefined;
+  readonly limit: number;
+  /** Whether call pairs get their lines. On a server, that takes a query for each. */
+  readonly showsLines?: boolean;
+}
+
+export type Position = Pick<LineCost, "file" | "line">;
+
+/**
+ * Ranks the code of a source.
+ *
+ * @throws {NoDataError} if no function matches the search.
+ */
+export async function reportTop(source: Source, options: TopOptions): Promise<Report> {
+  const { list, search = "", limit, showsLines } = options;
+  const analysis = await source.analyze({ maxRows: 2 * limit, search });
+  const { total, matched, functionCount, callCount } = analysis;
+  if (functionCount === 0)
+    throw new NoDataError(`no function of ${quote(source.name)} contains ${quote(search)}`);
+  const blocks: Block[] = [paragraph(source.caption)];
+  if (search !== "")
+    blocks.push(
+      paragraph(
+        text`Stacks with ${value(search)}: ${source.format(matched)} (${formatShare(matched / total)})`,
+      ),
+    );
+  const link = source.link({ find: search, list: list === "calls" ? "" : "all" });
+  // A function deep inside a library is in no call pair.
+  if (list === "calls" && callCount > 0) {
+    const top = analysis.calls.slice(0, limit);
+    const calls = showsLines ? await withPositions(source, top) : top;
+    blocks.push(callTable(source, { calls, total, callCount }));
+    return {
+      blocks,
+      link,
+      lead: calls[0]!.caller || calls[0]!.callee,
+      data: { ...source.facts, calls, callCount },
+    };
+  }
+  const key = list === "total" ? "total" : "self";
+  const functions = analysis.functions
+    .toSorted((a, b) => b[key] - a[key] || b.total - a.total)
+    .slice(0, limit);
+  const amounts = (amount: number): Text[] => [formatShare(amount / total), source.format(amount)];
+  const rows = functions.map((each) => ({
+    cells: [...amounts(each.self), ...amounts(each.total), code(each.name)],
+    share: each[key] / total,
+  }));
+  blocks.push(table("function", [">Self", ">", ">Total", ">", "Function"], rows, functionCount));
+  return { blocks, link, lead: functions[0]!.name, data: { ...source.facts, functions, functionCount } };
+}
+
+export function callTable(
+  source: Source,
+  list: { calls: readonly (CallPairTotal & Partial<Position>)[]; total: number; callCount: number },
+): Block {
+  const { calls, total, callCount } = list;
+  const rows = calls.map(({ file = "", line = 0, ...call }) => ({
+    cells: [
+      formatShare(call.value / total),
+      source.format(call.value),
+      callPair(call),
+      location({ file, line }),
+    ],
+    share: call.value / total,
+  }));
+  return table(
+    "call",
+    [">Share", `>${source.type.name}`, "Your code → what it calls", "Line"],
+    rows,
+    callCount,
+  );
+}
+
+/** Adds to each call pair the line that makes most of its calls. It takes one query per caller. */
+export async function withPositions<Call extends Pick<CallPair, "caller" | "callee">>(
+  source: Source,
+  calls: readonly Call[],
+): Promise<(Call & Position)[]> {
+  const linesByCaller = new Map<string, readonly LineCost[]>();
+  for (const { caller } of calls) {
+    if (caller !== "" && !linesByCaller.has(caller))
+      linesByCaller.set(caller, (await source.lines(caller)).versions[0]?.lines ?? []);
+  }
+  return calls.map((call) => {
+    const costOf = ({ self, callees }: LineCost): number =>
+      call.callee === "" ? self : (callees.find(({ name }) => name === call.callee)?.total ?? 0);
+    const [best] = (linesByCaller.get(call.caller) ?? []).toSorted(
+      (a, b) => costOf(b) - costOf(a) || b.total - a.total,
+    );
+    return { ...call, file: best?.file ?? "", line: best?.line ?? 0 };
+  });
+}

@@ -1,0 +1,62 @@
+import { toBinary } from "@bufbuild/protobuf";
+import type { Transport } from "@connectrpc/connect";
+import { InvalidArgumentError } from "@hearth/errors";
+import { createMcpServer } from "@hearth/mcp-tools";
+import { Server, type ApiClient, type Site } from "@hearth/reports";
+import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+import { createMcpHandler } from "@modelcontextprotocol/server";
+
+export interface AnswerDeps extends Pick<SmallServiceDeps, "publicApi" | "clock" | "logger"> {
+  readonly version: string;
+}
+
+export interface McpRequest {
+  readonly headers: Headers;
+  readonly body: Uint8Array;
+  readonly caller: Parameters<SmallServiceDeps["publicApi"]>[0];
+  readonly site: Site;
+}
+
+/**
+ * Answers one message, in the current protocol or an older one. The tools call the public APIs as
+ * the request's caller, so its tenants and limits apply.
+ *
+ * @throws {InvalidArgumentError} for a batch, with which one request could start many queries.
+ */
+export async function answer(request: McpRequest, deps: AnswerDeps, signal: AbortSignal): Promise<Response> {
+  const { headers, caller, site } = request;
+  const body = new TextDecoder().decode(request.body);
+  if (body.trimStart().startsWith("["))
+    throw new InvalidArgumentError("JSON-RPC batches are not supported; send one message per request");
+  const server = () =>
+    createMcpServer({
+      version: deps.version,
+      hasFiles: false,
+      contextFor: (canceled) => ({
+        server: new Server(clientOf(deps.publicApi(caller)), site, AbortSignal.any([signal, canceled])),
+        nowMs: deps.clock.nowMs(),
+      }),
+      onBug: (error) => deps.logger.error("an MCP tool failed", { error }),
+    });
+  // The tools never change, so no client needs a stream that stays open.
+  const handler = createMcpHandler(server, { maxSubscriptions: 0 });
+  return await handler.fetch(new Request("http://localhost/mcp", { method: "POST", headers, body, signal }));
+}
+
+function clientOf(transport: Transport): ApiClient {
+  const client: ApiClient = {
+    warnings: new Set(),
+    async call(method, request, signal) {
+      const { message, header } = await transport.unary(method, signal, undefined, HEADERS, request);
+      const warning = header.get("x-hearth-warning");
+      if (warning) client.warnings.add(warning);
+      return message;
+    },
+    download: async (method, request, signal) =>
+      toBinary(method.output, await client.call(method, request, signal)),
+  };
+  return client;
+}
+
+/** Without this, the server hides labels with dots, such as `service.version`. */
+const HEADERS = { accept: "*/*; allow-utf8-labelnames=true" };

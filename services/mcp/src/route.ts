@@ -1,0 +1,58 @@
+import { CanceledError, InvalidArgumentError } from "@hearth/errors";
+import { callerOf, needs, readBody, type Routes } from "@hearth/server";
+import type { FastifyRequest } from "fastify";
+
+import type { AnswerDeps } from "./answer.ts";
+
+export interface McpSettings {
+  /** The URL at which people open the UI, or an empty string if only the request can tell. */
+  readonly externalUrl: string;
+  /** The path prefix that a reverse proxy removes from requests, if there is one. */
+  readonly baseUrl: string;
+  readonly multitenancyEnabled: boolean;
+}
+
+/** A call of a tool has a few short arguments. */
+const MAX_REQUEST_BYTES = 64 * 1024;
+
+/** Serves `POST /mcp`. Every request stands alone, so any query frontend can answer it. */
+export function mcpRoutes(settings: McpSettings, deps: AnswerDeps): Routes {
+  return (app) => {
+    app.post("/mcp", needs("read"), async (request, reply) => {
+      const caller = callerOf(request.raw);
+      const tenants = caller.requireTenants();
+      const gone = new AbortController();
+      reply.raw.once("close", () => gone.abort(new CanceledError("the client disconnected")));
+      const body = await readBody(request.raw, MAX_REQUEST_BYTES, tooLarge);
+      const url =
+        settings.externalUrl || originOf(request) + settings.baseUrl.replace(/\/+$/u, "") + app.prefix;
+      const site = { url, tenant: settings.multitenancyEnabled ? tenants.join("|") : "" };
+      // Most servers never get such a request, so they need not load the SDK.
+      const { answer } = await import("./answer.ts");
+      const response = await answer({ headers: headersOf(request), body, caller, site }, deps, gone.signal);
+      return await reply
+        .code(response.status)
+        .headers(Object.fromEntries(response.headers))
+        .send(Buffer.from(await response.arrayBuffer()));
+    });
+  };
+}
+
+/** A client that forges these headers only spoils the links in its own results. */
+function originOf({ headers, protocol, host }: FastifyRequest): string {
+  const forwarded = (name: string): string | undefined => headers[name]?.toString().split(",")[0]?.trim();
+  const origin = `${forwarded("x-forwarded-proto") ?? protocol}://${forwarded("x-forwarded-host") ?? host}`;
+  return URL.parse(origin)?.origin ?? "";
+}
+
+/** The SDK has no use for credentials, or for the pseudo-headers of HTTP/2. */
+function headersOf({ headers }: FastifyRequest): Headers {
+  const wanted = Object.entries(headers).filter(([name]) => /^(?:accept|content-type|mcp-.*)$/u.test(name));
+  return new Headers(wanted.map(([name, value]): [string, string] => [name, String(value)]));
+}
+
+function tooLarge(sizeBytes: number, maxBytes: number): Error {
+  return new InvalidArgumentError(
+    `the MCP request is too large: size_bytes=${sizeBytes} limit_bytes=${maxBytes} (not configurable)`,
+  );
+}

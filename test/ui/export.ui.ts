@@ -1,5 +1,6 @@
 import { execSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
@@ -8,6 +9,8 @@ import { readFile } from "../../libs/formats/src/local-file/read-file.ts";
 import { accessibilityFindings, browserTest, saveScreenshot } from "./harness/index.ts";
 import { screenshotPath } from "./harness/screenshots.ts";
 import { choose } from "./page-actions.ts";
+
+const START_SCRIPT = join(import.meta.dirname, "../../scripts/start.mjs");
 
 async function exported(page: Page, item: string, group?: RegExp): Promise<Buffer<ArrayBuffer>> {
   await choose(page, "Export");
@@ -33,6 +36,13 @@ browserTest("all exports of a selection have the same total, whatever the node l
   const command = await page.evaluate(() => navigator.clipboard.readText());
   expect(command).toContain("eu-west-1");
   const total = Number(JSON.parse(execSync(`${command} --silent`).toString()).flamegraph.total);
+
+  await choose(page, "Export");
+  await choose(page, "Copy as hearth");
+  const get = (await page.evaluate(() => navigator.clipboard.readText()))
+    .replace("hearth", `"${process.execPath}" "${START_SCRIPT}"`)
+    .replace("profile.pprof", "- --format pprof");
+  expect(await totalOf(Buffer.from(execSync(get, { stdio: "pipe" })))).toBe(total);
 
   for (const item of ["pprof", "Collapsed stacks", "speedscope", "Go PGO"])
     expect([item, await totalOf(await exported(page, item))]).toEqual([item, total]);

@@ -19,6 +19,20 @@ export function curlCommand(selection: Selection, { url, tenant }: Target): stri
 }
 
 /** Returns a POSIX shell command that saves the selection as a pprof file. */
+export function hearthCommand(
+  { typeId, selector, fromMs, toMs }: Selection,
+  { url, tenant }: Target,
+): string {
+  return command([
+    `hearth get ${quote(selector)} --url ${quote(url)}`,
+    tenant && `--tenant ${quote(tenant)}`,
+    `--type ${quote(typeId)}`,
+    `--from ${new Date(fromMs).toISOString()} --to ${new Date(toMs).toISOString()}`,
+    "--output profile.pprof",
+  ]);
+}
+
+/** Returns the same as {@link hearthCommand}, for Pyroscope's command-line tool. */
 export function profilecliCommand(
   { typeId, selector, fromMs, toMs }: Selection,
   { url, tenant }: Target,

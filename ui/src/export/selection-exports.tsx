@@ -7,7 +7,7 @@ import { orReload } from "../controls/on-demand.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { filtersOf, findId, idNoun, PROFILE_ID, SPAN_LABELS, withoutIds } from "../selection/sample-ids.ts";
 import type { Selection } from "../selection/selection.ts";
-import { curlCommand, profilecliCommand } from "./commands.ts";
+import { curlCommand, hearthCommand, profilecliCommand } from "./commands.ts";
 import { download, StackExports, type Named } from "./export-menu.tsx";
 import type { SelectionFormat } from "./fetch-profile.ts";
 
@@ -29,9 +29,14 @@ export function SelectionExports({ name, selection }: Named & { readonly selecti
       {selection.typeId === CPU_TYPE_ID && download("Go PGO", "default.pgo", () => write("pgo"))}
       <MenuItem onSelect={() => copyText(curlCommand(selection, target))}>Copy as curl</MenuItem>
       {!findId(filters, [PROFILE_ID]) && (
-        <MenuItem onSelect={() => copyText(profilecliCommand(withoutIds(selection), target))}>
-          Copy as profilecli
-        </MenuItem>
+        <>
+          <MenuItem onSelect={() => copyText(hearthCommand(withoutIds(selection), target))}>
+            Copy as hearth
+          </MenuItem>
+          <MenuItem onSelect={() => copyText(profilecliCommand(withoutIds(selection), target))}>
+            Copy as profilecli
+          </MenuItem>
+        </>
       )}
     </>
   );

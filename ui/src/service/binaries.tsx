@@ -102,7 +102,7 @@ function Uploads({ load, dropped }: Omit<BinariesProps, "list">): VNode {
         hidden
         onChange={(event) => uploadChosen(event.currentTarget)}
       />
-      <code>profilecli debuginfo upload --url {serverUrl()} FILE</code>
+      <code>hearth debuginfo upload --url {serverUrl()} FILE</code>
       <div role="status">
         {Array.from(statuses, ([name, status]) => (
           <p key={name}>

@@ -100,7 +100,8 @@ describe("the declarations", () => {
       .filter(({ method, path }) => !["GET", "HEAD"].includes(method) && !acceptsGet.has(path))
       .map(({ path }) => path);
     // These change nothing on the server either, although their definitions don't say so.
-    const harmless = /^\/(?:sign-(?:in|out)$|grpc\.health\.|vcs\.v1\.VCSService\/Github)|\/WatchArrivals$/u;
+    const harmless =
+      /^\/(?:sign-(?:in|out)$|mcp$|grpc\.health\.|vcs\.v1\.VCSService\/Github)|\/WatchArrivals$/u;
     expect(changing.filter((path) => !harmless.test(path))).toEqual([]);
   });
 });

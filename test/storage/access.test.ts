@@ -29,7 +29,7 @@ describe("access to the bucket", () => {
       expect(await hearth("storage", "check", ...s3.flags)).toMatchObject({ code: 0 });
       s3.plan = ({ operation }) => (operation === "list" ? "access-denied" : undefined);
       expect(await hearth("storage", "check", ...s3.flags)).toEqual({
-        code: 1,
+        code: 3,
         output: expect.stringMatching(/write +ok.*read +ok.*list +FAILED.*needs s3:ListBucket.*delete +ok/su),
       });
       expect(s3.objects.size).toBe(0);

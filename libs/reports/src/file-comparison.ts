@@ -2,9 +2,9 @@ import type { Comparison } from "@hearth/analysis";
 import { formatEstimate } from "@hearth/presentation/numbers";
 import { typeNoun } from "@hearth/presentation/profile-types";
 
-import { commonType, compareRuns, meanCosts } from "./check/compare-runs.ts";
-import { isBenchmarkRun } from "./check/go-benchmarks.ts";
-import { findWorkloads } from "./check/workloads.ts";
+import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
+import { isBenchmarkRun } from "./runs/go-benchmarks.ts";
+import { findWorkloads } from "./runs/workloads.ts";
 import {
   callPair,
   location,

@@ -1,7 +1,7 @@
 export { describeArrival, fetchArrivals, reportArrivals } from "./arrivals.ts";
 export { explainService, reportChanges } from "./changes.ts";
-export { inconclusive, reportCheck, TIME_NOISE, type CheckReport } from "./check/check.ts";
-export type { CheckedSide } from "./check/workloads.ts";
+export { inconclusive, reportCheck, TIME_NOISE, type CheckReport } from "./check.ts";
+export type { CheckedSide } from "./runs/workloads.ts";
 export { reportComparison, sidesOfVersion } from "./comparison.ts";
 export { reportFunction } from "./function-detail.ts";
 export { reportLabels } from "./labels.ts";

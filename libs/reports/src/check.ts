@@ -3,7 +3,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { formatEstimate, formatShare } from "@hearth/presentation/numbers";
 import { typeNoun } from "@hearth/presentation/profile-types";
 
-import { reportServerComparison } from "../comparison.ts";
+import { reportServerComparison } from "./comparison.ts";
 import {
   callPair,
   code,
@@ -15,12 +15,12 @@ import {
   type Block,
   type Report,
   type Text,
-} from "../report.ts";
-import { ServerSource } from "../sources/server-source.ts";
-import type { Sides, Source } from "../sources/source.ts";
-import { withPositions } from "../top.ts";
-import { commonType, compareRuns, meanCosts } from "./compare-runs.ts";
-import { findWorkloads, isTimed, type CheckedSide, type Workload } from "./workloads.ts";
+} from "./report.ts";
+import { ServerSource } from "./sources/server-source.ts";
+import type { Sides, Source } from "./sources/source.ts";
+import { withPositions } from "./top.ts";
+import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
+import { findWorkloads, isTimed, type CheckedSide, type Workload } from "./runs/workloads.ts";
 
 export interface CheckOptions {
   /** The largest increase that passes, as a fraction. */

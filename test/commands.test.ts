@@ -12,6 +12,8 @@ import { recoverSchemas } from "../cli/src/commands/recover-metastore.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const NAMES = Object.keys(COMMANDS).join("|");
+/** These show commands for the reader's own machine, of which the server knows nothing. */
+const FOR_OTHER_MACHINES = new Set(["ui/src/export/commands.ts", "ui/src/service/binaries.tsx"]);
 
 function filesOf(...patterns: string[]): { path: string; text: string }[] {
   const paths = globSync(patterns, { cwd: ROOT, exclude: ["**/*.test.*", "**/node_modules", "**/gen"] });
@@ -25,7 +27,7 @@ function matchesIn(files: readonly { path: string; text: string }[], pattern: Re
 describe("the program's messages", () => {
   it("leave the wording of commands to commandLine, which knows where the program runs", () => {
     const sources = filesOf("{libs,services}/*/src/**/*.ts", "cli/src/**/*.ts", "ui/src/**/*.{ts,tsx}")
-      .filter(({ path }) => path !== "libs/config/src/command-line.ts")
+      .filter(({ path }) => path !== "libs/config/src/command-line.ts" && !FOR_OTHER_MACHINES.has(path))
       .map(({ path, text }) => ({ path, text: text.replaceAll(/^\s*(?:\/\/|\/?\*).*$/gmu, "") }));
     const spelledOut = new RegExp(
       String.raw`npm (?:run|start)\b.*|\b(?:hearth |[Rr]un ['"\x60]?|with ['"\x60])(?:${NAMES})\b`,

@@ -88,7 +88,10 @@ describe("a server that lost its metastore's folders", () => {
       const [, advice = ""] =
         /'(?:npm start --|hearth) (rebuild-index[^']*)'/u.exec(await ready.text()) ?? [];
       const result = await runHearth(advice.split(" "));
-      expect(result).toMatchObject({ exitCode: 0, stderr: "" });
+      expect(result).toMatchObject({
+        exitCode: 0,
+        stderr: expect.stringMatching(/^Using the running server[^\n]*\n$/u),
+      });
       const { listed, registered, superseded } = countsOf(result.stdout);
       expect(registered).toBeGreaterThan(0);
       expect(registered + superseded).toBe(listed);

@@ -1,4 +1,4 @@
-/** What `exec` and `record` do with the profiles that they have recorded. */
+/** Shows, saves or uploads the profiles that `exec` and `record` have recorded. */
 import { existsSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { extname, join } from "node:path";
@@ -25,7 +25,7 @@ export interface RecordingFlags extends ServerFlags {
 export interface Recording {
   /** Node.js writes a file for each of its threads and processes. */
   readonly files: readonly File[];
-  /** What `go test` printed, if it ran benchmarks. */
+  /** The output of `go test`, if it ran benchmarks. */
   readonly benchmarkOutput?: string | undefined;
 }
 

@@ -165,7 +165,7 @@ function causeTable({ causes }: Finding): Block {
   return table("cause", [">Change", "Your code → what it calls", "Line"], rows);
 }
 
-/** Of sides that ran together, the load only reflects how many instances each had. */
+/** If both sides ran together, their load only reflects how many instances each had. */
 function loadNote({ totalChange }: TypedEvent, { loadChange, isSideBySide }: Finding): Block {
   const rest = isSideBySide
     ? ". The versions ran side by side"

@@ -24,7 +24,7 @@ import { chooseType } from "./type-names.ts";
 export interface LocalFile {
   readonly path: string;
   readonly content: FileContent;
-  /** What `go test -bench` printed while it wrote the file. */
+  /** The output of the `go test -bench` that wrote the file. */
   readonly benchmarkOutput?: string | undefined;
 }
 

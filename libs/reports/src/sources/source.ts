@@ -18,7 +18,7 @@ export interface Source {
   readonly format: Format;
   /** The reasons why samples may be missing. */
   readonly gaps: readonly string[];
-  /** What `go test -bench` printed for the runs, as far as that is known. */
+  /** The output of `go test -bench` for each run that has one. */
   readonly benchmarkOutputs: readonly string[];
   analyze(options: ListOptions): Promise<ProfileAnalysis>;
   lines(functionName: string): Promise<LineCosts>;

@@ -4,7 +4,7 @@ import type { InternalToken } from "@hearth/auth";
 import { Code, DomainError } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
 import type { AdaptivePlacement } from "@hearth/placement";
-import { IndexService } from "@hearth/proto/hearth/metastore/v1";
+import { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { nameOf } from "@hearth/raft";
 import {
   inProcessTransport,
@@ -12,7 +12,7 @@ import {
   type RequestMetrics,
   type ServiceRegistration,
 } from "@hearth/rpc";
-import type { Clock, Random } from "@hearth/runtime";
+import type { Clock, Random, TaskGroup } from "@hearth/runtime";
 import type { TlsMetrics } from "@hearth/server";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { compactionSettingsOf } from "./compaction/config.ts";
@@ -43,6 +43,7 @@ import { compactionAdminService } from "./rpc/compaction-admin-service.ts";
 import { compactionService } from "./rpc/compaction-service.ts";
 import { deletionService } from "./rpc/deletion-service.ts";
 import { indexService } from "./rpc/index-service.ts";
+import { SegmentReads } from "./rpc/metadata-queries/segment-reads.ts";
 import { metadataQueryService } from "./rpc/metadata-query-service.ts";
 import { observeSegments, placementService } from "./rpc/placement-service.ts";
 import { tenantService } from "./rpc/tenant-service.ts";
@@ -97,6 +98,7 @@ export interface OpenNode extends MetastoreServiceDeps {
   readonly directory: Directory;
   readonly metrics: MetastoreMetrics;
   readonly connectPeer: (name: string) => ClosableTransport;
+  readonly tasks: Pick<TaskGroup, "spawn">;
 }
 
 export interface Components {
@@ -159,6 +161,11 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const plan = compactionSettingsOf(settings);
   const hasBlocks = (): boolean => catchUp.hasBlocks;
   const broker = new JobBroker({ ...shared, proposer, ownership, hasBlocks, onDeletionsDone }, plan);
+  const segmentReads = new SegmentReads(clock, () => {
+    const id = leader();
+    if (isLeader()) broker.expediteSegments();
+    else if (id !== undefined) node.tasks.spawn("expedite segments", (stop) => expediteAt(node, id, stop));
+  });
   const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
   const { placement, retentionMsOf, tierAgesMsOf, build = { version: "", revision: "" } } = node;
   const blockFormat = (): number =>
@@ -186,8 +193,17 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
         expectLeader();
         broker.pause(durationMs);
       },
+      expediteSegments() {
+        expectLeader();
+        broker.expediteSegments();
+      },
     }),
-    metadataQueryService({ reader: queryReader, clock, newBlocksWait: () => log.isHeld || catchUp.isBehind }),
+    metadataQueryService({
+      reader: queryReader,
+      clock,
+      segmentReads,
+      newBlocksWait: () => log.isHeld || catchUp.isBehind,
+    }),
     tenantService({ reader: queryReader, deletions, maxInForce }),
     deletionService({ registry: deletions, reader: queryReader, maxInForce }),
     raftNodeService({
@@ -215,5 +231,18 @@ async function askLeader(node: OpenNode, leader: string, signal: AbortSignal): P
     if (!(error instanceof DomainError) || error.code !== Code.Unimplemented) throw error;
     // A leader of an older version never catches up, so there is nothing to wait for.
     return { hasDeletions: true, completeUntilMs: node.clock.nowMs() };
+  }
+}
+
+async function expediteAt(node: OpenNode, leader: string, signal: AbortSignal): Promise<void> {
+  try {
+    await using transport = node.connectPeer(nameOf(leader));
+    await createClient(CompactionAdminService, transport).expediteSegments(
+      {},
+      { signal, timeoutMs: ASK_LEADER_MS },
+    );
+  } catch (error) {
+    // The leader may have changed, or run an older version. A later query will try again.
+    node.logger.debug("could not ask the leader to expedite segments", { error });
   }
 }

@@ -245,7 +245,7 @@ export class MetastoreService implements AsyncDisposable {
     const metrics = this.#metrics;
     const stateMachine = this.#stateMachine;
     const connectPeer = (name: string): ClosableTransport => this.connectPeer(name);
-    const node = { ...this.#deps, group, stateMachine, directory, metrics, connectPeer };
+    const node = { ...this.#deps, group, stateMachine, directory, metrics, connectPeer, tasks: this.#tasks };
     const parts = createComponents(node, this.#settings);
     this.#ownership = parts.ownership;
     this.#services = parts.services;

@@ -339,6 +339,10 @@ export class Partition {
     return placeOf({ ...head, id: this.idOf(row) });
   }
 
+  levelOf(row: number): number {
+    return decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary).level;
+  }
+
   restoreLastIngest(tenant: string, lastIngestMs: number): void {
     this.#setLastIngest(this.#rowsOf(tenant), lastIngestMs);
   }

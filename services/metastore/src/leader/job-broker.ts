@@ -52,6 +52,9 @@ export interface WorkOrder extends Pick<PollResult, "revoked" | "refusals"> {
 const NOTHING = { compactions: [], removals: [], revoked: [], refusals: [] };
 const MAX_SILENCE_MS = 60_000;
 const MAX_PAUSE_MS = 60_000;
+const EXPEDITE_MS = 30_000;
+/** The fraction of their usual age limit for which expedited segments wait. */
+const EXPEDITED_AGE_SHARE = 1 / 4;
 
 /**
  * Handles polls from compaction workers. The scheduling decisions themselves are made by
@@ -59,13 +62,28 @@ const MAX_PAUSE_MS = 60_000;
  */
 export class JobBroker {
   readonly #deps: JobBrokerDeps;
-  readonly #settings: CompactionSettings;
+  readonly #usualSettings: CompactionSettings;
+  readonly #expeditedSettings: CompactionSettings;
   /** The monotonic time at which the pause for a rebuild ends. */
   #pauseEndsMs = -Infinity;
+  /** The monotonic time until which segments are expedited. */
+  #expediteEndsMs = -Infinity;
 
   constructor(deps: JobBrokerDeps, settings: CompactionSettings) {
     this.#deps = deps;
-    this.#settings = settings;
+    this.#usualSettings = settings;
+    const levels = settings.levels.map((level, position) =>
+      position === 0 ? { ...level, maxAgeMs: Math.ceil(level.maxAgeMs * EXPEDITED_AGE_SHARE) } : level,
+    );
+    this.#expeditedSettings = { ...settings, levels };
+  }
+
+  /**
+   * Lowers the age limit of segments for {@link EXPEDITE_MS}. Large merges are cheapest, but only
+   * as long as nobody has to read the waiting segments one by one.
+   */
+  expediteSegments(): void {
+    this.#expediteEndsMs = this.#deps.clock.monotonicMs() + EXPEDITE_MS;
   }
 
   /** Keeps jobs from starting and finishing for `durationMs`. 0 ends the pause. */
@@ -107,6 +125,11 @@ export class JobBroker {
     // We could not confirm that we still own the bucket, so withhold the removal jobs. They stay
     // assigned to the worker and are offered again on its next poll.
     return { ...order, removals: [] };
+  }
+
+  get #settings(): CompactionSettings {
+    const isExpedited = this.#deps.clock.monotonicMs() < this.#expediteEndsMs;
+    return isExpedited ? this.#expeditedSettings : this.#usualSettings;
   }
 
   /** A follower is never paused, since it must refer the worker to the leader. */

@@ -3,6 +3,7 @@ import { FailedPreconditionError, InvalidArgumentError, invariant } from "@heart
 import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
 import {
   CompactionAdminService,
+  ExpediteSegmentsResponseSchema,
   FindMissingBlocksResponseSchema,
   type FindMissingBlocksResponse,
   GetCompactionReportResponseSchema,
@@ -37,6 +38,8 @@ export interface CompactionAdminDeps {
   readonly settings: ReportSettings;
   /** Pauses compaction, or throws a `NotLeaderError`. */
   readonly pause: (durationMs: number) => void;
+  /** Merges segments sooner for a short time, or throws a `NotLeaderError`. */
+  readonly expediteSegments: () => void;
 }
 
 /** The maximum number of block IDs per request. */
@@ -64,6 +67,10 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
     pauseCompaction({ durationMs }) {
       deps.pause(durationMs);
       return create(PauseCompactionResponseSchema);
+    },
+    expediteSegments() {
+      deps.expediteSegments();
+      return create(ExpediteSegmentsResponseSchema);
     },
   });
 }

@@ -22,6 +22,7 @@ import {
 } from "../state/metadata-query.ts";
 import type { Reader } from "../state-reader.ts";
 import { blocksResponse } from "./metadata-queries/blocks-response.ts";
+import type { SegmentReads } from "./metadata-queries/segment-reads.ts";
 import { TenantTurns } from "./metadata-queries/tenant-turns.ts";
 import { WireBlocks } from "./metadata-queries/wire-blocks.ts";
 
@@ -47,6 +48,7 @@ export function metadataQueryService(deps: {
   clock: Clock;
   /** Returns whether the bucket may hold acknowledged blocks that are not registered yet. */
   newBlocksWait: () => boolean;
+  segmentReads: Pick<SegmentReads, "note">;
 }): ServiceRegistration {
   const wire = new WireBlocks(CACHE_BYTES);
   const turns = new TenantTurns();
@@ -61,6 +63,7 @@ export function metadataQueryService(deps: {
       }));
       const own = new Turns(deps.clock, { turnMs: TURN_MS, giveWay });
       const blocks = await own.finish(matching, signal);
+      deps.segmentReads.note(blocks);
       // A caller in this process gets cached messages, which nobody has to encode or decode.
       const isPacked = request.acceptsPackedBlocks && protocolName !== "in-process";
       return {

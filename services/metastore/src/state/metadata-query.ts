@@ -37,6 +37,7 @@ export interface MatchingBlock {
   readonly partition: Partition;
   readonly row: number;
   readonly shard: number;
+  readonly level: number;
   /**
    * A string that identifies which of the block's datasets and label sets matched. Together with
    * `partition` and `row`, it can be used as a cache key for the result of {@link read}.
@@ -81,7 +82,7 @@ function* matchBlocks(
         partition.block(row, query, (kind, position) =>
           hidden?.has(position) ? undefined : kinds.match(kind)?.kind,
         );
-      blocks.push({ partition, row, shard, selection, deletions, read });
+      blocks.push({ partition, row, shard, level: partition.levelOf(row), selection, deletions, read });
     }
   }
   return blocks;

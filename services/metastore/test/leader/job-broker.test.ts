@@ -44,7 +44,12 @@ class Fixture {
     const deps = {
       log: this.#log as never,
       stateMachine: this.stateMachine,
-      clock: { ...clockOfBlocks, nowMs: () => this.nowMs, nowNanos: () => BigInt(this.nowMs) * 1_000_000n },
+      clock: {
+        ...clockOfBlocks,
+        monotonicMs: () => this.nowMs,
+        nowMs: () => this.nowMs,
+        nowNanos: () => BigInt(this.nowMs) * 1_000_000n,
+      },
       commandVersion: () => this.version,
       metrics: metastoreMetrics(new MetricRegistry()),
     };
@@ -111,6 +116,28 @@ describe("a poll for jobs", () => {
     await expect(fixture.broker.poll(report, signal)).rejects.toThrow("compaction is paused");
     set(fixture, false);
     expect((await fixture.poll()).compactions).toHaveLength(1);
+  });
+
+  it.each([
+    { name: "lets segments wait if nobody reads them", expeditedAtMs: [], atMs: 59_000, want: 0 },
+    {
+      name: "lets expedited segments wait for a quarter of the time",
+      expeditedAtMs: [0],
+      atMs: 14_000,
+      want: 0,
+    },
+    { name: "merges expedited segments after that", expeditedAtMs: [0], atMs: 15_000, want: 1 },
+    { name: "stops expediting after half a minute", expeditedAtMs: [0], atMs: 30_000, want: 0 },
+    { name: "keeps expediting while queries ask for it", expeditedAtMs: [0, 20_000], atMs: 40_000, want: 1 },
+  ])("$name", async ({ expeditedAtMs, atMs, want }) => {
+    const fixture = new Fixture();
+    fixture.register(30);
+    for (const offsetMs of expeditedAtMs) {
+      fixture.nowMs = START_MS + offsetMs;
+      fixture.broker.expediteSegments();
+    }
+    fixture.nowMs = START_MS + atMs;
+    expect((await fixture.poll()).compactions).toHaveLength(want);
   });
 
   it("is not logged while there is nothing to do", async () => {

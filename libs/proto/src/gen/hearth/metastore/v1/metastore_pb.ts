@@ -15,7 +15,33 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/metastore.proto.
  */
 export const file_hearth_metastore_v1_metastore: GenFile = /*@__PURE__*/
-  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL21ldGFzdG9yZS5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSItChZQYXVzZUNvbXBhY3Rpb25SZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNIhkKF1BhdXNlQ29tcGFjdGlvblJlc3BvbnNlIhwKGkdldENvbXBhY3Rpb25SZXBvcnRSZXF1ZXN0IoADChtHZXRDb21wYWN0aW9uUmVwb3J0UmVzcG9uc2USEwoLbG9nX3RpbWVfbXMYASABKAMSMAoGbGV2ZWxzGAIgAygLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5MZXZlbFJlcG9ydBIsCgRqb2JzGAMgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JTdGF0dXMSEQoJam9iX2NvdW50GAQgASgNEjoKC3F1YXJhbnRpbmVkGAUgAygLMiUuaGVhcnRoLm1ldGFzdG9yZS52MS5RdWFyYW50aW5lZEJsb2NrEhkKEXF1YXJhbnRpbmVkX2NvdW50GAYgASgNEjgKCnRvbWJzdG9uZXMYByABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLlRvbWJzdG9uZVJlcG9ydBIyCgd0ZW5hbnRzGAggAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRSZXBvcnQSFAoMdGVuYW50X2NvdW50GAkgASgNIsIBCgtMZXZlbFJlcG9ydBINCgVsZXZlbBgBIAEoDRITCgtibG9ja19jb3VudBgCIAEoDRISCgpzaXplX2J5dGVzGAMgASgEEhsKE3dhaXRpbmdfYmxvY2tfY291bnQYBCABKA0SFQoNd2FpdGluZ19ieXRlcxgFIAEoBBITCgtxdWV1ZV9jb3VudBgGIAEoDRIXCg9yZWFkeV9qb2JfY291bnQYByABKA0SGQoRb2xkZXN0X3dhaXRpbmdfbXMYCCABKAMi9AEKCUpvYlN0YXR1cxIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SEwoLaXNfZGVsZXRpb24YAiABKAgSDgoGdGVuYW50GAMgASgJEg0KBXNoYXJkGAQgASgNEg0KBWxldmVsGAUgASgNEhMKC2Jsb2NrX2NvdW50GAYgASgNEhIKCnNpemVfYnl0ZXMYByABKAQSDgoGd29ya2VyGAggASgJEhUKDWxlYXNlX2VuZHNfbXMYCSABKAMSEAoIZmFpbHVyZXMYCiABKA0SFAoMb3V0cHV0X2xldmVsGAsgASgNImMKEFF1YXJhbnRpbmVkQmxvY2sSLQoFYmxvY2sYASABKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLk9iamVjdFJlZhIOCgZyZWFzb24YAiABKAkSEAoIc2luY2VfbXMYAyABKAMibQoPVG9tYnN0b25lUmVwb3J0EhQKDHN0b3JlZF9jb3VudBgBIAEoDRIUCgxzdG9yZWRfYnl0ZXMYAiABKAQSFwoPb2xkZXN0X3NpbmNlX21zGAMgASgDEhUKDWRlbGV0ZWRfY291bnQYBCABKA0i/wEKDFRlbmFudFJlcG9ydBIOCgZ0ZW5hbnQYASABKAkSEgoKc2l6ZV9ieXRlcxgCIAEoBBITCgtibG9ja19jb3VudBgDIAEoDRIeChZvbGRlc3RfcHJvZmlsZV90aW1lX21zGAQgASgDEh4KFm5ld2VzdF9wcm9maWxlX3RpbWVfbXMYBSABKAMSFAoMcmV0ZW50aW9uX21zGAYgASgDEhgKEGV4cGlyeV9iZWdpbnNfbXMYByABKAMSFgoOZXhwaXJ5X2VuZHNfbXMYCCABKAMSLgoFdGllcnMYCSADKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLlRlbmFudFRpZXIiVgoKVGVuYW50VGllchINCgVsZXZlbBgBIAEoDRIQCghhZnRlcl9tcxgCIAEoAxITCgtibG9ja19jb3VudBgDIAEoDRISCgpzaXplX2J5dGVzGAQgASgEIjcKFFJlbGVhc2VCbG9ja3NSZXF1ZXN0Eg4KBmJsb2NrcxgBIAMoCRIPCgdnaXZlX3VwGAIgASgIIi8KFVJlbGVhc2VCbG9ja3NSZXNwb25zZRIWCg5yZWxlYXNlZF9jb3VudBgBIAEoDSIvChhGaW5kTWlzc2luZ0Jsb2Nrc1JlcXVlc3QSEwoLYWZ0ZXJfYmxvY2sYASABKAkiPwoZRmluZE1pc3NpbmdCbG9ja3NSZXNwb25zZRIOCgZibG9ja3MYASADKAkSEgoKbGFzdF9ibG9jaxgCIAEoCSImCghKb2JDbGFpbRILCgNqb2IYASABKAQSDQoFdG9rZW4YAiABKAQi2gEKD1BvbGxKb2JzUmVxdWVzdBIOCgZ3b3JrZXIYASABKAkSFAoMam9iX2NhcGFjaXR5GAIgASgNEhUKDWJ5dGVfY2FwYWNpdHkYAyABKAQSKwoEaGVsZBgEIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SLwoHcmVwb3J0cxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iUmVwb3J0EhkKEWFwcGxpZXNfZGVsZXRpb25zGAYgASgIEhEKCXN1bXNfcm93cxgHIAEoCCKYAgoJSm9iUmVwb3J0EiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRI2Cgljb21wYWN0ZWQYAiABKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNvbXBhY3RlZEgAEjAKBmZhaWxlZBgDIAEoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iRmFpbGVkSAASMgoHZGVsZXRlZBgEIAEoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iRGVsZXRlZEgAEjQKCHJldHVybmVkGAUgASgLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JSZXR1cm5lZEgAQgkKB291dGNvbWUingEKDEpvYkNvbXBhY3RlZBIrCgdvdXRwdXRzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRIVCg1yZXBlYXRlZF9yb3dzGAIgASgEEjUKDGRlbGV0ZWRfcm93cxgDIAMoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50Um93cxITCgtzdW1tZWRfcm93cxgEIAEoBCIqCgpUZW5hbnRSb3dzEg4KBnRlbmFudBgBIAEoCRIMCgRyb3dzGAIgASgEIk0KCUpvYkZhaWxlZBIOCgZyZWFzb24YASABKAkSMAoGZmF1bHRzGAIgAygLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5Tb3VyY2VGYXVsdCJgCgtTb3VyY2VGYXVsdBINCgVibG9jaxgBIAEoCRIyCgRraW5kGAIgASgOMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Tb3VyY2VGYXVsdEtpbmQSDgoGcmVhc29uGAMgASgJIgwKCkpvYkRlbGV0ZWQiDQoLSm9iUmV0dXJuZWQijgIKEFBvbGxKb2JzUmVzcG9uc2USNwoLY29tcGFjdGlvbnMYASADKAsyIi5oZWFydGgubWV0YXN0b3JlLnYxLkNvbXBhY3Rpb25Kb2ISMwoJZGVsZXRpb25zGAIgAygLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGlvbkpvYhIuCgdyZXZva2VkGAMgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRI0CghyZWZ1c2FscxgEIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVwb3J0UmVmdXNhbBIQCghsZWFzZV9tcxgFIAEoAxIUCgxibG9ja19mb3JtYXQYBiABKA0iTQoNUmVwb3J0UmVmdXNhbBIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SDgoGcmVhc29uGAIgASgJIoMCCg1Db21wYWN0aW9uSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRINCgVzaGFyZBgCIAEoDRINCgVsZXZlbBgDIAEoDRIrCgdzb3VyY2VzGAQgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRI0CglkZWxldGlvbnMYBSADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkRhdGFEZWxldGlvbhIZChFkZWxldGlvbnNfYXBwbGllZBgGIAEoBBISCgppc19yZXdyaXRlGAcgASgIEhQKDG91dHB1dF9sZXZlbBgIIAEoDSKPAQoMRGF0YURlbGV0aW9uEg4KBm51bWJlchgBIAEoBBIOCgZ0ZW5hbnQYAiABKAkSMwoIbWF0Y2hlcnMYAyADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchIVCg1zdGFydF90aW1lX21zGAQgASgDEhMKC2VuZF90aW1lX21zGAUgASgDIjIKDkJsb2NrRGVsZXRpb25zEg0KBWJsb2NrGAEgASgNEhEKCWRlbGV0aW9ucxgCIAMoDSJsCgtEZWxldGlvbkpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SLwoHb2JqZWN0cxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuT2JqZWN0UmVmIkgKCU9iamVjdFJlZhINCgVibG9jaxgBIAEoCRIOCgZ0ZW5hbnQYAiABKAkSDQoFc2hhcmQYAyABKA0SDQoFbGV2ZWwYBCABKA0ihAEKEEFkZEJsb2Nrc1JlcXVlc3QSKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRISCgpyZXF1ZXN0X2lkGAIgASgMEhkKEW9iamVjdHNfd2VyZV9yZWFkGAMgASgIEhUKDXBhY2tlZF9ibG9ja3MYBCADKAwiewoRQWRkQmxvY2tzUmVzcG9uc2USMwoIcmVmdXNhbHMYASADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrUmVmdXNhbBIUCgxibG9ja19mb3JtYXQYAiABKA0SGwoTa25vd3NfcGFja2VkX2Jsb2NrcxgDIAEoCCItCgxCbG9ja1JlZnVzYWwSDQoFYmxvY2sYASABKAkSDgoGcmVhc29uGAIgASgJIhcKFVRha2VPdmVyQnVja2V0UmVxdWVzdCItChZUYWtlT3ZlckJ1Y2tldFJlc3BvbnNlEhMKC3dhc19mb3JlaWduGAEgASgIIhMKEUdldENhdGNoVXBSZXF1ZXN0IkYKEkdldENhdGNoVXBSZXNwb25zZRIVCg1oYXNfZGVsZXRpb25zGAEgASgIEhkKEWNvbXBsZXRlX3VudGlsX21zGAIgASgDIh8KEEdldEJsb2Nrc1JlcXVlc3QSCwoDaWRzGAEgAygJIj8KEUdldEJsb2Nrc1Jlc3BvbnNlEioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGEiWQoMTGFiZWxNYXRjaGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSLAoEdHlwZRgDIAEoDjIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTWF0Y2hUeXBlIqcBChRRdWVyeU1ldGFkYXRhUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchIdChVhY2NlcHRzX3BhY2tlZF9ibG9ja3MYBSABKAgi5wEKFVF1ZXJ5TWV0YWRhdGFSZXNwb25zZRIqCgZibG9ja3MYASADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhEjQKCWRlbGV0aW9ucxgCIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGF0YURlbGV0aW9uEjwKD2Jsb2NrX2RlbGV0aW9ucxgDIAMoCzIjLmhlYXJ0aC5tZXRhc3RvcmUudjEuQmxvY2tEZWxldGlvbnMSFwoPbmV3X2Jsb2Nrc193YWl0GAQgASgIEhUKDXBhY2tlZF9ibG9ja3MYBSABKAwiowEKGlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXF1ZXN0Eg8KB3RlbmFudHMYASADKAkSFQoNc3RhcnRfdGltZV9tcxgCIAEoAxITCgtlbmRfdGltZV9tcxgDIAEoAxIzCghtYXRjaGVycxgEIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhMKC2xhYmVsX25hbWVzGAUgAygJIoEBChtRdWVyeU1ldGFkYXRhTGFiZWxzUmVzcG9uc2USMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQSFgoObWF5X2JlX2RlbGV0ZWQYAiABKAgSFwoPbmV3X2Jsb2Nrc193YWl0GAMgASgIIjoKCExhYmVsU2V0Ei4KBmxhYmVscxgBIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyIigKCUxhYmVsUGFpchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJIhMKEUdldFRlbmFudHNSZXF1ZXN0IiUKEkdldFRlbmFudHNSZXNwb25zZRIPCgd0ZW5hbnRzGAEgAygJIiIKEEdldFRlbmFudFJlcXVlc3QSDgoGdGVuYW50GAEgASgJIksKE0RlbGV0ZVRlbmFudFJlcXVlc3QSDgoGdGVuYW50GAEgASgJEhQKDHJlcXVlc3RlZF9ieRgCIAEoCRIOCgZyZWFzb24YAyABKAkiJgoURGVsZXRlVGVuYW50UmVzcG9uc2USDgoGbnVtYmVyGAEgASgEIrABChFHZXRUZW5hbnRSZXNwb25zZRIVCg1kYXRhX2luZ2VzdGVkGAEgASgIEh4KFm9sZGVzdF9wcm9maWxlX3RpbWVfbXMYAiABKAMSHgoWbmV3ZXN0X3Byb2ZpbGVfdGltZV9tcxgDIAEoAxISCgpzaXplX2J5dGVzGAQgASgEEhMKC2Jsb2NrX2NvdW50GAUgASgEEhsKE2xhc3RfaW5nZXN0X3RpbWVfbXMYBiABKAMqcgoPU291cmNlRmF1bHRLaW5kEiEKHVNPVVJDRV9GQVVMVF9LSU5EX1VOU1BFQ0lGSUVEEAASHQoZU09VUkNFX0ZBVUxUX0tJTkRfTUlTU0lORxABEh0KGVNPVVJDRV9GQVVMVF9LSU5EX0RBTUFHRUQQAiprCglNYXRjaFR5cGUSFAoQTUFUQ0hfVFlQRV9FUVVBTBAAEhgKFE1BVENIX1RZUEVfTk9UX0VRVUFMEAESFAoQTUFUQ0hfVFlQRV9SRUdFWBACEhgKFE1BVENIX1RZUEVfTk9UX1JFR0VYEAMymAMKDEluZGV4U2VydmljZRJcCglBZGRCbG9ja3MSJS5oZWFydGgubWV0YXN0b3JlLnYxLkFkZEJsb2Nrc1JlcXVlc3QaJi5oZWFydGgubWV0YXN0b3JlLnYxLkFkZEJsb2Nrc1Jlc3BvbnNlIgASXAoJR2V0QmxvY2tzEiUuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRCbG9ja3NSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRCbG9ja3NSZXNwb25zZSIAEmsKDlRha2VPdmVyQnVja2V0EiouaGVhcnRoLm1ldGFzdG9yZS52MS5UYWtlT3ZlckJ1Y2tldFJlcXVlc3QaKy5oZWFydGgubWV0YXN0b3JlLnYxLlRha2VPdmVyQnVja2V0UmVzcG9uc2UiABJfCgpHZXRDYXRjaFVwEiYuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDYXRjaFVwUmVxdWVzdBonLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0Q2F0Y2hVcFJlc3BvbnNlIgAy/AEKFE1ldGFkYXRhUXVlcnlTZXJ2aWNlEmgKDVF1ZXJ5TWV0YWRhdGESKS5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFSZXF1ZXN0GiouaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhUmVzcG9uc2UiABJ6ChNRdWVyeU1ldGFkYXRhTGFiZWxzEi8uaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhTGFiZWxzUmVxdWVzdBowLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YUxhYmVsc1Jlc3BvbnNlIgAytQIKDVRlbmFudFNlcnZpY2USXwoKR2V0VGVuYW50cxImLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50c1JlcXVlc3QaJy5oZWFydGgubWV0YXN0b3JlLnYxLkdldFRlbmFudHNSZXNwb25zZSIAElwKCUdldFRlbmFudBIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVzcG9uc2UiABJlCgxEZWxldGVUZW5hbnQSKC5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlcXVlc3QaKS5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlc3BvbnNlIgAybgoRQ29tcGFjdGlvblNlcnZpY2USWQoIUG9sbEpvYnMSJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVxdWVzdBolLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbEpvYnNSZXNwb25zZSIAMuQDChZDb21wYWN0aW9uQWRtaW5TZXJ2aWNlEnoKE0dldENvbXBhY3Rpb25SZXBvcnQSLy5oZWFydGgubWV0YXN0b3JlLnYxLkdldENvbXBhY3Rpb25SZXBvcnRSZXF1ZXN0GjAuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDb21wYWN0aW9uUmVwb3J0UmVzcG9uc2UiABJoCg1SZWxlYXNlQmxvY2tzEikuaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzUmVxdWVzdBoqLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc1Jlc3BvbnNlIgASdAoRRmluZE1pc3NpbmdCbG9ja3MSLS5oZWFydGgubWV0YXN0b3JlLnYxLkZpbmRNaXNzaW5nQmxvY2tzUmVxdWVzdBouLmhlYXJ0aC5tZXRhc3RvcmUudjEuRmluZE1pc3NpbmdCbG9ja3NSZXNwb25zZSIAEm4KD1BhdXNlQ29tcGFjdGlvbhIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGF1c2VDb21wYWN0aW9uUmVxdWVzdBosLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGF1c2VDb21wYWN0aW9uUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block]);
+  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL21ldGFzdG9yZS5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSIZChdFeHBlZGl0ZVNlZ21lbnRzUmVxdWVzdCIaChhFeHBlZGl0ZVNlZ21lbnRzUmVzcG9uc2UiLQoWUGF1c2VDb21wYWN0aW9uUmVxdWVzdBITCgtkdXJhdGlvbl9tcxgBIAEoDSIZChdQYXVzZUNvbXBhY3Rpb25SZXNwb25zZSIcChpHZXRDb21wYWN0aW9uUmVwb3J0UmVxdWVzdCKAAwobR2V0Q29tcGFjdGlvblJlcG9ydFJlc3BvbnNlEhMKC2xvZ190aW1lX21zGAEgASgDEjAKBmxldmVscxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGV2ZWxSZXBvcnQSLAoEam9icxgDIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iU3RhdHVzEhEKCWpvYl9jb3VudBgEIAEoDRI6CgtxdWFyYW50aW5lZBgFIAMoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVhcmFudGluZWRCbG9jaxIZChFxdWFyYW50aW5lZF9jb3VudBgGIAEoDRI4Cgp0b21ic3RvbmVzGAcgASgLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Ub21ic3RvbmVSZXBvcnQSMgoHdGVuYW50cxgIIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50UmVwb3J0EhQKDHRlbmFudF9jb3VudBgJIAEoDSLCAQoLTGV2ZWxSZXBvcnQSDQoFbGV2ZWwYASABKA0SEwoLYmxvY2tfY291bnQYAiABKA0SEgoKc2l6ZV9ieXRlcxgDIAEoBBIbChN3YWl0aW5nX2Jsb2NrX2NvdW50GAQgASgNEhUKDXdhaXRpbmdfYnl0ZXMYBSABKAQSEwoLcXVldWVfY291bnQYBiABKA0SFwoPcmVhZHlfam9iX2NvdW50GAcgASgNEhkKEW9sZGVzdF93YWl0aW5nX21zGAggASgDIvQBCglKb2JTdGF0dXMSLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhMKC2lzX2RlbGV0aW9uGAIgASgIEg4KBnRlbmFudBgDIAEoCRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgtibG9ja19jb3VudBgGIAEoDRISCgpzaXplX2J5dGVzGAcgASgEEg4KBndvcmtlchgIIAEoCRIVCg1sZWFzZV9lbmRzX21zGAkgASgDEhAKCGZhaWx1cmVzGAogASgNEhQKDG91dHB1dF9sZXZlbBgLIAEoDSJjChBRdWFyYW50aW5lZEJsb2NrEi0KBWJsb2NrGAEgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYSDgoGcmVhc29uGAIgASgJEhAKCHNpbmNlX21zGAMgASgDIm0KD1RvbWJzdG9uZVJlcG9ydBIUCgxzdG9yZWRfY291bnQYASABKA0SFAoMc3RvcmVkX2J5dGVzGAIgASgEEhcKD29sZGVzdF9zaW5jZV9tcxgDIAEoAxIVCg1kZWxldGVkX2NvdW50GAQgASgNIv8BCgxUZW5hbnRSZXBvcnQSDgoGdGVuYW50GAEgASgJEhIKCnNpemVfYnl0ZXMYAiABKAQSEwoLYmxvY2tfY291bnQYAyABKA0SHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgEIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAUgASgDEhQKDHJldGVudGlvbl9tcxgGIAEoAxIYChBleHBpcnlfYmVnaW5zX21zGAcgASgDEhYKDmV4cGlyeV9lbmRzX21zGAggASgDEi4KBXRpZXJzGAkgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRUaWVyIlYKClRlbmFudFRpZXISDQoFbGV2ZWwYASABKA0SEAoIYWZ0ZXJfbXMYAiABKAMSEwoLYmxvY2tfY291bnQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCI3ChRSZWxlYXNlQmxvY2tzUmVxdWVzdBIOCgZibG9ja3MYASADKAkSDwoHZ2l2ZV91cBgCIAEoCCIvChVSZWxlYXNlQmxvY2tzUmVzcG9uc2USFgoOcmVsZWFzZWRfY291bnQYASABKA0iLwoYRmluZE1pc3NpbmdCbG9ja3NSZXF1ZXN0EhMKC2FmdGVyX2Jsb2NrGAEgASgJIj8KGUZpbmRNaXNzaW5nQmxvY2tzUmVzcG9uc2USDgoGYmxvY2tzGAEgAygJEhIKCmxhc3RfYmxvY2sYAiABKAkiJgoISm9iQ2xhaW0SCwoDam9iGAEgASgEEg0KBXRva2VuGAIgASgEItoBCg9Qb2xsSm9ic1JlcXVlc3QSDgoGd29ya2VyGAEgASgJEhQKDGpvYl9jYXBhY2l0eRgCIAEoDRIVCg1ieXRlX2NhcGFjaXR5GAMgASgEEisKBGhlbGQYBCADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEi8KB3JlcG9ydHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYlJlcG9ydBIZChFhcHBsaWVzX2RlbGV0aW9ucxgGIAEoCBIRCglzdW1zX3Jvd3MYByABKAgimAIKCUpvYlJlcG9ydBIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SNgoJY29tcGFjdGVkGAIgASgLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDb21wYWN0ZWRIABIwCgZmYWlsZWQYAyABKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkZhaWxlZEgAEjIKB2RlbGV0ZWQYBCABKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkRlbGV0ZWRIABI0CghyZXR1cm5lZBgFIAEoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iUmV0dXJuZWRIAEIJCgdvdXRjb21lIp4BCgxKb2JDb21wYWN0ZWQSKwoHb3V0cHV0cxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESFQoNcmVwZWF0ZWRfcm93cxgCIAEoBBI1CgxkZWxldGVkX3Jvd3MYAyADKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLlRlbmFudFJvd3MSEwoLc3VtbWVkX3Jvd3MYBCABKAQiKgoKVGVuYW50Um93cxIOCgZ0ZW5hbnQYASABKAkSDAoEcm93cxgCIAEoBCJNCglKb2JGYWlsZWQSDgoGcmVhc29uGAEgASgJEjAKBmZhdWx0cxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHQiYAoLU291cmNlRmF1bHQSDQoFYmxvY2sYASABKAkSMgoEa2luZBgCIAEoDjIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHRLaW5kEg4KBnJlYXNvbhgDIAEoCSIMCgpKb2JEZWxldGVkIg0KC0pvYlJldHVybmVkIo4CChBQb2xsSm9ic1Jlc3BvbnNlEjcKC2NvbXBhY3Rpb25zGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uSm9iEjMKCWRlbGV0aW9ucxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRpb25Kb2ISLgoHcmV2b2tlZBgDIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SNAoIcmVmdXNhbHMYBCADKAsyIi5oZWFydGgubWV0YXN0b3JlLnYxLlJlcG9ydFJlZnVzYWwSEAoIbGVhc2VfbXMYBSABKAMSFAoMYmxvY2tfZm9ybWF0GAYgASgNIk0KDVJlcG9ydFJlZnVzYWwSLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEg4KBnJlYXNvbhgCIAEoCSKDAgoNQ29tcGFjdGlvbkpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SDQoFc2hhcmQYAiABKA0SDQoFbGV2ZWwYAyABKA0SKwoHc291cmNlcxgEIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAUgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SGQoRZGVsZXRpb25zX2FwcGxpZWQYBiABKAQSEgoKaXNfcmV3cml0ZRgHIAEoCBIUCgxvdXRwdXRfbGV2ZWwYCCABKA0ijwEKDERhdGFEZWxldGlvbhIOCgZudW1iZXIYASABKAQSDgoGdGVuYW50GAIgASgJEjMKCG1hdGNoZXJzGAMgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISFQoNc3RhcnRfdGltZV9tcxgEIAEoAxITCgtlbmRfdGltZV9tcxgFIAEoAyIyCg5CbG9ja0RlbGV0aW9ucxINCgVibG9jaxgBIAEoDRIRCglkZWxldGlvbnMYAiADKA0ibAoLRGVsZXRpb25Kb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEi8KB29iamVjdHMYAiADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLk9iamVjdFJlZiJICglPYmplY3RSZWYSDQoFYmxvY2sYASABKAkSDgoGdGVuYW50GAIgASgJEg0KBXNoYXJkGAMgASgNEg0KBWxldmVsGAQgASgNIoQBChBBZGRCbG9ja3NSZXF1ZXN0EioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESEgoKcmVxdWVzdF9pZBgCIAEoDBIZChFvYmplY3RzX3dlcmVfcmVhZBgDIAEoCBIVCg1wYWNrZWRfYmxvY2tzGAQgAygMInsKEUFkZEJsb2Nrc1Jlc3BvbnNlEjMKCHJlZnVzYWxzGAEgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja1JlZnVzYWwSFAoMYmxvY2tfZm9ybWF0GAIgASgNEhsKE2tub3dzX3BhY2tlZF9ibG9ja3MYAyABKAgiLQoMQmxvY2tSZWZ1c2FsEg0KBWJsb2NrGAEgASgJEg4KBnJlYXNvbhgCIAEoCSIXChVUYWtlT3ZlckJ1Y2tldFJlcXVlc3QiLQoWVGFrZU92ZXJCdWNrZXRSZXNwb25zZRITCgt3YXNfZm9yZWlnbhgBIAEoCCITChFHZXRDYXRjaFVwUmVxdWVzdCJGChJHZXRDYXRjaFVwUmVzcG9uc2USFQoNaGFzX2RlbGV0aW9ucxgBIAEoCBIZChFjb21wbGV0ZV91bnRpbF9tcxgCIAEoAyIfChBHZXRCbG9ja3NSZXF1ZXN0EgsKA2lkcxgBIAMoCSI/ChFHZXRCbG9ja3NSZXNwb25zZRIqCgZibG9ja3MYASADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhIlkKDExhYmVsTWF0Y2hlchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEiwKBHR5cGUYAyABKA4yHi5oZWFydGgubWV0YXN0b3JlLnYxLk1hdGNoVHlwZSKnAQoUUXVlcnlNZXRhZGF0YVJlcXVlc3QSDwoHdGVuYW50cxgBIAMoCRIVCg1zdGFydF90aW1lX21zGAIgASgDEhMKC2VuZF90aW1lX21zGAMgASgDEjMKCG1hdGNoZXJzGAQgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISHQoVYWNjZXB0c19wYWNrZWRfYmxvY2tzGAUgASgIIucBChVRdWVyeU1ldGFkYXRhUmVzcG9uc2USKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRI0CglkZWxldGlvbnMYAiADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkRhdGFEZWxldGlvbhI8Cg9ibG9ja19kZWxldGlvbnMYAyADKAsyIy5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrRGVsZXRpb25zEhcKD25ld19ibG9ja3Nfd2FpdBgEIAEoCBIVCg1wYWNrZWRfYmxvY2tzGAUgASgMIqMBChpRdWVyeU1ldGFkYXRhTGFiZWxzUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchITCgtsYWJlbF9uYW1lcxgFIAMoCSKBAQobUXVlcnlNZXRhZGF0YUxhYmVsc1Jlc3BvbnNlEjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0EhYKDm1heV9iZV9kZWxldGVkGAIgASgIEhcKD25ld19ibG9ja3Nfd2FpdBgDIAEoCCI6CghMYWJlbFNldBIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpciIoCglMYWJlbFBhaXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCSITChFHZXRUZW5hbnRzUmVxdWVzdCIlChJHZXRUZW5hbnRzUmVzcG9uc2USDwoHdGVuYW50cxgBIAMoCSIiChBHZXRUZW5hbnRSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCSJLChNEZWxldGVUZW5hbnRSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRIUCgxyZXF1ZXN0ZWRfYnkYAiABKAkSDgoGcmVhc29uGAMgASgJIiYKFERlbGV0ZVRlbmFudFJlc3BvbnNlEg4KBm51bWJlchgBIAEoBCKwAQoRR2V0VGVuYW50UmVzcG9uc2USFQoNZGF0YV9pbmdlc3RlZBgBIAEoCBIeChZvbGRlc3RfcHJvZmlsZV90aW1lX21zGAIgASgDEh4KFm5ld2VzdF9wcm9maWxlX3RpbWVfbXMYAyABKAMSEgoKc2l6ZV9ieXRlcxgEIAEoBBITCgtibG9ja19jb3VudBgFIAEoBBIbChNsYXN0X2luZ2VzdF90aW1lX21zGAYgASgDKnIKD1NvdXJjZUZhdWx0S2luZBIhCh1TT1VSQ0VfRkFVTFRfS0lORF9VTlNQRUNJRklFRBAAEh0KGVNPVVJDRV9GQVVMVF9LSU5EX01JU1NJTkcQARIdChlTT1VSQ0VfRkFVTFRfS0lORF9EQU1BR0VEEAIqawoJTWF0Y2hUeXBlEhQKEE1BVENIX1RZUEVfRVFVQUwQABIYChRNQVRDSF9UWVBFX05PVF9FUVVBTBABEhQKEE1BVENIX1RZUEVfUkVHRVgQAhIYChRNQVRDSF9UWVBFX05PVF9SRUdFWBADMpgDCgxJbmRleFNlcnZpY2USXAoJQWRkQmxvY2tzEiUuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NSZXNwb25zZSIAElwKCUdldEJsb2NrcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0QmxvY2tzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0QmxvY2tzUmVzcG9uc2UiABJrCg5UYWtlT3ZlckJ1Y2tldBIqLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGFrZU92ZXJCdWNrZXRSZXF1ZXN0GisuaGVhcnRoLm1ldGFzdG9yZS52MS5UYWtlT3ZlckJ1Y2tldFJlc3BvbnNlIgASXwoKR2V0Q2F0Y2hVcBImLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0Q2F0Y2hVcFJlcXVlc3QaJy5oZWFydGgubWV0YXN0b3JlLnYxLkdldENhdGNoVXBSZXNwb25zZSIAMvwBChRNZXRhZGF0YVF1ZXJ5U2VydmljZRJoCg1RdWVyeU1ldGFkYXRhEikuaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhUmVxdWVzdBoqLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YVJlc3BvbnNlIgASegoTUXVlcnlNZXRhZGF0YUxhYmVscxIvLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YUxhYmVsc1JlcXVlc3QaMC5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXNwb25zZSIAMrUCCg1UZW5hbnRTZXJ2aWNlEl8KCkdldFRlbmFudHMSJi5oZWFydGgubWV0YXN0b3JlLnYxLkdldFRlbmFudHNSZXF1ZXN0GicuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRUZW5hbnRzUmVzcG9uc2UiABJcCglHZXRUZW5hbnQSJS5oZWFydGgubWV0YXN0b3JlLnYxLkdldFRlbmFudFJlcXVlc3QaJi5oZWFydGgubWV0YXN0b3JlLnYxLkdldFRlbmFudFJlc3BvbnNlIgASZQoMRGVsZXRlVGVuYW50EiguaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGVUZW5hbnRSZXF1ZXN0GikuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGVUZW5hbnRSZXNwb25zZSIAMm4KEUNvbXBhY3Rpb25TZXJ2aWNlElkKCFBvbGxKb2JzEiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsSm9ic1JlcXVlc3QaJS5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVzcG9uc2UiADLXBAoWQ29tcGFjdGlvbkFkbWluU2VydmljZRJ6ChNHZXRDb21wYWN0aW9uUmVwb3J0Ei8uaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDb21wYWN0aW9uUmVwb3J0UmVxdWVzdBowLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0Q29tcGFjdGlvblJlcG9ydFJlc3BvbnNlIgASaAoNUmVsZWFzZUJsb2NrcxIpLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc1JlcXVlc3QaKi5oZWFydGgubWV0YXN0b3JlLnYxLlJlbGVhc2VCbG9ja3NSZXNwb25zZSIAEnQKEUZpbmRNaXNzaW5nQmxvY2tzEi0uaGVhcnRoLm1ldGFzdG9yZS52MS5GaW5kTWlzc2luZ0Jsb2Nrc1JlcXVlc3QaLi5oZWFydGgubWV0YXN0b3JlLnYxLkZpbmRNaXNzaW5nQmxvY2tzUmVzcG9uc2UiABJuCg9QYXVzZUNvbXBhY3Rpb24SKy5oZWFydGgubWV0YXN0b3JlLnYxLlBhdXNlQ29tcGFjdGlvblJlcXVlc3QaLC5oZWFydGgubWV0YXN0b3JlLnYxLlBhdXNlQ29tcGFjdGlvblJlc3BvbnNlIgAScQoQRXhwZWRpdGVTZWdtZW50cxIsLmhlYXJ0aC5tZXRhc3RvcmUudjEuRXhwZWRpdGVTZWdtZW50c1JlcXVlc3QaLS5oZWFydGgubWV0YXN0b3JlLnYxLkV4cGVkaXRlU2VnbWVudHNSZXNwb25zZSIAYgZwcm90bzM", [file_hearth_block_v1_block]);
+
+/**
+ * @generated from message hearth.metastore.v1.ExpediteSegmentsRequest
+ */
+export type ExpediteSegmentsRequest = Message<"hearth.metastore.v1.ExpediteSegmentsRequest"> & {
+};
+
+/**
+ * Describes the message hearth.metastore.v1.ExpediteSegmentsRequest.
+ * Use `create(ExpediteSegmentsRequestSchema)` to create a new message.
+ */
+export const ExpediteSegmentsRequestSchema: GenMessage<ExpediteSegmentsRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 0);
+
+/**
+ * @generated from message hearth.metastore.v1.ExpediteSegmentsResponse
+ */
+export type ExpediteSegmentsResponse = Message<"hearth.metastore.v1.ExpediteSegmentsResponse"> & {
+};
+
+/**
+ * Describes the message hearth.metastore.v1.ExpediteSegmentsResponse.
+ * Use `create(ExpediteSegmentsResponseSchema)` to create a new message.
+ */
+export const ExpediteSegmentsResponseSchema: GenMessage<ExpediteSegmentsResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 1);
 
 /**
  * @generated from message hearth.metastore.v1.PauseCompactionRequest
@@ -34,7 +60,7 @@ export type PauseCompactionRequest = Message<"hearth.metastore.v1.PauseCompactio
  * Use `create(PauseCompactionRequestSchema)` to create a new message.
  */
 export const PauseCompactionRequestSchema: GenMessage<PauseCompactionRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 0);
+  messageDesc(file_hearth_metastore_v1_metastore, 2);
 
 /**
  * @generated from message hearth.metastore.v1.PauseCompactionResponse
@@ -47,7 +73,7 @@ export type PauseCompactionResponse = Message<"hearth.metastore.v1.PauseCompacti
  * Use `create(PauseCompactionResponseSchema)` to create a new message.
  */
 export const PauseCompactionResponseSchema: GenMessage<PauseCompactionResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 1);
+  messageDesc(file_hearth_metastore_v1_metastore, 3);
 
 /**
  * @generated from message hearth.metastore.v1.GetCompactionReportRequest
@@ -60,7 +86,7 @@ export type GetCompactionReportRequest = Message<"hearth.metastore.v1.GetCompact
  * Use `create(GetCompactionReportRequestSchema)` to create a new message.
  */
 export const GetCompactionReportRequestSchema: GenMessage<GetCompactionReportRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 2);
+  messageDesc(file_hearth_metastore_v1_metastore, 4);
 
 /**
  * The current state of compaction. All times are in Unix milliseconds.
@@ -130,7 +156,7 @@ export type GetCompactionReportResponse = Message<"hearth.metastore.v1.GetCompac
  * Use `create(GetCompactionReportResponseSchema)` to create a new message.
  */
 export const GetCompactionReportResponseSchema: GenMessage<GetCompactionReportResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 3);
+  messageDesc(file_hearth_metastore_v1_metastore, 5);
 
 /**
  * @generated from message hearth.metastore.v1.LevelReport
@@ -190,7 +216,7 @@ export type LevelReport = Message<"hearth.metastore.v1.LevelReport"> & {
  * Use `create(LevelReportSchema)` to create a new message.
  */
 export const LevelReportSchema: GenMessage<LevelReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 4);
+  messageDesc(file_hearth_metastore_v1_metastore, 6);
 
 /**
  * @generated from message hearth.metastore.v1.JobStatus
@@ -265,7 +291,7 @@ export type JobStatus = Message<"hearth.metastore.v1.JobStatus"> & {
  * Use `create(JobStatusSchema)` to create a new message.
  */
 export const JobStatusSchema: GenMessage<JobStatus> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 5);
+  messageDesc(file_hearth_metastore_v1_metastore, 7);
 
 /**
  * @generated from message hearth.metastore.v1.QuarantinedBlock
@@ -292,7 +318,7 @@ export type QuarantinedBlock = Message<"hearth.metastore.v1.QuarantinedBlock"> &
  * Use `create(QuarantinedBlockSchema)` to create a new message.
  */
 export const QuarantinedBlockSchema: GenMessage<QuarantinedBlock> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 6);
+  messageDesc(file_hearth_metastore_v1_metastore, 8);
 
 /**
  * @generated from message hearth.metastore.v1.TombstoneReport
@@ -329,7 +355,7 @@ export type TombstoneReport = Message<"hearth.metastore.v1.TombstoneReport"> & {
  * Use `create(TombstoneReportSchema)` to create a new message.
  */
 export const TombstoneReportSchema: GenMessage<TombstoneReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 7);
+  messageDesc(file_hearth_metastore_v1_metastore, 9);
 
 /**
  * @generated from message hearth.metastore.v1.TenantReport
@@ -393,7 +419,7 @@ export type TenantReport = Message<"hearth.metastore.v1.TenantReport"> & {
  * Use `create(TenantReportSchema)` to create a new message.
  */
 export const TenantReportSchema: GenMessage<TenantReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 8);
+  messageDesc(file_hearth_metastore_v1_metastore, 10);
 
 /**
  * Describes one of a tenant's downsampling tiers, in which profiles are summed over fixed time
@@ -433,7 +459,7 @@ export type TenantTier = Message<"hearth.metastore.v1.TenantTier"> & {
  * Use `create(TenantTierSchema)` to create a new message.
  */
 export const TenantTierSchema: GenMessage<TenantTier> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 9);
+  messageDesc(file_hearth_metastore_v1_metastore, 11);
 
 /**
  * @generated from message hearth.metastore.v1.ReleaseBlocksRequest
@@ -461,7 +487,7 @@ export type ReleaseBlocksRequest = Message<"hearth.metastore.v1.ReleaseBlocksReq
  * Use `create(ReleaseBlocksRequestSchema)` to create a new message.
  */
 export const ReleaseBlocksRequestSchema: GenMessage<ReleaseBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 10);
+  messageDesc(file_hearth_metastore_v1_metastore, 12);
 
 /**
  * @generated from message hearth.metastore.v1.ReleaseBlocksResponse
@@ -478,7 +504,7 @@ export type ReleaseBlocksResponse = Message<"hearth.metastore.v1.ReleaseBlocksRe
  * Use `create(ReleaseBlocksResponseSchema)` to create a new message.
  */
 export const ReleaseBlocksResponseSchema: GenMessage<ReleaseBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 11);
+  messageDesc(file_hearth_metastore_v1_metastore, 13);
 
 /**
  * @generated from message hearth.metastore.v1.FindMissingBlocksRequest
@@ -497,7 +523,7 @@ export type FindMissingBlocksRequest = Message<"hearth.metastore.v1.FindMissingB
  * Use `create(FindMissingBlocksRequestSchema)` to create a new message.
  */
 export const FindMissingBlocksRequestSchema: GenMessage<FindMissingBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 12);
+  messageDesc(file_hearth_metastore_v1_metastore, 14);
 
 /**
  * @generated from message hearth.metastore.v1.FindMissingBlocksResponse
@@ -522,7 +548,7 @@ export type FindMissingBlocksResponse = Message<"hearth.metastore.v1.FindMissing
  * Use `create(FindMissingBlocksResponseSchema)` to create a new message.
  */
 export const FindMissingBlocksResponseSchema: GenMessage<FindMissingBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 13);
+  messageDesc(file_hearth_metastore_v1_metastore, 15);
 
 /**
  * Identifies one assignment of a job to a worker. The token increases every time the job is
@@ -547,7 +573,7 @@ export type JobClaim = Message<"hearth.metastore.v1.JobClaim"> & {
  * Use `create(JobClaimSchema)` to create a new message.
  */
 export const JobClaimSchema: GenMessage<JobClaim> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 14);
+  messageDesc(file_hearth_metastore_v1_metastore, 16);
 
 /**
  * @generated from message hearth.metastore.v1.PollJobsRequest
@@ -608,7 +634,7 @@ export type PollJobsRequest = Message<"hearth.metastore.v1.PollJobsRequest"> & {
  * Use `create(PollJobsRequestSchema)` to create a new message.
  */
 export const PollJobsRequestSchema: GenMessage<PollJobsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 15);
+  messageDesc(file_hearth_metastore_v1_metastore, 17);
 
 /**
  * @generated from message hearth.metastore.v1.JobReport
@@ -656,7 +682,7 @@ export type JobReport = Message<"hearth.metastore.v1.JobReport"> & {
  * Use `create(JobReportSchema)` to create a new message.
  */
 export const JobReportSchema: GenMessage<JobReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 16);
+  messageDesc(file_hearth_metastore_v1_metastore, 18);
 
 /**
  * @generated from message hearth.metastore.v1.JobCompacted
@@ -699,7 +725,7 @@ export type JobCompacted = Message<"hearth.metastore.v1.JobCompacted"> & {
  * Use `create(JobCompactedSchema)` to create a new message.
  */
 export const JobCompactedSchema: GenMessage<JobCompacted> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 17);
+  messageDesc(file_hearth_metastore_v1_metastore, 19);
 
 /**
  * @generated from message hearth.metastore.v1.TenantRows
@@ -721,7 +747,7 @@ export type TenantRows = Message<"hearth.metastore.v1.TenantRows"> & {
  * Use `create(TenantRowsSchema)` to create a new message.
  */
 export const TenantRowsSchema: GenMessage<TenantRows> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 18);
+  messageDesc(file_hearth_metastore_v1_metastore, 20);
 
 /**
  * @generated from message hearth.metastore.v1.JobFailed
@@ -743,7 +769,7 @@ export type JobFailed = Message<"hearth.metastore.v1.JobFailed"> & {
  * Use `create(JobFailedSchema)` to create a new message.
  */
 export const JobFailedSchema: GenMessage<JobFailed> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 19);
+  messageDesc(file_hearth_metastore_v1_metastore, 21);
 
 /**
  * Describes a source block that caused a job to fail.
@@ -772,7 +798,7 @@ export type SourceFault = Message<"hearth.metastore.v1.SourceFault"> & {
  * Use `create(SourceFaultSchema)` to create a new message.
  */
 export const SourceFaultSchema: GenMessage<SourceFault> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 20);
+  messageDesc(file_hearth_metastore_v1_metastore, 22);
 
 /**
  * Reports that an object removal job has removed all of its objects.
@@ -787,7 +813,7 @@ export type JobDeleted = Message<"hearth.metastore.v1.JobDeleted"> & {
  * Use `create(JobDeletedSchema)` to create a new message.
  */
 export const JobDeletedSchema: GenMessage<JobDeleted> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 21);
+  messageDesc(file_hearth_metastore_v1_metastore, 23);
 
 /**
  * @generated from message hearth.metastore.v1.JobReturned
@@ -800,7 +826,7 @@ export type JobReturned = Message<"hearth.metastore.v1.JobReturned"> & {
  * Use `create(JobReturnedSchema)` to create a new message.
  */
 export const JobReturnedSchema: GenMessage<JobReturned> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 22);
+  messageDesc(file_hearth_metastore_v1_metastore, 24);
 
 /**
  * @generated from message hearth.metastore.v1.PollJobsResponse
@@ -852,7 +878,7 @@ export type PollJobsResponse = Message<"hearth.metastore.v1.PollJobsResponse"> &
  * Use `create(PollJobsResponseSchema)` to create a new message.
  */
 export const PollJobsResponseSchema: GenMessage<PollJobsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 23);
+  messageDesc(file_hearth_metastore_v1_metastore, 25);
 
 /**
  * @generated from message hearth.metastore.v1.ReportRefusal
@@ -874,7 +900,7 @@ export type ReportRefusal = Message<"hearth.metastore.v1.ReportRefusal"> & {
  * Use `create(ReportRefusalSchema)` to create a new message.
  */
 export const ReportRefusalSchema: GenMessage<ReportRefusal> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 24);
+  messageDesc(file_hearth_metastore_v1_metastore, 26);
 
 /**
  * A job that merges blocks. A regular job produces one block per tenant at the next level, while a
@@ -942,7 +968,7 @@ export type CompactionJob = Message<"hearth.metastore.v1.CompactionJob"> & {
  * Use `create(CompactionJobSchema)` to create a new message.
  */
 export const CompactionJobSchema: GenMessage<CompactionJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 25);
+  messageDesc(file_hearth_metastore_v1_metastore, 27);
 
 /**
  * Describes a deletion, which covers all rows that belong to a matching series and fall within the
@@ -989,7 +1015,7 @@ export type DataDeletion = Message<"hearth.metastore.v1.DataDeletion"> & {
  * Use `create(DataDeletionSchema)` to create a new message.
  */
 export const DataDeletionSchema: GenMessage<DataDeletion> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 26);
+  messageDesc(file_hearth_metastore_v1_metastore, 28);
 
 /**
  * Lists the deletions that affect one block. The fields are indexes into the `blocks` and
@@ -1014,7 +1040,7 @@ export type BlockDeletions = Message<"hearth.metastore.v1.BlockDeletions"> & {
  * Use `create(BlockDeletionsSchema)` to create a new message.
  */
 export const BlockDeletionsSchema: GenMessage<BlockDeletions> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 27);
+  messageDesc(file_hearth_metastore_v1_metastore, 29);
 
 /**
  * A job that removes objects from the bucket. Despite its name, it is unrelated to `DataDeletion`.
@@ -1039,7 +1065,7 @@ export type DeletionJob = Message<"hearth.metastore.v1.DeletionJob"> & {
  * Use `create(DeletionJobSchema)` to create a new message.
  */
 export const DeletionJobSchema: GenMessage<DeletionJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 28);
+  messageDesc(file_hearth_metastore_v1_metastore, 30);
 
 /**
  * @generated from message hearth.metastore.v1.ObjectRef
@@ -1073,7 +1099,7 @@ export type ObjectRef = Message<"hearth.metastore.v1.ObjectRef"> & {
  * Use `create(ObjectRefSchema)` to create a new message.
  */
 export const ObjectRefSchema: GenMessage<ObjectRef> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 29);
+  messageDesc(file_hearth_metastore_v1_metastore, 31);
 
 /**
  * @generated from message hearth.metastore.v1.AddBlocksRequest
@@ -1115,7 +1141,7 @@ export type AddBlocksRequest = Message<"hearth.metastore.v1.AddBlocksRequest"> &
  * Use `create(AddBlocksRequestSchema)` to create a new message.
  */
 export const AddBlocksRequestSchema: GenMessage<AddBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 30);
+  messageDesc(file_hearth_metastore_v1_metastore, 32);
 
 /**
  * @generated from message hearth.metastore.v1.AddBlocksResponse
@@ -1150,7 +1176,7 @@ export type AddBlocksResponse = Message<"hearth.metastore.v1.AddBlocksResponse">
  * Use `create(AddBlocksResponseSchema)` to create a new message.
  */
 export const AddBlocksResponseSchema: GenMessage<AddBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 31);
+  messageDesc(file_hearth_metastore_v1_metastore, 33);
 
 /**
  * @generated from message hearth.metastore.v1.BlockRefusal
@@ -1172,7 +1198,7 @@ export type BlockRefusal = Message<"hearth.metastore.v1.BlockRefusal"> & {
  * Use `create(BlockRefusalSchema)` to create a new message.
  */
 export const BlockRefusalSchema: GenMessage<BlockRefusal> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 32);
+  messageDesc(file_hearth_metastore_v1_metastore, 34);
 
 /**
  * @generated from message hearth.metastore.v1.TakeOverBucketRequest
@@ -1185,7 +1211,7 @@ export type TakeOverBucketRequest = Message<"hearth.metastore.v1.TakeOverBucketR
  * Use `create(TakeOverBucketRequestSchema)` to create a new message.
  */
 export const TakeOverBucketRequestSchema: GenMessage<TakeOverBucketRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 33);
+  messageDesc(file_hearth_metastore_v1_metastore, 35);
 
 /**
  * @generated from message hearth.metastore.v1.TakeOverBucketResponse
@@ -1205,7 +1231,7 @@ export type TakeOverBucketResponse = Message<"hearth.metastore.v1.TakeOverBucket
  * Use `create(TakeOverBucketResponseSchema)` to create a new message.
  */
 export const TakeOverBucketResponseSchema: GenMessage<TakeOverBucketResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 34);
+  messageDesc(file_hearth_metastore_v1_metastore, 36);
 
 /**
  * @generated from message hearth.metastore.v1.GetCatchUpRequest
@@ -1218,7 +1244,7 @@ export type GetCatchUpRequest = Message<"hearth.metastore.v1.GetCatchUpRequest">
  * Use `create(GetCatchUpRequestSchema)` to create a new message.
  */
 export const GetCatchUpRequestSchema: GenMessage<GetCatchUpRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 35);
+  messageDesc(file_hearth_metastore_v1_metastore, 37);
 
 /**
  * @generated from message hearth.metastore.v1.GetCatchUpResponse
@@ -1245,7 +1271,7 @@ export type GetCatchUpResponse = Message<"hearth.metastore.v1.GetCatchUpResponse
  * Use `create(GetCatchUpResponseSchema)` to create a new message.
  */
 export const GetCatchUpResponseSchema: GenMessage<GetCatchUpResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 36);
+  messageDesc(file_hearth_metastore_v1_metastore, 38);
 
 /**
  * @generated from message hearth.metastore.v1.GetBlocksRequest
@@ -1262,7 +1288,7 @@ export type GetBlocksRequest = Message<"hearth.metastore.v1.GetBlocksRequest"> &
  * Use `create(GetBlocksRequestSchema)` to create a new message.
  */
 export const GetBlocksRequestSchema: GenMessage<GetBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 37);
+  messageDesc(file_hearth_metastore_v1_metastore, 39);
 
 /**
  * @generated from message hearth.metastore.v1.GetBlocksResponse
@@ -1281,7 +1307,7 @@ export type GetBlocksResponse = Message<"hearth.metastore.v1.GetBlocksResponse">
  * Use `create(GetBlocksResponseSchema)` to create a new message.
  */
 export const GetBlocksResponseSchema: GenMessage<GetBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 38);
+  messageDesc(file_hearth_metastore_v1_metastore, 40);
 
 /**
  * @generated from message hearth.metastore.v1.LabelMatcher
@@ -1308,7 +1334,7 @@ export type LabelMatcher = Message<"hearth.metastore.v1.LabelMatcher"> & {
  * Use `create(LabelMatcherSchema)` to create a new message.
  */
 export const LabelMatcherSchema: GenMessage<LabelMatcher> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 39);
+  messageDesc(file_hearth_metastore_v1_metastore, 41);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataRequest
@@ -1353,7 +1379,7 @@ export type QueryMetadataRequest = Message<"hearth.metastore.v1.QueryMetadataReq
  * Use `create(QueryMetadataRequestSchema)` to create a new message.
  */
 export const QueryMetadataRequestSchema: GenMessage<QueryMetadataRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 40);
+  messageDesc(file_hearth_metastore_v1_metastore, 42);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataResponse
@@ -1404,7 +1430,7 @@ export type QueryMetadataResponse = Message<"hearth.metastore.v1.QueryMetadataRe
  * Use `create(QueryMetadataResponseSchema)` to create a new message.
  */
 export const QueryMetadataResponseSchema: GenMessage<QueryMetadataResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 41);
+  messageDesc(file_hearth_metastore_v1_metastore, 43);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataLabelsRequest
@@ -1445,7 +1471,7 @@ export type QueryMetadataLabelsRequest = Message<"hearth.metastore.v1.QueryMetad
  * Use `create(QueryMetadataLabelsRequestSchema)` to create a new message.
  */
 export const QueryMetadataLabelsRequestSchema: GenMessage<QueryMetadataLabelsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 42);
+  messageDesc(file_hearth_metastore_v1_metastore, 44);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataLabelsResponse
@@ -1480,7 +1506,7 @@ export type QueryMetadataLabelsResponse = Message<"hearth.metastore.v1.QueryMeta
  * Use `create(QueryMetadataLabelsResponseSchema)` to create a new message.
  */
 export const QueryMetadataLabelsResponseSchema: GenMessage<QueryMetadataLabelsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 43);
+  messageDesc(file_hearth_metastore_v1_metastore, 45);
 
 /**
  * @generated from message hearth.metastore.v1.LabelSet
@@ -1499,7 +1525,7 @@ export type LabelSet = Message<"hearth.metastore.v1.LabelSet"> & {
  * Use `create(LabelSetSchema)` to create a new message.
  */
 export const LabelSetSchema: GenMessage<LabelSet> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 44);
+  messageDesc(file_hearth_metastore_v1_metastore, 46);
 
 /**
  * @generated from message hearth.metastore.v1.LabelPair
@@ -1521,7 +1547,7 @@ export type LabelPair = Message<"hearth.metastore.v1.LabelPair"> & {
  * Use `create(LabelPairSchema)` to create a new message.
  */
 export const LabelPairSchema: GenMessage<LabelPair> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 45);
+  messageDesc(file_hearth_metastore_v1_metastore, 47);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantsRequest
@@ -1534,7 +1560,7 @@ export type GetTenantsRequest = Message<"hearth.metastore.v1.GetTenantsRequest">
  * Use `create(GetTenantsRequestSchema)` to create a new message.
  */
 export const GetTenantsRequestSchema: GenMessage<GetTenantsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 46);
+  messageDesc(file_hearth_metastore_v1_metastore, 48);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantsResponse
@@ -1553,7 +1579,7 @@ export type GetTenantsResponse = Message<"hearth.metastore.v1.GetTenantsResponse
  * Use `create(GetTenantsResponseSchema)` to create a new message.
  */
 export const GetTenantsResponseSchema: GenMessage<GetTenantsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 47);
+  messageDesc(file_hearth_metastore_v1_metastore, 49);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantRequest
@@ -1570,7 +1596,7 @@ export type GetTenantRequest = Message<"hearth.metastore.v1.GetTenantRequest"> &
  * Use `create(GetTenantRequestSchema)` to create a new message.
  */
 export const GetTenantRequestSchema: GenMessage<GetTenantRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 48);
+  messageDesc(file_hearth_metastore_v1_metastore, 50);
 
 /**
  * @generated from message hearth.metastore.v1.DeleteTenantRequest
@@ -1599,7 +1625,7 @@ export type DeleteTenantRequest = Message<"hearth.metastore.v1.DeleteTenantReque
  * Use `create(DeleteTenantRequestSchema)` to create a new message.
  */
 export const DeleteTenantRequestSchema: GenMessage<DeleteTenantRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 49);
+  messageDesc(file_hearth_metastore_v1_metastore, 51);
 
 /**
  * @generated from message hearth.metastore.v1.DeleteTenantResponse
@@ -1618,7 +1644,7 @@ export type DeleteTenantResponse = Message<"hearth.metastore.v1.DeleteTenantResp
  * Use `create(DeleteTenantResponseSchema)` to create a new message.
  */
 export const DeleteTenantResponseSchema: GenMessage<DeleteTenantResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 50);
+  messageDesc(file_hearth_metastore_v1_metastore, 52);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantResponse
@@ -1667,7 +1693,7 @@ export type GetTenantResponse = Message<"hearth.metastore.v1.GetTenantResponse">
  * Use `create(GetTenantResponseSchema)` to create a new message.
  */
 export const GetTenantResponseSchema: GenMessage<GetTenantResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 51);
+  messageDesc(file_hearth_metastore_v1_metastore, 53);
 
 /**
  * @generated from enum hearth.metastore.v1.SourceFaultKind
@@ -1918,6 +1944,17 @@ export const CompactionAdminService: GenService<{
     methodKind: "unary";
     input: typeof PauseCompactionRequestSchema;
     output: typeof PauseCompactionResponseSchema;
+  },
+  /**
+   * Tells the leader that queries are reading many segments, so that it merges them sooner for a
+   * short time. Followers call this, because they answer queries too.
+   *
+   * @generated from rpc hearth.metastore.v1.CompactionAdminService.ExpediteSegments
+   */
+  expediteSegments: {
+    methodKind: "unary";
+    input: typeof ExpediteSegmentsRequestSchema;
+    output: typeof ExpediteSegmentsResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_hearth_metastore_v1_metastore, 4);

@@ -1,0 +1,14 @@
+import { expect, it } from "@jest/globals";
+import { SegmentReads } from "./segment-reads.ts";
+
+it.each([
+  { name: "few segments are not reported", level: 0, count: 19, want: [] },
+  { name: "merged blocks are not reported", level: 1, count: 500, want: [] },
+  { name: "many segments are reported every ten seconds", level: 0, count: 20, want: [0, 10, 20] },
+])("$name", ({ level, count, want }) => {
+  let second = 0;
+  const reportedAt: number[] = [];
+  const reads = new SegmentReads({ monotonicMs: () => second * 1000 }, () => reportedAt.push(second));
+  for (; second < 25; second++) reads.note(Array.from({ length: count }, () => ({ level })));
+  expect(reportedAt).toEqual(want);
+});

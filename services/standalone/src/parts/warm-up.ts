@@ -1,10 +1,15 @@
 import type { QueryBackendService } from "@hearth/query-backend";
 import { warmUpQueries } from "@hearth/query-frontend";
 import { TaskGroup } from "@hearth/runtime";
+import type { ReadinessCheck } from "@hearth/server";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 
-/** Warms up the code of queries in the background, once the process listens. */
+/**
+ * Warms up the code of queries in the background, once the process listens. A backend without a
+ * frontend is not ready until then: others can take its queries, which would otherwise compete with
+ * the warm-up. On a busy node, that takes many seconds.
+ */
 export function warmUpPart(context: ProcessContext, backend: QueryBackendService): Part {
   const { clock, logger } = context;
   const tasks = new TaskGroup((_, error) =>
@@ -18,5 +23,14 @@ export function warmUpPart(context: ProcessContext, backend: QueryBackendService
       await warmUpQueries(sample, { clock, queryThreads: backend.threads }, stop);
     logger.debug("queries are warmed up");
   };
-  return { ...internalPart(), onListening: () => tasks.spawn("warm-up", warmUp) };
+  let isOver = false;
+  const check: ReadinessCheck = {
+    name: "query backend",
+    covers: "process",
+    check: () => (isOver ? undefined : "it is warming up"),
+  };
+  return {
+    ...internalPart(context.runs("query-frontend") ? [] : [check]),
+    onListening: () => tasks.spawn("warm-up", (stop) => warmUp(stop).finally(() => (isOver = true))),
+  };
 }

@@ -6,6 +6,7 @@ import { planBudget, type Budget } from "./budget.ts";
 
 const MIB = 2 ** 20;
 const TARGETS = ["distributor", "segment-writer", "compaction-worker", "query-frontend", "query-backend"];
+const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|job-size|index-memory/u;
 const { byFlag } = buildCatalog(schemas);
 
 function budgetOf(memoryMib: number, cpus: number, ...argv: string[]): Budget {
@@ -35,17 +36,17 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
     (mib, cpus, names) => {
       const target = `-target=${names.join()}`;
       const { sizes, threads } = budgetOf(mib, cpus, target);
-      const held = [...sizes].filter(
-        ([flag]) => !/body-limit|recording-size|response-size|job-size/u.test(flag),
-      );
+      const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag));
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
       expect(heldBytes).toBeLessThan((mib - 128) * MIB);
+      for (const [flag, bytes] of sizes)
+        if (LIMITS_ON_ONE_ITEM.test(flag)) expect(bytes).toBeLessThanOrEqual(((mib - 128) * MIB) / 2);
       expect(Math.max(1, ...threads.values())).toBeLessThanOrEqual(Math.min(cpus, mib / 160));
       const flags = [...sizes, ...threads].map(([flag, value]) => `-${flag}=${value}`);
       expect(budgetOf(Infinity, 1, target, ...flags).sizes).toEqual(sizes);
     },
   );
-  fc.assert(property, { numRuns: 25 });
+  fc.assert(property, { numRuns: 25, examples: [[401, 1, ["compaction-worker", "query-frontend"]]] });
 });
 
 it("gives a service more when it runs alone", () => {

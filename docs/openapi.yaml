@@ -931,6 +931,63 @@ paths:
             text/plain:
               schema:
                 type: string
+  /debug/pprof/profile:
+    get:
+      operationId: ownCpuProfile
+      tags:
+        - Operators
+      summary: Record the CPU time of this process
+      parameters:
+        - name: seconds
+          in: query
+          description: How long to record.
+          schema:
+            type: number
+            default: 30
+            maximum: 300
+      responses:
+        "200":
+          description: The profile of all threads, as gzipped pprof.
+          content:
+            application/octet-stream: {}
+  /debug/pprof/heap:
+    get:
+      operationId: ownHeapProfile
+      tags:
+        - Operators
+      summary: Record the objects that this process allocates and keeps
+      parameters:
+        - name: seconds
+          in: query
+          description: How long to record.
+          schema:
+            type: number
+            default: 10
+            maximum: 300
+      responses:
+        "200":
+          description: The profile of all threads, as gzipped pprof.
+          content:
+            application/octet-stream: {}
+  /debug/pprof/allocs:
+    get:
+      operationId: ownAllocationProfile
+      tags:
+        - Operators
+      summary: Record all objects that this process allocates
+      parameters:
+        - name: seconds
+          in: query
+          description: How long to record.
+          schema:
+            type: number
+            default: 10
+            maximum: 60
+      responses:
+        "200":
+          description: The profile of all threads, as gzipped pprof.
+          content:
+            application/octet-stream: {}
   /api/v1/status/buildinfo:
     get:
       operationId: buildInfo

@@ -50,6 +50,12 @@ export const SUITES = {
     needs: "go, a JDK and the npm registry",
     tests: "test/cli/other-tools.suite.ts",
   },
+  "self-profiling": {
+    about: "Reads the server's own profiles with go tool pprof, and compares them with known work.",
+    needs: "go",
+    tests: "test/self-profiling/*.suite.ts",
+    jestFlags: ["--testTimeout=120000"],
+  },
   cluster: {
     about: "Restarts, kills, freezes and scales 14 processes under load.",
     needs: "haproxy",

@@ -15,7 +15,20 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [slow, cluster, clients, stores, durability, raft, fuzz, debug-files, debuginfod, other-tools]
+        suite:
+          [
+            slow,
+            cluster,
+            clients,
+            stores,
+            durability,
+            raft,
+            fuzz,
+            debug-files,
+            debuginfod,
+            other-tools,
+            self-profiling,
+          ]
         include:
           # This is a tenth of the default, to leave room within the job's time limit.
           - suite: fuzz

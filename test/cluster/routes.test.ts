@@ -40,7 +40,7 @@ describe("the chart's route table", () => {
   });
 
   it("leads to the query frontend for every RPC of the tenant API", async () => {
-    await using threads = new Threads({ maxThreads: 1, idleTimeoutMs: 1 });
+    await using threads = new Threads({ role: "test", maxThreads: 1, idleTimeoutMs: 1 });
     const api = new TenantApiService({ vcs: defaultsOf(vcsSettings), threads } as never);
     const rpcs = rpcPaths([...api.services, ...api.operatorServices, ...clientFeatures()]);
     const misrouted = rpcs.filter((path) => {

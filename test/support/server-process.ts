@@ -229,7 +229,6 @@ function ownFlags(dir: string, ports: { http: number; rpc: number }): string[] {
     `-metastore.raft.dir=${join(dir, "metastore", "raft")}`,
     `-metastore.raft.snapshots-dir=${join(dir, "metastore", "snapshots")}`,
     "-metastore.min-ready-duration=0s",
-    "-self-profiling.disable-push=true",
     "-log.level=warn",
   ];
 }

@@ -24,7 +24,7 @@ pyroscope:
   tenantOverrides: {}
   # Threads for heavy work in each service. With 0, the number follows from the pod's limits on memory and CPU.
   workerThreads: 0
-  # Has no effect, because Hearth does not profile itself.
+  # With false, every pod stores its own profiles, as the service hearth.
   disableSelfProfile: true
   # The service account of all pods.
   serviceAccount:

@@ -104,7 +104,7 @@ const IGNORED: readonly CompatRule[] = [
       "adaptive-placement.{export-*,placement-rules-*,stats-*}",
       "metastore.index.cleanup-max-partitions",
       "metastore.raft.{advertise-address,auto-join,bootstrap-*,log-store-timeout,transport-timeout}",
-      "self-profiling.{block-profile-rate,mutex-profile-fraction,use-k6-middleware,tenant-id,push-url}",
+      "self-profiling.{block-profile-rate,mutex-profile-fraction,use-k6-middleware,push-url}",
       "tracing.profiling-enabled",
     ],
     yaml: [
@@ -113,7 +113,7 @@ const IGNORED: readonly CompatRule[] = [
       "adaptive_placement.{export_*,placement_rules_*,stats_*}",
       "metastore.index.cleanup_max_partitions",
       "metastore.raft.{advertise_address,auto_join,bootstrap_*,log_store_timeout,transport_timeout}",
-      "self_profiling.{block_profile_rate,mutex_profile_fraction,use_k6_middleware,tenant_id,push_url}",
+      "self_profiling.{block_profile_rate,mutex_profile_fraction,use_k6_middleware,push_url}",
       "tracing.profiling_enabled",
       "distributor.{debug_info,adaptive_placement}",
       "limits.recording_rules",

@@ -1,7 +1,10 @@
 export { detectFormat } from "./detect/detect-format.ts";
 export { FormatError } from "./parsed/format-error.ts";
-export type { ParsedProfile } from "./parsed/parsed-profile.ts";
+export { ParsedCallTree, ROOT } from "./parsed/parsed-call-tree.ts";
+export type { ParsedProfile, ProfileKind } from "./parsed/parsed-profile.ts";
+export { SamplesBuilder } from "./parsed/samples-builder.ts";
 export { splitKindSuffix } from "./parsed/stated-kind.ts";
+export { toPprof } from "./parsed/to-pprof.ts";
 export { parseRecording, RECORDING_FORMATS } from "./parsers/parsers.ts";
 export {
   readProfileFile,
@@ -9,5 +12,6 @@ export {
   type ProfilePart,
   type ReadOptions,
 } from "./read-profile-file.ts";
+export { cpuTime, memoryBytes } from "./reading/profiles.ts";
 export { callTreesOf, type CallTrees, type TypedCallTree } from "./stacks/call-trees.ts";
 export { measurementsOf, type Measurement, type MeasurementOptions } from "./stacks/measurements.ts";

@@ -1,5 +1,6 @@
 export { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
 export { OwnerRoom } from "./owner-room.ts";
+export { type RunningThread, RunningThreads } from "./running-threads.ts";
 export { serveCalls } from "./serve-calls.ts";
 export { StatefulThreads, type StatefulThreadsOptions, type ThreadSetup } from "./stateful-threads.ts";
 export { type TaskThreads, type ThreadCall, Threads, type ThreadsSettings } from "./threads.ts";

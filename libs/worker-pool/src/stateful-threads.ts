@@ -3,8 +3,11 @@ import { MemoryLimitError, UnavailableError } from "@hearth/errors";
 
 import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
+import { announceThread } from "./running-threads.ts";
 
 export interface StatefulThreadsOptions<Request> {
+  /** The kind of work that the threads do. It is their label in the server's own profiles. */
+  readonly role: string;
   /** The entry file that each thread runs. The file must call `serveCalls`. */
   readonly entry: URL;
   /**
@@ -111,7 +114,7 @@ class StatefulThread<Request, Output> {
   #nextId = 0;
 
   constructor(
-    { entry, setUp, onCrash, messages }: StatefulThreadsOptions<Request>,
+    { role, entry, setUp, onCrash, messages }: StatefulThreadsOptions<Request>,
     slot: number,
     onExit: () => void,
   ) {
@@ -119,6 +122,7 @@ class StatefulThread<Request, Output> {
     let cause: unknown;
     this.#encode = encode;
     this.#worker = new Worker(entry, { workerData, transferList: [...transferList] });
+    announceThread({ worker: this.#worker, role });
     this.#worker.on("message", (message: FromThread<Output>) => this.#settle(message));
     this.#worker.on("error", (error) => {
       cause = error;

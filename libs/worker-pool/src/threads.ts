@@ -2,10 +2,13 @@ import type { MessagePort } from "node:worker_threads";
 import { MemoryLimitError, UnavailableError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
 import { Piscina } from "piscina";
+import { announceThread } from "./running-threads.ts";
 import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 import type { TaskCall } from "./worker-task.ts";
 
 export interface ThreadsSettings {
+  /** The kind of work that the threads do. It is their label in the server's own profiles. */
+  readonly role: string;
   /**
    * The maximum number of regular threads. It must be at least 1, and threads are started on
    * demand. One spare thread may run in addition when long tasks would keep the tasks of other
@@ -157,6 +160,10 @@ export class Threads implements TaskThreads, AsyncDisposable {
       recordTiming: false,
       // Otherwise an idle thread blocks, and can neither hear of a shortage nor collect garbage.
       atomics: "disabled",
+    });
+    // The event does not come with the `Worker` itself.
+    piscina.on("workerCreate", () => {
+      for (const worker of piscina.threads) announceThread({ worker, role: this.#settings.role });
     });
     piscina.on("error", (error: unknown) => {
       // The guard has ended an idle thread, which is no reason for the tasks of others to fail.

@@ -19,6 +19,7 @@ describe("StatefulThreads", () => {
     ports = [];
     crashes = [];
     threads = new StatefulThreads({
+      role: "test",
       entry: new URL("./stateful-worker.ts", import.meta.url),
       setUp() {
         const { port1, port2 } = new MessageChannel();

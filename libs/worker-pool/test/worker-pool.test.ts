@@ -21,7 +21,7 @@ describe("WorkerPool", () => {
   let pool: WorkerPool<typeof tasks>;
 
   beforeEach(() => {
-    threads = new Threads({ maxThreads: 1, idleTimeoutMs: 10_000 });
+    threads = new Threads({ role: "test", maxThreads: 1, idleTimeoutMs: 10_000 });
     pool = new WorkerPool({ entry, maxQueued: 2 }, threads);
   });
   afterEach(async () => {

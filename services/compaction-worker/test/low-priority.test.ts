@@ -12,7 +12,7 @@ describe("lowerThreadPriority", () => {
   it("raises the niceness of a worker thread on Linux, never lowers it, and leaves the main thread alone", async () => {
     const isLinux = platform() === "linux";
     const before = getPriority();
-    await using threads = new Threads({ maxThreads: 1, idleTimeoutMs: 1000 });
+    await using threads = new Threads({ role: "compaction", maxThreads: 1, idleTimeoutMs: 1000 });
     const entry = new URL("./support/priority-worker.ts", import.meta.url);
     await using pool = new WorkerPool<typeof tasks>({ entry, maxQueued: 1 }, threads);
     expect(await pool.run("niceness", [19, 5], [], signal)).toEqual(isLinux ? [19, 19] : [before, before]);

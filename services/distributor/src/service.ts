@@ -79,6 +79,7 @@ export class DistributorService implements AsyncDisposable {
     const threads =
       deps.threads ??
       (this.#ownThreads = new Threads({
+        role: "ingest",
         maxThreads: settings.workerThreads || 1,
         reservesLastThread: true,
         idleTimeoutMs: IDLE_TIMEOUT_MS,

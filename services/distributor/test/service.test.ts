@@ -52,7 +52,7 @@ describe("DistributorService", () => {
   };
 
   it("can start a thread before the first push", async () => {
-    await using threads = new Threads({ maxThreads: 1, idleTimeoutMs: 60_000 });
+    await using threads = new Threads({ role: "ingest", maxThreads: 1, idleTimeoutMs: 60_000 });
     await using preparer = new PoolPreparer({ maxQueued: 1 }, threads);
     await preparer.startThread();
     expect(threads.count).toBe(1);
@@ -94,7 +94,7 @@ describe("DistributorService", () => {
 
 describe("summing profiles in threads", () => {
   it("does not change its input", async () => {
-    await using threads = new Threads({ maxThreads: 1, idleTimeoutMs: 10_000 });
+    await using threads = new Threads({ role: "ingest", maxThreads: 1, idleTimeoutMs: 10_000 });
     await using preparer = new PoolPreparer({ maxQueued: 1 }, threads);
     const row = { labels: { pod: "a" }, timeMs: NOW_MS, samples: [["main", 5n]] } as const;
     const parts = [1, 2].map((id) => encodeProfileColumns(buildProfileColumns([{ ...row, id }])));

@@ -51,6 +51,7 @@ export class SegmentWriterService implements AsyncDisposable {
     const threads =
       deps.threads ??
       (this.#ownThreads = new Threads({
+        role: "ingest",
         maxThreads: settings.buildThreads || 1,
         reservesLastThread: true,
         idleTimeoutMs: settings.buildThreadIdleMs,

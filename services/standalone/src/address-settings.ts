@@ -27,7 +27,7 @@ export const addressSettings = defineSettings(
     distributor: setting.string({
       flag: "distributor.address",
       default: "",
-      doc: "Where distributors listen for internal calls, in the same forms as -metastore.address. Query frontends collect the latest arrivals from all of them. Empty: only the distributor in this process is asked.",
+      doc: "Where distributors listen for internal calls, in the same forms as -metastore.address. Query frontends collect the latest arrivals from all of them, and self-profiling pushes to them. Empty: only the distributor in this process is asked.",
     }),
   },
   ({ metastore, segmentWriter, queryBackend, distributor }) => [

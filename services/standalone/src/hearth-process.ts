@@ -32,6 +32,7 @@ import {
 } from "@hearth/telemetry";
 import { clientFeatures } from "@hearth/tenant-api";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
+import { RunningThreads } from "@hearth/worker-pool";
 import {
   adminListener,
   internalListener,
@@ -51,6 +52,7 @@ import { startDistributor } from "./parts/start-distributor.ts";
 import { startMcp } from "./parts/start-mcp.ts";
 import { startMonitor } from "./parts/start-monitor.ts";
 import { startQueryFrontend } from "./parts/start-query-frontend.ts";
+import { startSelfProfiler } from "./parts/start-self-profiler.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
 import { warmUpPart } from "./parts/warm-up.ts";
 import { ProcessContext } from "./process-context.ts";
@@ -284,6 +286,7 @@ export class HearthProcess implements AsyncDisposable {
   async #startParts(limits: LimitsSource, status: ProcessStatus): Promise<Part[]> {
     const context = this.#context;
     const parts: Part[] = [];
+    const threads = context.resources.use(new RunningThreads());
     if (context.runs("metastore")) {
       const retentionMsOf = (tenant: string): number => limits.limitsFor(tenant).retentionPeriodMs;
       const tierAgesMsOf = (tenant: string): Record<string, number> => {
@@ -308,6 +311,7 @@ export class HearthProcess implements AsyncDisposable {
     addGateway(context, parts);
     if (context.runs("query-frontend")) parts.push(await startMcp(context));
     if (context.runs("monitor")) parts.push(await startMonitor(context));
+    parts.push(await startSelfProfiler(context, threads));
     return parts;
   }
 

@@ -140,6 +140,7 @@ export class ProcessContext {
     if (this.#ingestThreads === undefined) {
       const maxThreads = Math.max(distributor.workerThreads, segmentWriter.buildThreads, 1);
       this.#ingestThreads = new Threads({
+        role: "ingest",
         maxThreads,
         reservesLastThread: true,
         idleTimeoutMs: THREAD_IDLE_MS,

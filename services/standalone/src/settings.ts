@@ -8,6 +8,7 @@ import { alertSettings, monitorSettings } from "@hearth/monitor";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
+import { selfProfilingSettings } from "@hearth/self-profiler";
 import { httpTlsSettings, internalTlsSettings } from "@hearth/server";
 import { vcsSettings } from "@hearth/tenant-api";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
@@ -23,6 +24,7 @@ const frontendFields = { ...queryFields, ...monitorSettings.fields, workerMergeB
  */
 export const schemas = {
   ...sharedSchemas,
+  selfProfiling: selfProfilingSettings,
   auth: authSettings,
   oidc: oidcSettings,
   httpTls: httpTlsSettings,

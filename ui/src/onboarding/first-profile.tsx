@@ -55,6 +55,10 @@ export function FirstProfile(): VNode {
             </a>{" "}
             without storing it.
           </p>
+          <p>
+            The quickest way to see real data is to let the server profile itself. Restart it with{" "}
+            <code>-self-profiling.enabled</code>.
+          </p>
         </div>
         <SendInstructions />
       </div>

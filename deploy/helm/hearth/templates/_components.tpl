@@ -59,7 +59,6 @@ compaction_worker: { job_concurrency: {{ .workerThreads }} }
 query_frontend: { merge_workers: {{ .workerThreads }} }
 query_backend: { worker_threads: {{ .workerThreads }} }
 metastore: { backup: { enabled: true } }
-self_profiling: { disable_push: {{ .disableSelfProfile }} }
 {{- end }}
 {{- end }}
 
@@ -85,6 +84,11 @@ alerts.external-url: {{ include "hearth.externalUrl" (list $root $component) | q
 alerts.labels: {{ join "," . | quote }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{- if not $root.Values.pyroscope.disableSelfProfile }}
+self-profiling.enabled: true
+{{- end }}
+{{- if or (has $component.target (list "all" "query-frontend")) (not $root.Values.pyroscope.disableSelfProfile) }}
 {{- range pick $components "all" "distributor" }}
 distributor.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
 {{- end }}

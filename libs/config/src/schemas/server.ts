@@ -116,6 +116,6 @@ export const serverSettings = defineSettings("Server", {
   registerInstrumentation: setting.bool({
     flag: "server.register-instrumentation",
     default: true,
-    doc: "Accepted for compatibility, and has no effect: /metrics is always served, and /debug/pprof never. To take /metrics off the port for clients, set -admin-server.mode=exclusive.",
+    doc: "Whether to serve the profiles of the server at /debug/pprof. /metrics is always served. To take both off the port for clients, set -admin-server.mode=exclusive.",
   }),
 });

@@ -2,7 +2,6 @@ import { adminServerSettings } from "./admin-server.ts";
 import { loggingSettings } from "./logging.ts";
 import { metricsSettings } from "./metrics.ts";
 import { processSettings } from "./process.ts";
-import { selfProfilingSettings } from "./self-profiling.ts";
 import { serverSettings } from "./server.ts";
 import { storageSettings } from "./storage.ts";
 import { tracingSettings } from "./tracing.ts";
@@ -19,5 +18,4 @@ export const sharedSchemas = {
   metrics: metricsSettings,
   tracing: tracingSettings,
   storage: storageSettings,
-  selfProfiling: selfProfilingSettings,
 };

@@ -10,7 +10,7 @@ const IDLE_MS = 5_000;
 /** Indexes debug files in a thread of their own. Canceling a task terminates the thread. */
 export class IndexThread implements AsyncDisposable {
   readonly #settings: { readonly bucket: BucketSource; readonly niceness: number };
-  readonly #threads = new Threads({ maxThreads: 1, idleTimeoutMs: IDLE_MS });
+  readonly #threads = new Threads({ role: "indexing", maxThreads: 1, idleTimeoutMs: IDLE_MS });
   readonly #pool: WorkerPool<typeof tasks>;
 
   constructor(bucket: BucketSource, niceness: number) {

@@ -41,7 +41,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
     const { maxThreads } = settings;
     this.#settings = settings;
     this.#files = files;
-    this.#threads = new Threads({ maxThreads, idleTimeoutMs: IDLE_MS });
+    this.#threads = new Threads({ role: "compaction", maxThreads, idleTimeoutMs: IDLE_MS });
     const entry = new URL("./merge-worker.ts", import.meta.url);
     this.#pool = new WorkerPool({ entry, maxQueued: maxThreads, endsAbandonedTasks: true }, this.#threads);
   }

@@ -57,6 +57,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     this.#budget = CacheBudget.create(settings.cacheBytes, settings.threads);
     this.#loads = new ThreadLoads(settings.threads, () => clock.monotonicMs(), settings.startCostBytes);
     this.#threads = new StatefulThreads({
+      role: "query",
       entry: new URL("./query-worker.ts", import.meta.url),
       setUp: (slot) => setUpThread(settings, this.#budget, slot),
       onVacated: (slot) => {

@@ -75,7 +75,7 @@ export class Merger implements AsyncDisposable {
     // Threads are started lazily, on the first large merge, so a small installation may never start
     // any.
     const maxThreads = settings.mergeWorkers || 1;
-    this.#threads = new Threads({ maxThreads, idleTimeoutMs: IDLE_TIMEOUT_MS });
+    this.#threads = new Threads({ role: "merge", maxThreads, idleTimeoutMs: IDLE_TIMEOUT_MS });
     const entry = new URL("merge-worker.ts", import.meta.url);
     const maxQueued = maxThreads * TASKS_WAITING_PER_THREAD;
     this.#pool = new WorkerPool({ endsAbandonedTasks: true, entry, maxQueued }, this.#threads);

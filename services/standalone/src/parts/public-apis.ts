@@ -44,15 +44,19 @@ export function addGateway(context: ProcessContext, parts: readonly Part[]): voi
   );
 }
 
+interface ApiUser {
+  readonly name: string;
+  readonly calls: readonly (keyof typeof PROVIDERS)[];
+}
+
 /**
- * Returns the dependencies of a small service, and the readiness checks for the parts that it calls
- * in other processes. Call {@link addGateway} first.
+ * Connects to the public APIs of some parts. It also returns the readiness checks for the parts
+ * that run in other processes. Call {@link addGateway} first.
  */
-export async function connectSmallService(
+export async function connectPublicApis(
   context: ProcessContext,
-  { name, calls }: { readonly name: string; readonly calls: readonly (keyof typeof PROVIDERS)[] },
-): Promise<{ deps: SmallServiceDeps; checks: ReadinessCheck[] }> {
-  const { addresses, process } = context.settings;
+  { name, calls }: ApiUser,
+): Promise<{ publicApi: SmallServiceDeps["publicApi"]; checks: ReadinessCheck[] }> {
   const gateways = new Map<string, Transport>();
   const checks: ReadinessCheck[] = [];
   for (const part of calls) {
@@ -71,11 +75,21 @@ export async function connectSmallService(
     invariant(gateway, `the ${name} is not connected to ${serviceName}`);
     return gateway;
   };
+  return { publicApi: (caller) => callerTransport(caller, gatewayFor), checks };
+}
+
+/** Returns the dependencies of a small service, and the checks of {@link connectPublicApis}. */
+export async function connectSmallService(
+  context: ProcessContext,
+  { name, calls }: ApiUser,
+): Promise<{ deps: SmallServiceDeps; checks: ReadinessCheck[] }> {
+  const { addresses, process } = context.settings;
+  const { publicApi, checks } = await connectPublicApis(context, { name, calls });
   await context.followDeletions();
   const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
   const deps: SmallServiceDeps = {
     ...context.shared,
-    publicApi: (caller) => callerTransport(caller, gatewayFor),
+    publicApi,
     async listTenants(signal) {
       const { tenants } = await metastore.tenants.getTenants({}, { signal });
       // The index may still hold other tenants from a time when multi-tenancy was enabled.

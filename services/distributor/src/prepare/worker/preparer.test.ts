@@ -5,7 +5,7 @@ import type { ExportTask } from "../otlp/prepare-export.ts";
 import { PoolPreparer } from "./preparer.ts";
 
 it("does not change the body of an export, however large it is", async () => {
-  const threads = new Threads({ maxThreads: 1, idleTimeoutMs: 1000 });
+  const threads = new Threads({ role: "ingest", maxThreads: 1, idleTimeoutMs: 1000 });
   await using preparer = new PoolPreparer({ maxQueued: 1 }, threads);
   const body = Buffer.allocUnsafeSlow(9 * 2 ** 20).fill(7);
   const task = {

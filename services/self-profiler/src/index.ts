@@ -1,0 +1,2 @@
+export { selfProfilingSettings } from "./config.ts";
+export { SelfProfilerService } from "./service.ts";

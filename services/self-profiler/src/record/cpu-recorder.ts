@@ -1,0 +1,70 @@
+import { setFlagsFromString, startCpuProfile } from "node:v8";
+import type { Clock } from "@hearth/runtime";
+import type { RunningThread, RunningThreads } from "@hearth/worker-pool";
+
+import { type CpuRecording, MAIN_THREAD, type ThreadCpuProfile } from "../recording.ts";
+import { threadAnswers } from "./thread-answers.ts";
+
+/** V8's default is 1 ms, at which even an idle thread costs several percent of a core. */
+const INTERVAL_MICROS = 10_000;
+
+type StopThread = () => Promise<ThreadCpuProfile | undefined>;
+
+/**
+ * Records the CPU profiles of all threads from the moment that it is created. Several recorders may
+ * run at once. Every recorder must be stopped.
+ */
+export class CpuRecorder {
+  readonly #clock: Clock;
+  readonly #startUnixMs: number;
+  readonly #startMs: number;
+  readonly #processBefore = process.cpuUsage();
+  readonly #stopMain: StopThread;
+  readonly #stopWorkers: StopThread[] = [];
+  readonly #following: Disposable;
+
+  constructor({ clock, threads }: { readonly clock: Clock; readonly threads: RunningThreads }) {
+    // Node has no option for the interval. V8 reads the flag when a thread is first profiled.
+    setFlagsFromString(`--cpu-profiler-sampling-interval=${INTERVAL_MICROS}`);
+    this.#clock = clock;
+    this.#startUnixMs = clock.nowMs();
+    this.#startMs = clock.monotonicMs();
+    this.#stopMain = recordMain();
+    this.#following = threads.follow((thread) => this.#stopWorkers.push(recordWorker(thread)));
+  }
+
+  async stop(): Promise<CpuRecording> {
+    this.#following[Symbol.dispose]();
+    const durationMs = this.#clock.monotonicMs() - this.#startMs;
+    const cpuMicros = total(process.cpuUsage(this.#processBefore));
+    const answers = [...this.#stopWorkers, this.#stopMain].map((stop) => stop());
+    const threads = await threadAnswers(answers, this.#clock);
+    const period = { startUnixMs: this.#startUnixMs, durationMs };
+    return { name: "profile", ...period, threads, cpuMicros, intervalMicros: INTERVAL_MICROS };
+  }
+}
+
+function recordMain(): StopThread {
+  const handle = startCpuProfile();
+  const before = process.threadCpuUsage();
+  return async () => ({
+    role: MAIN_THREAD,
+    cpuMicros: total(process.threadCpuUsage(before)),
+    json: handle.stop(),
+  });
+}
+
+function recordWorker({ worker, role }: RunningThread): StopThread {
+  const start = async () => ({ handle: await worker.startCpuProfile(), before: await worker.cpuUsage() });
+  const started = start().catch(() => undefined);
+  return async () => {
+    const { handle, before } = (await started) ?? {};
+    if (handle === undefined) return undefined;
+    const [usage, json] = await Promise.all([worker.cpuUsage(before), handle.stop()]);
+    return { role, json, cpuMicros: total(usage) };
+  };
+}
+
+function total({ user, system }: NodeJS.CpuUsage): number {
+  return user + system;
+}

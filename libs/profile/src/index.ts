@@ -11,7 +11,13 @@ export type { ProfileColumns, ProfileRows, RowColumns, SampleColumns, Series } f
 export { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter.ts";
 export { ProfileMerger, type ExcludedRows } from "./profile-merger.ts";
 export { seriesKey } from "./series-key.ts";
-export { isPreciseTime, numberProfileIds, profileIdOf, type ProfileContent } from "./profile-id.ts";
+export {
+  isPreciseTime,
+  numberProfileIds,
+  profileIdOf,
+  SLOT_ID_PREFIX,
+  type ProfileContent,
+} from "./profile-id.ts";
 export { excessiveTotal, MAX_PROFILE_TOTAL } from "./profile-total.ts";
 export { RowBuilder, type ProfileHead, type SampleGroup } from "./row-builder.ts";
 export {

@@ -17,6 +17,12 @@ export interface ProfileContent {
 }
 
 /**
+ * An upload ID with this prefix says that the labels, the time and the ID alone identify a profile.
+ * Two scrapers that fetch the same interval get slightly different bytes, but only one may count.
+ */
+export const SLOT_ID_PREFIX = "slot:";
+
+/**
  * A profile ID consists of two 64-bit hashes. We XOR the first hash's seed with this constant to
  * get the seed for the second hash.
  */
@@ -35,7 +41,8 @@ const scratchView = new DataView(scratch.buffer);
  * version 8 UUID (RFC 9562 §5.8).
  */
 export function profileIdOf(content: ProfileContent): Uint8Array {
-  const { tenant, labels, timeNanos, payload, uploadId } = content;
+  const { tenant, labels, timeNanos, uploadId } = content;
+  const payload = uploadId?.startsWith(SLOT_ID_PREFIX) ? new Uint8Array() : content.payload;
   const head = [{ name: tenant, value: timeNanos.toString() }];
   if (uploadId !== undefined) head.push({ name: "", value: uploadId });
   const seed = fingerprint([...head, ...labels]);

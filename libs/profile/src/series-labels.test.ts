@@ -130,6 +130,14 @@ describe("profileIdOf", () => {
     expect(idOf({})).toMatch(/^[0-9a-f]{12}8[0-9a-f]{3}[89ab][0-9a-f]{15}$/);
   });
 
+  it("ignores the payload only if the upload ID names a slot", () => {
+    const payload = bytes("profilf");
+    expect(idOf({ uploadId: "slot:1", payload })).toBe(idOf({ uploadId: "slot:1" }));
+    expect(idOf({ uploadId: "slot:1", timeNanos: 6n })).not.toBe(idOf({ uploadId: "slot:1" }));
+    expect(idOf({ uploadId: "slot:2" })).not.toBe(idOf({ uploadId: "slot:1" }));
+    expect(idOf({ uploadId: "1", payload })).not.toBe(idOf({ uploadId: "1" }));
+  });
+
   it.each([
     { name: "tenant", change: { tenant: "other" } },
     { name: "labels", change: { labels: labelsOf({ a: "c" }) } },

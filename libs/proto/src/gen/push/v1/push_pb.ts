@@ -80,7 +80,8 @@ export type RawSample = Message<"push.v1.RawSample"> & {
 
   /**
    * An optional UUID for this upload. A retry must reuse the same ID, because profiles with
-   * different IDs are not deduplicated even if their content is identical.
+   * different IDs are not deduplicated even if their content is identical. If the ID starts with
+   * `slot:`, profiles with the same labels, time and ID count once even if their content differs.
    *
    * @generated from field: string ID = 2;
    */

@@ -112,6 +112,8 @@ tags:
       header names the tenant. All times are in Unix milliseconds.
   - name: hearth.v1.LimitsService
     description: Reports the limits of the tenant in the `X-Scope-OrgID` header, including runtime overrides.
+  - name: hearth.v1.ScrapeService
+    description: Reports on the targets that Hearth scrapes for the tenant in the `X-Scope-OrgID` header.
   - name: hearth.v1.ClusterService
     description: "Describes the installation as a whole, whether it has one process or many. The service
       is for operators: it needs no tenant, and query frontends serve it on the same ports as
@@ -2670,6 +2672,31 @@ paths:
             application/proto: {}
         default:
           $ref: "#/components/responses/Error"
+  /hearth.v1.ScrapeService/ListScrapeTargets:
+    post:
+      operationId: ScrapeService_ListScrapeTargets
+      tags:
+        - hearth.v1.ScrapeService
+      summary: ListScrapeTargets
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ListScrapeTargetsRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ListScrapeTargetsResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
   /hearth.v1.ClusterService/ListProcesses:
     post:
       operationId: ClusterService_ListProcesses
@@ -5110,6 +5137,40 @@ components:
             - integer
           format: int64
           description: The server's time, in milliseconds since the Unix epoch.
+    hearth.v1.ListScrapeTargetsRequest:
+      type: object
+      properties: {}
+    hearth.v1.ListScrapeTargetsResponse:
+      type: object
+      description: The response has only `now_ms` if no job scrapes for the tenant.
+      properties:
+        targets:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.ScrapeTarget"
+          description: At most 500 targets. Those that fail come first.
+        targetCount:
+          type: integer
+          minimum: 0
+          description: The number of all targets, including those that are not listed.
+        failingCount:
+          type: integer
+          minimum: 0
+        problems:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.ScrapeProblem"
+          description: Problems that affect more than one target, such as a failure of discovery.
+        jobs:
+          type: array
+          items:
+            type: string
+          description: The names of the tenant's jobs.
+        nowMs:
+          type:
+            - string
+            - integer
+          format: int64
     hearth.v1.ListTopFunctionsRequest:
       type: object
       properties:
@@ -5505,6 +5566,42 @@ components:
           items:
             type: string
           description: 32 hexadecimal digits each.
+    hearth.v1.ScrapeProblem:
+      type: object
+      properties:
+        reason:
+          type: string
+          description: A fixed name such as `timeout`. docs/scraping.md lists them.
+        message:
+          type: string
+        remedy:
+          type: string
+    hearth.v1.ScrapeTarget:
+      type: object
+      description: A target is one profile of one program, so most programs have several.
+      properties:
+        job:
+          type: string
+        serviceName:
+          type: string
+        instance:
+          type: string
+          description: The label `instance`, which is the program's address unless relabeling has changed it.
+        profile:
+          type: string
+          description: The name of the profile, such as `process_cpu` or `memory`.
+        url:
+          type: string
+          description: The URL without its query, which may contain secrets.
+        lastScrapeMs:
+          type:
+            - string
+            - integer
+          format: int64
+          description: The Unix time in milliseconds at which the last scrape ended, or 0 before the first.
+        problem:
+          $ref: "#/components/schemas/hearth.v1.ScrapeProblem"
+          description: It is absent if the last scrape succeeded.
     hearth.v1.ServiceAmount:
       type: object
       properties:
@@ -6129,7 +6226,9 @@ components:
         ID:
           type: string
           description: An optional UUID for this upload. A retry must reuse the same ID, because profiles with
-            different IDs are not deduplicated even if their content is identical.
+            different IDs are not deduplicated even if their content is identical. If the ID starts
+            with `slot:`, profiles with the same labels, time and ID count once even if their
+            content differs.
     querier.v1.AnalyzeQueryRequest:
       type: object
       properties:

@@ -30,6 +30,12 @@ export const SUITES = {
     tools: ["prometheus-alertmanager"],
     tests: "test/alertmanager.suite.ts",
   },
+  scraping: {
+    about: "Scrapes a real Go program through restarts and handovers, and checks the stored sums.",
+    needs: "go",
+    tests: "test/scraping/*.suite.ts",
+    jestFlags: ["--testTimeout=180000"],
+  },
   workflows: {
     about: "Checks the GitHub workflows.",
     needs: "actionlint",

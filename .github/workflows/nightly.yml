@@ -30,6 +30,7 @@ jobs:
             self-profiling,
           ]
         include:
+          - suite: scraping
           # This is a tenth of the default, to leave room within the job's time limit.
           - suite: fuzz
             options: --count 10000

@@ -26,6 +26,7 @@ routes:
   - { path: /hearth.deletion.v1.ProfileDeletionService, service: query-frontend, grpc: true }
   - { path: /hearth.v1.ArrivalsService, service: query-frontend, grpc: true }
   - { path: /hearth.v1.LimitsService, service: query-frontend, grpc: true }
+  - { path: /hearth.v1.ScrapeService, service: query-frontend, grpc: true }
   - { path: /hearth.v1.ClusterService, service: query-frontend, grpc: true }
   - { path: /grpc.health.v1.Health, service: query-frontend, grpc: true }
   # The UI, /pyroscope/render and its relatives, and the operator pages.

@@ -8,9 +8,10 @@ import type { DamagedBlock } from "./damage-page/damaged-blocks-page.ts";
 import { registerDamagedBlocksRoute } from "./damage-page/damaged-blocks-routes.ts";
 import { type ClusterDeps, clusterService } from "./status/cluster-service.ts";
 import { limitsService } from "./status/limits-service.ts";
+import { type ScrapeDeps, scrapeService } from "./status/scrape-service.ts";
 import { registerDeletionsPage } from "./ui/operator-routes.ts";
 
-export interface ConsoleDeps extends ClusterDeps {
+export interface ConsoleDeps extends ClusterDeps, ScrapeDeps {
   readonly limits: LimitsSource;
   /** Returns the damaged blocks that the queries of this process have found. */
   readonly damagedBlocks: () => readonly DamagedBlock[];
@@ -27,7 +28,7 @@ export class ConsoleService {
     this.#deps = deps;
     // Every call to another process listens to this signal, so lift Node's limit on listeners.
     setMaxListeners(0, this.closing);
-    this.services = [limitsService(deps.limits)];
+    this.services = [limitsService(deps.limits), scrapeService(deps)];
     this.operatorServices = [clusterService(deps, this.closing)];
   }
 

@@ -27,14 +27,20 @@ export const addressSettings = defineSettings(
     distributor: setting.string({
       flag: "distributor.address",
       default: "",
-      doc: "Where distributors listen for internal calls, in the same forms as -metastore.address. Query frontends collect the latest arrivals from all of them, and self-profiling pushes to them. Empty: only the distributor in this process is asked.",
+      doc: "Where distributors listen for internal calls, in the same forms as -metastore.address. Query frontends collect the latest arrivals from all of them. Empty: only the distributor in this process is asked. Scrapers and self-profiling push to them from other processes.",
+    }),
+    scraper: setting.string({
+      flag: "scraper.address",
+      default: "",
+      doc: "Where scrapers listen for internal calls, in the same forms as -metastore.address. Scrapers that find each other there divide the targets, and query frontends list the targets of all. Empty: there is at most the scraper in this process.",
     }),
   },
-  ({ metastore, segmentWriter, queryBackend, distributor }) => [
+  ({ metastore, segmentWriter, queryBackend, distributor, scraper }) => [
     ...addressProblems("-metastore.address", metastore),
     ...addressProblems("-segment-writer.address", segmentWriter),
     ...addressProblems("-query-backend.address", queryBackend),
     ...(distributor === "" ? [] : addressProblems("-distributor.address", distributor)),
+    ...(scraper === "" ? [] : addressProblems("-scraper.address", scraper)),
   ],
 );
 

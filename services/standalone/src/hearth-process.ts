@@ -52,6 +52,7 @@ import { startDistributor } from "./parts/start-distributor.ts";
 import { startMcp } from "./parts/start-mcp.ts";
 import { startMonitor } from "./parts/start-monitor.ts";
 import { startQueryFrontend } from "./parts/start-query-frontend.ts";
+import { startScraper } from "./parts/start-scraper.ts";
 import { startSelfProfiler } from "./parts/start-self-profiler.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
 import { warmUpPart } from "./parts/warm-up.ts";
@@ -309,6 +310,7 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));
     if (backend && context.settings.queryBackend.warmUp) parts.push(warmUpPart(context, backend));
     addGateway(context, parts);
+    if (context.runs("scraper")) parts.push(await startScraper(context));
     if (context.runs("query-frontend")) parts.push(await startMcp(context));
     if (context.runs("monitor")) parts.push(await startMonitor(context));
     parts.push(await startSelfProfiler(context, threads));

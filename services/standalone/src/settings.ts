@@ -7,6 +7,7 @@ import { metastoreSettings } from "@hearth/metastore";
 import { alertSettings, monitorSettings } from "@hearth/monitor";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings } from "@hearth/query-frontend";
+import { scrapeSettings } from "@hearth/scraper/config";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 import { selfProfilingSettings } from "@hearth/self-profiler";
 import { httpTlsSettings, internalTlsSettings } from "@hearth/server";
@@ -31,6 +32,7 @@ export const schemas = {
   addresses: addressSettings,
   internalTls: internalTlsSettings,
   distributor: distributorSettings,
+  scrape: scrapeSettings,
   debugInfo: debugInfoSettings,
   indexer: indexerSettings,
   segmentWriter: segmentWriterSettings,

@@ -10,6 +10,7 @@ import { Pane } from "../controls/pane.tsx";
 import { SendInstructions } from "../onboarding/send-instructions.tsx";
 import { ChangedSettings, Processes, useCluster } from "./cluster-sections.tsx";
 import { RefusedPushes } from "./refused-pushes.tsx";
+import { scrapeProblem, ScrapeTargets, useScrapeTargets } from "./scrape-targets.tsx";
 import { Headline, Section } from "./section.tsx";
 import { fetchServedPages, ServerNav } from "./server-nav.tsx";
 import { Stages } from "./stages.tsx";
@@ -26,11 +27,14 @@ function Status({ pages }: { readonly pages: ServedPages }): VNode {
   const isOperator = pages.operatorPaths.length > 0 && may("monitor");
   const cluster = useCluster(isOperator);
   const feed = useArrivals();
+  const scraping = useScrapeTargets();
   const isConnecting = may("read") && !feed.arrivals && !feed.problem;
   const problem =
     cluster.error || feed.problem
       ? "The server’s state could not be loaded"
-      : (clusterProblem(cluster.data ?? {}) ?? arrivalsProblem(feed.arrivals ?? {}));
+      : (clusterProblem(cluster.data ?? {}) ??
+        arrivalsProblem(feed.arrivals ?? {}) ??
+        scrapeProblem(scraping));
   const allClear = isOperator ? "Everything works" : "No profiles are being rejected";
   return (
     <>
@@ -41,6 +45,7 @@ function Status({ pages }: { readonly pages: ServedPages }): VNode {
         <div class="status">
           <div>
             {cluster.data && <RefusedPushes cluster={cluster.data} />}
+            <ScrapeTargets list={scraping} />
             <div aria-busy={isConnecting}>
               {feed.problem && <p class="status-section bad">{feed.problem}</p>}
               {feed.arrivals && (

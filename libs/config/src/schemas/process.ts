@@ -6,6 +6,7 @@ import { defineSettings, setting } from "../setting.ts";
  */
 export const TARGETS = [
   "all",
+  "scraper",
   "distributor",
   "segment-writer",
   "metastore",

@@ -1,6 +1,6 @@
 import { parseDuration } from "@hearth/config";
 import { InvalidArgumentError } from "@hearth/errors";
-import { parseLabelTemplate, parseSelector } from "@hearth/labels";
+import { parseLabelTemplate, parseSelector, type RelabelRule as CompilableRule } from "@hearth/labels";
 import * as z from "zod";
 
 /**
@@ -42,6 +42,19 @@ const relabelRule = z.strictObject({
 export type RelabelRule = z.infer<typeof relabelRule>;
 
 export const relabelRules = z.array(relabelRule);
+
+/** Converts a configured rule to the form that `createRelabeler` takes. */
+export function toRelabelRule(rule: RelabelRule): CompilableRule {
+  return {
+    action: rule.action,
+    sourceLabels: rule.source_labels,
+    separator: rule.separator,
+    targetLabel: rule.target_label,
+    regex: rule.regex,
+    replacement: rule.replacement,
+    modulus: rule.modulus,
+  };
+}
 
 export const sampleTypeRelabelRules = z.array(
   relabelRule.refine((rule) => rule.action === "keep" || rule.action === "drop", {

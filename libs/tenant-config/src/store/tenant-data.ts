@@ -63,6 +63,10 @@ export const TENANT_DATA = {
   debugInfo: { title: "debug information", deletedWith: "tenant", prefixes: [DEBUG_INFO_PREFIX] },
   audit: { title: "the list of deletions", deletedWith: "nothing", prefixes: [METASTORE_DELETIONS_PREFIX] },
   counters: { title: "counters for limits and metrics, until the server restarts", deletedWith: "nothing" },
+  scrapeTargets: {
+    title: "scrape targets and their last results, until you remove their jobs",
+    deletedWith: "nothing",
+  },
   metastoreRecords: {
     title: "names of tenants and services in metastore backups, until newer backups replace them",
     deletedWith: "nothing",

@@ -1,5 +1,4 @@
-import type { RelabelRule } from "@hearth/labels";
-import type { RelabelRule as ConfiguredRule, TenantLimits } from "@hearth/tenant-config/limits";
+import { toRelabelRule, type TenantLimits } from "@hearth/tenant-config/limits";
 import type { PrepareLimits } from "./pprof/index.ts";
 import type { RelabelConfig } from "./relabeling.ts";
 
@@ -27,23 +26,8 @@ export function prepareLimitsOf(limits: TenantLimits): PrepareLimits {
 /** Returns the tenant's relabeling rules as plain data, for the worker threads to compile. */
 export function relabelConfigOf(limits: TenantLimits): RelabelConfig {
   return {
-    series: limits.relabelRules.map(toRule),
+    series: limits.relabelRules.map(toRelabelRule),
     defaultRules: limits.relabelDefaultRulesPosition,
-    sampleTypes: limits.sampleTypeRelabelRules.map(toRule),
-  };
-}
-
-/**
- * Converts a rule from the Prometheus YAML format, with its snake_case keys, into a `RelabelRule`.
- */
-function toRule(rule: ConfiguredRule): RelabelRule {
-  return {
-    action: rule.action,
-    sourceLabels: rule.source_labels,
-    separator: rule.separator,
-    targetLabel: rule.target_label,
-    regex: rule.regex,
-    replacement: rule.replacement,
-    modulus: rule.modulus,
+    sampleTypes: limits.sampleTypeRelabelRules.map(toRelabelRule),
   };
 }

@@ -4,6 +4,7 @@
  * docs/memory.md has the results for some sizes.
  */
 import { buildCatalog, targetsOf, type Target } from "@hearth/config";
+import { isScraping } from "@hearth/scraper/config";
 import type { ThreadHeap } from "@hearth/worker-pool";
 import { schemas, type HearthSettings } from "../settings.ts";
 import type { ContainerLimits } from "./container-limits.ts";
@@ -62,6 +63,8 @@ const SHARES: readonly Share[] = [
     weight: 2,
     minBytes: ({ segmentWriter }) => 2 * segmentWriter.maxSegmentBytes,
   },
+  { flag: "scrape.max-buffer-memory", services: ["scraper"], weight: 1 },
+  { flag: "scrape.max-baseline-memory", services: ["scraper"], weight: 1 },
   { flag: "compaction-worker.max-source-bytes", services: ["compaction-worker"], weight: 2 },
   { flag: "query-backend.cache-size", services: ["query-backend"], weight: 3, grows: true },
   { flag: "query-frontend.max-partial-results-size", services: ["query-frontend"], weight: 2 },
@@ -96,7 +99,9 @@ export function planBudget(
 ): Budget {
   const limits = { ...container, memoryBytes: given.process.memoryLimitBytes || container.memoryBytes };
   const targets = targetsOf(given.process.target);
-  const runs = (service: Target): boolean => targets.includes("all") || targets.includes(service);
+  const runs = (service: Target): boolean =>
+    (targets.includes("all") || targets.includes(service)) &&
+    (service !== "scraper" || isScraping(given.scrape));
   const settings = new FlagValues(given);
   const { threads, threadCount } = planThreads(limits, runs, settings);
   const dataBytes = Math.max(MIN_DATA_BYTES, limits.memoryBytes - BASE_BYTES - threadCount * THREAD_BYTES);

@@ -2,6 +2,7 @@
 import type { Discovery, KnownProcess, Member, PartName } from "@hearth/console";
 import type { KnownDistributors } from "@hearth/distributor";
 import type { ServicePool } from "@hearth/rpc/clients";
+import { isScraping } from "@hearth/scraper/config";
 import { addressSettings } from "../address-settings.ts";
 import type { ProcessContext } from "../process-context.ts";
 
@@ -58,6 +59,25 @@ export async function discoverMetastores(context: ProcessContext): Promise<() =>
 export async function discoverBackends(context: ProcessContext): Promise<() => readonly Member[]> {
   const pool = await context.openPool(context.settings.addresses.queryBackend);
   return () => membersOf(pool);
+}
+
+/**
+ * Finds this process's scraper and those at `-scraper.address`. It returns undefined if there
+ * should be none.
+ */
+export async function discoverScrapers(
+  context: ProcessContext,
+): Promise<(() => readonly Member[]) | undefined> {
+  const { addresses, scrape } = context.settings;
+  const hasOwn = context.runs("scraper") && isScraping(scrape);
+  if (!hasOwn && addresses.scraper === "") return undefined;
+  const pool = addresses.scraper === "" ? undefined : await context.openPool(addresses.scraper);
+  // The scraper starts after the console, and a transport knows only the services before it.
+  let own: Member | undefined;
+  return () => [
+    ...(hasOwn ? [(own ??= { address: "in process", transport: context.inProcess() })] : []),
+    ...(pool ? membersOf(pool) : []),
+  ];
 }
 
 function membersOf({ members }: Pick<ServicePool, "members">): Member[] {

@@ -17,6 +17,7 @@ import {
   discoverDistributors,
   discoverMetastores,
   discoverProcesses,
+  discoverScrapers,
 } from "./discovery.ts";
 import type { Part } from "./part.ts";
 
@@ -31,6 +32,7 @@ export async function startConsole(
     ...deps,
     clock,
     discovery: await discoverProcesses(context),
+    scrapers: await discoverScrapers(context),
     changedSettings: () => changedSettings(schemas, context.loadedSettings),
   });
   const arrivals = arrivalsService({ clock, distributors, closing: service.closing }, tenantDeletions);

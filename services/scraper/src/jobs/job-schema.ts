@@ -1,0 +1,125 @@
+/** The keys of a scrape job. They are those of Prometheus and Parca, as far as we support them. */
+import { parseDuration } from "@hearth/config";
+import { relabelRules } from "@hearth/tenant-config/limits";
+import * as z from "zod";
+
+export type JobEntry = z.infer<typeof jobEntry>;
+export type HttpConfig = z.infer<z.ZodObject<typeof httpKeys>>;
+export type TargetGroup = z.infer<typeof targetGroup>;
+export type FileConfig = z.infer<typeof fileConfig>;
+export type DnsConfig = z.infer<typeof dnsConfig>;
+export type KubernetesConfig = z.infer<typeof kubernetesConfig>;
+
+const text = z.string().min(1, "must not be empty");
+/** YAML reads `version: 2` as a number, which is fine for a label or a parameter. */
+const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
+
+function durationMs(min: string, max: string) {
+  const message = `must be a duration from ${min} to ${max}`;
+  return z
+    .string(message)
+    .transform((value) => parseDuration(value) ?? -1)
+    .refine((ms) => ms >= parseDuration(min)! && ms <= parseDuration(max)!, message);
+}
+
+const httpKeys = {
+  basic_auth: z
+    .strictObject({ username: text, password: z.string().optional(), password_file: text.optional() })
+    .optional(),
+  authorization: z
+    .strictObject({ type: text.optional(), credentials: text.optional(), credentials_file: text.optional() })
+    .optional(),
+  bearer_token: text.optional(),
+  bearer_token_file: text.optional(),
+  tls_config: z
+    .strictObject({
+      ca_file: text.optional(),
+      cert_file: text.optional(),
+      key_file: text.optional(),
+      server_name: text.optional(),
+      insecure_skip_verify: z.boolean().optional(),
+    })
+    .refine((tls) => !tls.cert_file === !tls.key_file, "needs both cert_file and key_file, or neither")
+    .optional(),
+  follow_redirects: z.literal(false, "must be false, because Hearth follows no redirects").optional(),
+};
+
+const ONE_CREDENTIAL = "may have only one of basic_auth, authorization, bearer_token and bearer_token_file";
+
+function hasOneCredential(http: HttpConfig): boolean {
+  const given = [http.basic_auth, http.authorization, http.bearer_token, http.bearer_token_file];
+  return given.filter(Boolean).length <= 1;
+}
+
+export const targetGroup = z.strictObject({
+  targets: z.array(text),
+  labels: z.record(z.string(), scalar).default({}),
+});
+
+const fileConfig = z.strictObject({
+  files: z.array(text).min(1),
+  refresh_interval: durationMs("1s", "24h").default(10_000),
+});
+
+const dnsConfig = z
+  .strictObject({
+    names: z.array(text).min(1),
+    type: z.enum(["SRV", "A", "AAAA"]).default("SRV"),
+    port: z.int().min(1).max(65_535).optional(),
+    refresh_interval: durationMs("1s", "24h").default(30_000),
+  })
+  .refine(({ type, port }) => type === "SRV" || port !== undefined, "needs a port, unless the type is SRV");
+
+const podRole = z.literal("pod", "must be pod, which is the only role that Hearth supports");
+
+const kubernetesConfig = z
+  .strictObject({
+    role: podRole,
+    api_server: z.url({ protocol: /^https?$/u }).optional(),
+    namespaces: z
+      .strictObject({ names: z.array(text).default([]), own_namespace: z.boolean().default(false) })
+      .prefault({}),
+    selectors: z
+      .array(z.strictObject({ role: podRole, label: text.optional(), field: text.optional() }))
+      .max(1)
+      .default([]),
+    ...httpKeys,
+  })
+  .refine(hasOneCredential, ONE_CREDENTIAL);
+
+const profileConfig = z.strictObject({
+  enabled: z.boolean().optional(),
+  path: z.string().startsWith("/", "must start with /").optional(),
+  delta: z.boolean().optional(),
+});
+
+export const jobEntry = z
+  .strictObject({
+    job_name: text.max(100),
+    tenant: text.optional(),
+    scrape_interval: durationMs("2s", "10m").optional(),
+    scrape_timeout: durationMs("100ms", "10m").default(10_000),
+    scheme: z.enum(["http", "https"]).default("http"),
+    params: z.record(z.string(), z.array(scalar)).default({}),
+    profiling_config: z
+      .strictObject({
+        path_prefix: z.string().default(""),
+        pprof_config: z.record(z.string().regex(/^\w+$/u), profileConfig).default({}),
+      })
+      .prefault({}),
+    pod_annotations: z.boolean().default(false),
+    relabel_configs: relabelRules.default([]),
+    static_configs: z.array(targetGroup).default([]),
+    file_sd_configs: z.array(fileConfig).default([]),
+    dns_sd_configs: z.array(dnsConfig).default([]),
+    kubernetes_sd_configs: z.array(kubernetesConfig).default([]),
+    ...httpKeys,
+  })
+  .refine(hasOneCredential, ONE_CREDENTIAL);
+
+export const scrapeFile = z.strictObject({ scrape_configs: z.array(jobEntry).max(1000).nullish() });
+
+/** Describes an invalid value by its path. The text never quotes the value, which may be secret. */
+export function issuesOf(error: z.ZodError): string[] {
+  return error.issues.map(({ path, message }) => `${path.map(String).join(".") || "the file"}: ${message}`);
+}

@@ -1,0 +1,174 @@
+import type { Transport } from "@connectrpc/connect";
+import { ResourceExhaustedError } from "@hearth/errors";
+import { labelValue } from "@hearth/labels";
+import { childController, type Clock, type Random, type TaskGroup } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+
+import type { PreparedScrape, ScrapeTask, TimedBaseline } from "../delta/prepare-scrape.ts";
+import { download } from "../http/download.ts";
+import type { Get } from "../http/http-get.ts";
+import type { JobConfig } from "../jobs/job-config.ts";
+import type { ScraperMetrics } from "../metrics.ts";
+import { messageOf, ScrapeError, type Problem } from "../problem.ts";
+import type { Target } from "../targets/target.ts";
+import type { BaselineRoom, Buffers, Reservation } from "./memory.ts";
+import { pushProfile } from "./push-profile.ts";
+import type { Replicas } from "./replicas.ts";
+import { nextSlotMs, recordingSeconds } from "./slots.ts";
+
+export interface LoopDeps {
+  readonly job: JobConfig;
+  readonly get: Get;
+  readonly distributor: Transport;
+  readonly prepare: (task: ScrapeTask, tenant: string, signal: AbortSignal) => Promise<PreparedScrape>;
+  readonly replicas: Pick<Replicas, "owns">;
+  /** Whether other replicas may exist. */
+  readonly isReplicated: boolean;
+  readonly maxProfileBytes: number;
+  readonly buffers: Buffers;
+  readonly baselineRoom: BaselineRoom;
+  /** Runs the scrapes. A profile that has been downloaded is stored even if its target goes away. */
+  readonly scrapes: Pick<TaskGroup, "spawn">;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly metrics: ScraperMetrics;
+  readonly logger: Logger;
+}
+
+export interface LastScrape {
+  readonly slotMs: number;
+  readonly endMs: number;
+  readonly problem: Problem | undefined;
+}
+
+/** Scrapes one target in every slot in which this replica is responsible for it. */
+export class TargetLoop {
+  readonly target: Target;
+  /** Whether this replica was responsible when the current slot began. */
+  isOwned: boolean;
+  last: LastScrape | undefined;
+  readonly #deps: LoopDeps;
+  #baseline: TimedBaseline | undefined;
+
+  constructor(target: Target, deps: LoopDeps) {
+    this.target = target;
+    this.#deps = deps;
+    this.isOwned = deps.replicas.owns(deps.job.name, target.address);
+  }
+
+  get problem(): Problem | undefined {
+    return this.target.problem ?? this.last?.problem;
+  }
+
+  /** Rejects when `stop` aborts. */
+  async run(stop: AbortSignal): Promise<never> {
+    const { clock, job, replicas, metrics } = this.#deps;
+    const { address } = this.target;
+    try {
+      // Slots only advance, even if the clock is set back, so none is scraped twice.
+      for (let slotMs = nextSlotMs(address, job.intervalMs, clock.nowMs()); ;) {
+        while (clock.nowMs() < slotMs) await clock.sleep(slotMs - clock.nowMs(), stop);
+        stop.throwIfAborted();
+        this.isOwned = replicas.owns(job.name, address);
+        const currentMs = nextSlotMs(address, job.intervalMs, clock.nowMs() - job.intervalMs / 2 - 1);
+        if (!this.isOwned || this.target.problem) {
+          this.#keep(undefined);
+          this.last = undefined;
+        } else if (currentMs > slotMs)
+          metrics.missedSlots.inc({ scrape_job: job.name }, (currentMs - slotMs) / job.intervalMs);
+        else await this.#startScrape(slotMs, stop);
+        slotMs = Math.max(currentMs, slotMs + job.intervalMs);
+      }
+    } finally {
+      this.#keep(undefined);
+    }
+  }
+
+  /** Resolves before the push ends, so that a slow distributor does not delay the next scrape. */
+  #startScrape(slotMs: number, stop: AbortSignal): Promise<void> {
+    const { buffers, scrapes } = this.#deps;
+    const prepared = Promise.withResolvers<void>();
+    scrapes.spawn("scrape", async (shutdown) => {
+      using memory = buffers.reserve(shutdown);
+      try {
+        const { profile, problem } = await this.#fetch(slotMs, memory, stop).finally(prepared.resolve);
+        memory.resize(profile?.length ?? 0);
+        if (profile) await pushProfile(this.target, profile, this.#deps, memory.signal);
+        this.#note(slotMs, problem);
+      } catch (error) {
+        if (error instanceof ScrapeError || !stop.aborted) this.#note(slotMs, problemOf(error));
+      }
+    });
+    return prepared.promise;
+  }
+
+  async #fetch(
+    slotMs: number,
+    memory: Reservation,
+    stop: AbortSignal,
+  ): Promise<{ profile: Uint8Array | undefined; problem: Problem | undefined }> {
+    const { job, prepare, isReplicated, maxProfileBytes, metrics } = this.#deps;
+    const body = await this.#download(slotMs, memory, stop);
+    // Another replica may have stored a slot that this one has missed, so a delta cannot span it.
+    const hasGap = isReplicated && (this.#baseline?.timeMs ?? Infinity) < slotMs - job.intervalMs;
+    const previous = hasGap ? undefined : this.#baseline;
+    const { isCumulative } = this.target;
+    const task = { body, maxSizeBytes: maxProfileBytes, timeMs: slotMs, isCumulative, previous };
+    const result = await prepare(task, job.tenant, memory.signal);
+    if (result.type === "refused") throw new ScrapeError(result.problem);
+    if (result.outcome !== undefined && result.outcome !== "delta")
+      metrics.baselines.inc({ scrape_job: job.name, reason: hasGap ? "gap" : result.outcome });
+    return { profile: result.profile, problem: this.#keep(result.baseline) };
+  }
+
+  async #download(slotMs: number, memory: Reservation, stop: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
+    const { job, clock, maxProfileBytes } = this.#deps;
+    const url = new URL(this.target.url);
+    let timeoutMs = job.entry.scrape_timeout;
+    if (this.target.isRecording) {
+      const most = recordingSeconds(job.intervalMs, clock.nowMs() - slotMs);
+      const wanted = Math.floor(Number(url.searchParams.get("seconds")));
+      const seconds = wanted > 0 ? Math.min(wanted, most) : most;
+      url.searchParams.set("seconds", String(seconds));
+      timeoutMs += seconds * 1000;
+    }
+    const limits = { timeoutMs, maxBytes: maxProfileBytes, reserve: (size: number) => memory.resize(size) };
+    using either = childController(stop);
+    memory.signal.addEventListener("abort", () => either.abort(memory.signal.reason), { once: true });
+    return await download(url, limits, this.#deps, either.signal);
+  }
+
+  /** Replaces the baseline. If the new one does not fit, there is none, and we return why. */
+  #keep(baseline: TimedBaseline | undefined): Problem | undefined {
+    const { baselineRoom } = this.#deps;
+    baselineRoom.release(sizeOf(this.#baseline));
+    const problem = baselineRoom.take(sizeOf(baseline));
+    this.#baseline = problem ? undefined : baseline;
+    return problem;
+  }
+
+  #note(slotMs: number, problem: Problem | undefined): void {
+    const { job, clock, metrics, logger } = this.#deps;
+    metrics.scrapes.inc({ scrape_job: job.name, result: problem?.reason ?? "success" });
+    if (problem && problem.reason !== this.last?.problem?.reason) {
+      const [instance, profile] = ["instance", "__name__"].map((name) =>
+        labelValue(this.target.labels, name),
+      );
+      const { message, remedy } = problem;
+      logger.warn("scrape failed", { job: job.name, instance, profile, problem: message, remedy });
+    }
+    if (slotMs > (this.last?.slotMs ?? 0)) this.last = { slotMs, endMs: clock.nowMs(), problem };
+  }
+}
+
+function sizeOf(baseline: TimedBaseline | undefined): number {
+  return baseline ? baseline.keys.byteLength + baseline.totals.byteLength : 0;
+}
+
+function problemOf(error: unknown): Problem {
+  if (error instanceof ScrapeError) return error.problem;
+  const message = messageOf(error);
+  return error instanceof ResourceExhaustedError
+    ? { reason: "overloaded", message, remedy: "raise -scrape.worker-threads, or add scrapers" }
+    : { reason: "internal", message, remedy: "check that the scraper has enough memory" };
+}

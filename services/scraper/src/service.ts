@@ -1,0 +1,58 @@
+import { Resolver } from "node:dns/promises";
+import { ReloadingFile } from "@hearth/config";
+import type { ServiceRegistration } from "@hearth/rpc";
+import { Threads, WorkerPool } from "@hearth/worker-pool";
+
+import type { ScrapeSettings } from "./config.ts";
+import type * as tasks from "./delta/scrape-worker.ts";
+import { httpGet } from "./http/http-get.ts";
+import { parseJobs, type JobConfig, type JobDefaults } from "./jobs/job-config.ts";
+import { Scraper, type ScraperDeps } from "./scraper.ts";
+
+export interface ScraperService extends AsyncDisposable {
+  /** The RPC service for the internal port. */
+  readonly service: ServiceRegistration;
+  start(): void;
+}
+
+const THREAD_IDLE_MS = 60_000;
+const DNS_TIMEOUT_MS = 2000;
+
+/**
+ * Reads the jobs, and creates a scraper with real sockets and threads.
+ *
+ * @throws {FailedPreconditionError} if the jobs are invalid.
+ */
+export async function openScraper(
+  settings: ScrapeSettings & JobDefaults,
+  deps: Omit<ScraperDeps, "connect" | "resolver" | "prepare" | "jobs">,
+): Promise<ScraperService> {
+  const parse = (text: string): JobConfig[] => parseJobs(text, settings);
+  const jobs =
+    settings.configFile === ""
+      ? { current: parse("") }
+      : await ReloadingFile.open({ flag: "-scrape.config-file", path: settings.configFile, parse });
+  const resources = new AsyncDisposableStack();
+  const threads = resources.use(
+    new Threads({ maxThreads: settings.workerThreads, idleTimeoutMs: THREAD_IDLE_MS }),
+  );
+  const entry = new URL("./delta/scrape-worker.ts", import.meta.url);
+  // Each target has at most one task at a time, and `-scrape.max-buffer-memory` bounds their size.
+  const pool = resources.use(
+    new WorkerPool<typeof tasks>({ entry, maxQueued: settings.maxTargets }, threads),
+  );
+  const resolver = new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 2 });
+  const scraper = new Scraper(settings, {
+    ...deps,
+    jobs,
+    resolver,
+    connect: (config, baseDir) => httpGet(config, baseDir, deps.clock),
+    prepare: (task, tenant, signal) => pool.run("prepare", task, [task.body.buffer], signal, tenant),
+  });
+  resources.use(scraper);
+  return {
+    service: scraper.service,
+    start: () => scraper.start(),
+    [Symbol.asyncDispose]: () => resources.disposeAsync(),
+  };
+}

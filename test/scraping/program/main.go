@@ -1,0 +1,63 @@
+// This program allocates known amounts, and knows nothing of Hearth.
+//
+//	allocator ADDRESS
+//
+// GET /allocate?count=N allocates N blocks in main.onRequest. In addition, main.steadily allocates
+// one block every 20 ms, and GET /steady says how many it has allocated so far.
+package main
+
+import (
+	"fmt"
+	"log"
+	"net/http"
+	_ "net/http/pprof"
+	"os"
+	"runtime"
+	"strconv"
+	"sync/atomic"
+	"time"
+)
+
+type block [4096]byte
+
+var (
+	last        atomic.Pointer[block]
+	steadyCount atomic.Int64
+)
+
+//go:noinline
+func onRequest(count int) {
+	for range count {
+		last.Store(new(block))
+	}
+}
+
+//go:noinline
+func steadily() {
+	last.Store(new(block))
+}
+
+func main() {
+	// The profile then has every allocation instead of a sample.
+	runtime.MemProfileRate = 1
+	go func() {
+		for range time.Tick(20 * time.Millisecond) {
+			steadyCount.Add(1)
+			steadily()
+		}
+	}()
+	http.HandleFunc("/allocate", func(_ http.ResponseWriter, r *http.Request) {
+		count, _ := strconv.Atoi(r.FormValue("count"))
+		onRequest(count)
+	})
+	http.HandleFunc("/steady", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, steadyCount.Load())
+	})
+	log.Fatal(http.ListenAndServe(os.Args[1], http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// Go publishes allocations only after a garbage collection.
+		if r.URL.Path == "/debug/pprof/allocs" {
+			runtime.GC()
+		}
+		http.DefaultServeMux.ServeHTTP(w, r)
+	})))
+}

@@ -55,6 +55,7 @@ describe("the chart", () => {
     { value: "pyroscope.structuredConfig.limits.ingestion_rate_mb=8", restarts: true },
     { value: "pyroscope.tenantOverrides.acme.ingestion_rate_mb=8", restarts: false },
     { value: "pyroscope.components.segment-writer.replicaCount=5", restarts: false },
+    { value: "scraper.replicaCount=2,scraper.interval=30s,scraper.namespaces={shop}", restarts: false },
     { value: "pyroscope.components.metastore.replicaCount=5", restarts: false },
   ])("restarts pods for $value: $restarts", async ({ value, restarts }) => {
     const podsOf = async (...flags: string[]): Promise<string> =>
@@ -103,7 +104,7 @@ describe("the chart", () => {
     const text = await render(MICROSERVICES, "--set", `${values},alerts.externalUrl=https://example.com/`);
     const workloads = settingsOfWorkloads(parseManifests(text));
     expect(workloads.map(({ auth }) => auth.file !== "" && auth.secretFile !== "")).toEqual(
-      Array(6).fill(true),
+      Array(7).fill(true),
     );
     expect(workloads.filter(({ oidc }) => oidc.clientSecretFile !== "")).toMatchObject([
       {
@@ -115,15 +116,37 @@ describe("the chart", () => {
     expect(text).not.toMatch(/subPath|^kind: Secret/mu);
   });
 
+  it.each([
+    { values: "alloy.enabled=true", roles: ["ClusterRole"] },
+    { values: "alloy.enabled=false,agent.enabled=true", roles: ["ClusterRole"] },
+    { values: "scraper.namespaces={shop,bank}", roles: ["Role", "Role"] },
+    { values: "scraper.rbac.create=false", roles: [] },
+    { values: "scraper.annotatedPods=false", roles: [] },
+  ])("lets only the scraper list pods with $values", async ({ values, roles }) => {
+    const text = await render("--set", values);
+    const rules = [{ apiGroups: [""], resources: ["pods"], verbs: ["list", "watch"] }];
+    const found = parseManifests(text).filter(({ kind }) => kind.endsWith("Role"));
+    expect(found).toMatchObject(roles.map((kind) => ({ kind, rules })));
+    expect(text.match(/serviceAccountName: .*\n.*Token: true/gu)).toEqual([
+      expect.stringContaining("hearth-scraper"),
+    ]);
+  });
+
+  it("leaves no trace of scrapers if alloy.enabled is false", async () => {
+    expect(await render(MICROSERVICES, "--set=alloy.enabled=false")).not.toContain("scrape");
+  });
+
   it("hands out the shared secret without turning authentication on", async () => {
-    const manifests = parseManifests(await render("--set=auth.sharedSecret.existingSecret=a"));
+    const manifests = parseManifests(
+      await render("--set=auth.sharedSecret.existingSecret=a,alloy.enabled=false"),
+    );
     expect(settingsOfWorkloads(manifests)).toMatchObject([
       { auth: { file: "", secretFile: "/etc/hearth/shared/secret" } },
     ]);
   });
 
   it("lets all probes and the test present a certificate if clients need one", async () => {
-    const text = await render("--set", `${CLIENT_CERTIFICATES},tls.probeSecret=probe`);
+    const text = await render("--set", `${CLIENT_CERTIFICATES},tls.probeSecret=probe,alloy.enabled=false`);
     expect(text).not.toContain("httpGet");
     expect(text.match(/--cert/gu)).toHaveLength(4);
     expect(text.match(/mountPath: \/etc\/hearth\/probe,/gu)).toHaveLength(2);
@@ -159,7 +182,10 @@ describe("the chart", () => {
     ["pyroscope.config=text", "must be a YAML map"],
     ["pyroscope.image.repository=grafana/pyroscope", "an image of Hearth"],
     ["architecture.storage.v1=true", "Remove architecture.storage"],
-    ["minio.enabled=true,alloy.enabled=true", /does not install MinIO.*\n.*installs no collector/u],
+    ["minio.enabled=true", "does not install MinIO"],
+    ["scraper.tenant=acme", "multi-tenancy is off"],
+    ["scraper.scrapeConfigs[0].job_name=a,scraper.scrapeConfigs[0].tenant=acme", "multi-tenancy is off"],
+    ["scraper.resources.requests.memory=2Gi", "Set scraper.resources.limits.memory"],
     ["pyroscope.persistence.enabled=false", "- pyroscope.persistence.enabled is false"],
     [
       "architecture.microservices.enabled=true,architecture.microservices.v2.metastore.persistence.enabled=false",

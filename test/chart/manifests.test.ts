@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
+import { parseJobs } from "../../services/scraper/src/jobs/job-config.ts";
 import { runProgram } from "../support/commands.ts";
 import { DEPLOY, valueSets } from "./render.ts";
 import { parseManifests, settingsOf, settingsOfWorkloads } from "./settings-of.ts";
@@ -18,6 +19,16 @@ it.each([...valueSets])("the server accepts the settings of $name", ({ goldenPat
   const founders = workloads.filter(({ metastore }) => metastore.bootstrapPeers.includes(metastore.serverId));
   expect(founders).toHaveLength(1);
 });
+
+it.each([...valueSets].filter(({ name }) => name !== "trial"))(
+  "the scraper accepts the jobs of $name",
+  ({ goldenPath }) => {
+    const manifests = parseManifests(readFileSync(goldenPath, "utf8"));
+    const { scrape, process } = settingsOfWorkloads(manifests).find(({ scrape }) => scrape.configFile)!;
+    const file = manifests.find(({ data }) => data?.["scrape.yaml"])!.data!["scrape.yaml"]!;
+    expect(parseJobs(file, { ...scrape, ...process })[0]?.entry.pod_annotations).toBe(true);
+  },
+);
 
 it("the server accepts the settings of the compose file, which runs every service", () => {
   const { services } = parse(readFileSync(join(DEPLOY, "docker-compose.yaml"), "utf8"), { merge: true }) as {

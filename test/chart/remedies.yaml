@@ -7,4 +7,3 @@ pyroscope:
   components: { ingester: null, compactor: null, querier: null, store-gateway: null, query-scheduler: null }
 auth: { allowOpenIngress: true }
 minio: { enabled: false }
-alloy: { enabled: false }

@@ -20,7 +20,7 @@ interface PodObject {
 
 /**
  * A temporary namespace in the cluster that `KUBECONFIG` points to. The test changes nothing
- * outside this namespace.
+ * outside this namespace, except for a temporary ClusterRole in the scenario `scraping`.
  */
 export class Namespace {
   readonly name = `hearth-test-${systemClock.nowMs().toString(36)}`;

@@ -4,8 +4,8 @@
  *
  *   npm run suite -- kubernetes [--only SCENARIO]... [--keep]
  *
- * The scenarios are single-binary, microservices, authentication, corrections and mode-switch. With
- * `--keep`, a failed run leaves its namespace in place for inspection.
+ * The scenarios are single-binary, microservices, authentication, corrections, mode-switch and
+ * scraping. With `--keep`, a failed run leaves its namespace in place for inspection.
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
@@ -23,6 +23,7 @@ import { testModeSwitch } from "./mode-switch.ts";
 import { Namespace } from "./namespace.ts";
 import { say, step } from "./progress.ts";
 import { LIGHT_LOAD, Release } from "./release.ts";
+import { testScraping } from "./scraping.ts";
 import { startProxy, startS3Server } from "./tool-pods.ts";
 
 const COMPONENTS = [
@@ -39,6 +40,7 @@ const SCENARIOS: Readonly<Record<string, (release: Release, images: Images) => P
   authentication: testAuthentication,
   corrections: testCorrections,
   "mode-switch": testModeSwitch,
+  scraping: testScraping,
 };
 
 const { values: options } = parseArgs({

@@ -26,7 +26,7 @@ pyroscope:
   workerThreads: 0
   # With false, every pod stores its own profiles, as the service hearth.
   disableSelfProfile: true
-  # The service account of all pods.
+  # The service account of all pods except the scrapers.
   serviceAccount:
     # Creates the account. Otherwise, it must exist.
     create: true
@@ -50,7 +50,7 @@ pyroscope:
     port_name: raft
   # Ignored, because Hearth does not gossip.
   memberlist: {}
-  # Ignored, because Hearth finds its pods through DNS and needs no permissions.
+  # Ignored, because Hearth finds its own pods through DNS. The scrapers have `scraper.rbac`.
   rbac: {}
   # Overrides per component, such as `{segment-writer: {replicaCount: 5}}`. Naming one of the six services turns on microservices.
   # @schema {additionalProperties: {$ref: "#/definitions/component"}}
@@ -289,6 +289,37 @@ architecture:
     # Ignored, because there is only one storage architecture.
     migration: {}
 
+# Scrapers fetch profiles from Go programs; see docs/scraping.md. `alloy.enabled: false` turns them off. `pyroscope.components.scraper` overrides further values of their pods.
+scraper:
+  # Number of scrapers, which divide the targets among them. You can change it at any time.
+  replicaCount: 1
+  # Resources of each scraper.
+  resources: { requests: { cpu: 100m, memory: 192Mi }, limits: { memory: 1Gi } }
+  # Scrapes the pods that have `profiles.grafana.com/…` annotations.
+  annotatedPods: true
+  # Namespaces in which the scrapers may list pods, each with a Role. Without any, they get a ClusterRole for all.
+  # @schema {items: {type: string}}
+  namespaces: []
+  # Tenant that gets the profiles of annotated pods. Any other than `anonymous` needs multi-tenancy.
+  tenant: anonymous
+  # Time between scrapes of annotated pods.
+  interval: 15s
+  # Relabeling rules for annotated pods, such as `[{action: labeldrop, regex: pod_template_hash}]`.
+  relabelConfigs: []
+  # Further jobs, in the form of `scrape_configs`. Scrapers reload them without a restart. They end up in a ConfigMap, so mount credentials as files.
+  # @schema {items: {type: object, required: [job_name]}}
+  scrapeConfigs: []
+  # The scrapers' own service account, so that no other pod of Hearth may list pods.
+  serviceAccount:
+    # Creates the account. Otherwise, it must exist.
+    create: true
+    # Name of the account. By default, it is named after the scrapers.
+    name: ""
+  # Permission to list and watch pods, which is all that scrapers need.
+  rbac:
+    # Creates the roles and binds them to the account.
+    create: true
+
 # Tokens, roles and sign-in; see docs/operate.md. The chart creates no Secrets, and pods reload them without a restart.
 auth:
   # Secret with the token file that `hearth token new` writes. Setting it turns authentication on.
@@ -396,6 +427,8 @@ networkPolicy:
   egress: []
   # Peers that query frontends may reach to send alerts, such as `[{namespaceSelector: …}]`. They matter only if `egress` has rules.
   alertmanagers: []
+  # Further egress rules for the scrapers, which matter only if `egress` has rules. The default allows all pods, and the usual ports of the Kubernetes API.
+  scraperEgress: [{ to: [{ namespaceSelector: {} }] }, { ports: [{ port: 443 }, { port: 6443 }] }]
 
 # Alerts about slower releases and leaks; see docs/regression-alerts.md. Put credentials, such as HEARTH_ALERTS_BEARER_TOKEN, into `pyroscope.extraCustomEnvVars`.
 alerts:
@@ -462,14 +495,14 @@ minio:
   # Must be false.
   enabled: false
 
-# This chart does not install Grafana Alloy.
+# Hearth's own scrapers take the place of Grafana Alloy. Alloy's other values are ignored; see `scraper`.
 # @schema {additionalProperties: true}
 alloy:
-  # Must be false.
-  enabled: false
+  # Runs the scrapers.
+  enabled: true
 
-# This chart does not install Grafana Agent.
+# Hearth's own scrapers also take the place of Grafana Agent.
 # @schema {additionalProperties: true}
 agent:
-  # Must be false.
+  # Runs the scrapers even if `alloy.enabled` is false.
   enabled: false

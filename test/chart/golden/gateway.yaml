@@ -28,6 +28,34 @@ spec:
     - ports:
         - port: 4040
 ---
+# Source: hearth/templates/network-policies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: scraper
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: "hearth"
+              app.kubernetes.io/instance: "hearth"
+    - ports:
+        - port: 4040
+---
 # Source: hearth/templates/disruption-budgets.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -47,6 +75,39 @@ spec:
       app.kubernetes.io/name: "hearth"
       app.kubernetes.io/instance: "hearth"
       app.kubernetes.io/component: all
+---
+# Source: hearth/templates/disruption-budgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: scraper
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
 ---
 # Source: hearth/templates/serviceaccount.yaml
 apiVersion: v1
@@ -113,6 +174,57 @@ data:
   overrides.yaml: |
     overrides: {}
 ---
+# Source: hearth/templates/scraper.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  scrape.yaml: |
+    scrape_configs:
+    - job_name: kubernetes-pods
+      kubernetes_sd_configs:
+      - role: pod
+      pod_annotations: true
+      scrape_interval: 15s
+      tenant: anonymous
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: hearth-scraper.hearth
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+rules:
+  - { apiGroups: [""], resources: [pods], verbs: [list, watch] }
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: hearth-scraper.hearth
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: hearth-scraper.hearth }
+subjects:
+  - { kind: ServiceAccount, name: hearth-scraper, namespace: "hearth" }
+---
 # Source: hearth/templates/services.yaml
 apiVersion: v1
 kind: Service
@@ -166,6 +278,53 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: scraper
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-scraper-headless
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: scraper
+  ports:
+    - { name: http2, port: 4040 }
+    - { name: grpc, port: 9095, appProtocol: tcp }
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
   name: hearth-distributor
   namespace: "hearth"
   labels:
@@ -211,6 +370,140 @@ spec:
       port: 4040
       targetPort: http2
       appProtocol: kubernetes.io/h2c
+---
+# Source: hearth/templates/workloads.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  replicas: 1
+  minReadySeconds: 30
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: scraper
+  strategy:
+    rollingUpdate: { maxSurge: 25%, maxUnavailable: 0 }
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: scraper
+        app.kubernetes.io/instance: hearth
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: hearth
+        app.kubernetes.io/version: 0.1.0
+      annotations:
+        checksum/config: 580a9f9b826ac2c357a5f1b4b03cf7e6030220c514c29b8f72f305d39d451284
+    spec:
+      serviceAccountName: hearth-scraper
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 120
+      dnsPolicy: ClusterFirst
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: scraper
+                  app.kubernetes.io/instance: hearth
+                  app.kubernetes.io/name: hearth
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: scraper
+            app.kubernetes.io/instance: hearth
+            app.kubernetes.io/name: hearth
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: scraper
+          image: "hearth:0.1.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - "-distributor.address=dns:///hearth-headless.hearth.svc.cluster.local.:9095"
+            - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-scrape.config-file=/etc/hearth/scrape/scrape.yaml"
+            - "-scraper.address=dns:///hearth-scraper-headless.hearth.svc.cluster.local.:9095"
+            - "-server.grpc-listen-port=9095"
+            - "-server.http-listen-port=4040"
+            - "-target=scraper"
+          env:
+            - { name: HEARTH_CONFIG_FILE, value: /etc/hearth/config/config.yaml }
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          ports:
+            - { name: http2, containerPort: 4040 }
+            - { name: grpc, containerPort: 9095 }
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /profiles/live
+              port: http2
+              scheme: HTTP
+            periodSeconds: 10
+            timeoutSeconds: 5
+          readinessProbe:
+            failureThreshold: 3
+            httpGet:
+              path: /profiles/ready?scope=process
+              port: http2
+              scheme: HTTP
+            periodSeconds: 2
+            timeoutSeconds: 5
+          startupProbe:
+            failureThreshold: 600
+            httpGet:
+              path: /profiles/live
+              port: http2
+              scheme: HTTP
+            periodSeconds: 1
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 192Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - { name: config, mountPath: /etc/hearth/config }
+            - { name: overrides, mountPath: /etc/hearth/overrides }
+            - { name: hearth-scrape, mountPath: /etc/hearth/scrape }
+            - { name: data, mountPath: /data }
+            - { name: hearth-tmp, mountPath: /tmp }
+      volumes:
+        - { name: config, configMap: { name: hearth-config } }
+        - { name: overrides, configMap: { name: hearth-overrides-config } }
+        - { name: hearth-scrape, configMap: { name: hearth-scraper } }
+        - { name: hearth-tmp, emptyDir: {} }
+        - { name: data, emptyDir: {} }
 ---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1
@@ -289,6 +582,7 @@ spec:
             - "-metastore.raft.dir=/data/.metastore/raft"
             - "-metastore.raft.server-id=$(POD_NAME).hearth-headless.hearth.svc.cluster.local.:9099"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-scraper.address=dns:///hearth-scraper-headless.hearth.svc.cluster.local.:9095"
             - "-server.grpc-listen-port=9095"
             - "-server.http-listen-port=4040"
             - "-target=all"
@@ -401,6 +695,7 @@ spec:
         - path: { type: PathPrefix, value: /profiles/hearth.deletion.v1.ProfileDeletionService }
         - path: { type: PathPrefix, value: /profiles/hearth.v1.ArrivalsService }
         - path: { type: PathPrefix, value: /profiles/hearth.v1.LimitsService }
+        - path: { type: PathPrefix, value: /profiles/hearth.v1.ScrapeService }
         - path: { type: PathPrefix, value: /profiles/hearth.v1.ClusterService }
         - path: { type: PathPrefix, value: /profiles/grpc.health.v1.Health }
         - path: { type: PathPrefix, value: /profiles/ }

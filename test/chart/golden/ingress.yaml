@@ -84,6 +84,26 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: scraper
+---
+# Source: hearth/templates/disruption-budgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
   name: hearth-segment-writer
   namespace: "hearth"
   labels:
@@ -99,6 +119,19 @@ spec:
       app.kubernetes.io/name: "hearth"
       app.kubernetes.io/instance: "hearth"
       app.kubernetes.io/component: segment-writer
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
 ---
 # Source: hearth/templates/serviceaccount.yaml
 apiVersion: v1
@@ -166,6 +199,57 @@ metadata:
 data:
   overrides.yaml: |
     overrides: {}
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  scrape.yaml: |
+    scrape_configs:
+    - job_name: kubernetes-pods
+      kubernetes_sd_configs:
+      - role: pod
+      pod_annotations: true
+      scrape_interval: 15s
+      tenant: anonymous
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: hearth-scraper.hearth
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+rules:
+  - { apiGroups: [""], resources: [pods], verbs: [list, watch] }
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: hearth-scraper.hearth
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: hearth-scraper.hearth }
+subjects:
+  - { kind: ServiceAccount, name: hearth-scraper, namespace: "hearth" }
 ---
 # Source: hearth/templates/services.yaml
 apiVersion: v1
@@ -400,6 +484,53 @@ spec:
     app.kubernetes.io/name: "hearth"
     app.kubernetes.io/instance: "hearth"
     app.kubernetes.io/component: query-frontend
+  ports:
+    - { name: http2, port: 4040 }
+    - { name: grpc, port: 9095, appProtocol: tcp }
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: scraper
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-scraper-headless
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: scraper
   ports:
     - { name: http2, port: 4040 }
     - { name: grpc, port: 9095, appProtocol: tcp }
@@ -1029,6 +1160,7 @@ spec:
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-scraper.address=dns:///hearth-scraper-headless.hearth.svc.cluster.local.:9095"
             - "-segment-writer.address=dns:///hearth-segment-writer-headless.hearth.svc.cluster.local.:9095"
             - "-server.grpc-listen-port=9095"
             - "-server.http-listen-port=4040"
@@ -1086,6 +1218,157 @@ spec:
       volumes:
         - { name: config, configMap: { name: hearth-config } }
         - { name: overrides, configMap: { name: hearth-overrides-config } }
+        - { name: hearth-tmp, emptyDir: {} }
+        - { name: data, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "tokens"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-shared
+          secret:
+            secretName: "shared"
+            items:
+              - { key: "value", path: secret }
+---
+# Source: hearth/templates/workloads.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  replicas: 1
+  minReadySeconds: 30
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: scraper
+  strategy:
+    rollingUpdate: { maxSurge: 25%, maxUnavailable: 0 }
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: scraper
+        app.kubernetes.io/instance: hearth
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: hearth
+        app.kubernetes.io/version: 0.1.0
+      annotations:
+        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
+    spec:
+      serviceAccountName: hearth-scraper
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 120
+      dnsPolicy: ClusterFirst
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: scraper
+                  app.kubernetes.io/instance: hearth
+                  app.kubernetes.io/name: hearth
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: scraper
+            app.kubernetes.io/instance: hearth
+            app.kubernetes.io/name: hearth
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: scraper
+          image: "hearth:0.1.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
+            - "-distributor.address=dns:///hearth-distributor-headless.hearth.svc.cluster.local.:9095"
+            - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
+            - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
+            - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-scrape.config-file=/etc/hearth/scrape/scrape.yaml"
+            - "-scraper.address=dns:///hearth-scraper-headless.hearth.svc.cluster.local.:9095"
+            - "-segment-writer.address=dns:///hearth-segment-writer-headless.hearth.svc.cluster.local.:9095"
+            - "-server.grpc-listen-port=9095"
+            - "-server.http-listen-port=4040"
+            - "-target=scraper"
+          env:
+            - { name: HEARTH_CONFIG_FILE, value: /etc/hearth/config/config.yaml }
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          ports:
+            - { name: http2, containerPort: 4040 }
+            - { name: grpc, containerPort: 9095 }
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /live
+              port: http2
+              scheme: HTTP
+            periodSeconds: 10
+            timeoutSeconds: 5
+          readinessProbe:
+            failureThreshold: 3
+            httpGet:
+              path: /ready?scope=process
+              port: http2
+              scheme: HTTP
+            periodSeconds: 2
+            timeoutSeconds: 5
+          startupProbe:
+            failureThreshold: 600
+            httpGet:
+              path: /live
+              port: http2
+              scheme: HTTP
+            periodSeconds: 1
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 192Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - { name: config, mountPath: /etc/hearth/config }
+            - { name: overrides, mountPath: /etc/hearth/overrides }
+            - { name: hearth-scrape, mountPath: /etc/hearth/scrape }
+            - { name: data, mountPath: /data }
+            - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
+      volumes:
+        - { name: config, configMap: { name: hearth-config } }
+        - { name: overrides, configMap: { name: hearth-overrides-config } }
+        - { name: hearth-scrape, configMap: { name: hearth-scraper } }
         - { name: hearth-tmp, emptyDir: {} }
         - { name: data, emptyDir: {} }
         - name: hearth-auth
@@ -1550,6 +1833,9 @@ spec:
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /hearth.v1.LimitsService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.ScrapeService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /hearth.v1.ClusterService

@@ -28,6 +28,34 @@ spec:
     - ports:
         - port: 4040
 ---
+# Source: hearth/templates/network-policies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: scraper
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: "hearth"
+              app.kubernetes.io/instance: "hearth"
+    - ports:
+        - port: 4040
+---
 # Source: hearth/templates/disruption-budgets.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -47,6 +75,39 @@ spec:
       app.kubernetes.io/name: "hearth"
       app.kubernetes.io/instance: "hearth"
       app.kubernetes.io/component: all
+---
+# Source: hearth/templates/disruption-budgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: scraper
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
 ---
 # Source: hearth/templates/serviceaccount.yaml
 apiVersion: v1
@@ -107,6 +168,69 @@ data:
   overrides.yaml: |
     overrides: {}
 ---
+# Source: hearth/templates/scraper.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  scrape.yaml: |
+    scrape_configs:
+    - job_name: kubernetes-pods
+      kubernetes_sd_configs:
+      - namespaces:
+          names:
+          - shop
+        role: pod
+      pod_annotations: true
+      relabel_configs:
+      - action: labeldrop
+        regex: pod_template_hash
+      scrape_interval: 15s
+      tenant: anonymous
+    - job_name: machines
+      static_configs:
+      - targets:
+        - 10.0.0.1:6060
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: hearth-scraper.hearth
+  namespace: "shop"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+rules:
+  - { apiGroups: [""], resources: [pods], verbs: [list, watch] }
+---
+# Source: hearth/templates/scraper.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: hearth-scraper.hearth
+  namespace: "shop"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: hearth-scraper.hearth }
+subjects:
+  - { kind: ServiceAccount, name: hearth-scraper, namespace: "hearth" }
+---
 # Source: hearth/templates/services.yaml
 apiVersion: v1
 kind: Service
@@ -155,6 +279,53 @@ spec:
     - { name: http2, port: 4040, appProtocol: https }
     - { name: grpc, port: 9095, appProtocol: tcp }
     - { name: raft, port: 9099, appProtocol: tcp }
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: scraper
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: https
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-scraper-headless
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: scraper
+  ports:
+    - { name: http2, port: 4040, appProtocol: https }
+    - { name: grpc, port: 9095, appProtocol: tcp }
 ---
 # Source: hearth/templates/services.yaml
 apiVersion: v1
@@ -248,6 +419,171 @@ spec:
 ---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: hearth-scraper
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: scraper
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  replicas: 1
+  minReadySeconds: 30
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: scraper
+  strategy:
+    rollingUpdate: { maxSurge: 25%, maxUnavailable: 0 }
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: scraper
+        app.kubernetes.io/instance: hearth
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: hearth
+        app.kubernetes.io/version: 0.1.0
+      annotations:
+        checksum/config: a21983a67ca44d2d29aacfb4c2e564a606b43993a371cf44f90ae277c762ac35
+    spec:
+      serviceAccountName: hearth-scraper
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 120
+      dnsPolicy: ClusterFirst
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: scraper
+                  app.kubernetes.io/instance: hearth
+                  app.kubernetes.io/name: hearth
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: scraper
+            app.kubernetes.io/instance: hearth
+            app.kubernetes.io/name: hearth
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: scraper
+          image: "hearth:0.1.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - "-auth.file=/etc/hearth/auth/auth.yaml"
+            - "-auth.secret-file=/etc/hearth/shared/secret"
+            - "-distributor.address=dns:///hearth-headless.hearth.svc.cluster.local.:9095"
+            - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-scrape.config-file=/etc/hearth/scrape/scrape.yaml"
+            - "-scraper.address=dns:///hearth-scraper-headless.hearth.svc.cluster.local.:9095"
+            - "-server.grpc-listen-port=9095"
+            - "-server.http-listen-port=4040"
+            - "-server.http-tls-ca-path=/etc/hearth/client-ca/ca.crt"
+            - "-server.http-tls-cert-path=/etc/hearth/tls/tls.crt"
+            - "-server.http-tls-client-auth=VerifyClientCertIfGiven"
+            - "-server.http-tls-key-path=/etc/hearth/tls/tls.key"
+            - "-target=scraper"
+          env:
+            - { name: HEARTH_CONFIG_FILE, value: /etc/hearth/config/config.yaml }
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          ports:
+            - { name: http2, containerPort: 4040 }
+            - { name: grpc, containerPort: 9095 }
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /live
+              port: http2
+              scheme: HTTPS
+            periodSeconds: 10
+            timeoutSeconds: 5
+          readinessProbe:
+            failureThreshold: 3
+            httpGet:
+              path: /ready?scope=process
+              port: http2
+              scheme: HTTPS
+            periodSeconds: 2
+            timeoutSeconds: 5
+          startupProbe:
+            failureThreshold: 600
+            httpGet:
+              path: /live
+              port: http2
+              scheme: HTTPS
+            periodSeconds: 1
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 192Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - { name: config, mountPath: /etc/hearth/config }
+            - { name: overrides, mountPath: /etc/hearth/overrides }
+            - { name: hearth-scrape, mountPath: /etc/hearth/scrape }
+            - { name: data, mountPath: /data }
+            - { name: hearth-tmp, mountPath: /tmp }
+            - { name: hearth-auth, mountPath: /etc/hearth/auth, readOnly: true }
+            - { name: hearth-client-ca, mountPath: /etc/hearth/client-ca, readOnly: true }
+            - { name: hearth-shared, mountPath: /etc/hearth/shared, readOnly: true }
+            - { name: hearth-tls, mountPath: /etc/hearth/tls, readOnly: true }
+      volumes:
+        - { name: config, configMap: { name: hearth-config } }
+        - { name: overrides, configMap: { name: hearth-overrides-config } }
+        - { name: hearth-scrape, configMap: { name: hearth-scraper } }
+        - { name: hearth-tmp, emptyDir: {} }
+        - { name: data, emptyDir: {} }
+        - name: hearth-auth
+          secret:
+            secretName: "hearth-auth"
+            items:
+              - { key: "auth.yaml", path: auth.yaml }
+        - name: hearth-client-ca
+          secret:
+            secretName: "company-ca"
+            items:
+              - { key: "ca.crt", path: ca.crt }
+        - name: hearth-shared
+          secret:
+            secretName: "hearth-auth"
+            items:
+              - { key: "shared-secret", path: secret }
+        - name: hearth-tls
+          secret:
+            secretName: "hearth-tls"
+            items:
+              - { key: "tls.crt", path: tls.crt }
+              - { key: "tls.key", path: tls.key }
+---
+# Source: hearth/templates/workloads.yaml
+apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: hearth
@@ -332,6 +668,7 @@ spec:
             - "-metastore.raft.dir=/data/.metastore/raft"
             - "-metastore.raft.server-id=$(POD_NAME).hearth-headless.hearth.svc.cluster.local.:9099"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-scraper.address=dns:///hearth-scraper-headless.hearth.svc.cluster.local.:9095"
             - "-server.grpc-listen-port=9095"
             - "-server.http-listen-port=4040"
             - "-server.http-tls-ca-path=/etc/hearth/client-ca/ca.crt"
@@ -534,6 +871,9 @@ spec:
             pathType: ImplementationSpecific
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /hearth.v1.LimitsService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.ScrapeService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /hearth.v1.ClusterService

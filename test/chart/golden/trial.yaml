@@ -384,6 +384,9 @@ spec:
           - path: /hearth.v1.LimitsService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.ScrapeService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /hearth.v1.ClusterService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }

@@ -14,3 +14,7 @@ serviceMonitor:
   enabled: true
   token: { existingSecret: prometheus-token }
   tlsConfig: { serverName: profiles.example.com }
+scraper:
+  namespaces: [shop]
+  relabelConfigs: [{ action: labeldrop, regex: pod_template_hash }]
+  scrapeConfigs: [{ job_name: machines, static_configs: [{ targets: ["10.0.0.1:6060"] }] }]

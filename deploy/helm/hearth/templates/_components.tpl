@@ -4,7 +4,7 @@ distributor segment-writer metastore compaction-worker query-frontend query-back
 
 {{/*
 The workloads to install, as YAML: a map from the target to its merged values. It has either the
-key "all" or one key per service.
+key "all" or one key per service. In both cases, it may also have the key "scraper".
 */}}
 {{- define "hearth.components" -}}
 {{- $services := include "hearth.services" . | splitList " " }}
@@ -12,8 +12,16 @@ key "all" or one key per service.
 {{- $isSplit := .Values.architecture.microservices.enabled }}
 {{- range $services }}{{ $isSplit = or $isSplit (hasKey $overrides .) }}{{ end }}
 {{- $components := dict }}
-{{- range $target := $isSplit | ternary $services (list "all") }}
+{{- $targets := $isSplit | ternary $services (list "all") }}
+{{- if or .Values.alloy.enabled .Values.agent.enabled }}{{ $targets = append $targets "scraper" }}{{ end }}
+{{- range $target := $targets }}
   {{- $component := omit $.Values.pyroscope "components" "config" "structuredConfig" "tenantOverrides" | deepCopy }}
+  {{- if eq $target "scraper" }}
+    {{- /* The scraper has no volumes of its own, and the size of the single binary does not suit it. */}}
+    {{- $component = merge (dict "kind" "Deployment") (pick $.Values.scraper "resources" | deepCopy) (omit $component "resources") }}
+    {{- $_ := set $component "replicaCount" $.Values.scraper.replicaCount }}
+    {{- $_ := unset $component.persistence "extraVolumeClaimTemplates" }}
+  {{- end }}
   {{- range list $.Values.architecture.microservices.v2 $overrides }}
     {{- $component = mergeOverwrite $component (get . $target | default dict | deepCopy) }}
   {{- end }}
@@ -85,13 +93,21 @@ alerts.labels: {{ join "," . | quote }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if not $root.Values.pyroscope.disableSelfProfile }}
+{{- $profilesItself := not $root.Values.pyroscope.disableSelfProfile }}
+{{- if $profilesItself }}
 self-profiling.enabled: true
 {{- end }}
-{{- if or (has $component.target (list "all" "query-frontend")) (not $root.Values.pyroscope.disableSelfProfile) }}
+{{- $scrapesOrLists := has $component.target (list "all" "query-frontend" "scraper") }}
+{{- if or $scrapesOrLists $profilesItself }}
 {{- range pick $components "all" "distributor" }}
 distributor.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
 {{- end }}
+{{- end }}
+{{- if and $scrapesOrLists $components.scraper }}
+scraper.address: dns:///{{ include "hearth.headlessHost" (list $root $components.scraper) }}:{{ $components.scraper.grpc.port }}
+{{- end }}
+{{- if eq $component.target "scraper" }}
+scrape.config-file: /etc/hearth/scrape/scrape.yaml
 {{- end }}
 {{- include "hearth.accessFlags" . }}
 {{- $hasAdminClients := or $root.Values.serviceMonitor.enabled $root.Values.networkPolicy.adminClients }}

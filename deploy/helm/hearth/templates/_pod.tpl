@@ -9,8 +9,9 @@ metadata:
   labels: {{- include "hearth.componentLabels" . | nindent 4 }}
   annotations: {{- merge $checksum ($component.podAnnotations | default dict) | toYaml | nindent 4 }}
 spec:
-  serviceAccountName: {{ include "hearth.serviceAccountName" $root }}
-  automountServiceAccountToken: {{ $component.serviceAccount.automountToken }}
+  {{- $isScraper := eq $component.target "scraper" }}
+  serviceAccountName: {{ include ($isScraper | ternary "hearth.scraperAccountName" "hearth.serviceAccountName") $root }}
+  automountServiceAccountToken: {{ or $isScraper $component.serviceAccount.automountToken }}
   enableServiceLinks: false
   securityContext: {{- toYaml ($component.podSecurityContext | default dict) | nindent 4 }}
   terminationGracePeriodSeconds: {{ $component.terminationGracePeriodSeconds }}
@@ -22,6 +23,9 @@ spec:
   volumes:
     - { name: config, configMap: { name: {{ $fullname }}-config } }
     - { name: overrides, configMap: { name: {{ $fullname }}-overrides-config } }
+    {{- if $isScraper }}
+    - { name: hearth-scrape, configMap: { name: {{ $component.name }} } }
+    {{- end }}
     - { name: hearth-tmp, emptyDir: {} }
     {{- if not (and $component.hasIndex $component.persistence.enabled) }}
     - { name: data, emptyDir: {} }
@@ -76,6 +80,9 @@ terminationMessagePolicy: FallbackToLogsOnError
 volumeMounts:
   - { name: config, mountPath: /etc/hearth/config }
   - { name: overrides, mountPath: /etc/hearth/overrides }
+  {{- if eq $component.target "scraper" }}
+  - { name: hearth-scrape, mountPath: /etc/hearth/scrape }
+  {{- end }}
   - { name: data, mountPath: /data{{ with $component.persistence.subPath }}, subPath: {{ quote . }}{{ end }} }
   {{- $hasTmp := false }}
   {{- range $component.extraVolumeMounts }}{{ $hasTmp = or $hasTmp (eq .mountPath "/tmp") }}{{ end }}

@@ -6,6 +6,7 @@
 {{- include "hearth.componentNameProblems" . }}
 {{- include "hearth.indexProblems" (list . $index) }}
 {{- range $components }}{{ include "hearth.podProblems" (list $ .) }}{{ include "hearth.accessProblems" (list $ .) }}{{ end }}
+{{- with $components.scraper }}{{ include "hearth.scraperProblems" (list $ .) }}{{ end }}
 {{- if .Values.serviceMonitor.enabled }}{{ include "hearth.scrapeProblems" . }}{{ end }}
 {{- $backend := include "hearth.setting" (list . $index "storage.backend" "storage.backend") }}
 {{- $sharedDir := include "hearth.setting" (list . $index "storage.filesystem.dir" "storage.filesystem.dir") }}
@@ -35,11 +36,6 @@
 {{- if .Values.minio.enabled }}
 - minio.enabled is true, but this chart does not install MinIO. Set it to false, name a bucket in pyroscope.structuredConfig.storage, and remove init containers that wait for MinIO.
 {{- end }}
-{{- range $name, $values := pick .Values "alloy" "agent" }}
-{{- if $values.enabled }}
-- {{ $name }}.enabled is true, but this chart installs no collector. Set it to false, and install Alloy from its own chart; deploy/alloy/config.alloy is a configuration for it.
-{{- end }}
-{{- end }}
 {{- end }}
 
 {{/* Components of Pyroscope that need no pods of their own here. */}}
@@ -49,7 +45,7 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 
 {{- define "hearth.componentNameProblems" -}}
 {{- $services := include "hearth.services" . | splitList " " }}
-{{- $known := concat $services (list "all") (include "hearth.ignoredComponents" . | splitList " ") }}
+{{- $known := concat $services (list "all" "scraper") (include "hearth.ignoredComponents" . | splitList " ") }}
 {{- $successors := dict "ingester" "segment-writer" "compactor" "compaction-worker" "querier" "query-backend" "store-gateway" "query-backend" "query-scheduler" "query-frontend" }}
 {{- range $path, $named := dict "pyroscope.components" .Values.pyroscope.components "architecture.microservices.v2" .Values.architecture.microservices.v2 }}
 {{- range $name, $values := $named }}
@@ -57,7 +53,7 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 {{- else if hasKey $successors $name }}
 - {{ $path }}.{{ $name }} belongs to Pyroscope's v1 storage. Remove it; {{ get $successors $name }} does its job.
 {{- else if not (has $name $known) }}
-- {{ $path }}.{{ $name }} is not a component. Use one of: {{ join ", " $services }}.
+- {{ $path }}.{{ $name }} is not a component. Use one of: {{ join ", " $services }}, scraper.
 {{- end }}
 {{- end }}
 {{- end }}
@@ -92,6 +88,7 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 {{- $limit := get ($component.resources.limits | default dict) $resource }}
 {{- if and $limit (gt (include "hearth.quantity" $request | float64) (include "hearth.quantity" $limit | float64)) }}
 {{- $path := eq $component.target "all" | ternary "pyroscope.resources" (printf "pyroscope.components.%s.resources" $component.target) }}
+{{- if eq $component.target "scraper" }}{{ $path = "scraper.resources" }}{{ end }}
 {{- if (first $).Values.architecture.overwriteResources }}{{ $path = "architecture.overwriteResources" }}{{ end }}
 - {{ $component.name }} requests {{ include "hearth.text" $request }} of {{ $resource }}, which is above its limit of {{ include "hearth.text" $limit }}. Set {{ $path }}.limits.{{ $resource }} to at least the request.
 {{- end }}

@@ -33,6 +33,7 @@ spec:
             matchLabels: {{- include "hearth.releaseSelector" $ | nindent 14 }}
     - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
     {{- toYaml . | nindent 4 }}
+    {{- with and (eq $target "scraper") $policy.scraperEgress }}{{ toYaml . | nindent 4 }}{{ end }}
     {{- if and $policy.alertmanagers (has $target (list "all" "query-frontend")) }}
     - to: {{- toYaml $policy.alertmanagers | nindent 8 }}
     {{- end }}

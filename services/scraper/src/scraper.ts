@@ -20,7 +20,7 @@ export interface ScraperDeps
   extends ReplicasDeps, Pick<JobDeps, "connect" | "resolver" | "prepare" | "logger"> {
   readonly publicApi: (caller: Caller) => Transport;
   readonly registry: MetricRegistry;
-  /** The jobs. `reload` returns whether they have changed, and throws if the new ones are invalid. */
+  /** `reload` returns whether the jobs have changed, and throws if the new ones are invalid. */
   readonly jobs: { readonly current: readonly JobConfig[]; reload?(): Promise<boolean> };
 }
 

@@ -18,7 +18,7 @@ const MEMORY = [
 ] as const;
 const TASK = { maxSizeBytes: 100_000, timeMs: 1000, isCumulative: true, previous: undefined };
 
-/** Scrapes the profiles in order, and returns the outcome and the totals by `type stack` of each. */
+/** Scrapes the profiles in order, and returns each outcome with its totals by `type stack`. */
 function scrape(...sketches: (Partial<PprofSketch> & Pick<PprofSketch, "samples">)[]) {
   let previous: TimedBaseline | undefined;
   return sketches.map((sketch) => {

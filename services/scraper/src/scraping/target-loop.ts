@@ -27,7 +27,7 @@ export interface LoopDeps {
   readonly maxProfileBytes: number;
   readonly buffers: Buffers;
   readonly baselineRoom: BaselineRoom;
-  /** Runs the scrapes. A profile that has been downloaded is stored even if its target goes away. */
+  /** Runs the scrapes. A downloaded profile is stored even if its target goes away. */
   readonly scrapes: Pick<TaskGroup, "spawn">;
   readonly clock: Clock;
   readonly random: Random;

@@ -91,12 +91,16 @@ tags:
       that turn profiles into metrics.
   - name: settings.v1.RecordingRulesService
     description: >-
-      Manages rules that turn profiles into metrics. Hearth stores the rules, but does not evaluate
-      them yet.
+      Manages rules that turn profiles into metrics. They are evaluated if the server runs with
+      `-ruler.enabled`.
 
 
       The APIs for storing per-tenant settings on the server, and for managing the recording rules
       that turn profiles into metrics.
+  - name: hearth.v1.RulerService
+    description: Tells how the evaluation of recording rules is going.
+      `settings.v1.RecordingRulesService` changes the rules. Each request must specify exactly one
+      tenant. See docs/recording-rules.md.
   - name: adhocprofiles.v1.AdHocProfileService
     description: Profiles that users upload for viewing. They are kept apart from ingested profiles.
   - name: vcs.v1.VCSService
@@ -673,6 +677,23 @@ paths:
               schema:
                 type: string
                 contentMediaType: application/octet-stream
+        default:
+          $ref: "#/components/responses/Error"
+  /api/v1/rules/metrics:
+    get:
+      operationId: recordedSamples
+      tags:
+        - Queries
+      summary: Scrape the newest samples of the tenant's recording rules
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      responses:
+        "200":
+          description: The samples in Prometheus's text format, each with the time at which its window ends.
+          content:
+            text/plain:
+              schema:
+                type: string
         default:
           $ref: "#/components/responses/Error"
   /mcp:
@@ -1885,6 +1906,33 @@ paths:
             application/proto: {}
         default:
           $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/GetGroupTotals:
+    post:
+      operationId: AnalysisService_GetGroupTotals
+      tags:
+        - hearth.v1.AnalysisService
+      summary: GetGroupTotals
+      description: Returns the total of each group of profiles, such as the CPU time of one function in
+        each pod. Recording rules are evaluated with this method.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.GetGroupTotalsRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.GetGroupTotalsResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/ListChanges:
     post:
       operationId: AnalysisService_ListChanges
@@ -2194,6 +2242,31 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/settings.v1.DeleteRecordingRuleResponse"
+            application/proto: {}
+        default:
+          $ref: "#/components/responses/Error"
+  /hearth.v1.RulerService/ListRuleStatuses:
+    post:
+      operationId: RulerService_ListRuleStatuses
+      tags:
+        - hearth.v1.RulerService
+      summary: ListRuleStatuses
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ListRuleStatusesRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ListRuleStatusesResponse"
             application/proto: {}
         default:
           $ref: "#/components/responses/Error"
@@ -4713,6 +4786,53 @@ components:
             type: number
             format: double
           description: The level of all stacks that pass the filter. -1 means that there are no profiles.
+    hearth.v1.GetGroupTotalsRequest:
+      type: object
+      properties:
+        profileTypeId:
+          type: string
+        labelSelectors:
+          type: array
+          items:
+            type: string
+          description: A profile must match all of these selectors.
+        start:
+          type:
+            - string
+            - integer
+          format: int64
+        end:
+          type:
+            - string
+            - integer
+          format: int64
+        groupBy:
+          type: array
+          items:
+            type: string
+          description: The labels whose values form the groups. Without any, all profiles are in one group.
+        filter:
+          $ref: "#/components/schemas/hearth.v1.SampleFilter"
+          description: A group whose profiles have no samples that pass the filter has the total 0.
+        maxGroups:
+          type: integer
+          minimum: 0
+          description: 0 means that only the size of the response limits the number of groups.
+    hearth.v1.GetGroupTotalsResponse:
+      type: object
+      properties:
+        groups:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.GroupTotal"
+          description: The largest first.
+        isTruncated:
+          type: boolean
+          description: True if groups were left out, because of `max_groups` or because the label values of
+            all groups exceed 512 KiB.
+        isProvisional:
+          type: boolean
+          description: True if stored profiles may be missing because the metastore has yet to register them.
     hearth.v1.GetLabelTotalsRequest:
       type: object
       properties:
@@ -4829,6 +4949,18 @@ components:
         current:
           $ref: "#/components/schemas/hearth.v1.MetricPoint"
           description: The values right now. Rates cover about the last minute.
+    hearth.v1.GroupTotal:
+      type: object
+      properties:
+        labelValues:
+          type: array
+          items:
+            type: string
+          description: One value for each label in `group_by`. It is empty if the profiles lack the label.
+        total:
+          type: number
+          format: double
+          description: The sum of the samples in the profile type's unit, even for a gauge.
     hearth.v1.IndexState:
       type: string
       description: >-
@@ -5536,6 +5668,34 @@ components:
         finding:
           $ref: "#/components/schemas/hearth.v1.Finding"
           description: The comparison with the previous version. Unset if the release has not been checked yet.
+    hearth.v1.RuleStatus:
+      type: object
+      properties:
+        rule:
+          $ref: "#/components/schemas/settings.v1.RecordingRule"
+        state:
+          type: string
+          description: '"ok", "failing" if the last attempt failed, "behind" if windows are overdue without an
+            error, "waiting" before the first evaluation, or "off" if the server does not evaluate
+            rules.'
+        lastSuccessMs:
+          type: number
+          format: double
+          description: The end of the last window that was evaluated and, if there is a receiver, delivered.
+        seriesCount:
+          type: integer
+          minimum: 0
+          description: The number of series in that window.
+        lastError:
+          type: string
+          description: The last error stays here after the rule has recovered.
+        lastErrorMs:
+          type: number
+          format: double
+        warning:
+          type: string
+          description: Explains why samples of the last hour are too low, for example because profiles came
+            late.
     hearth.v1.SampleFilter:
       type: object
       description: Selects a part of the samples. A sample must pass every field that is not empty.

@@ -36,6 +36,12 @@ export const SUITES = {
     tests: "test/scraping/*.suite.ts",
     jestFlags: ["--testTimeout=180000"],
   },
+  rules: {
+    about: "Records rules in a real Prometheus, through kills and outages.",
+    needs: "Debian's Prometheus",
+    tools: ["prometheus"],
+    tests: "test/recording-rules.suite.ts",
+  },
   workflows: {
     about: "Checks the GitHub workflows.",
     needs: "actionlint",

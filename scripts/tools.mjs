@@ -29,6 +29,7 @@ const TOOLS = {
       goBuild("github.com/prometheus/prometheus@v0.305.0"),
     ],
   },
+  prometheus: { sources: [unpackedDeb("prometheus")] },
   actionlint: {
     version: "1.7.12",
     sources: [conda("actionlint"), go("github.com/rhysd/actionlint/cmd/actionlint")],

@@ -28,6 +28,7 @@ jobs:
             debuginfod,
             other-tools,
             self-profiling,
+            rules,
           ]
         include:
           - suite: scraping

@@ -16,11 +16,12 @@ export type CommandTable = Readonly<Record<string, CommandRow>>;
 const rowsOf =
   (group: string) =>
   (summary: string, load: CommandRow["load"]): CommandRow => ({ group, summary, load });
-const [look, gate, record, move, operate, setUp] = [
+const [look, gate, record, move, metrics, operate, setUp] = [
   rowsOf("Look"),
   rowsOf("Gate"),
   rowsOf("Record"),
   rowsOf("Move data"),
+  rowsOf("Export metrics"),
   rowsOf("Operate"),
   rowsOf("Set up"),
 ];
@@ -46,6 +47,15 @@ export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
     "upload binaries, which name native frames",
     () => import("./commands/debuginfo/upload.ts"),
   ),
+  "rules list": metrics(
+    "list the recording rules, with their last results",
+    () => import("./commands/rules/list-rules.ts"),
+  ),
+  "rules create": metrics(
+    "record a service or function as a Prometheus metric",
+    () => import("./commands/rules/create-rule.ts"),
+  ),
+  "rules delete": metrics("delete a recording rule", () => import("./commands/rules/delete-rule.ts")),
   status: operate("tell whether the server is healthy", () => import("./commands/status.ts")),
   arrivals: operate("show recent pushes, and why some were rejected", () => import("./commands/arrivals.ts")),
   "token new": operate("create a token for clients", () => import("./commands/token/new-token.ts")),

@@ -338,6 +338,20 @@ paths:
             application/octet-stream:
               schema: { type: string, contentMediaType: application/octet-stream }
         default: *error
+  /api/v1/rules/metrics:
+    get:
+      operationId: recordedSamples
+      tags: [Queries]
+      summary: Scrape the newest samples of the tenant's recording rules
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      responses:
+        "200":
+          description: The samples in Prometheus's text format, each with the time at which its window ends.
+          content:
+            text/plain:
+              schema: { type: string }
+        default: *error
   /mcp:
     post:
       operationId: mcp

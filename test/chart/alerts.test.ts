@@ -38,7 +38,7 @@ it(
     writeFileSync(tokens, "anonymous: { tenants: all, roles: [monitor] }");
     await using server = await ServerProcess.start({
       dir: folder.path,
-      flags: [`-runtime-config.file=${overrides}`, `-auth.file=${tokens}`],
+      flags: [`-runtime-config.file=${overrides}`, `-auth.file=${tokens}`, "-ruler.enabled"],
     });
     const page = await (await fetch(`${server.url}/metrics`)).text();
     const exported = new Set(

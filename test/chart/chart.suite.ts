@@ -99,6 +99,24 @@ describe("the chart", () => {
     expect(allowed).toMatchObject([{ kind: "NetworkPolicy", metadata: { name: "hearth-query-frontend" } }]);
   });
 
+  it.each([
+    { flags: [], target: "all" },
+    { flags: [MICROSERVICES], target: "query-frontend" },
+  ])("evaluates recording rules only in $target", async ({ flags, target }) => {
+    const values = [
+      "ruler.enabled=true,ruler.remoteWriteUrl=http://mimir/push,ruler.tenantLabel=tenant",
+      "networkPolicy.egress[0].ports[0].port=443,networkPolicy.remoteWriteReceivers[0].podSelector.matchLabels.app=mimir",
+    ];
+    const manifests = parseManifests(await render(...flags, "--set", values.join()));
+    expect(settingsOfWorkloads(manifests).filter(({ ruler }) => ruler.enabled)).toMatchObject([
+      {
+        process: { target: [target] },
+        ruler: { remoteWriteUrl: "http://mimir/push", tenantLabel: "tenant" },
+      },
+    ]);
+    expect(manifests.filter((each) => JSON.stringify(each).includes('{"app":"mimir"}'))).toHaveLength(1);
+  });
+
   it("gives every pod the token file and the shared secret, and only query frontends the client secret", async () => {
     const values = `auth.existingSecret=a,${OIDC},auth.oidc.clientId=b,auth.oidc.existingSecret=c`;
     const text = await render(MICROSERVICES, "--set", `${values},alerts.externalUrl=https://example.com/`);
@@ -208,6 +226,11 @@ describe("the chart", () => {
       "cannot see whether a Secret",
     ],
     ["alerts.alertmanagerUrls={http://alertmanager:9093}", "Set alerts.externalUrl"],
+    ["ruler.remoteWriteUrl=http://prometheus:9090/api/v1/write", "Set ruler.enabled"],
+    [
+      "pyroscope.components.compaction-worker.extraArgs.compaction-worker\\.metrics-exporter\\.enabled=true",
+      "Remove it, and set ruler.enabled",
+    ],
     [`serviceMonitor.enabled=true,${EXCLUSIVE}`, "Add Prometheus to networkPolicy.adminClients"],
     [
       `serviceMonitor.enabled=true,${EXCLUSIVE},pyroscope.structuredConfig.admin_server.http_listen_address=localhost`,

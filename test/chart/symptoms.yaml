@@ -29,6 +29,9 @@ healthy:
   pyroscope_request_duration_seconds_count{route="push_v1_pusherservice_push",status_code="503"}: "0x30"
   pyroscope_request_duration_seconds_count{route="querier_v1_querierservice_series",status_code="200"}: "0+60x30"
   pyroscope_request_duration_seconds_count{route="querier_v1_querierservice_series",status_code="500"}: "0+1x30"
+  pyroscope_ruler_lag_seconds{}: "0x30"
+  pyroscope_ruler_missed_windows_total{reason="invalid"}: "0+1x30"
+  pyroscope_ruler_missed_windows_total{reason="refused"}: "1x30"
   pyroscope_runtime_config_last_reload_successful{}: "1x30"
   pyroscope_segment_writer_refused_pushes_total{}: "1x30"
   pyroscope_segment_writer_store_metadata_dlq{}: "1x30"
@@ -40,6 +43,8 @@ healthy, without backups:
   pyroscope_metastore_backup_last_success_timestamp_seconds{}: "-11000+0x30"
 healthy, while a node is replaced:
   pyroscope_metastore_raft_voters{}: "3x24 2x5"
+healthy, while another ruler does the work:
+  pyroscope_ruler_lag_seconds{instance="b"}: "0+60x30"
 HearthPodDown:
   up{}: "0x30"
 HearthPodRestarting:
@@ -101,3 +106,7 @@ HearthCompactionBehind:
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "0+60x30"
 HearthBlocksQuarantined:
   pyroscope_metastore_compaction_quarantined_blocks{}: "1x30"
+HearthRecordingRulesBehind:
+  pyroscope_ruler_lag_seconds{}: "0+60x30"
+HearthRecordedSamplesLost:
+  pyroscope_ruler_missed_windows_total{reason="refused"}: "1x24 2x5"

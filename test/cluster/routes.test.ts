@@ -42,7 +42,7 @@ describe("the chart's route table", () => {
   it("leads to the query frontend for every RPC of the tenant API", async () => {
     await using threads = new Threads({ role: "test", maxThreads: 1, idleTimeoutMs: 1 });
     const api = new TenantApiService({ vcs: defaultsOf(vcsSettings), threads } as never);
-    const rpcs = rpcPaths([...api.services, ...api.operatorServices, ...clientFeatures()]);
+    const rpcs = rpcPaths([...api.services, ...api.operatorServices, ...clientFeatures({ hasRuler: false })]);
     const misrouted = rpcs.filter((path) => {
       const { service, grpc } = routeOf(routes, path);
       return service !== "query-frontend" || !grpc;

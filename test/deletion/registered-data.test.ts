@@ -14,7 +14,7 @@ const ROOT = join(import.meta.dirname, "..", "..");
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
 /** Keys that say nothing about any tenant. */
-const SHARED_KEYS = ["metastore/owner.json", "metastore/roll-call", "checks/"];
+const SHARED_KEYS = ["metastore/owner.json", "metastore/roll-call", "rules/changed", "checks/"];
 
 /** The APIs that serve each kind of data, and the files that keep it in memory. */
 const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
@@ -43,6 +43,8 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   damagedBlocks: ["damaged-blocks.ts"],
   settings: ["/settings.v1.SettingsService", "tenant-settings.ts"],
   recordingRules: ["/settings.v1.RecordingRulesService"],
+  // In memory, rulers keep only the names of the tenants that have rules.
+  ruleSamples: ["/hearth.v1.RulerService", "/api/v1/rules", "rule-watch.ts", "scheduler.ts"],
   adHocFiles: ["/adhocprofiles.v1.AdHocProfileService"],
   // Both files remember only build IDs, until a query ends or a file has been indexed.
   debugInfo: ["/debuginfo.v1alpha1.DebuginfoService", "indexer.ts", "leaf-namer.ts"],

@@ -72,6 +72,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     await frontend.call("settings.v1.RecordingRulesService/UpsertRecordingRule", rule);
     return () => frontend.call("settings.v1.RecordingRulesService/ListRecordingRules", {});
   },
+  ruleSamples: { testedIn: "services/ruler/test/ruler.test.ts" },
   async adHocFiles({ frontend }, mark) {
     const service = "adhocprofiles.v1.AdHocProfileService";
     const file = { name: `${mark}.txt`, profile: btoa(`main;${mark} 1\n`) };

@@ -106,6 +106,7 @@ export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonl
     path: /^services\/distributor\/src\/receive\/mirror\/mirror\.ts$/u,
     reason: "is a client of another server",
   },
+  { path: /^services\/ruler\/src\/remote-write\.ts$/u, reason: "is a client of another server" },
   { path: /^cli\//u, reason: "is a client" },
   {
     path: /^(?:libs\/config\/src\/schemas\/process|services\/standalone\/src\/startup-message)\.ts$/u,

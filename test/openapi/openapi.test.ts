@@ -46,6 +46,7 @@ describe("a server", () => {
     server = await ServerProcess.start({
       dir: folder.path,
       flags: [
+        "-ruler.enabled",
         "-auth.multitenancy-enabled=true",
         "-admin-server.mode=additional",
         `-admin-server.http-listen-port=${adminPort}`,

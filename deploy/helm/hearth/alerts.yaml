@@ -238,3 +238,18 @@ groups:
         annotations:
           summary: "{{ $value }} blocks are missing or damaged, and cannot be compacted."
           runbook_url: docs/alerts.md#hearthblocksquarantined
+      - alert: HearthRecordingRulesBehind
+        expr: |
+          min by (namespace, job) (pyroscope_ruler_lag_seconds{job=~".*hearth.*"}) > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Samples of recording rules are {{ $value | humanizeDuration }} overdue."
+          runbook_url: docs/alerts.md#hearthrecordingrulesbehind
+      - alert: HearthRecordedSamplesLost
+        expr: |
+          sum by (namespace, job, reason) (increase(pyroscope_ruler_missed_windows_total{job=~".*hearth.*", reason!="invalid"}[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Windows of recording rules were given up as {{ $labels.reason }}."
+          runbook_url: docs/alerts.md#hearthrecordedsampleslost

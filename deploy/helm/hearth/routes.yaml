@@ -20,6 +20,8 @@ routes:
   - { path: /capabilities.v1.FeatureFlagsService, service: query-frontend, grpc: true }
   - { path: /settings.v1.SettingsService, service: query-frontend, grpc: true }
   - { path: /settings.v1.RecordingRulesService, service: query-frontend, grpc: true }
+  - { path: /hearth.v1.RulerService, service: query-frontend, grpc: true }
+  - { path: /api/v1/rules, service: query-frontend }
   - { path: /adhocprofiles.v1.AdHocProfileService, service: query-frontend, grpc: true }
   - { path: /vcs.v1.VCSService, service: query-frontend, grpc: true }
   - { path: /version.v1.Version, service: query-frontend, grpc: true }

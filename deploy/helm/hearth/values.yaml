@@ -429,6 +429,8 @@ networkPolicy:
   alertmanagers: []
   # Further egress rules for the scrapers, which matter only if `egress` has rules. The default allows all pods, and the usual ports of the Kubernetes API.
   scraperEgress: [{ to: [{ namespaceSelector: {} }] }, { ports: [{ port: 443 }, { port: 6443 }] }]
+  # Peers that query frontends may reach to send the samples of recording rules. They matter only if `egress` has rules.
+  remoteWriteReceivers: []
 
 # Alerts about slower releases and leaks; see docs/regression-alerts.md. Put credentials, such as HEARTH_ALERTS_BEARER_TOKEN, into `pyroscope.extraCustomEnvVars`.
 alerts:
@@ -440,6 +442,15 @@ alerts:
   # Further labels for every alert, such as `{cluster: eu}`.
   # @schema {additionalProperties: {type: string}}
   labels: {}
+
+# Recording rules, which the query frontends or the single binary evaluate; see docs/recording-rules.md. Put credentials, such as HEARTH_RULER_BEARER_TOKEN, into `pyroscope.extraCustomEnvVars`.
+ruler:
+  # Evaluates the rules. Static rules go into `pyroscope.structuredConfig.limits.recording_rules`, or into `pyroscope.tenantOverrides`.
+  enabled: false
+  # Receiver of the samples, such as `http://prometheus-operated.monitoring:9090/api/v1/write`. Without one, they can only be scraped.
+  remoteWriteUrl: ""
+  # Label that gets the tenant's ID. Set it if several tenants share a receiver that knows no tenants, such as Prometheus.
+  tenantLabel: ""
 
 # A ServiceMonitor of the Prometheus Operator for all components.
 serviceMonitor:

@@ -99,7 +99,6 @@ const IGNORED: readonly CompatRule[] = [
     flags: [
       "storage.{swift,cos}.*",
       "{symbolizer,valdation.symbolizer}.*",
-      "compaction-worker.metrics-exporter.*",
       "embedded-grafana.*",
       "adaptive-placement.{export-*,placement-rules-*,stats-*}",
       "metastore.index.cleanup-max-partitions",
@@ -109,20 +108,28 @@ const IGNORED: readonly CompatRule[] = [
     ],
     yaml: [
       "storage.{swift,cos}",
-      "{symbolizer,compaction_worker.metrics_exporter,embedded_grafana}",
+      "{symbolizer,embedded_grafana}",
       "adaptive_placement.{export_*,placement_rules_*,stats_*}",
       "metastore.index.cleanup_max_partitions",
       "metastore.raft.{advertise_address,auto_join,bootstrap_*,log_store_timeout,transport_timeout}",
       "self_profiling.{block_profile_rate,mutex_profile_fraction,use_k6_middleware,push_url}",
       "tracing.profiling_enabled",
       "distributor.{debug_info,adaptive_placement}",
-      "limits.recording_rules",
     ],
   },
   {
-    reason: "because recording rules can always be stored, although they are not evaluated yet",
-    flags: ["tenant-settings.*", "recording-rules.{enabled,client-address}"],
-    yaml: ["tenant_settings", "recording_rules.{enabled,client_address}"],
+    reason:
+      "because recording rules can always be stored, and -ruler.enabled evaluates both stored and static rules",
+    flags: [
+      "tenant-settings.*",
+      "recording-rules.{enabled,client-address}",
+      "compaction-worker.metrics-exporter.rules-source.client-address",
+    ],
+    yaml: [
+      "tenant_settings",
+      "recording_rules.{enabled,client_address}",
+      "compaction_worker.metrics_exporter.rules_source",
+    ],
   },
   {
     reason: "because queued blocks are never dropped, and blocks of all levels are deleted in the same way",

@@ -43,6 +43,7 @@ export {
   parseTenantObjectKey,
   REFUSED_LETTERS_PREFIX,
   refusedLetterKey,
+  RULES_CHANGED_KEY,
   SEGMENTS_PREFIX,
   TENANT_FOLDERS,
   TENANTS_PREFIX,

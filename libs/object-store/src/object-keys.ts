@@ -15,6 +15,7 @@
  *     metastore/retention.json                          the retention cutoff last applied to each tenant
  *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/debug-info
  *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-config/store
+ *     rules/changed                                     tells rulers that some tenant's recording rules have changed
  *     checks/{ulid}                                     temporary objects written by access checks
  */
 import { hash } from "node:crypto";
@@ -42,6 +43,7 @@ export const METASTORE_OWNER_KEY = "metastore/owner.json";
 export const METASTORE_ROLL_CALL_KEY = "metastore/roll-call";
 export const METASTORE_DELETIONS_PREFIX = "metastore/deletions/";
 export const METASTORE_RETENTION_KEY = "metastore/retention.json";
+export const RULES_CHANGED_KEY = "rules/changed";
 
 const CLUSTER_PATTERN = /^[0-9a-f]{32}$/;
 const SNAPSHOT_PATTERN = /^([1-9][0-9]{0,15})-([1-9][0-9]{0,15})\.bin$/;
@@ -260,7 +262,14 @@ export function parseIndexRequestKey(key: string): BuildLocation | undefined {
 }
 
 /** The folders that a tenant has below {@link TENANTS_PREFIX}. */
-export const TENANT_FOLDERS = ["settings", "recording-rules", "findings", "check-claims", "ad-hoc"] as const;
+export const TENANT_FOLDERS = [
+  "settings",
+  "recording-rules",
+  "rule-samples",
+  "findings",
+  "check-claims",
+  "ad-hoc",
+] as const;
 export type TenantFolder = (typeof TENANT_FOLDERS)[number];
 
 /** Parses the key of an object that Hearth stores below {@link TENANTS_PREFIX}. */
@@ -289,8 +298,9 @@ export function documentKey(tenant: string, name: DocumentName, version: number)
 
 /** Returns the version in a {@link documentKey}, or undefined for any other key. */
 export function parseDocumentVersion(key: string): number | undefined {
-  const match = /^tenants\/[^/]+\/(?:settings|recording-rules|findings|check-claims)\/(\d{12})\.json$/.exec(
-    key,
-  );
+  const match =
+    /^tenants\/[^/]+\/(?:settings|recording-rules|rule-samples|findings|check-claims)\/(\d{12})\.json$/.exec(
+      key,
+    );
   return match ? Number(match[1]) : undefined;
 }

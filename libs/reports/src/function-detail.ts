@@ -76,7 +76,7 @@ export function describeBuild({ version, repository, gitRef, rootPath }: Version
   return paragraph(text`Source${version && text` of ${value(shortVersion(version))}`}: ${list}`, "quiet");
 }
 
-async function findFunction(
+export async function findFunction(
   source: Source,
   wanted: string,
 ): Promise<{ found: FunctionTotal; total: number }> {

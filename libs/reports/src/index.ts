@@ -17,6 +17,7 @@ export {
   type Style,
   type Table,
 } from "./report.ts";
+export { createRule, reportRules } from "./rules.ts";
 export { Server, type ApiClient, type Site } from "./server.ts";
 export { reportServices } from "./services.ts";
 export { FileSource, type LocalFile } from "./sources/file-source.ts";

@@ -416,6 +416,9 @@ const WITHOUT_ROW: Readonly<Record<string, readonly Limit[]>> = {
     "symbolizerSymbolRefTreesEnabled",
     "symbolizerMaxUnresolvedLocations",
     "maxRecordingRules",
+    "recordingRules",
+    "rulerEvaluationDelayMs",
+    "rulerMaxSeriesPerRule",
     "adHocUploadsPerMinute",
   ],
 };

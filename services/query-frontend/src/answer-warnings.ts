@@ -26,6 +26,10 @@ export class AnswerWarnings {
     this.#texts.add(text);
   }
 
+  has(text: string): boolean {
+    return this.#texts.has(text);
+  }
+
   /** Warns that parts of the request had no effect, unless `names` is empty. */
   addIgnored(kind: "unknown fields" | "fields" | "parameters", names: readonly string[]): void {
     if (names.length > 0) this.add(`these ${kind} of the query were ignored: ${names.join(", ")}`);

@@ -14,6 +14,7 @@ import { implementQueries } from "./implement-queries.ts";
 import type { CheckingFrontend } from "./findings/check-runner.ts";
 import { analyzeQuery } from "./rpc/analyze-query.ts";
 import { diff } from "./rpc/diff.ts";
+import { getGroupTotals } from "./rpc/get-group-totals.ts";
 import { getProfileStats } from "./rpc/get-profile-stats.ts";
 import { labelNames } from "./rpc/label-names.ts";
 import { labelValues } from "./rpc/label-values.ts";
@@ -63,6 +64,7 @@ export function queryServices(
         getLineCosts: analysisQuery(analyses.getLineCosts, fetchLineCostsTask),
         listTopFunctions: analysisQuery(analyses.listTopFunctions, fetchTopFunctionsTask),
         getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
+        getGroupTotals,
         listChanges,
         listFindings,
         refreshFindings,

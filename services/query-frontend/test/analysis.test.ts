@@ -14,7 +14,7 @@ import { review } from "../src/merge/findings-answers.ts";
 import { QueryParameters } from "../src/http/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
 import { changes } from "../src/http/changes.ts";
-import { encodedColumns } from "./answers.ts";
+import { encodedColumns, timeSeriesReport } from "./answers.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
 const HOUR_MS = 3_600_000;
@@ -184,5 +184,38 @@ describe("AnalysisService", () => {
     expect(JSON.parse(Buffer.from(json).toString())).toMatchObject({
       services: [{ events: [{ totalChange: 0.5 }] }],
     });
+  });
+});
+
+describe("group totals", () => {
+  const request = { profileTypeId, ...hoursAgo(1, 0), groupBy: ["region", "pod"] };
+  const seriesOf = (pod: string, sum: number) => ({
+    labels: [{ name: "pod", value: pod }],
+    bucket: [0n],
+    sum: [sum],
+  });
+
+  it.each([
+    { name: "list the largest group first", pod: "a", maxGroups: 2, count: 2, isTruncated: false },
+    { name: "say when groups are left out", pod: "a", maxGroups: 1, count: 1, isTruncated: true },
+    { name: "are limited in bytes", pod: "a".repeat(512 * 1024), maxGroups: 0, count: 1, isTruncated: true },
+  ])("$name", async ({ pod, maxGroups, count, isTruncated }) => {
+    const { client, backend } = setUp();
+    backend.answer = () => timeSeriesReport([seriesOf(pod, 0), seriesOf("b", 7)]);
+    const groups = [
+      { labelValues: ["", "b"], total: 7 },
+      { labelValues: ["", pod], total: 0 },
+    ];
+    expect(await client.getGroupTotals({ ...request, maxGroups })).toMatchObject({
+      groups: groups.slice(0, count),
+      isTruncated,
+      isProvisional: false,
+    });
+  });
+
+  it("are provisional while stored blocks are not registered", async () => {
+    const { client, metastore } = setUp();
+    metastore.newBlocksWait = true;
+    expect(await client.getGroupTotals(request)).toMatchObject({ isProvisional: true });
   });
 });

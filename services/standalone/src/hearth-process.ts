@@ -52,6 +52,7 @@ import { startDistributor } from "./parts/start-distributor.ts";
 import { startMcp } from "./parts/start-mcp.ts";
 import { startMonitor } from "./parts/start-monitor.ts";
 import { startQueryFrontend } from "./parts/start-query-frontend.ts";
+import { startRuler } from "./parts/start-ruler.ts";
 import { startScraper } from "./parts/start-scraper.ts";
 import { startSelfProfiler } from "./parts/start-self-profiler.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
@@ -310,8 +311,9 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits, backend)));
     if (backend && context.settings.queryBackend.warmUp) parts.push(warmUpPart(context, backend));
     addGateway(context, parts);
+    if (context.runs("query-frontend"))
+      parts.push(await startMcp(context), await startRuler(context, limits));
     if (context.runs("scraper")) parts.push(await startScraper(context));
-    if (context.runs("query-frontend")) parts.push(await startMcp(context));
     if (context.runs("monitor")) parts.push(await startMonitor(context));
     parts.push(await startSelfProfiler(context, threads));
     return parts;
@@ -329,7 +331,7 @@ export class HearthProcess implements AsyncDisposable {
       services: [
         ...parts.flatMap((part) => part.publicServices),
         ...(hasMoved ? movedServices(operator.services, httpListenPort) : []),
-        ...clientFeatures(),
+        ...clientFeatures({ hasRuler: this.#settings.ruler.enabled }),
       ],
       routes: [ui, ...parts.flatMap((part) => part.routes), this.#operations({ probesOnly: hasMoved })],
       operator: hasMoved ? undefined : operator,

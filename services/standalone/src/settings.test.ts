@@ -148,6 +148,18 @@ describe("Pyroscope's settings", () => {
     expect(load(FILE.provide([[path, text]]))).toMatchObject({ warnings: [expect.stringContaining(path)] });
   });
 
+  it("the metrics exporter's settings configure the ruler", () => {
+    const file = FILE.provide([
+      ["compaction_worker.metrics_exporter.enabled", "true"],
+      ["compaction_worker.metrics_exporter.remote_write_address", "http://mimir/push"],
+      ["compaction_worker.metrics_exporter.rules_source.client_address", "http://settings"],
+    ]);
+    expect(load(file)).toMatchObject({
+      settings: { ruler: { enabled: true, remoteWriteUrl: "http://mimir/push" } },
+      warnings: [expect.stringContaining("rules_source")],
+    });
+  });
+
   it("distributor.pushtimeout is the time limit of pushes", () => {
     expect(load(FILE.provide([["distributor.pushtimeout", "7s"]]))).toMatchObject({
       settings: { distributor: { pushTimeoutMs: 7000 } },

@@ -7,6 +7,7 @@ import { metastoreSettings } from "@hearth/metastore";
 import { alertSettings, monitorSettings } from "@hearth/monitor";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings } from "@hearth/query-frontend";
+import { rulerSettings } from "@hearth/ruler";
 import { scrapeSettings } from "@hearth/scraper/config";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 import { selfProfilingSettings } from "@hearth/self-profiler";
@@ -42,6 +43,7 @@ export const schemas = {
     queryFrontendSettings.check(values),
   ),
   alerts: alertSettings,
+  ruler: rulerSettings,
   smallServices: smallServiceSettings,
   vcs: vcsSettings,
   queryBackend: queryBackendSettings,

@@ -689,6 +689,8 @@ spec:
         - path: { type: PathPrefix, value: /profiles/capabilities.v1.FeatureFlagsService }
         - path: { type: PathPrefix, value: /profiles/settings.v1.SettingsService }
         - path: { type: PathPrefix, value: /profiles/settings.v1.RecordingRulesService }
+        - path: { type: PathPrefix, value: /profiles/hearth.v1.RulerService }
+        - path: { type: PathPrefix, value: /profiles/api/v1/rules }
         - path: { type: PathPrefix, value: /profiles/adhocprofiles.v1.AdHocProfileService }
         - path: { type: PathPrefix, value: /profiles/vcs.v1.VCSService }
         - path: { type: PathPrefix, value: /profiles/version.v1.Version }

@@ -1762,6 +1762,9 @@ spec:
           - path: /v1development/profiles
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-distributor, port: { number: 4040 } } }
+          - path: /api/v1/rules
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
@@ -1815,6 +1818,9 @@ spec:
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /settings.v1.RecordingRulesService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.RulerService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /adhocprofiles.v1.AdHocProfileService

@@ -40,6 +40,10 @@ spec:
     - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
     - ports:
       - port: 443
+    - to:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: monitoring
 ---
 # Source: hearth/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
@@ -608,6 +612,9 @@ spec:
             - "-metastore.raft.bootstrap-peers=hearth-0.hearth-headless.hearth.svc.cluster.local.:9099"
             - "-metastore.raft.dir=/data/.metastore/raft"
             - "-metastore.raft.server-id=$(POD_NAME).hearth-headless.hearth.svc.cluster.local.:9099"
+            - "-ruler.enabled=true"
+            - "-ruler.remote-write-url=http://prometheus-operated.monitoring:9090/api/v1/write"
+            - "-ruler.tenant-label=tenant"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
             - "-scraper.address=dns:///hearth-scraper-headless.hearth.svc.cluster.local.:9095"
             - "-server.grpc-listen-port=9095"
@@ -960,6 +967,23 @@ spec:
       expr: |
         max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 0
       for: 5m
+      labels:
+        severity: warning
+    - alert: HearthRecordingRulesBehind
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthrecordingrulesbehind
+        summary: Samples of recording rules are {{ $value | humanizeDuration }} overdue.
+      expr: |
+        min by (namespace, job) (pyroscope_ruler_lag_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 600
+      for: 5m
+      labels:
+        severity: warning
+    - alert: HearthRecordedSamplesLost
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthrecordedsampleslost
+        summary: Windows of recording rules were given up as {{ $labels.reason }}.
+      expr: |
+        sum by (namespace, job, reason) (increase(pyroscope_ruler_missed_windows_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", reason!="invalid"}[15m])) > 0
       labels:
         severity: warning
 ---

@@ -801,6 +801,9 @@ spec:
           - path: /v1development/profiles
             pathType: ImplementationSpecific
             backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /api/v1/rules
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /
             pathType: ImplementationSpecific
             backend: { service: { name: hearth, port: { number: 4040 } } }
@@ -853,6 +856,9 @@ spec:
             pathType: ImplementationSpecific
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /settings.v1.RecordingRulesService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.RulerService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /adhocprofiles.v1.AdHocProfileService

@@ -316,6 +316,9 @@ spec:
           - path: /v1development/profiles
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /api/v1/rules
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
@@ -364,6 +367,9 @@ spec:
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /settings.v1.RecordingRulesService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.RulerService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /adhocprofiles.v1.AdHocProfileService

@@ -3,6 +3,10 @@ pyroscope:
   structuredConfig: { multitenancy_enabled: true }
   tenantOverrides:
     team-a: { ingestion_rate_mb: 20, max_profile_size_bytes: 16777216 }
+ruler:
+  enabled: true
+  remoteWriteUrl: http://prometheus-operated.monitoring:9090/api/v1/write
+  tenantLabel: tenant
 serviceMonitor:
   enabled: true
   labels: { release: prometheus }
@@ -15,3 +19,4 @@ prometheusRule:
 networkPolicy:
   clients: [{ namespaceSelector: { matchLabels: { profiling: allowed } } }]
   egress: [{ ports: [{ port: 443 }] }]
+  remoteWriteReceivers: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]

@@ -2,8 +2,11 @@ import { parseFunctionName } from "@hearth/analysis";
 import type { VNode } from "preact";
 
 import { currentAddress, setParams, useAddress } from "../address/router.ts";
+import { may } from "../api/config.ts";
 import { IconButton } from "../controls/icon.tsx";
 import { MenuItem } from "../controls/menu.tsx";
+import { orReload } from "../controls/on-demand.tsx";
+import { showToast } from "../controls/toast.tsx";
 import {
   filteredFunctions,
   setStackFilter,
@@ -14,11 +17,17 @@ import {
 /** The items that the menus of frames and rows offer for a function in stored profiles. */
 export function FunctionMenuItems({ name }: { readonly name: string }): VNode {
   const showsGraph = currentAddress.value.get("panes") === "table" && { panes: "" };
+  const record = (): void =>
+    void orReload(import("../rules/rule-dialog.tsx")).then(
+      ({ openRuleDialog }) => openRuleDialog(name),
+      (error: Error) => showToast(error.message),
+    );
   return (
     <>
       <MenuItem onSelect={() => setParams({ fn: name, tab: "lines", focus: "", line: "", ...showsGraph })}>
         Lines
       </MenuItem>
+      {may("edit") && <MenuItem onSelect={record}>Record as a metric</MenuItem>}
       <hr />
       <StackFilterItems name={name} />
     </>

@@ -1,5 +1,6 @@
 import { arrivalsProblem } from "@hearth/presentation/arrivals";
 import { clusterProblem } from "@hearth/presentation/health";
+import { rulesProblem } from "@hearth/presentation/rules";
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";
@@ -9,6 +10,7 @@ import { useArrivals } from "../arrivals/use-arrivals.ts";
 import { Pane } from "../controls/pane.tsx";
 import { SendInstructions } from "../onboarding/send-instructions.tsx";
 import { ChangedSettings, Processes, useCluster } from "./cluster-sections.tsx";
+import { RecordingRules, useRules } from "./recording-rules.tsx";
 import { RefusedPushes } from "./refused-pushes.tsx";
 import { scrapeProblem, ScrapeTargets, useScrapeTargets } from "./scrape-targets.tsx";
 import { Headline, Section } from "./section.tsx";
@@ -28,13 +30,15 @@ function Status({ pages }: { readonly pages: ServedPages }): VNode {
   const cluster = useCluster(isOperator);
   const feed = useArrivals();
   const scraping = useScrapeTargets();
+  const rules = useRules();
   const isConnecting = may("read") && !feed.arrivals && !feed.problem;
   const problem =
     cluster.error || feed.problem
       ? "The server’s state could not be loaded"
       : (clusterProblem(cluster.data ?? {}) ??
         arrivalsProblem(feed.arrivals ?? {}) ??
-        scrapeProblem(scraping));
+        scrapeProblem(scraping) ??
+        rulesProblem(rules.data ?? {}));
   const allClear = isOperator ? "Everything works" : "No profiles are being rejected";
   return (
     <>
@@ -61,6 +65,7 @@ function Status({ pages }: { readonly pages: ServedPages }): VNode {
           </div>
           <div>
             {cluster.data && <Processes cluster={cluster.data} />}
+            <RecordingRules query={rules} />
             {may("read") && <Limits />}
             {isOperator && <ChangedSettings />}
           </div>

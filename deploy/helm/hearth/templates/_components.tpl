@@ -92,6 +92,15 @@ alerts.external-url: {{ include "hearth.externalUrl" (list $root $component) | q
 alerts.labels: {{ join "," . | quote }}
 {{- end }}
 {{- end }}
+{{- if $root.Values.ruler.enabled }}
+ruler.enabled: true
+{{- end }}
+{{- with $root.Values.ruler.remoteWriteUrl }}
+ruler.remote-write-url: {{ quote . }}
+{{- end }}
+{{- with $root.Values.ruler.tenantLabel }}
+ruler.tenant-label: {{ quote . }}
+{{- end }}
 {{- end }}
 {{- $profilesItself := not $root.Values.pyroscope.disableSelfProfile }}
 {{- if $profilesItself }}

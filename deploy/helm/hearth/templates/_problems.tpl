@@ -21,6 +21,7 @@
 {{- if and .Values.alerts.alertmanagerUrls (not (include "hearth.externalUrl" (list . $index))) }}
 - Alerts link to Hearth's UI, whose address the chart does not know. Set alerts.externalUrl, such as https://profiles.example.com.
 {{- end }}
+{{- include "hearth.rulerProblems" (list . $components) }}
 {{- if and .Values.httpRoute.enabled (not .Values.httpRoute.gateway.name) }}
 - httpRoute.gateway.name is empty. Name the Gateway that the route attaches to.
 {{- end }}
@@ -101,6 +102,26 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 {{- end }}
 {{- if and $component.persistence.extraVolumeClaimTemplates (ne $component.kind "StatefulSet") }}
 - {{ append . "persistence.extraVolumeClaimTemplates" | include "hearth.origin" }}.persistence.extraVolumeClaimTemplates applies to {{ $component.target }}, which is a Deployment. Set it only for StatefulSets, or set pyroscope.components.{{ $component.target }}.kind to StatefulSet.
+{{- end }}
+{{- end }}
+
+{{/* Pyroscope evaluates recording rules in compaction workers, so only those may have got the settings. */}}
+{{- define "hearth.rulerProblems" -}}
+{{- $root := first . }}
+{{- $components := last . }}
+{{- with get $components "compaction-worker" }}
+{{- $worker := . }}
+{{- $successors := dict "enabled" "ruler.enabled" "remote-write-address" "ruler.remoteWriteUrl" "rules-source.static" "pyroscope.structuredConfig.limits.recording_rules" }}
+{{- range $name, $successor := $successors }}
+{{- $setting := list (print "compaction-worker.metrics-exporter." $name) "none" }}
+{{- $value := concat (list $root $worker) $setting | include "hearth.setting" }}
+{{- if and (not (has $value (list "" "false"))) (ne $value (concat (list $root (get $components "query-frontend")) $setting | include "hearth.setting")) }}
+- {{ first $setting }} is set only for the compaction workers, but query frontends evaluate recording rules. Remove it, and set {{ $successor }}.
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if and $root.Values.ruler.remoteWriteUrl (not $root.Values.ruler.enabled) }}
+- ruler.remoteWriteUrl is set, but no rules are evaluated. Set ruler.enabled to true.
 {{- end }}
 {{- end }}
 

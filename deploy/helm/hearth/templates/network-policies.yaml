@@ -37,6 +37,9 @@ spec:
     {{- if and $policy.alertmanagers (has $target (list "all" "query-frontend")) }}
     - to: {{- toYaml $policy.alertmanagers | nindent 8 }}
     {{- end }}
+    {{- if and $policy.remoteWriteReceivers (has $target (list "all" "query-frontend")) }}
+    - to: {{- toYaml $policy.remoteWriteReceivers | nindent 8 }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}

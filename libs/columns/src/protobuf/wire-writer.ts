@@ -1,6 +1,6 @@
 import { grown } from "../grown.ts";
 import { MAX_VARINT_BYTES, MAX_VARINT32_BYTES, writeVarint } from "../varint.ts";
-import { bytesTag, numberTag } from "./wire-type.ts";
+import { bytesTag, fixedTag, numberTag } from "./wire-type.ts";
 
 const TWO_32 = 2 ** 32;
 const encoder = new TextEncoder();
@@ -82,6 +82,15 @@ export class WireWriter {
       this.#position += utf8.length;
     }
     this.end(start);
+  }
+
+  /** Writes a double field, or nothing if the value is 0. */
+  double(field: number, value: number): void {
+    if (value === 0) return;
+    this.#reserve(MAX_VARINT_BYTES + 8);
+    this.#varint(fixedTag(field), 0);
+    new DataView(this.#bytes.buffer, this.#bytes.byteOffset).setFloat64(this.#position, value, true);
+    this.#position += 8;
   }
 
   /** Writes a packed field of doubles, or nothing if there are none. */

@@ -43,7 +43,17 @@ export class HttpClient implements AsyncDisposable {
    *
    * @throws {UnavailableError} if the status is not 2xx.
    */
-  async send({ method, url, headers, body }: HttpRequest, signal: AbortSignal): Promise<string> {
+  async send(request: HttpRequest, signal: AbortSignal): Promise<string> {
+    const { status, text } = await this.exchange(request, signal);
+    if (status < 300) return text;
+    throw new UnavailableError(`the server answered with status ${status}: ${shorten(text.trim())}`);
+  }
+
+  /** Like {@link send}, but returns the response whatever its status is. */
+  async exchange(
+    { method, url, headers, body }: HttpRequest,
+    signal: AbortSignal,
+  ): Promise<{ status: number; text: string }> {
     using limit = deadline(this.#options.timeoutMs, this.#clock, signal);
     const response = await this.#agent.request({
       method,
@@ -53,11 +63,7 @@ export class HttpClient implements AsyncDisposable {
       body: body ?? null,
       signal: limit.signal,
     });
-    const text = await response.body.text();
-    if (response.statusCode < 300) return text;
-    throw new UnavailableError(
-      `the server answered with status ${response.statusCode}: ${shorten(text.trim())}`,
-    );
+    return { status: response.statusCode, text: await response.body.text() };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

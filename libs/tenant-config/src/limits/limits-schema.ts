@@ -1,4 +1,5 @@
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
+import { staticRuleList, type StaticRule } from "../rules/static-rules.ts";
 import {
   ingestionLimit,
   relabelRules,
@@ -460,6 +461,27 @@ const storing = {
     default: 25,
     min: 0,
     doc: "Maximum number of recording rules that a tenant can store. 0: no limit.",
+  }),
+  recordingRules: setting.structured<readonly StaticRule[] | null>({
+    flag: "ruler.static-rules",
+    flagAliases: ["compaction-worker.metrics-exporter.rules-source.static"],
+    yaml: "limits.recording_rules",
+    schema: staticRuleList,
+    default: [],
+    doc: "Recording rules that a tenant has besides the stored ones, and cannot change. Each has metric_name and matchers, and optionally id, group_by, external_labels and stacktrace_filter.",
+  }),
+  rulerEvaluationDelayMs: setting.durationMs({
+    flag: "ruler.evaluation-delay",
+    yaml: "limits.ruler_evaluation_delay",
+    default: "90s",
+    doc: "How long recording rules wait for profiles after a window has ended. Profiles that arrive later are missing from the metrics. It must exceed the interval at which agents push.",
+  }),
+  rulerMaxSeriesPerRule: setting.int({
+    flag: "ruler.max-series-per-rule",
+    yaml: "limits.ruler_max_series_per_rule",
+    default: 1000,
+    min: 0,
+    doc: "Maximum number of series of a recording rule. A window with more is not recorded. 0: only the size of the samples is limited.",
   }),
   debugInfoQuotaBytes: setting.sizeBytes({
     flag: "debug-info.quota-bytes",

@@ -3,6 +3,7 @@ import { UpsertRecordingRuleRequestSchema } from "@hearth/proto/settings/v1";
 import { expect, it } from "@jest/globals";
 
 import { parseRule } from "./recording-rule.ts";
+import { parseStaticRule, staticRuleList } from "./static-rules.ts";
 
 it("limits the labels of a recording rule", () => {
   const request = create(UpsertRecordingRuleRequestSchema, {
@@ -13,4 +14,21 @@ it("limits the labels of a recording rule", () => {
   });
   expect(parseRule(request).groupBy).toHaveLength(100);
   expect(() => parseRule({ ...request, groupBy: [...request.groupBy, "b"] })).toThrow("the limit is 100");
+});
+
+const STATIC = { metric_name: "profiles_recorded_cpu", matchers: ['{__profile_type__="cpu"}'] };
+
+it("gives a static rule without an ID one that never changes, because it is a label of its series", () => {
+  expect(parseStaticRule(STATIC).id).toBe("jbrrsxmxbr");
+  expect(parseStaticRule({ ...STATIC, group_by: ["pod"] }).id).not.toBe(parseStaticRule(STATIC).id);
+  expect(parseStaticRule({ ...STATIC, id: "cpu-1" })).toMatchObject({ id: "cpu-1", provisioned: true });
+});
+
+it.each([
+  { rules: [{ ...STATIC, metric_name: "cpu" }], want: "must start with profiles_recorded_" },
+  { rules: [{ ...STATIC, matchers: [] }], want: "__profile_type__" },
+  { rules: [{ ...STATIC, groupby: [] }], want: "groupby" },
+  { rules: [STATIC, STATIC], want: "the same id" },
+])("refuses static rules with the message $want", ({ rules, want }) => {
+  expect(staticRuleList.safeParse(rules).error?.message).toContain(want);
 });

@@ -1,11 +1,9 @@
 import { AlreadyExistsError, InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
-import { briefQuote, isClassicLabelName, MatcherBudget, parseSelector } from "@hearth/labels";
+import { briefQuote, isClassicLabelName, type Label, MatcherBudget, parseSelector } from "@hearth/labels";
 import type { UpsertRecordingRuleRequest } from "@hearth/proto/settings/v1";
 import * as z from "zod";
 
-import { type TenantStoreDeps, VersionedDocument } from "../store/versioned-document.ts";
-
-const storedRule = z.object({
+export const storedRule = z.object({
   id: z.string(),
   generation: z.int(),
   metricName: z.string(),
@@ -16,21 +14,30 @@ const storedRule = z.object({
   functionName: z.string().optional(),
 });
 
-export type RecordingRule = z.infer<typeof storedRule>;
+export type RecordingRule = z.infer<typeof storedRule> & {
+  /** True for a static rule, which comes from the tenant's limits. */
+  readonly provisioned?: boolean;
+};
+
+/** The fields of an `UpsertRecordingRuleRequest` that define a rule. */
+export interface RuleRequest extends Pick<
+  UpsertRecordingRuleRequest,
+  "id" | "generation" | "metricName" | "matchers" | "groupBy"
+> {
+  readonly externalLabels: readonly Label[];
+  readonly stacktraceFilter?:
+    | { readonly functionName?: { readonly functionName: string } | undefined }
+    | undefined;
+}
 
 /** Labels are limited, because listing the rules encodes all their labels on the main thread. */
 const MAX_LABELS = 100;
-
-/** Returns the document in the bucket that holds the rules of each tenant. */
-export function storedRules(deps: TenantStoreDeps): VersionedDocument<RecordingRule> {
-  return new VersionedDocument("recording-rules", storedRule, deps);
-}
 
 /**
  * Validates a request and converts it to a rule. The rule's `generation` is that of the stored rule
  * that the client expects to replace.
  */
-export function parseRule(request: UpsertRecordingRuleRequest): RecordingRule {
+export function parseRule(request: RuleRequest): RecordingRule {
   const { id, matchers, groupBy } = request;
   const metricName = request.metricName.trim();
   const externalLabels = request.externalLabels.map(({ name, value }) => ({ name, value }));
@@ -79,6 +86,15 @@ export function withRule(
     );
   }
   return rules.with(rules.indexOf(stored), { ...rule, generation: stored.generation + 1 });
+}
+
+/** Converts a rule to the fields of a `settings.v1.RecordingRule`. */
+export function ruleMessage({ generation, functionName, ...rule }: RecordingRule) {
+  return {
+    ...rule,
+    generation: BigInt(generation),
+    ...(functionName !== undefined && { stacktraceFilter: { functionName: { functionName } } }),
+  };
 }
 
 function profileTypeOf(selectors: readonly string[]): string {

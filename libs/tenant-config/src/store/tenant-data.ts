@@ -59,6 +59,11 @@ export const TENANT_DATA = {
     deletedWith: "tenant",
     prefixes: [`${TENANTS_PREFIX}*/recording-rules/`],
   },
+  ruleSamples: {
+    title: "the last samples and errors of recording rules",
+    deletedWith: "tenant",
+    prefixes: [`${TENANTS_PREFIX}*/rule-samples/`],
+  },
   adHocFiles: { title: "ad hoc profiles", deletedWith: "tenant", prefixes: [`${TENANTS_PREFIX}*/ad-hoc/`] },
   debugInfo: { title: "debug information", deletedWith: "tenant", prefixes: [DEBUG_INFO_PREFIX] },
   audit: { title: "the list of deletions", deletedWith: "nothing", prefixes: [METASTORE_DELETIONS_PREFIX] },

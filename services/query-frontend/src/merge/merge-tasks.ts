@@ -7,6 +7,7 @@ import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
 import { encodeBinariesAnswer } from "./pprof/binaries-answer.ts";
+import { encodeGroupTotalsAnswer } from "./time-series/group-totals-answer.ts";
 import { encodeHeatmapAnswer } from "./time-series/heatmap-answer.ts";
 import { encodeLabelSetsAnswer } from "./labels/label-sets-answer.ts";
 import { mergePprof, type PprofParts } from "./pprof/merge-pprof.ts";
@@ -74,6 +75,11 @@ const TASKS = {
     encode: encodeSeriesAnswer,
     parts: ({ reports }) => reports,
     cost: (sizeBytes) => 8 * sizeBytes,
+  }),
+  groupTotals: task({
+    encode: encodeGroupTotalsAnswer,
+    parts: ({ reports }) => reports,
+    cost: (sizeBytes) => 100 * sizeBytes,
   }),
   heatmap: task({
     encode: encodeHeatmapAnswer,

@@ -26,6 +26,7 @@ export async function startTenantApi(
     openObjectStore: () => context.openObjectStore(),
     maxResponseBytes: queryFrontend.maxResponseBytes,
     queryLimitsOf: (tenant) => combineQueryLimits([limits.limitsFor(tenant)]),
+    staticRulesOf: (tenant) => limits.limitsFor(tenant).recordingRules,
     maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,
     adHocUploadsPerMinuteOf: (tenant) => limits.limitsFor(tenant).adHocUploadsPerMinute,
   });

@@ -1,38 +1,52 @@
 import type { ServiceImpl } from "@connectrpc/connect";
-import { NotFoundError } from "@hearth/errors";
+import { FailedPreconditionError, NotFoundError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
 import type { RecordingRulesService } from "@hearth/proto/settings/v1";
 import { singleTenant } from "@hearth/rpc";
 import type { Random } from "@hearth/runtime";
-import { parseRule, storedRules, withRule, type RecordingRule } from "@hearth/tenant-config/rules";
-import type { TenantStoreDeps } from "@hearth/tenant-config/store";
+import {
+  parseRule,
+  ruleMessage,
+  TenantRules,
+  withRule,
+  type RecordingRule,
+  type TenantRulesDeps,
+} from "@hearth/tenant-config/rules";
 
 const ID_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const ID_LENGTH = 10;
 
-export interface RecordingRulesDeps extends TenantStoreDeps {
+export interface RecordingRulesDeps extends TenantRulesDeps {
   readonly maxRulesOf: (tenant: string) => number;
 }
 
 export function recordingRulesService(deps: RecordingRulesDeps): ServiceImpl<typeof RecordingRulesService> {
-  const document = storedRules(deps);
+  const store = new TenantRules(deps);
+  const refuseStatic = (tenant: string, id: string): void => {
+    if (!store.staticRules(tenant).some((rule) => rule.id === id)) return;
+    throw new FailedPreconditionError(
+      `the recording rule comes from the server's configuration: id=${briefQuote(id)}; change it in recording_rules (-ruler.static-rules)`,
+    );
+  };
   return {
     async listRecordingRules(_, context) {
-      return { rules: (await document.read(singleTenant(context), context.signal)).map(toMessage) };
+      return { rules: (await store.read(singleTenant(context), context.signal)).map(ruleMessage) };
     },
     async getRecordingRule({ id }, context) {
-      return { rule: toMessage(findRule(await document.read(singleTenant(context), context.signal), id)) };
+      return { rule: ruleMessage(findRule(await store.read(singleTenant(context), context.signal), id)) };
     },
     async upsertRecordingRule(request, context) {
       const tenant = singleTenant(context);
       const rule = parseRule({ ...request, id: request.id || randomId(deps.random) });
+      refuseStatic(tenant, rule.id);
       const maxRules = deps.maxRulesOf(tenant);
-      const rules = await document.update(tenant, (old) => withRule(old, rule, maxRules), context.signal);
-      return { rule: toMessage(findRule(rules, rule.id)) };
+      const rules = await store.update(tenant, (old) => withRule(old, rule, maxRules), context.signal);
+      return { rule: ruleMessage(findRule(rules, rule.id)) };
     },
     async deleteRecordingRule({ id }, context) {
+      refuseStatic(singleTenant(context), id);
       const remove = (old: readonly RecordingRule[]) => old.toSpliced(old.indexOf(findRule(old, id)), 1);
-      await document.update(singleTenant(context), remove, context.signal);
+      await store.update(singleTenant(context), remove, context.signal);
       return {};
     },
   };
@@ -49,12 +63,4 @@ function randomId(random: Random): string {
     random.fill(new Uint8Array(ID_LENGTH)),
     (byte) => ID_LETTERS[byte % ID_LETTERS.length],
   ).join("");
-}
-
-function toMessage({ generation, functionName, ...rule }: RecordingRule) {
-  return {
-    ...rule,
-    generation: BigInt(generation),
-    ...(functionName !== undefined && { stacktraceFilter: { functionName: { functionName } } }),
-  };
 }

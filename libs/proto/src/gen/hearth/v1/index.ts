@@ -7,4 +7,5 @@ export * from "./cluster_pb.ts";
 export * from "./findings_pb.ts";
 export * from "./functions_pb.ts";
 export * from "./limits_pb.ts";
+export * from "./ruler_pb.ts";
 export * from "./scrape_pb.ts";

@@ -485,8 +485,8 @@ export const SettingsService: GenService<{
   serviceDesc(file_settings_v1_settings, 0);
 
 /**
- * Manages rules that turn profiles into metrics. Hearth stores the rules, but does not evaluate
- * them yet.
+ * Manages rules that turn profiles into metrics. They are evaluated if the server runs with
+ * `-ruler.enabled`.
  *
  * @generated from service settings.v1.RecordingRulesService
  */

@@ -1,0 +1,46 @@
+import { create } from "@bufbuild/protobuf";
+import { GetGroupTotalsResponseSchema, GroupTotalSchema } from "@hearth/proto/hearth/v1";
+import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import type { Encoding, ResponseLimit } from "@hearth/runtime";
+
+import type { EncodedTimeSeries } from "./series-answer.ts";
+import { mergeTimeSeries } from "./time-series.ts";
+
+/** The answer is kept small, because the ruler decodes it on the main thread. */
+const MAX_ANSWER_BYTES = 512 * 1024;
+/** Each group and each label value counts this much on top of its text. */
+const ENTRY_BYTES = 16;
+
+export interface GroupTotalsParts {
+  /** Every series in these reports has a single point. */
+  readonly reports: EncodedTimeSeries;
+  readonly groupBy: readonly string[];
+  /** The maximum number of groups, or 0 for no limit. */
+  readonly maxGroups: number;
+  readonly isProvisional: boolean;
+  readonly format: Encoding;
+}
+
+/** Merges time series into an encoded `hearth.v1.GetGroupTotalsResponse`. */
+export function encodeGroupTotalsAnswer(
+  { reports, groupBy, maxGroups, isProvisional, format }: GroupTotalsParts,
+  limit: ResponseLimit,
+): EncodedAnswer {
+  const maxCount = maxGroups || MAX_ANSWER_BYTES / ENTRY_BYTES;
+  const options = { originMs: 0, stepMs: 1, aggregation: "sum", limit: maxCount + 1, groupBy } as const;
+  const { series, isCut } = mergeTimeSeries(reports, options, limit);
+  const answer = create(GetGroupTotalsResponseSchema, { isProvisional });
+  let sizeBytes = 0;
+  for (const { labels, points } of series) {
+    const values = new Map(labels.map(({ name, value }) => [name, value]));
+    const labelValues = groupBy.map((name) => values.get(name) ?? "");
+    sizeBytes += labelValues.reduce(
+      (sum, value) => sum + ENTRY_BYTES + Buffer.byteLength(value),
+      ENTRY_BYTES,
+    );
+    answer.isTruncated = answer.groups.length === maxCount || sizeBytes > MAX_ANSWER_BYTES;
+    if (answer.isTruncated) break;
+    answer.groups.push(create(GroupTotalSchema, { labelValues, total: points[0]?.value ?? 0 }));
+  }
+  return { bytes: encodeMessage(GetGroupTotalsResponseSchema, answer, format, limit), isCut };
+}

@@ -1,0 +1,140 @@
+import { hash } from "node:crypto";
+import { createClient } from "@connectrpc/connect";
+import { Code, DomainError, InvalidArgumentError, UnavailableError } from "@hearth/errors";
+import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { deadline, throwIfAborted } from "@hearth/runtime";
+import { Caller } from "@hearth/tenancy";
+import type { RecordingRule } from "@hearth/tenant-config/rules";
+import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+
+import type { RulerLimits, RulerSettings } from "./config.ts";
+import type { RulerMetrics } from "./metrics.ts";
+import type { Evaluation, RuleProgress, Window } from "./progress.ts";
+import { MAX_SAMPLE_BYTES, samplesOf, type Group } from "./samples.ts";
+
+export interface EvaluatorSettings extends Pick<RulerSettings, "intervalMs" | "tenantLabel"> {
+  /** The time limit for each call, which is that of a query. */
+  readonly queryTimeoutMs: number;
+}
+
+export interface EvaluatorDeps extends Pick<SmallServiceDeps, "publicApi" | "clock" | "logger"> {
+  readonly limitsFor: (tenant: string) => RulerLimits;
+  readonly metrics: RulerMetrics;
+}
+
+export interface EvaluationTask {
+  readonly tenant: string;
+  readonly rule: RecordingRule;
+  readonly previous: RuleProgress;
+  readonly window: Window;
+  /** The room that the tenant's other rules leave for samples. */
+  readonly maxBytes: number;
+}
+
+/** Problems are stored with each rule, so they are shortened to this many characters. */
+const MAX_PROBLEM_LENGTH = 400;
+/** Sums of large doubles depend slightly on the order in which backends add them. */
+const ROUNDING = 1e-9;
+
+/** Evaluates rules with the public query API, which drops duplicates and honors deletions. */
+export class Evaluator {
+  readonly #settings: EvaluatorSettings;
+  readonly #deps: EvaluatorDeps;
+
+  constructor(settings: EvaluatorSettings, deps: EvaluatorDeps) {
+    this.#settings = settings;
+    this.#deps = deps;
+  }
+
+  /** Evaluates one window of a rule. It rejects only if `stop` is aborted. */
+  async evaluate(task: EvaluationTask, stop: AbortSignal): Promise<Evaluation> {
+    const { logger, metrics } = this.#deps;
+    try {
+      const evaluation = await this.#evaluate(task, stop);
+      metrics.evaluations.inc({ result: "success" });
+      return evaluation;
+    } catch (error) {
+      throwIfAborted(stop);
+      metrics.evaluations.inc({ result: "failure" });
+      logger.warn("cannot evaluate a recording rule", { tenant: task.tenant, rule: task.rule.id, error });
+      if (!(error instanceof DomainError)) return { type: "failed", problem: "internal error" };
+      const problem = error.message.slice(0, MAX_PROBLEM_LENGTH);
+      return { type: error.code === Code.InvalidArgument ? "invalid" : "failed", problem };
+    }
+  }
+
+  async #evaluate(task: EvaluationTask, stop: AbortSignal): Promise<Evaluation> {
+    const { tenant, rule, maxBytes } = task;
+    const { tenantLabel } = this.#settings;
+    const { groups, isTruncated, warning } = await this.#query(task, stop);
+    const maxSeries = this.#deps.limitsFor(tenant).rulerMaxSeriesPerRule;
+    // A part of the series would look like a drop in the total, so the window gets none.
+    if (isTruncated && groups.length === maxSeries && maxSeries > 0) {
+      throw new InvalidArgumentError(
+        `the rule has too many series: limit=${maxSeries}; group by fewer labels, or raise ruler_max_series_per_rule (-ruler.max-series-per-rule)`,
+      );
+    }
+    const fixedLabels = tenantLabel === "" ? [] : [[tenantLabel, tenant] as const];
+    const samples = isTruncated ? undefined : samplesOf(rule, groups, { fixedLabels, maxBytes });
+    if (!samples) {
+      throw new InvalidArgumentError(
+        `the samples are too large: limit_bytes=${MAX_SAMPLE_BYTES} for all of a tenant's rules, and half of that for the label values of one rule (not configurable); group by fewer labels`,
+      );
+    }
+    const late = await this.#findLateProfiles(task, stop);
+    return { type: "samples", samples, definition: definitionOf(rule), warning: warning ?? late };
+  }
+
+  /** Repeats the previous window's query, and returns a warning if its total has grown since. */
+  async #findLateProfiles(task: EvaluationTask, stop: AbortSignal): Promise<string | undefined> {
+    const { tenant, rule, previous } = task;
+    const { source, samples, endMs } = previous;
+    const { clock, logger, metrics } = this.#deps;
+    if (source?.definition !== definitionOf(rule)) return undefined;
+    // While catching up, the previous window was evaluated only a moment ago.
+    if (clock.nowMs() - source.evaluatedMs < this.#settings.intervalMs / 4) return undefined;
+    const again = { tenant, rule: { ...rule, groupBy: [] }, window: { startMs: source.startMs, endMs } };
+    // The check is only advice, so its failure must not hold up the rule.
+    const answer = await this.#query(again, stop).catch(() => throwIfAborted(stop));
+    const total = answer?.groups[0]?.total ?? 0;
+    const recorded = samples.reduce((sum, { value }) => sum + value, 0);
+    if (total - recorded <= Math.abs(total) * ROUNDING || answer === undefined) return undefined;
+    metrics.lateWindows.inc();
+    logger.warn("profiles arrived too late for a recording rule", { tenant, rule: rule.id, recorded, total });
+    return `profiles arrived after the window that ended at ${new Date(endMs).toISOString()} was recorded; raise ruler_evaluation_delay (-ruler.evaluation-delay)`;
+  }
+
+  async #query(
+    { tenant, rule, window }: Pick<EvaluationTask, "tenant" | "rule" | "window">,
+    stop: AbortSignal,
+  ): Promise<{ groups: readonly Group[]; isTruncated: boolean; warning: string | undefined }> {
+    using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, stop, "the query");
+    const client = createClient(AnalysisService, this.#deps.publicApi(Caller.forTenants([tenant])));
+    let warning: string | undefined;
+    const { groups, isTruncated, isProvisional } = await client.getGroupTotals(
+      {
+        profileTypeId: rule.profileType,
+        labelSelectors: rule.matchers,
+        start: BigInt(window.startMs),
+        end: BigInt(window.endMs),
+        groupBy: rule.groupBy,
+        filter: { withFunctions: rule.functionName ? [rule.functionName] : [] },
+        maxGroups: Math.min(this.#deps.limitsFor(tenant).rulerMaxSeriesPerRule, 2 ** 31),
+      },
+      {
+        signal: limit.signal,
+        onHeader: (header) => (warning = header.get("x-hearth-warning")?.slice(0, MAX_PROBLEM_LENGTH)),
+      },
+    );
+    if (isProvisional)
+      throw new UnavailableError(
+        "the metastore has not registered all stored profiles yet; the rule waits for it",
+      );
+    return { groups, isTruncated, warning };
+  }
+}
+
+/** Returns a text that changes whenever the rule selects other samples. */
+function definitionOf({ matchers, functionName }: RecordingRule): string {
+  return hash("sha256", JSON.stringify([matchers, functionName]), "hex").slice(0, 16);
+}

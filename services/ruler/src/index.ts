@@ -1,0 +1,2 @@
+export { rulerApi } from "./api.ts";
+export { rulerSettings } from "./config.ts";

@@ -1,0 +1,204 @@
+/*
+ * The progress of a tenant's rules, and the pure steps that change it.
+ *
+ * A receiver accepts a series' newest sample again if it is unchanged, but refuses another value
+ * for the same time, and any older sample. Each sample therefore counts exactly once if:
+ *
+ * 1. a window's samples are stored before they are sent, and never change afterwards;
+ * 2. no window is evaluated while stored samples still wait for the receiver;
+ * 3. each window of a rule starts where the previous one ended.
+ *
+ * Each rule has its own position, so that one whose query fails does not hold up the others. The
+ * series of two rules always differ in their rule ID, so they may travel in one request.
+ */
+import * as z from "zod";
+
+const sampleSchema = z.object({
+  /** Names and values alternate, sorted by name. The metric's name is the label `__name__`. */
+  labels: z.array(z.string()),
+  value: z.number(),
+});
+
+const noteSchema = z.object({ text: z.string(), timeMs: z.number() });
+
+const ruleSchema = z.object({
+  id: z.string(),
+  /** Everything before this time has been evaluated or given up. It is the time of `samples`. */
+  endMs: z.number(),
+  samples: z.array(sampleSchema),
+  /** True while the receiver has not answered for `samples`. */
+  isPending: z.boolean(),
+  /** Describes the query behind `samples`, so that it can be repeated to find late profiles. */
+  source: z.object({ definition: z.string(), startMs: z.number(), evaluatedMs: z.number() }).optional(),
+  /** Names the stage at which the last attempt failed, if it did. */
+  failure: z.enum(["query", "window", "delivery"]).optional(),
+  success: z.object({ endMs: z.number(), seriesCount: z.number() }).optional(),
+  error: noteSchema.optional(),
+  warning: noteSchema.optional(),
+});
+
+export const progressSchema = z.object({
+  /** This random text changes with every write. */
+  revision: z.string(),
+  /** The ruler that wrote last goes first in the next round. */
+  ruler: z.string(),
+  rules: z.array(ruleSchema),
+  /** No removed rule got further than this, so a rule that returns cannot repeat a window. */
+  retiredEndMs: z.number(),
+});
+
+export type Sample = z.infer<typeof sampleSchema>;
+export type RuleProgress = z.infer<typeof ruleSchema>;
+export type Progress = z.infer<typeof progressSchema>;
+
+export const NO_PROGRESS: Progress = { revision: "", ruler: "", rules: [], retiredEndMs: 0 };
+
+export interface Timing {
+  readonly nowMs: number;
+  readonly intervalMs: number;
+  readonly delayMs: number;
+  readonly maxCatchUpMs: number;
+}
+
+/** A range of profile time that includes its start and excludes its end. */
+export interface Window {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+export type Evaluation =
+  | {
+      readonly type: "samples";
+      readonly samples: Sample[];
+      readonly definition: string;
+      readonly warning: string | undefined;
+    }
+  /** The window can never be recorded. */
+  | { readonly type: "invalid"; readonly problem: string }
+  /** A later attempt may succeed. */
+  | { readonly type: "failed"; readonly problem: string };
+
+export type Delivery =
+  | { readonly type: "accepted" }
+  /** The receiver will never accept these samples. */
+  | { readonly type: "refused"; readonly problem: string }
+  /** The samples may or may not have arrived. */
+  | { readonly type: "failed"; readonly problem: string };
+
+/** The first window after a change of the interval is shorter, so that its end is aligned. */
+export function nextWindow({ endMs }: Pick<RuleProgress, "endMs">, { intervalMs }: Timing): Window {
+  return { startMs: endMs, endMs: alignDown(endMs, intervalMs) + intervalMs };
+}
+
+/** Returns the end of the newest window that may be evaluated. */
+export function dueEndMs({ nowMs, delayMs, intervalMs }: Timing): number {
+  return alignDown(nowMs - delayMs, intervalMs);
+}
+
+/** Returns the time at which a rule's oldest unfinished window became due, or will become due. */
+export function dueSinceMs(rule: RuleProgress, timing: Timing): number {
+  return (rule.isPending ? rule : nextWindow(rule, timing)).endMs + timing.delayMs;
+}
+
+/** Returns the time of the oldest sample that is worth delivering. */
+export function oldestEndMs(timing: Timing): number {
+  // However long a tenant's delay is, its newest windows are not too old.
+  return Math.min(timing.nowMs - timing.maxCatchUpMs, dueEndMs(timing) - timing.intervalMs);
+}
+
+/**
+ * Makes the progress list exactly the rules in `ids`, and gives up the windows that are too old. A
+ * new rule starts with the newest window that is due.
+ *
+ * @returns the new progress, which is `before` itself if nothing changes, and the number of windows
+ *   that were given up.
+ */
+export function reconcile(
+  before: Progress,
+  ids: readonly string[],
+  timing: Timing,
+): { progress: Progress; missedCount: number } {
+  const known = new Map(before.rules.map((rule) => [rule.id, rule]));
+  const firstMs = Math.max(dueEndMs(timing) - timing.intervalMs, before.retiredEndMs);
+  let missedCount = 0;
+  const rules = ids.map((id) => {
+    const skip = skipOldWindows(
+      known.get(id) ?? { id, endMs: firstMs, samples: [], isPending: false },
+      timing,
+    );
+    known.delete(id);
+    missedCount += skip.missedCount;
+    return skip.rule;
+  });
+  const retiredEndMs = [...known.values()].reduce(
+    (most, { endMs }) => Math.max(most, endMs),
+    before.retiredEndMs,
+  );
+  const isSame = known.size === 0 && rules.every((rule, index) => rule === before.rules[index]);
+  return { progress: isSame ? before : { ...before, rules, retiredEndMs }, missedCount };
+}
+
+/** Applies the result of evaluating a rule's next window. */
+export function afterEvaluation(
+  rule: RuleProgress,
+  evaluation: Evaluation,
+  { timing, hasReceiver }: { readonly timing: Timing; readonly hasReceiver: boolean },
+): RuleProgress {
+  const { nowMs } = timing;
+  const { startMs, endMs } = nextWindow(rule, timing);
+  if (evaluation.type !== "samples") {
+    const error = { text: evaluation.problem, timeMs: nowMs };
+    if (evaluation.type === "failed") return { ...rule, failure: "query", error };
+    return { ...rule, endMs, samples: [], source: undefined, failure: "window", error };
+  }
+  const { samples, definition, warning } = evaluation;
+  const evaluated = {
+    ...rule,
+    endMs,
+    samples,
+    source: { definition, startMs, evaluatedMs: nowMs },
+    warning: warning === undefined ? rule.warning : { text: warning, timeMs: nowMs },
+  };
+  return hasReceiver && samples.length > 0 ? { ...evaluated, isPending: true } : succeeded(evaluated);
+}
+
+/** Applies the receiver's answer to the request that had the samples of all pending rules. */
+export function afterDelivery(rule: RuleProgress, delivery: Delivery, nowMs: number): RuleProgress {
+  if (delivery.type === "accepted") return rule.isPending ? succeeded(rule) : rule;
+  const failed: RuleProgress = {
+    ...rule,
+    failure: "delivery",
+    error: { text: delivery.problem, timeMs: nowMs },
+  };
+  // Until the receiver answers, the rules without pending samples cannot continue either.
+  if (delivery.type === "failed") return failed;
+  return rule.isPending ? { ...failed, isPending: false } : rule;
+}
+
+function succeeded(rule: RuleProgress): RuleProgress {
+  const success = { endMs: rule.endMs, seriesCount: rule.samples.length };
+  return { ...rule, isPending: false, failure: undefined, success };
+}
+
+function skipOldWindows(rule: RuleProgress, timing: Timing): { rule: RuleProgress; missedCount: number } {
+  const { intervalMs, nowMs } = timing;
+  const oldestMs = oldestEndMs(timing);
+  if ((rule.isPending ? rule : nextWindow(rule, timing)).endMs >= oldestMs) return { rule, missedCount: 0 };
+  const endMs = Math.max(rule.endMs, alignDown(oldestMs - 1, intervalMs));
+  const text = `some windows before ${new Date(endMs).toISOString()} were skipped, because they could not be recorded within -ruler.max-catch-up`;
+  return {
+    rule: {
+      ...rule,
+      endMs,
+      samples: [],
+      isPending: false,
+      source: undefined,
+      warning: { text, timeMs: nowMs },
+    },
+    missedCount: Math.ceil((endMs - rule.endMs) / intervalMs) + Number(rule.isPending),
+  };
+}
+
+function alignDown(timeMs: number, intervalMs: number): number {
+  return Math.floor(timeMs / intervalMs) * intervalMs;
+}

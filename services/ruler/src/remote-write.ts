@@ -1,0 +1,133 @@
+/** A client for version 1.0 of Prometheus's remote write protocol. */
+import { unescape } from "node:querystring";
+import { WireWriter } from "@hearth/columns/protobuf";
+import { DeadlineExceededError, shorten } from "@hearth/errors";
+import type { HttpClient } from "@hearth/rpc/clients";
+import { nextRound, throwIfAborted, type Clock } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+import { TENANT_HEADER } from "@hearth/tenancy";
+import snappy from "snappyjs";
+
+import type { RulerMetrics } from "./metrics.ts";
+import type { Delivery, RuleProgress } from "./progress.ts";
+
+export interface ReceiverSettings {
+  readonly remoteWriteUrl: string;
+  /** The lowercase names of the headers that the operator has set. */
+  readonly givenHeaders: readonly string[];
+}
+
+export interface ReceiverDeps {
+  readonly client: Pick<HttpClient, "exchange">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: RulerMetrics;
+}
+
+type Batch = readonly Pick<RuleProgress, "endMs" | "samples">[];
+
+/**
+ * These statuses are about the samples. Any other, such as 401 or 404, may go away when the
+ * operator corrects a setting, so the samples are kept.
+ */
+const REFUSALS = new Set([400, 409, 413, 422]);
+/** After these pauses and attempts, the samples wait for the next round. */
+const RETRY_PAUSES_MS = [200, 1000];
+
+export class Receiver {
+  readonly #url: URL;
+  readonly #settings: ReceiverSettings;
+  readonly #deps: ReceiverDeps;
+
+  constructor(settings: ReceiverSettings, deps: ReceiverDeps) {
+    this.#url = new URL(settings.remoteWriteUrl);
+    this.#settings = settings;
+    this.#deps = deps;
+  }
+
+  /** Sends the samples of some rules in one request. It rejects only if `stop` is aborted. */
+  async deliver(tenant: string, batch: Batch, stop: AbortSignal): Promise<Delivery> {
+    const message = encodeWriteRequest(batch);
+    await nextRound();
+    const body = snappy.compress(message);
+    for (let attempt = 0; ; attempt++) {
+      const { delivery, error } = await this.#send(tenant, body, stop);
+      this.#deps.metrics.requests.inc({ result: delivery.type });
+      if (delivery.type === "accepted") return delivery;
+      const pauseMs = RETRY_PAUSES_MS[attempt];
+      // After a timeout, further attempts would keep other tenants waiting for too long.
+      if (delivery.type === "refused" || pauseMs === undefined || error instanceof DeadlineExceededError) {
+        this.#deps.logger.warn("cannot deliver recorded samples", {
+          tenant,
+          problem: delivery.problem,
+          error,
+        });
+        return delivery;
+      }
+      await this.#deps.clock.sleep(pauseMs, stop);
+    }
+  }
+
+  async #send(
+    tenant: string,
+    body: Uint8Array,
+    stop: AbortSignal,
+  ): Promise<{ delivery: Delivery; error?: unknown }> {
+    try {
+      const request = { method: "POST", url: this.#url, headers: this.#headers(tenant), body } as const;
+      const { status, text } = await this.#deps.client.exchange(request, stop);
+      if (status < 300) return { delivery: { type: "accepted" } };
+      const answer = `status ${status}${text.trim() && `: ${shorten(text.trim())}`}`;
+      return REFUSALS.has(status)
+        ? { delivery: { type: "refused", problem: `the receiver refused the samples with ${answer}` } }
+        : { delivery: { type: "failed", problem: `the receiver answered with ${answer}` } };
+    } catch (error) {
+      throwIfAborted(stop);
+      // Tenants see the problem, so the receiver's address appears only in the log.
+      const { code } = error as { code?: unknown };
+      const problem =
+        error instanceof DeadlineExceededError
+          ? "the receiver did not answer within -ruler.timeout"
+          : `cannot reach the receiver${typeof code === "string" ? `: ${code}` : ""}`;
+      return { delivery: { type: "failed", problem }, error };
+    }
+  }
+
+  #headers(tenant: string): Record<string, string> {
+    const { username, password } = this.#url;
+    const credentials = Buffer.from(`${unescape(username)}:${unescape(password)}`).toString("base64");
+    const tenantHeader = TENANT_HEADER.toLowerCase();
+    return {
+      "content-type": "application/x-protobuf",
+      "content-encoding": "snappy",
+      "x-prometheus-remote-write-version": "0.1.0",
+      ...(!this.#settings.givenHeaders.includes(tenantHeader) && { [tenantHeader]: tenant }),
+      ...(username !== "" && { authorization: `Basic ${credentials}` }),
+    };
+  }
+}
+
+/**
+ * Encodes `WriteRequest { 1: TimeSeries[] }`, where `TimeSeries` is `{ 1: Label[], 2: Sample[] }`,
+ * `Label` is `{ 1: name, 2: value }`, and `Sample` is `{ 1: value, 2: Unix milliseconds }`.
+ */
+function encodeWriteRequest(batch: Batch): Uint8Array {
+  const writer = new WireWriter();
+  for (const { endMs, samples } of batch) {
+    for (const { labels, value } of samples) {
+      const series = writer.begin(1);
+      for (let index = 0; index < labels.length; index += 2) {
+        const label = writer.begin(1);
+        writer.string(1, labels[index]!);
+        writer.string(2, labels[index + 1]!);
+        writer.end(label);
+      }
+      const sample = writer.begin(2);
+      writer.double(1, value);
+      writer.number(2, endMs);
+      writer.end(sample);
+      writer.end(series);
+    }
+  }
+  return writer.finish();
+}

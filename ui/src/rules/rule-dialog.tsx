@@ -1,0 +1,110 @@
+import { parseFilters, selectorOf } from "@hearth/presentation/filters";
+import { CPU_TYPE_ID } from "@hearth/presentation/profile-types";
+import {
+  describeDelivery,
+  describeRule,
+  ruleMatchers,
+  RULER_IS_OFF,
+  suggestMetricName,
+  type RuleStatuses,
+} from "@hearth/presentation/rules";
+import { render, type VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { currentAddress } from "../address/router.ts";
+import { useQuery } from "../api/use-query.ts";
+import { Dialog } from "../controls/dialog.tsx";
+import { Pane } from "../controls/pane.tsx";
+import { showToast } from "../controls/toast.tsx";
+import { labelFilters } from "../selection/sample-ids.ts";
+import { ruler, ruleStore } from "./rule-clients.ts";
+import "./rules.css";
+
+interface RuleDialogProps {
+  readonly functionName: string;
+  readonly onClose: () => void;
+}
+
+/**
+ * Offers a recording rule for a function in the profiles that the URL selects. The dialog has a
+ * root of its own, because the menu that opens it is gone by then.
+ */
+export function openRuleDialog(functionName: string): void {
+  const root = document.body.appendChild(document.createElement("div"));
+  const close = (): void => {
+    removeEventListener("popstate", close);
+    render(null, root);
+    root.remove();
+  };
+  addEventListener("popstate", close);
+  render(<RuleDialog functionName={functionName} onClose={close} />, root);
+}
+
+function RuleDialog(props: RuleDialogProps): VNode {
+  const query = useQuery(["ruler"], (signal) => ruler("listRuleStatuses", {}, signal));
+  return (
+    <Dialog title="Record as a metric" onClose={props.onClose}>
+      <Pane class="rule-form" query={query}>
+        {(statuses) =>
+          statuses.isEnabled ? <RuleForm {...props} statuses={statuses} /> : <p>{RULER_IS_OFF}</p>
+        }
+      </Pane>
+    </Dialog>
+  );
+}
+
+function RuleForm({ functionName, onClose, statuses }: RuleDialogProps & { statuses: RuleStatuses }): VNode {
+  const { get } = currentAddress.value;
+  const typeId = get("type", CPU_TYPE_ID);
+  const [metricName, setMetricName] = useState(suggestMetricName(typeId, functionName));
+  const [labels, setLabels] = useState("service_name");
+  const [status, setStatus] = useState<{ isSaving?: boolean; problem?: string }>({});
+  const rule = {
+    metricName,
+    matchers: ruleMatchers(typeId, selectorOf(get("service"), labelFilters(parseFilters(get("q")).filters))),
+    groupBy: labels.split(/[\s,]+/u).filter(Boolean),
+    stacktraceFilter: { functionName: { functionName } },
+  };
+  const onSaved = (): void => {
+    onClose();
+    showToast("The rule was created. The Server view shows its results.");
+  };
+  const onSubmit = (event: Event): void => {
+    event.preventDefault();
+    if (status.isSaving) return;
+    setStatus({ isSaving: true });
+    ruleStore("upsertRecordingRule", rule).then(onSaved, (error: Error) =>
+      setStatus({ problem: error.message }),
+    );
+  };
+  return (
+    <form aria-busy={status.isSaving} onSubmit={onSubmit}>
+      <p>
+        <b>{describeRule({ ...rule, profileType: typeId })}</b>
+      </p>
+      <p>The metric includes the function’s callees. {describeDelivery(statuses)}</p>
+      <TextField label="Metric" value={metricName} onInput={setMetricName} />
+      <TextField label="One series per" value={labels} onInput={setLabels} />
+      {status.problem && (
+        <p class="bad" role="alert">
+          {status.problem}
+        </p>
+      )}
+      <button class="button main">Create the rule</button>
+    </form>
+  );
+}
+
+function TextField(props: { label: string; value: string; onInput: (text: string) => void }): VNode {
+  return (
+    <label class="field">
+      {props.label}
+      <input
+        value={props.value}
+        autocapitalize="off"
+        spellcheck={false}
+        onInput={(event) => props.onInput(event.currentTarget.value)}
+      />
+    </label>
+  );
+}

@@ -19,4 +19,9 @@ export class BoundedLabel {
     this.#known.add(value);
     return value;
   }
+
+  /** Like {@link of}, but never admits a new value. */
+  existing(value: string): string {
+    return this.#known.has(value) ? value : this.#overflow;
+  }
 }

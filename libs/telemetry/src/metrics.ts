@@ -161,6 +161,11 @@ export class MetricRegistry {
     return Object.fromEntries(metrics) as Metrics<S>;
   }
 
+  /** Returns `tenant` if it already has series of its own in any metric, and else `other`. */
+  existingTenantLabel(tenant: string): string {
+    return this.#tenants.existing(tenant);
+  }
+
   /** Calls `collect` before each scrape. Use it to set gauges from current state. */
   onScrape(collect: () => void): void {
     this.#collectors.push(collect);

@@ -56,13 +56,16 @@ export function implementQueries<Service extends DescService, Frontend extends Q
  * response has the call's warnings and names the fields of the request that were ignored. Errors
  * have them too, because a misspelled field is often their cause.
  */
-function queryHandler<Frontend>(frontend: Frontend, query: Query<DescMethod, Frontend>) {
+function queryHandler<Frontend extends QueryFrontend>(
+  frontend: Frontend,
+  query: Query<DescMethod, Frontend>,
+) {
   return async (request: Message, context: HandlerContext) => {
     const call = callOf(context);
     call.warnings.addIgnored("unknown fields", await unknownFieldsOf(context));
     call.warnings.addIgnored("fields", unusedFields(request));
     try {
-      return await query(frontend, request, call);
+      return await frontend.counter.count(call.tenants, () => query(frontend, request, call));
     } finally {
       warn(context, call.warnings);
     }

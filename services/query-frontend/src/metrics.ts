@@ -5,6 +5,12 @@ export type QueryFrontendMetrics = ReturnType<typeof queryFrontendMetrics>;
 /** Defines the query frontend's metrics. Their names are exported with the prefix `pyroscope_`. */
 export function queryFrontendMetrics(registry: MetricRegistry) {
   return registry.define({
+    queries: counter(
+      "query_frontend_queries_total",
+      "Queries on all protocols, by status: success, cancel, or the name of the gRPC code.",
+      ["tenant", "status"],
+    ),
+    querySeconds: counter("query_frontend_query_seconds_total", "Total duration of queries.", ["tenant"]),
     fetchedBytes: counter(
       "query_frontend_fetched_bytes_total",
       "Bytes read for queries, by source: object_storage (read by query backends) or metastore (block metadata).",

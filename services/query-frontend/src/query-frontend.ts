@@ -9,11 +9,13 @@ import type { QueryFrontendSettings } from "./config.ts";
 import type { QueryExecutor } from "./execute/query-executor.ts";
 import type { MetadataClient } from "./clients.ts";
 import type { Merger } from "./merge/merger.ts";
+import type { QueryCounter } from "./query-counter.ts";
 
 /** The dependencies shared by all query handlers. */
 export interface QueryFrontend {
   readonly executor: QueryExecutor;
   readonly merger: Merger;
+  readonly counter: QueryCounter;
   readonly metadata: MetadataClient;
   /**
    * Returns the limits for a query that spans the given tenants. It is called for every query,

@@ -15,6 +15,7 @@ import { QueryExecutor } from "./execute/query-executor.ts";
 import { type CheckingFrontend, CheckRunner } from "./findings/check-runner.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
+import { QueryCounter } from "./query-counter.ts";
 import { queryServices } from "./query-services.ts";
 import { registerRenderRoutes } from "./http/routes.ts";
 
@@ -67,6 +68,7 @@ export class QueryFrontendService implements AsyncDisposable {
     this.#frontend = {
       executor: new QueryExecutor(plan, measured),
       merger: this.#merger,
+      counter: new QueryCounter(measured),
       checks: new CheckRunner({
         ...measured,
         store: new StoredFindings({ ...deps, openObjectStore: deps.openBucket }),

@@ -28,6 +28,7 @@ import { PartialResults } from "./execute/partial-results.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
+import { QueryCounter } from "./query-counter.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { PROFILE_TYPE_LABEL } from "./request/selectors.ts";
 import { diff } from "./rpc/diff.ts";
@@ -125,10 +126,12 @@ function sampleFrontend(
   const limits = { ...defaultsOf(limitsSettings), maxQueryLookbackMs: 0 };
   const metadata = sampleMetadata(backend);
   const base = { metadata, backend, clock, queryThreads, logger: noopLogger };
+  const registry = new MetricRegistry();
   const deps = {
     ...base,
+    registry,
     limitsFor: () => limits,
-    metrics: queryFrontendMetrics(new MetricRegistry()),
+    metrics: queryFrontendMetrics(registry),
     damagedBlocks: new DamagedBlocks(base),
     partialResults: new PartialResults(Infinity),
   };
@@ -136,6 +139,7 @@ function sampleFrontend(
   return {
     executor: new QueryExecutor({ ...settings, blockCostBytes: 0, timeoutMs: settings.queryTimeoutMs }, deps),
     merger,
+    counter: new QueryCounter(deps),
     metadata,
     limitsFor: deps.limitsFor,
     debugInfoState: async () => ({ state: "missing" }),

@@ -30,6 +30,7 @@ import { QueryExecutor } from "../src/execute/query-executor.ts";
 import { type CheckingFrontend, CheckRunner } from "../src/findings/check-runner.ts";
 import { Merger } from "../src/merge/merger.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
+import { QueryCounter } from "../src/query-counter.ts";
 import type { QueryCall } from "../src/query-frontend.ts";
 import { queryServices } from "../src/query-services.ts";
 
@@ -184,6 +185,7 @@ export function testFrontend(
       },
     ),
     merger,
+    counter: new QueryCounter({ metrics, registry, clock }),
     checks: new CheckRunner({
       store: new StoredFindings({
         openObjectStore: async () => bucket,

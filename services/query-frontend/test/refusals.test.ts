@@ -3,7 +3,8 @@ import { HeatmapQueryType } from "@hearth/proto/querier/v1";
 import { ExemplarType } from "@hearth/proto/types/v1";
 import { describe, expect, it } from "@jest/globals";
 
-import { END_MS, NOW_MS, querierClient, START_MS, testFrontend } from "./fakes.ts";
+import { blockMeta, END_MS, NOW_MS, querierClient, START_MS, testFrontend } from "./fakes.ts";
+import { renderApp } from "./render-app.ts";
 
 const times = { start: BigInt(START_MS), end: BigInt(END_MS) };
 const reversed = { start: BigInt(END_MS), end: BigInt(START_MS) };
@@ -293,3 +294,24 @@ function isEmpty(message: object): boolean {
 function isNoBytes(value: unknown): boolean {
   return value instanceof Uint8Array && value.length === 0;
 }
+
+describe("the query counter", () => {
+  it("counts RPCs and plain routes by status, and gives invented tenants no series", async () => {
+    const test = testFrontend();
+    test.metastore.blocks = [[]];
+    await querierClient(test, ["invented"]).selectMergeStacktraces(profiles);
+    test.metastore.blocks = [[blockMeta()]];
+    test.backend.answer = () => ({ case: "labelNames", value: {} });
+    await querierClient(test).labelNames({ ...times, matchers: ['{pod="a"}'] });
+    await expect(querierClient(test).labelNames(reversed)).rejects.toThrow("after end time");
+    await using app = renderApp(test.frontend);
+    await app.inject({ url: "/pyroscope/render", headers: { "x-scope-orgid": "acme" } });
+
+    const { body } = await test.metrics.expose();
+    expect(body.match(/(?<=^pyroscope_query_frontend_queries_total).*/gmu)).toEqual([
+      '{tenant="other",status="success"} 1',
+      '{tenant="acme",status="success"} 1',
+      '{tenant="acme",status="InvalidArgument"} 2',
+    ]);
+  });
+});

@@ -64,7 +64,7 @@ async function respond(
       warnings: new AnswerWarnings(),
     };
     const parameters = new QueryParameters(new URL(request.url, "http://localhost").searchParams);
-    const body = await answer(frontend, parameters, call);
+    const body = await frontend.counter.count(call.tenants, () => answer(frontend, parameters, call));
     call.warnings.addIgnored("parameters", parameters.unused());
     const warning = call.warnings.header;
     if (warning !== undefined) void reply.header(WARNING_HEADER, warning);

@@ -1,0 +1,43 @@
+import { outcomeOf } from "@hearth/rpc";
+import type { Clock } from "@hearth/runtime";
+import type { MetricRegistry } from "@hearth/telemetry";
+import { shareOf } from "@hearth/tenancy";
+
+import type { QueryFrontendMetrics } from "./metrics.ts";
+
+interface QueryCounterDeps {
+  readonly metrics: Pick<QueryFrontendMetrics, "queries" | "querySeconds">;
+  readonly registry: Pick<MetricRegistry, "existingTenantLabel">;
+  readonly clock: Clock;
+}
+
+/**
+ * Counts queries by tenant and status. The request metrics have no tenant, and cannot tell a failed
+ * gRPC call from a successful one, because both have the HTTP status 200.
+ */
+export class QueryCounter {
+  readonly #deps: QueryCounterDeps;
+
+  constructor(deps: QueryCounterDeps) {
+    this.#deps = deps;
+  }
+
+  /** Runs `query`, counts it when it has ended, and passes its result or its error on. */
+  async count<T>(tenants: readonly string[], query: () => Promise<T>): Promise<T> {
+    const { metrics, registry, clock } = this.#deps;
+    const startMs = clock.monotonicMs();
+    let status = "success";
+    try {
+      return await query();
+    } catch (error) {
+      status = outcomeOf(error);
+      throw error;
+    } finally {
+      // A query may name an invented tenant, which must not take a label value. A real tenant has
+      // one by now if the query has found any of its blocks.
+      const tenant = registry.existingTenantLabel(shareOf(tenants));
+      metrics.queries.inc({ tenant, status });
+      metrics.querySeconds.inc({ tenant }, (clock.monotonicMs() - startMs) / 1000);
+    }
+  }
+}

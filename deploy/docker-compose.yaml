@@ -1,10 +1,10 @@
 # A small cluster to try out on one machine: three metastore nodes, one process with the other five
-# services, an S3 server and Grafana.
+# services, an S3 server, Prometheus and Grafana.
 #
 #   docker compose --file deploy/docker-compose.yaml up --build
 #
-# Push to http://localhost:4040, and look at the profiles at http://localhost:3000. Neither asks for
-# a password, so both are published on localhost only.
+# Push to http://localhost:4040, and look at the profiles and at Hearth's dashboards at
+# http://localhost:3000. Neither asks for a password, so both are published on localhost only.
 name: hearth
 
 x-hearth: &hearth
@@ -56,18 +56,30 @@ services:
     # Every directory in /buckets is a bucket.
     volumes: ["profiles:/buckets/profiles"]
 
+  prometheus:
+    image: prom/prometheus:v3.5.0
+    restart: unless-stopped
+    volumes:
+      - ./prometheus/prometheus.yaml:/etc/prometheus/prometheus.yml:ro
+      - metrics:/prometheus
+
   grafana:
     image: grafana/grafana:12.2.0
     restart: unless-stopped
     environment:
       HEARTH_URL: http://hearth:4040
+      PROMETHEUS_URL: http://prometheus:9090
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Admin
-    volumes: ["./grafana/provisioning/datasources:/etc/grafana/provisioning/datasources:ro"]
+    volumes:
+      - ./grafana/provisioning/datasources:/etc/grafana/provisioning/datasources:ro
+      - ./grafana/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro
+      - ./helm/hearth/dashboards:/etc/grafana/hearth-dashboards:ro
     ports: ["127.0.0.1:3000:3000"]
 
 volumes:
   metastore-0:
   metastore-1:
   metastore-2:
+  metrics:
   profiles:

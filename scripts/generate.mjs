@@ -26,6 +26,11 @@ const GENERATORS = {
     files: ["scripts/openapi/generate.ts"],
     isRoutine: true,
   },
+  dashboards: {
+    about: "Generates the Grafana dashboards from scripts/dashboards/.",
+    files: ["scripts/dashboards/generate.ts"],
+    isRoutine: true,
+  },
   chart: {
     about: "Generates the chart's schema and README, the plain manifests and the golden files.",
     needs: "helm",

@@ -42,6 +42,12 @@ export const SUITES = {
     tools: ["prometheus"],
     tests: "test/recording-rules.suite.ts",
   },
+  dashboards: {
+    about: "Runs every query of the dashboards on a real Prometheus, under load and through failures.",
+    needs: "prometheus and promtool",
+    tools: ["prometheus", "promtool"],
+    tests: "test/dashboards/*.suite.ts",
+  },
   workflows: {
     about: "Checks the GitHub workflows.",
     needs: "actionlint",

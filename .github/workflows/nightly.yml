@@ -19,6 +19,7 @@ jobs:
           [
             slow,
             cluster,
+            dashboards,
             clients,
             stores,
             durability,

@@ -3,6 +3,7 @@ import { join } from "node:path";
 
 import { afterAll, expect, it } from "@jest/globals";
 
+import { dashboards, queries, selectorsOf, shortTitle } from "../dashboards/dashboard-files.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { rules } from "./alert-rules.ts";
@@ -29,8 +30,31 @@ it("the runbooks link only to sections that exist", () => {
   expect(broken.map(([link]) => link)).toEqual([]);
 });
 
+it.each(rules)("the runbook of $alert names panels that show a metric of the alert", ({ alert, expr }) => {
+  const section = readPage("docs/alerts.md").split(`\n## ${alert}\n`)[1]?.split("\n## ")[0] ?? "";
+  const sentence = section.split("\nDashboard: ")[1]?.replaceAll("\n", " ") ?? "";
+  const [title, ...panels] = Array.from(sentence.matchAll(/\*\*(.+?)\*\*/gu), ([, name]) => name);
+  const dashboard = dashboards.find((each) => shortTitle(each) === title);
+  const found = panels.map((name) =>
+    dashboard?.panels.find((panel) => panel.title === name && panel.targets),
+  );
+  expect(found.map((panel) => panel?.title)).toEqual(panels);
+  const targets = found.flatMap((panel) => panel?.targets ?? []);
+  const shown = new Set(targets.flatMap((target) => metricsOf(target.expr)));
+  // One alert counts the slowest writes to the log, while its panel shows the duration of all.
+  const wanted = metricsOf(expr.replace("write_timeouts_total", "write_duration_seconds_bucket"));
+  expect(wanted.filter((metric) => shown.has(metric))).not.toHaveLength(0);
+});
+
+it.each(dashboards)("the panels of $title fill the grid without overlapping", ({ panels }) => {
+  const cells = panels.flatMap(({ gridPos: { x, y, w, h } }) =>
+    Array.from({ length: w * h }, (_, index) => (y + Math.floor(index / w)) * 24 + x + (index % w)),
+  );
+  expect(cells.sort((a, b) => a - b)).toEqual(cells.map((_, index) => index));
+});
+
 it(
-  "the server exports every metric that the alerts use",
+  "the server exports every metric that the alerts and dashboards use",
   async () => {
     const overrides = join(folder.path, "overrides.yaml");
     writeFileSync(overrides, "overrides: {}");
@@ -43,15 +67,21 @@ it(
     const page = await (await fetch(`${server.url}/metrics`)).text();
     const exported = new Set(
       [...page.matchAll(/^# TYPE (\w+) (\w+)/gmu)].flatMap(([, name, type]) =>
-        type === "histogram" ? [`${name}_bucket`, `${name}_count`] : name,
+        type === "histogram" ? [`${name}_bucket`, `${name}_count`, `${name}_sum`] : name,
       ),
     );
-    const used = rules.flatMap(({ expr }) => expr.match(/\w+(?=\{)/gu) ?? []);
+    const used = new Set(
+      [...rules.map(({ expr }) => expr), ...queries.map(({ expression }) => expression)].flatMap(metricsOf),
+    );
     // Hearth does not export `up`, because Prometheus generates that metric itself.
-    expect(used.filter((name) => !exported.has(name))).toEqual(["up"]);
+    expect([...used].filter((name) => !exported.has(name))).toEqual(["up"]);
   },
   START_TIMEOUT_MS,
 );
+
+function metricsOf(expression: string): string[] {
+  return selectorsOf(expression).map((selector) => selector.split("{")[0]!);
+}
 
 function readPage(path: string): string {
   return readFileSync(join(DEPLOY, "..", path), "utf8");

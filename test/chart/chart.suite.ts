@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { loadRoutes } from "../cluster/routes.ts";
+import { dashboards } from "../dashboards/dashboard-files.ts";
 import { runProgram } from "../support/commands.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { writeSchemas } from "./kubernetes-schemas.ts";
@@ -170,6 +171,42 @@ describe("the chart", () => {
     expect(text.match(/mountPath: \/etc\/hearth\/probe,/gu)).toHaveLength(2);
   });
 
+  // No golden file covers this, because it would hold a second copy of the dashboards.
+  it.each([
+    { values: "", selected: "hearth", metadata: { namespace: "hearth", labels: { grafana_dashboard: "1" } } },
+    {
+      values:
+        "dashboards.namespace=a,dashboards.configMapNamespace=b,dashboards.labels.c=d,dashboards.annotations.e=f",
+      selected: "a",
+      metadata: { namespace: "b", labels: { grafana_dashboard: "1", c: "d" }, annotations: { e: "f" } },
+    },
+  ])(
+    "provisions the dashboards, with the namespace $selected selected",
+    async ({ values, selected, metadata }) => {
+      const text = await render(
+        `--set=dashboards.enabled=true,${values}`,
+        "--show-only=templates/dashboards.yaml",
+      );
+      const current = { text: [selected], value: [selected] };
+      const files = parseManifests(text).map(({ data = {}, ...rest }) => ({
+        ...rest,
+        files: Object.entries(data).map(([name, json]) => [name, JSON.parse(json) as unknown]),
+      }));
+      expect(files).toMatchObject(
+        dashboards.map((dashboard) => {
+          const list = dashboard.templating.list.map((each) =>
+            each.name === "namespace" ? { ...each, current } : each,
+          );
+          return {
+            kind: "ConfigMap",
+            metadata,
+            files: [[`${dashboard.uid}.json`, { ...dashboard, templating: { list } }]],
+          };
+        }),
+      );
+    },
+  );
+
   it("opens the admin port only if somebody needs it", async () => {
     const addressWith = async (values: string): Promise<string | undefined> =>
       settingsOfWorkloads(parseManifests(await render("--set", EXCLUSIVE, "--set", values)))[0]?.adminServer
@@ -297,6 +334,12 @@ describe("kubeconform", () => {
 
   it.each([...valueSets])("accepts $name", async ({ valuesPath }) => {
     expect(await validate(await render("--values", valuesPath))).toContain(
+      "Invalid: 0, Errors: 0, Skipped: 0",
+    );
+  });
+
+  it("accepts the dashboards", async () => {
+    expect(await validate(await render("--set=dashboards.enabled=true"))).toContain(
       "Invalid: 0, Errors: 0, Skipped: 0",
     );
   });

@@ -1,5 +1,5 @@
 // The checks of the chart and the manifests that need no tools.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, it } from "@jest/globals";
@@ -38,4 +38,23 @@ it("the server accepts the settings of the compose file, which runs every servic
     .filter(({ build }) => build !== undefined)
     .flatMap(({ command, environment }) => settingsOf(command, environment).process.target);
   expect(new Set(targets).size).toBe(6);
+});
+
+it("the compose file has Prometheus scrape every process, and gives Grafana the dashboards", () => {
+  const read = (path: string): unknown => parse(readFileSync(join(DEPLOY, path), "utf8"), { merge: true });
+  const { services } = read("docker-compose.yaml") as {
+    services: Record<string, { build?: string; volumes?: string[] }>;
+  };
+  const targets = Object.keys(services).flatMap((name) => (services[name]?.build ? `${name}:4040` : []));
+  expect(read("prometheus/prometheus.yaml")).toMatchObject({
+    scrape_configs: [{ static_configs: [{ targets }] }],
+  });
+
+  const mounts = Object.values(services)
+    .flatMap(({ volumes = [] }) => volumes.filter((volume) => volume.startsWith("./")))
+    .map((volume) => volume.split(":") as [string, string]);
+  expect(mounts.filter(([source]) => !existsSync(join(DEPLOY, source)))).toEqual([]);
+  expect(read("grafana/provisioning/dashboards/hearth.yaml")).toMatchObject({
+    providers: [{ options: { path: new Map(mounts).get("./helm/hearth/dashboards") } }],
+  });
 });

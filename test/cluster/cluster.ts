@@ -103,8 +103,13 @@ export class Cluster implements AsyncDisposable {
    * become ready.
    */
   async restart(part: Part, index: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    await (await this.replace(part, index, signal)).waitUntilReady();
+  }
+
+  /** Like {@link restart}, but for a replacement that may never become ready. */
+  async replace(part: Part, index: number, signal: "SIGTERM" | "SIGKILL"): Promise<ServerProcess> {
     await stop(this.members(part)[index]!, signal);
-    await (await this.#launch(part, index)).waitUntilReady();
+    return this.#launch(part, index);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

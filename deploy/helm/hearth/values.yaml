@@ -470,7 +470,7 @@ serviceMonitor:
   # Time limit of a scrape. By default, Prometheus decides.
   # @schema {type: [string, "null"]}
   scrapeTimeout: null
-  # Relabeling of targets. The alerts rely on the labels `namespace` and `job`.
+  # Relabeling of targets. The alerts and dashboards rely on the labels `namespace` and `job`.
   relabelings: []
   # Relabeling of scraped series.
   metricRelabelings: []
@@ -496,6 +496,19 @@ prometheusRule:
   labels: {}
   # Where your team reads docs/alerts.md, such as its address in your copy of the repository. Each alert links to its section.
   runbookUrl: docs/alerts.md
+
+# ConfigMaps with the Grafana dashboards, which docs/dashboards.md explains. They need the ServiceMonitor, or another way to scrape the pods.
+dashboards:
+  # Creates the ConfigMaps. If several releases share a Grafana, enable this in only one of them.
+  enabled: false
+  # Further labels. The ConfigMaps already have `grafana_dashboard: "1"`, which Grafana's sidecar looks for.
+  labels: {}
+  # Annotations, such as `{grafana_folder: Hearth}`.
+  annotations: {}
+  # Where to create the ConfigMaps, if the sidecar watches only its own namespace. By default, it is that of the release.
+  configMapNamespace: ""
+  # The namespace that is selected when a dashboard opens. By default, it is that of the release.
+  namespace: ""
 
 # Further objects to install, as maps or text. They may contain Helm templates.
 extraObjects: []

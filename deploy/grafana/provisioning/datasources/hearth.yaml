@@ -1,4 +1,4 @@
-# Mount this folder at /etc/grafana/provisioning/datasources, and set HEARTH_URL in Grafana's
+# Mount this file in /etc/grafana/provisioning/datasources, and set HEARTH_URL in Grafana's
 # environment to the address of the single binary or of the query frontends.
 apiVersion: 1
 datasources:

@@ -1,0 +1,206 @@
+import type { Dashboard, Panel } from "./model.ts";
+import {
+  LEADER,
+  ofLeader,
+  orZero,
+  percentiles,
+  perProcess,
+  quantile,
+  rate,
+  series,
+  TARGET,
+} from "./promql.ts";
+
+const nodes = series("pyroscope_metastore_raft_state");
+const oldestWaiting = series("pyroscope_metastore_compaction_oldest_waiting_seconds");
+const lastBackup = series("pyroscope_metastore_backup_last_success_timestamp_seconds");
+const backupsEnabled = series("pyroscope_metastore_backup_enabled");
+
+export const oldestWaitingBlock: Panel = {
+  title: "Oldest waiting block",
+  shows: "The age of the oldest block that has others to be merged with. Level 0 stands for segments.",
+  normal: "Level 0 stays below five minutes. Higher levels wait much longer by design.",
+  action: "Check that compaction workers run, and add more.",
+  unit: "seconds",
+  whenEmpty: "Nothing waits",
+  queries: { "level {{level}}": `max by (level) (${oldestWaiting} and on (${TARGET}) ${LEADER})` },
+};
+
+export const metastore: Dashboard = {
+  name: "metastore",
+  title: "Metastore and compaction",
+  description: "Shows the replicated index of blocks, its backups, and the progress of compaction.",
+  rows: {
+    Compaction: [
+      oldestWaitingBlock,
+      {
+        title: "Waiting blocks",
+        shows: "The blocks that wait for compaction and are not part of a job yet.",
+        normal: "Each level rises and falls like a sawtooth.",
+        action: "If level 0 rises for half an hour, check that compaction workers run, and add more.",
+        unit: "count",
+        whenEmpty: "Nothing waits",
+        queries: {
+          "level {{level}}": ofLeader(
+            series("pyroscope_metastore_compaction_global_queue_blocks_current"),
+            "level",
+          ),
+        },
+      },
+      {
+        title: "Finished jobs",
+        shows: "The compactions that workers finish, by their status.",
+        normal: "All end in `success`.",
+        action: "The worker's log has the reason. Failed jobs are repeated, and then split up.",
+        unit: "perSecond",
+        queries: { "{{status}}": rate(series("pyroscope_compaction_worker_jobs_completed_total"), "status") },
+      },
+      {
+        title: "Compacted data",
+        shows: "The size of the blocks that compaction reads, and of those that it writes.",
+        normal: "Less is written than read, because merged blocks share their symbols.",
+        action: "If compaction saturates the network, set `-compaction-worker.max-bytes-per-second`.",
+        unit: "bytesPerSecond",
+        queries: {
+          read: rate(series("pyroscope_compaction_worker_source_bytes_total")),
+          written: rate(series("pyroscope_compaction_worker_output_bytes_total")),
+        },
+      },
+      {
+        title: "Objects to delete",
+        shows: "The objects of replaced or expired blocks that are still in the bucket.",
+        normal: "It levels off, because the objects are deleted after a delay.",
+        action: "If it rises for hours, deleting fails. Check the workers' logs and their permissions.",
+        unit: "count",
+        whenEmpty: "None",
+        queries: { objects: ofLeader(series("pyroscope_metastore_index_tombstones", 'type="stored"')) },
+      },
+      {
+        title: "Quarantined blocks",
+        shows: "The blocks that compaction has set aside because their objects are missing or damaged.",
+        normal: "There are none.",
+        action: "The page `/compaction` lists them. Restore and release them, or give them up.",
+        unit: "count",
+        queries: { quarantined: ofLeader(series("pyroscope_metastore_compaction_quarantined_blocks")) },
+      },
+    ],
+    Replication: [
+      {
+        title: "Nodes and leader",
+        shows: "The nodes that Prometheus reaches, the voters in the group, and the leaders.",
+        normal: "There is one leader, and every node is a voter.",
+        action: "Bring missing nodes back. The page `/metastore-nodes` shows the state of each.",
+        unit: "count",
+        queries: {
+          nodes: `count(${nodes})`,
+          voters: ofLeader(series("pyroscope_metastore_raft_voters")),
+          leaders: orZero(`count(${LEADER})`),
+        },
+      },
+      {
+        title: "Replication lag",
+        shows: "The number of log entries that the leader has, but a follower has not confirmed.",
+        normal: "It is close to 0.",
+        action: "If it keeps rising, the follower is down or too slow. Read its `/ready` and its log.",
+        unit: "count",
+        whenEmpty: "No followers",
+        queries: {
+          "{{peer}}": `max by (peer) (${series("pyroscope_metastore_raft_last_index")} - on (${TARGET}) group_right ${series("pyroscope_metastore_raft_peer_match_index")})`,
+        },
+      },
+      {
+        title: "Raft term",
+        shows: "The term of each node. It rises with every election.",
+        normal: "All nodes have the same term, which changes only when the leader restarts.",
+        action: "Frequent elections point to a slow disk, too little CPU, or an unreliable network.",
+        unit: "count",
+        queries: { "{{process}}": perProcess(series("pyroscope_metastore_raft_term")) },
+      },
+      {
+        title: "Command latency",
+        shows: "The time until a change to the index is replicated and applied. Every push waits for one.",
+        normal: "It is little more than one write to the log.",
+        action: "Compare it with Log write latency. If that is fast, check the network between the nodes.",
+        unit: "seconds",
+        queries: percentiles(series("pyroscope_metastore_raft_apply_command_duration_seconds_bucket")),
+      },
+      {
+        title: "Log write latency",
+        shows: "The 99th percentile of the time that each node needs to write its log to disk.",
+        normal: "It takes milliseconds. The graph cannot show more than 10 seconds.",
+        action: "Move the node to a faster volume.",
+        unit: "seconds",
+        queries: {
+          "{{process}}": perProcess(
+            quantile(
+              0.99,
+              series("pyroscope_metastore_raft_log_store_write_duration_seconds_bucket"),
+              "instance, pod",
+            ),
+          ),
+        },
+      },
+      {
+        title: "Alarms",
+        shows:
+          "How often each node has found its data damaged or different from the others' since it started.",
+        normal: "The panel is empty.",
+        action: "Read the node's `/ready` and its log, and follow the runbook of HearthMetastoreAlarm.",
+        unit: "count",
+        whenEmpty: "None",
+        queries: {
+          "{{process}}: {{kind}}": perProcess(series("pyroscope_metastore_raft_alarms_total"), "kind"),
+        },
+      },
+    ],
+    "Index and backups": [
+      {
+        title: "Blocks in the index",
+        shows: "The number of registered blocks, including segments.",
+        normal: "It grows slowly until retention starts to remove blocks.",
+        action: "If it grows as fast as segments are written, compaction is not running.",
+        unit: "count",
+        queries: { blocks: ofLeader(series("pyroscope_metastore_index_blocks")) },
+      },
+      {
+        title: "Size of the index",
+        shows: "The memory that the records of the index use on each node.",
+        normal: "It follows the number of blocks, and is a fraction of a node's memory.",
+        action: "Raise the metastore's memory limit, or shorten the retention period.",
+        unit: "bytes",
+        queries: { size: ofLeader(series("pyroscope_metastore_index_size_bytes")) },
+      },
+      {
+        title: "Bucket ownership",
+        shows: "The value is 1 while the metastore owns its bucket. Without that, it refuses queries.",
+        normal: "It is 1.",
+        action:
+          "Another metastore uses the bucket, or this one has lost its volumes. The leader's log says which.",
+        unit: "count",
+        queries: { "{{job}}": `max by (namespace, job) (${series("pyroscope_metastore_bucket_owned")})` },
+      },
+      {
+        title: "Age of the last backup",
+        shows: "The time since the newest snapshot of the index was last known to be in the bucket.",
+        normal: "It stays below `-metastore.backup.interval`, which is an hour by default.",
+        action: "Read the leader's log, and run `hearth storage check` in its pod.",
+        unit: "seconds",
+        whenEmpty: "No backups",
+        queries: {
+          "{{job}}": `time() - (max by (namespace, job) (${lastBackup} and ${backupsEnabled} == 1) > 0)`,
+        },
+      },
+      {
+        title: "Failed backups",
+        shows: "How often each node has failed to copy a snapshot to the bucket since it started.",
+        normal: "The panel is empty, or the number no longer rises.",
+        action: "Read the leader's log. It tries again by itself.",
+        unit: "count",
+        whenEmpty: "None",
+        queries: {
+          "{{process}}": perProcess(series("pyroscope_metastore_backup_snapshots_total", 'status="error"')),
+        },
+      },
+    ],
+  },
+};

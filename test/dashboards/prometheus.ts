@@ -1,0 +1,106 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { freePorts } from "@hearth/testing";
+
+import { findProgram } from "../support/commands.ts";
+import { waitUntil } from "../support/wait-until.ts";
+
+export const SCRAPE_SECONDS = 5;
+
+export interface Target {
+  readonly url: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+export interface Series {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly values: readonly number[];
+}
+
+/** A real Prometheus, which scrapes a fixed list of targets. */
+export class Prometheus implements AsyncDisposable {
+  readonly #url: string;
+  readonly #stop: () => Promise<unknown>;
+
+  static async start(dir: string, targets: readonly Target[]): Promise<Prometheus> {
+    const program = findProgram("prometheus");
+    if (program === undefined) throw new Error("prometheus is missing; run npm run tools -- dashboards");
+    const path = join(dir, "prometheus.json");
+    writeFileSync(path, JSON.stringify(configOf(targets)));
+    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    const flags = [
+      `--config.file=${path}`,
+      `--storage.tsdb.path=${join(dir, "prometheus")}`,
+      `--web.listen-address=${address}`,
+      "--log.level=error",
+    ];
+    const child = spawn(program, flags, { stdio: ["ignore", "ignore", "inherit"] });
+    const closed = once(child, "close");
+    const prometheus = new Prometheus(`http://${address}`, () => {
+      child.kill("SIGKILL");
+      return closed;
+    });
+    const isReady = (): Promise<boolean> =>
+      fetch(`http://${address}/-/ready`).then(
+        ({ ok }) => ok,
+        () => false,
+      );
+    try {
+      await waitUntil(isReady, { timeoutMs: 60_000, what: () => "Prometheus is ready" });
+      return prometheus;
+    } catch (error) {
+      await prometheus[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  private constructor(url: string, stop: () => Promise<unknown>) {
+    this.#url = url;
+    this.#stop = stop;
+  }
+
+  /** Evaluates an expression now, and at every scrape interval back to `sinceUnixMs`. */
+  async query(query: string, sinceUnixMs = Date.now()): Promise<Series[]> {
+    const end = Math.floor(Date.now() / 1000);
+    const steps = Math.max(0, Math.floor((end - sinceUnixMs / 1000) / SCRAPE_SECONDS));
+    const range = { start: `${end - steps * SCRAPE_SECONDS}`, end: `${end}`, step: `${SCRAPE_SECONDS}` };
+    const { result } = (await this.#get("query_range", { query, ...range })) as {
+      result: { metric: Series["labels"]; values: [number, string][] }[];
+    };
+    return result.map(({ metric, values }) => ({
+      labels: metric,
+      values: values.map(([, value]) => Number(value)),
+    }));
+  }
+
+  async labelValues(selector: string, label: string): Promise<string[]> {
+    return (await this.#get(`label/${label}/values`, { "match[]": selector })) as string[];
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#stop();
+  }
+
+  async #get(path: string, parameters: Record<string, string>): Promise<unknown> {
+    const response = await fetch(`${this.#url}/api/v1/${path}?${new URLSearchParams(parameters).toString()}`);
+    const { data, error } = (await response.json()) as { data: unknown; error?: string };
+    if (error !== undefined) throw new Error(`${error}: ${JSON.stringify(parameters)}`);
+    return data;
+  }
+}
+
+function configOf(targets: readonly Target[]): object {
+  const staticConfigs = targets.map(({ url, labels }) => {
+    const { host, protocol } = new URL(url);
+    return { targets: [host], labels: { ...labels, __scheme__: protocol.replace(":", "") } };
+  });
+  return {
+    global: { scrape_interval: `${SCRAPE_SECONDS}s`, scrape_timeout: `${SCRAPE_SECONDS}s` },
+    scrape_configs: [
+      { job_name: "all", tls_config: { insecure_skip_verify: true }, static_configs: staticConfigs },
+    ],
+  };
+}

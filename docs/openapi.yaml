@@ -5269,6 +5269,34 @@ components:
             - integer
           format: int64
           description: The server's time, in milliseconds since the Unix epoch.
+    hearth.v1.ListRuleStatusesRequest:
+      type: object
+      properties: {}
+    hearth.v1.ListRuleStatusesResponse:
+      type: object
+      description: Times are Unix milliseconds, and 0 means never.
+      properties:
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.RuleStatus"
+          description: Static rules come first.
+        isEnabled:
+          type: boolean
+          description: False if the server only stores rules, because `-ruler.enabled` is not set.
+        hasReceiver:
+          type: boolean
+          description: False if the samples are only offered for scraping.
+        intervalMs:
+          type: number
+          format: double
+          description: The length of a window, and the time from its end to its evaluation.
+        delayMs:
+          type: number
+          format: double
+        nowMs:
+          type: number
+          format: double
     hearth.v1.ListScrapeTargetsRequest:
       type: object
       properties: {}

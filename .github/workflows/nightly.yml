@@ -30,9 +30,9 @@ jobs:
             other-tools,
             self-profiling,
             rules,
+            scraping,
           ]
         include:
-          - suite: scraping
           # This is a tenth of the default, to leave room within the job's time limit.
           - suite: fuzz
             options: --count 10000

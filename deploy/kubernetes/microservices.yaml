@@ -388,8 +388,6 @@ data:
     segment_writer:
       build_threads: 0
       max_segment_bytes: 64MiB
-    self_profiling:
-      disable_push: true
     storage:
       backend: s3
       s3:
@@ -850,7 +848,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
+        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -985,7 +983,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
+        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1120,7 +1118,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
+        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1255,7 +1253,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
+        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1392,7 +1390,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
+        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -1532,7 +1530,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
+        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1667,7 +1665,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 4a8eb76121acffe6ffa6bfe0f84c8cb404d7915c384329da47f4c59bb431d292
+        checksum/config: 0a3e8b02c4bb964f8fa5340a96dbc91e433f672eba397f400bfb912175fb4460
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

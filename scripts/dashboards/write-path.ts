@@ -73,6 +73,26 @@ export const writePath: Dashboard = {
         queries: { refused: rate(series("pyroscope_segment_writer_refused_pushes_total")) },
       },
     ],
+    Scraping: [
+      {
+        title: "Targets by state",
+        shows: "The profiles of programs that Hearth scrapes, by their last result.",
+        normal: "All are up, except while a program starts or stops.",
+        action: "Hearth's Server view lists each target with its error and the remedy.",
+        unit: "count",
+        whenEmpty: "Nothing is scraped",
+        queries: { "{{state}}": `sum by (state) (${series("pyroscope_scraper_targets")})` },
+      },
+      {
+        title: "Scrapes by result",
+        shows: "The scrapes that succeed, and the reasons of those that fail.",
+        normal: "All succeed.",
+        action: "For `overloaded`, add scrapers. Hearth's Server view explains the other reasons.",
+        unit: "perSecond",
+        whenEmpty: "Nothing is scraped",
+        queries: { "{{result}}": rate(series("pyroscope_scraper_scrapes_total"), "result") },
+      },
+    ],
     Segments: [
       {
         title: "Data volume",

@@ -1,4 +1,4 @@
-import { globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -8,7 +8,7 @@ import { dashboards } from "../dashboards/dashboard-files.ts";
 import { runProgram } from "../support/commands.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { writeSchemas } from "./kubernetes-schemas.ts";
-import { CHART, render, renderGolden, valueSets } from "./render.ts";
+import { CHART, DEPLOY, render, renderGolden, valueSets } from "./render.ts";
 import { parseManifests, settingsOfWorkloads } from "./settings-of.ts";
 
 const MICROSERVICES = `--values=${join(CHART, "values-microservices.yaml")}`;
@@ -294,6 +294,20 @@ describe("the chart", () => {
   ])("refuses %s", async (values, message) => {
     await expect(render("--set", values)).rejects.toThrow(message);
   });
+});
+
+it("renders the values on the migration page, and the server accepts their settings", async () => {
+  const folder = temporaryFolder("migration");
+  try {
+    const path = join(folder.path, "values.yaml");
+    writeFileSync(
+      path,
+      /^```yaml\n(.*?)^```/msu.exec(readFileSync(join(DEPLOY, "../docs/migrate.md"), "utf8"))![1]!,
+    );
+    expect(settingsOfWorkloads(parseManifests(await render("--values", path)))).toHaveLength(6);
+  } finally {
+    folder.remove();
+  }
 });
 
 const pyroscopeChart = process.env["PYROSCOPE_CHART"];

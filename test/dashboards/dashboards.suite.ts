@@ -151,7 +151,7 @@ describe("the variables", () => {
       "segment-writer",
     ];
     const jobs = parts.map((part) => `hearth-${part}`);
-    const tenants = dashboard.uid === "hearth-tenants" ? { tenant: ["ads", "shop"] } : {};
+    const tenants = dashboard.uid === "hearth-tenants" ? { tenant: ["ads", "scraped", "shop"] } : {};
     expect((await viewerOf({}).variables(dashboard)).options).toEqual({
       namespace: [NAMESPACE],
       job: ["hearth", ...jobs],

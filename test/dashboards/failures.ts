@@ -40,6 +40,18 @@ export const FAILURES: readonly Failure[] = [
       ]),
   },
   {
+    name: "the receiver of recorded samples is down",
+    shownBy: ["Read path / Lag of rules / {{process}}"],
+    normalUpTo: 20,
+    start: ({ receiver }) => (receiver.status = 503),
+  },
+  {
+    name: "the receiver refuses recorded samples",
+    shownBy: ["Read path / Windows given up / {{reason}}"],
+    start: ({ receiver }) => (receiver.status = 400),
+    end: ({ receiver }) => (receiver.status = 204),
+  },
+  {
     name: "a segment disappears from the bucket",
     shownBy: [
       "Read path / Incomplete queries / incomplete",

@@ -4,16 +4,17 @@
  */
 import { once } from "node:events";
 import { copyFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
 import { S3TestServer } from "@hearth/testing";
 
 import { Cluster, TEST_CERTIFICATE } from "../cluster/cluster.ts";
+import { TYPE } from "../deletion/deletion-client.ts";
 import { type Part, PARTS } from "../durability/parts.ts";
 import { ServerProcess } from "../support/server-process.ts";
-import { KnownLoad } from "./known-load.ts";
+import { KnownLoad, smallProfile } from "./known-load.ts";
 import { Prometheus, type Target } from "./prometheus.ts";
 
 export const NAMESPACE = "profiling";
@@ -23,8 +24,12 @@ export const HEALTHY_BUCKET: S3TestServer["plan"] = () => ({ delayMs: BUCKET_DEL
 
 const SECRET = "0123456789abcdef".repeat(4);
 export const FILES = {
-  overrides:
-    "overrides: { greedy: { ingestion_rate_mb: 0.0001, max_profile_size_bytes: 20000, ingestion_burst_size_mb: 0.02 } }",
+  overrides: `
+    overrides:
+      greedy: { ingestion_rate_mb: 0.0001, max_profile_size_bytes: 20000, ingestion_burst_size_mb: 0.02 }
+      ads:
+        recording_rules:
+          - { metric_name: profiles_recorded_cpu, matchers: ['{__profile_type__="${TYPE}"}'] }`,
   tokens: `
     anonymous: { tenants: all, roles: [write, read, edit, monitor] }
     tokens: [{ name: agents, sha256: [${"ab".repeat(32)}], roles: [write], expires: 2099-01-01 }]`,
@@ -41,9 +46,14 @@ export async function startSite(dir: string, opened: AsyncDisposableStack) {
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(dir, name), text);
   const [s3, singleS3] = [opened.use(await S3TestServer.start()), opened.use(await S3TestServer.start())];
   s3.plan = singleS3.plan = HEALTHY_BUCKET;
-  const flags = [...commonFlags(dir), ...s3.flags];
+  const receiver = { status: 204 };
+  const receiverUrl = await serve(opened, (_request, response) => response.writeHead(receiver.status).end());
+  const programUrl = await serve(opened, (_request, response) => response.end(smallProfile()));
+  writeFileSync(join(dir, "scrape"), scrapeConfig(new URL(programUrl).host));
+  const common = [...commonFlags(dir), `-ruler.remote-write-url=${receiverUrl}`];
+  const flags = [...common, ...s3.flags];
   const single = opened.use(
-    await ServerProcess.start({ dir: join(dir, "single"), flags: [...commonFlags(dir), ...singleS3.flags] }),
+    await ServerProcess.start({ dir: join(dir, "single"), flags: [...common, ...singleS3.flags] }),
   );
   const sizes = { distributor: 2, "segment-writer": 2, metastore: 3, "query-frontend": 2 };
   const cluster = opened.use(await Cluster.start({ dir, sizes, flags }));
@@ -55,7 +65,7 @@ export async function startSite(dir: string, opened: AsyncDisposableStack) {
       ...PARTS.flatMap((part) => urlsOf(part).map((url, index) => podTarget(url, part, index))),
       podTarget(secured.url, "query-frontend", sizes["query-frontend"]),
       { url: single.url, labels: { job: "hearth" } },
-      { url: await startStranger(opened), labels: { namespace: NAMESPACE, job: "pyroscope" } },
+      { url: await serve(opened, answerAsStranger), labels: { namespace: NAMESPACE, job: "pyroscope" } },
     ]),
   );
   const urls = { push: urlsOf("distributor"), query: urlsOf("query-frontend") };
@@ -70,10 +80,22 @@ export async function startSite(dir: string, opened: AsyncDisposableStack) {
     secured,
     prometheus,
     buckets,
+    receiver,
     loads,
     pushUrl: urls.push[0]!,
     queryUrl: urls.query[0]!,
   };
+}
+
+/** Scraping and the rule add little load, so that the dashboards still agree with the clients. */
+function scrapeConfig(address: string): string {
+  return `
+    scrape_configs:
+      - job_name: programs
+        tenant: scraped
+        scrape_interval: 10s
+        static_configs: [{ targets: ["${address}"] }]
+        relabel_configs: [{ source_labels: [__name__], regex: process_cpu, action: keep }]`;
 }
 
 function commonFlags(dir: string): string[] {
@@ -87,6 +109,10 @@ function commonFlags(dir: string): string[] {
     "-memory-limit=2GiB",
     "-metastore.backup.enabled=true",
     "-metastore.backup.interval=15s",
+    `-scrape.config-file=${join(dir, "scrape")}`,
+    "-ruler.enabled",
+    "-ruler.evaluation-interval=20s",
+    "-ruler.evaluation-delay=5s",
     // These limits are far above the normal load, but low enough for a test to exceed them.
     "-segment-writer.max-in-flight-bytes=1MiB",
     "-segment-writer.max-segment-bytes=1MiB",
@@ -94,7 +120,10 @@ function commonFlags(dir: string): string[] {
   ];
 }
 
-/** Starts a frontend with TLS and its own copy of the secret, so that both can be broken alone. */
+/**
+ * Starts a frontend with TLS and its own copy of the secret, so that both can be broken alone. It is
+ * also the cluster's scraper.
+ */
 function startSecuredFrontend(
   dir: string,
   cluster: Cluster,
@@ -113,7 +142,7 @@ function startSecuredFrontend(
     flags: [
       ...flags,
       ...addresses,
-      "-target=query-frontend",
+      "-target=query-frontend,scraper",
       `-auth.secret-file=${join(dir, "secret-of-secured")}`,
       `-server.http-tls-cert-path=${join(dir, "certificate")}`,
       `-server.http-tls-key-path=${TEST_CERTIFICATE}.key`,
@@ -121,10 +150,11 @@ function startSecuredFrontend(
   });
 }
 
-async function startStranger(opened: AsyncDisposableStack): Promise<string> {
-  const server = createServer((_request, response) =>
-    response.setHeader("content-type", "text/plain; version=0.0.4").end(STRANGER_METRICS),
-  );
+const answerAsStranger: RequestListener = (_request, response) =>
+  response.setHeader("content-type", "text/plain; version=0.0.4").end(STRANGER_METRICS);
+
+async function serve(opened: AsyncDisposableStack, listener: RequestListener): Promise<string> {
+  const server = createServer(listener);
   await once(opened.use(server).listen(0, "127.0.0.1"), "listening");
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }

@@ -109,7 +109,10 @@ describe("the server", () => {
     await sleep(1_000);
     expect(await status("heap?seconds=0.1")).toBe(429);
     await abandoned;
-    await waitUntil(async () => (await status("heap?seconds=0.1")) === 200);
+    await waitUntil(async () => (await status("heap?seconds=0.1")) === 200, {
+      timeoutMs: 10_000,
+      what: () => "the abandoned recording ends",
+    });
     const interrupted = status("profile?seconds=300");
     await sleep(1_000);
     await server.kill("SIGTERM");
@@ -124,7 +127,10 @@ describe("the server", () => {
     ];
     await using disabled = await start("disabled", [...flags, "-self-profiling.disable-push"]);
     await using server = await start("enabled", flags);
-    await waitUntil(async () => (await labelValues(server, "__name__")).length === 2, { timeoutMs: 60_000 });
+    await waitUntil(async () => (await labelValues(server, "__name__")).length === 2, {
+      timeoutMs: 60_000,
+      what: () => "both profiles are stored",
+    });
     expect(await labelValues(server, "service_name")).toEqual(["hearth"]);
     expect(await labelValues(server, "thread")).toEqual(expect.arrayContaining(["main", "query"]));
     expect(await labelValues(disabled, "service_name")).toEqual([]);

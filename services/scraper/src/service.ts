@@ -34,7 +34,7 @@ export async function openScraper(
       : await ReloadingFile.open({ flag: "-scrape.config-file", path: settings.configFile, parse });
   const resources = new AsyncDisposableStack();
   const threads = resources.use(
-    new Threads({ maxThreads: settings.workerThreads, idleTimeoutMs: THREAD_IDLE_MS }),
+    new Threads({ role: "scraping", maxThreads: settings.workerThreads, idleTimeoutMs: THREAD_IDLE_MS }),
   );
   const entry = new URL("./delta/scrape-worker.ts", import.meta.url);
   // Each target has at most one task at a time, and `-scrape.max-buffer-memory` bounds their size.

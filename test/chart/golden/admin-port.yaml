@@ -160,8 +160,6 @@ data:
       merge_workers: 0
     segment_writer:
       build_threads: 0
-    self_profiling:
-      disable_push: true
     server:
       http_path_prefix: /profiles
     storage:
@@ -411,7 +409,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: cda5c266f85ea30b4a03eb2100a4f6daa63533cdb5756f6bf766e5eb49113695
+        checksum/config: 0797b33d184f0e18281d0f43ddfd0e96b6aad4d686d4072d353369d678bf62c1
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -554,7 +552,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: cda5c266f85ea30b4a03eb2100a4f6daa63533cdb5756f6bf766e5eb49113695
+        checksum/config: 0797b33d184f0e18281d0f43ddfd0e96b6aad4d686d4072d353369d678bf62c1
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

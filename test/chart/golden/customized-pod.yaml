@@ -143,8 +143,6 @@ data:
       merge_workers: 0
     segment_writer:
       build_threads: 0
-    self_profiling:
-      disable_push: true
 ---
 # Source: hearth/templates/configmaps.yaml
 apiVersion: v1
@@ -423,7 +421,7 @@ spec:
         app.kubernetes.io/version: 0.1.0
         team: platform
       annotations:
-        checksum/config: 7744d5de04a421d9a67cad1afba9a6b6ee9dca7d58866d70e830a78f2286081e
+        checksum/config: 93348344939a719076dca577ed0dfb2d9277169f2386f16bfdb13346f7fe7c08
         example.com/owner: platform
     spec:
       serviceAccountName: a-name-that-is-much-too-lon-cb658e-scraper
@@ -562,7 +560,7 @@ spec:
         app.kubernetes.io/version: 0.1.0
         team: platform
       annotations:
-        checksum/config: 7744d5de04a421d9a67cad1afba9a6b6ee9dca7d58866d70e830a78f2286081e
+        checksum/config: 93348344939a719076dca577ed0dfb2d9277169f2386f16bfdb13346f7fe7c08
         example.com/owner: platform
     spec:
       serviceAccountName: existing

@@ -147,8 +147,6 @@ data:
       merge_workers: 0
     segment_writer:
       build_threads: 0
-    self_profiling:
-      disable_push: true
     server:
       http_path_prefix: /profiles
       trusted_hosts:
@@ -402,7 +400,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 580a9f9b826ac2c357a5f1b4b03cf7e6030220c514c29b8f72f305d39d451284
+        checksum/config: e824c94e74d934a9b6ff17aeaa86d4879541d601224f6de29a781d460633af00
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -536,7 +534,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 580a9f9b826ac2c357a5f1b4b03cf7e6030220c514c29b8f72f305d39d451284
+        checksum/config: e824c94e74d934a9b6ff17aeaa86d4879541d601224f6de29a781d460633af00
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

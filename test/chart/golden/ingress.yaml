@@ -174,8 +174,6 @@ data:
     segment_writer:
       build_threads: 0
       max_segment_bytes: 64MiB
-    self_profiling:
-      disable_push: true
     server:
       trusted_hosts:
       - profiles.example.com
@@ -678,7 +676,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
+        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -823,7 +821,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
+        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -968,7 +966,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
+        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1114,7 +1112,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
+        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1262,7 +1260,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
+        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -1456,7 +1454,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
+        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1614,7 +1612,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 83fbfe965e5aab37bcfaa2ace7e5189be017ad0dcff184a27d13a9190626d6b4
+        checksum/config: 989c45b27beaa143d7be433da89527b3cb11792e48b61b63d8ece601c445ef88
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

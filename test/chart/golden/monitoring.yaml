@@ -183,8 +183,6 @@ data:
       merge_workers: 0
     segment_writer:
       build_threads: 0
-    self_profiling:
-      disable_push: true
 ---
 # Source: hearth/templates/configmaps.yaml
 apiVersion: v1
@@ -432,7 +430,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0ff37d80c09dee0a74b9f444d9ca41dc4ea6d4f60b315862bfdb092e355d3478
+        checksum/config: e873074064f295a1fa5307825000c6ddb68113f5dcf43cc9dadf850f1d66bc23
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -566,7 +564,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 0ff37d80c09dee0a74b9f444d9ca41dc4ea6d4f60b315862bfdb092e355d3478
+        checksum/config: e873074064f295a1fa5307825000c6ddb68113f5dcf43cc9dadf850f1d66bc23
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

@@ -147,8 +147,6 @@ data:
       merge_workers: 0
     segment_writer:
       build_threads: 0
-    self_profiling:
-      disable_push: true
     server:
       trusted_hosts:
       - profiles.example.com
@@ -448,7 +446,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: a21983a67ca44d2d29aacfb4c2e564a606b43993a371cf44f90ae277c762ac35
+        checksum/config: feae7d098ab7e991fed9ac84743834c9e0648cd2e7b65f63151f667c3f5bdf22
     spec:
       serviceAccountName: hearth-scraper
       automountServiceAccountToken: true
@@ -613,7 +611,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: a21983a67ca44d2d29aacfb4c2e564a606b43993a371cf44f90ae277c762ac35
+        checksum/config: feae7d098ab7e991fed9ac84743834c9e0648cd2e7b65f63151f667c3f5bdf22
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

@@ -1,6 +1,7 @@
 /** Tasks whose costs are known, for a worker thread. */
 import { workerTask } from "@hearth/worker-pool";
 
+const EIGHT_KIB = Array.from({ length: 1024 }, () => 0.5);
 const kept: unknown[] = [];
 
 /** Spends three quarters of its CPU time in `heavy`, and the rest in `light`. */
@@ -13,10 +14,8 @@ export const burn = workerTask((durationMs: number) => {
 
 /** Allocates 64 MiB in `keep` and holds on to them, and throws away four times as much. */
 export const allocate = workerTask(() => {
-  for (let i = 0; i < 8192; i++) {
-    kept.push(keep());
-    for (let round = 0; round < 4; round++) kept[0] = discard();
-  }
+  keep();
+  discard();
 });
 
 export const nothing = workerTask(() => undefined);
@@ -35,10 +34,11 @@ function spin(count: number): number {
   return state;
 }
 
-function keep(): number[] {
-  return new Array<number>(1024);
+// V8 charges the allocations of an inlined function to its caller, so each function has its loop.
+function keep(): void {
+  for (let i = 0; i < 8192; i++) kept.push(EIGHT_KIB.slice());
 }
 
-function discard(): number[] {
-  return new Array<number>(1024);
+function discard(): void {
+  for (let i = 0; i < 4 * 8192; i++) kept[0] = EIGHT_KIB.slice();
 }

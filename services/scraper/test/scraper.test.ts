@@ -277,7 +277,7 @@ describe("a hostile target", () => {
       reason: "status",
       message: "the target answered with status 500: already in use",
     },
-  ])("fails with $reason if it $name", async ({ name: _, handler, ...problem }) => {
+  ])("fails with $reason if it $name", async ({ name: _name, handler, ...problem }) => {
     await using server = createServer(handler).listen(0, "127.0.0.1");
     await once(server, "listening");
     const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);

@@ -1,26 +1,23 @@
+import { getHeapStatistics } from "node:v8";
 import { ResourceExhaustedError } from "@hearth/errors";
-import type { Clock } from "@hearth/runtime";
-import { type RunningThreads, Threads, WorkerPool } from "@hearth/worker-pool";
+import { Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type * as tasks from "./convert/convert-worker.ts";
-import { CpuRecorder } from "./record/cpu-recorder.ts";
+import { CpuRecorder, type RecorderDeps } from "./record/cpu-recorder.ts";
 import { HeapSampler } from "./record/heap-sampler.ts";
 import type { HeapKind, ProfileName, Recording } from "./recording.ts";
-
-export interface ProfilerDeps {
-  readonly clock: Clock;
-  readonly threads: RunningThreads;
-}
 
 /** The length of a CPU profile in continuous profiling. */
 const PERIOD_MS = 15_000;
 /** Reading the heap forces a full garbage collection, so we do it only in some of the periods. */
-const PERIODS_PER_HEAP = 4;
+const PERIODS_PER_HEAP = 20;
+/** With a larger heap, that collection could pause the metastore for long enough to lose its lead. */
+const MAX_MAIN_HEAP_BYTES = 256 * 2 ** 20;
 const IDLE_MS = 2 * PERIOD_MS;
 
 /** Records the profiles of this process, on request or continuously, as gzipped pprof. */
 export class Profiler implements AsyncDisposable {
-  readonly #deps: ProfilerDeps;
+  readonly #deps: RecorderDeps;
   readonly #threads = new Threads({ role: "profiler", maxThreads: 1, idleTimeoutMs: IDLE_MS });
   readonly #pool = new WorkerPool<typeof tasks>(
     { entry: new URL("./convert/convert-worker.ts", import.meta.url), maxQueued: 2 },
@@ -31,7 +28,7 @@ export class Profiler implements AsyncDisposable {
   /** The sampler of continuous profiling. It has to make way for a recording of allocations. */
   #liveHeap: HeapSampler | undefined;
 
-  constructor(deps: ProfilerDeps) {
+  constructor(deps: RecorderDeps) {
     this.#deps = deps;
   }
 
@@ -68,7 +65,9 @@ export class Profiler implements AsyncDisposable {
         // Without an overlap, V8 would have to list all compiled code again, which pauses the thread.
         cpu = new CpuRecorder(this.#deps);
         yield await ended.stop();
-        if (this.#liveHeap && period % PERIODS_PER_HEAP === 0) yield await this.#liveHeap.read();
+        const readsHeap =
+          period % PERIODS_PER_HEAP === 0 && getHeapStatistics().used_heap_size < MAX_MAIN_HEAP_BYTES;
+        if (this.#liveHeap && readsHeap) yield await this.#liveHeap.read();
       }
     } finally {
       this.#stopLiveHeap();

@@ -23,9 +23,14 @@ export interface PushTarget {
   readonly labels: Readonly<Record<string, string>>;
 }
 
+/** Each sample interrupts its thread, even an idle one. At 10 ms, that takes 1% of a core each. */
+const INTERVAL_MICROS = { onRequest: 10_000, continuous: 100_000 };
+
 /** Profiles the process that it runs in. It does nothing until it is asked to. */
 export class SelfProfilerService implements AsyncDisposable {
-  readonly routes: Routes = pprofRoutes(async (...request) => (await this.#load()).record(...request));
+  readonly routes: Routes = pprofRoutes(async (...request) =>
+    (await this.#load(INTERVAL_MICROS.onRequest)).record(...request),
+  );
   readonly #deps: SelfProfilerDeps;
   readonly #tasks: TaskGroup;
   #profiler: Promise<Profiler> | undefined;
@@ -45,15 +50,18 @@ export class SelfProfilerService implements AsyncDisposable {
     await (await this.#profiler)?.[Symbol.asyncDispose]();
   }
 
-  #load(): Promise<Profiler> {
-    return (this.#profiler ??= import("./profiler.ts").then(({ Profiler }) => new Profiler(this.#deps)));
+  /** Whichever kind of profiling comes first decides the interval. */
+  #load(intervalMicros: number): Promise<Profiler> {
+    return (this.#profiler ??= import("./profiler.ts").then(
+      ({ Profiler }) => new Profiler({ ...this.#deps, intervalMicros }),
+    ));
   }
 
   async #pushUntil({ transport, labels }: PushTarget, stop: AbortSignal): Promise<void> {
     const { logger, registry } = this.#deps;
     const metrics = selfProfilerMetrics(registry);
     const pusher = createClient(PusherService, transport);
-    const profiler = await this.#load();
+    const profiler = await this.#load(INTERVAL_MICROS.continuous);
     for await (const recording of profiler.recordUntil(stop)) {
       const pairs = Object.entries({
         ...labels,

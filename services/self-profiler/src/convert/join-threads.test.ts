@@ -11,10 +11,12 @@ function thread(role: string, cpuMs: number, wallMs: Record<string, number>): Th
     id: position + 2,
     parent: 1,
     hitCount,
-    callFrame: { functionName },
+    callFrame: { functionName, lineNumber: -1 },
   }));
-  const nodes = [{ id: 1, callFrame: { functionName: "(root)" } }, ...leaves];
-  return { role, cpuMicros: cpuMs * 1000, json: JSON.stringify({ nodes }) };
+  const nodes = [{ id: 1, callFrame: { functionName: "(root)", lineNumber: -1 } }, ...leaves];
+  // Like V8, we don't escape names.
+  const json = JSON.stringify({ nodes }).replaceAll(/\\(["\\])/gu, "$1");
+  return { role, cpuMicros: cpuMs * 1000, json };
 }
 
 function valuesOf(recording: Recording): Record<string, number> {
@@ -56,6 +58,12 @@ describe("the CPU profile of a process", () => {
       ],
       cpuMs: 35,
       want: { "ingest: f": 21_000, "ingest: g": 9_000, "query: f": 5_000 },
+    },
+    {
+      name: "keeps the quotes and backslashes of a regular expression",
+      threads: [thread("main", 10, { 'RegExp: "\\w+"': 10 })],
+      cpuMs: 10,
+      want: { 'main: RegExp: "\\w+"': 10_000 },
     },
     {
       name: "adds up to the CPU time of the process",

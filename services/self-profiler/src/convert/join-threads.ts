@@ -47,7 +47,7 @@ function addCpuTime(
 ): ProfileKind {
   let otherMicros = cpuMicros;
   for (const thread of threads) {
-    const busy = joined.read("cpuprofile", thread.json).filter(({ leaf }) => leaf !== IDLE);
+    const busy = joined.read("cpuprofile", escapeNames(thread.json)).filter(({ leaf }) => leaf !== IDLE);
     const busyMicros = busy.reduce((sum, { value }) => sum + value, 0);
     // No function can have used the processor for longer than it was on the stack.
     const scale = busyMicros > thread.cpuMicros ? thread.cpuMicros / busyMicros : 1;
@@ -57,6 +57,14 @@ function addCpuTime(
   }
   joined.add(OTHER_ROLE, joined.stackOf(OTHER_THREADS), otherMicros);
   return { ...cpuTime(1000), period: intervalMicros * 1000 };
+}
+
+/** V8 writes names into its CPU profiles as they are, even the backslashes of a `RegExp: …`. */
+function escapeNames(json: string): string {
+  return json.replaceAll(
+    /"functionName":"(.*?)","lineNumber":/gsu,
+    (_, name: string) => `"functionName":${JSON.stringify(name)},"lineNumber":`,
+  );
 }
 
 function addBytes(joined: JoinedProfile, { name, threads }: HeapRecording): ProfileKind {

@@ -5,8 +5,12 @@ import type { RunningThread, RunningThreads } from "@hearth/worker-pool";
 import { type CpuRecording, MAIN_THREAD, type ThreadCpuProfile } from "../recording.ts";
 import { threadAnswers } from "./thread-answers.ts";
 
-/** V8's default is 1 ms, at which even an idle thread costs several percent of a core. */
-const INTERVAL_MICROS = 10_000;
+export interface RecorderDeps {
+  readonly clock: Clock;
+  readonly threads: RunningThreads;
+  /** The time between samples. A thread keeps the interval with which it was first profiled. */
+  readonly intervalMicros: number;
+}
 
 type StopThread = () => Promise<ThreadCpuProfile | undefined>;
 
@@ -16,6 +20,7 @@ type StopThread = () => Promise<ThreadCpuProfile | undefined>;
  */
 export class CpuRecorder {
   readonly #clock: Clock;
+  readonly #intervalMicros: number;
   readonly #startUnixMs: number;
   readonly #startMs: number;
   readonly #processBefore = process.cpuUsage();
@@ -23,9 +28,10 @@ export class CpuRecorder {
   readonly #stopWorkers: StopThread[] = [];
   readonly #following: Disposable;
 
-  constructor({ clock, threads }: { readonly clock: Clock; readonly threads: RunningThreads }) {
-    // Node has no option for the interval. V8 reads the flag when a thread is first profiled.
-    setFlagsFromString(`--cpu-profiler-sampling-interval=${INTERVAL_MICROS}`);
+  constructor({ clock, threads, intervalMicros }: RecorderDeps) {
+    // Node has no option for the interval.
+    setFlagsFromString(`--cpu-profiler-sampling-interval=${intervalMicros}`);
+    this.#intervalMicros = intervalMicros;
     this.#clock = clock;
     this.#startUnixMs = clock.nowMs();
     this.#startMs = clock.monotonicMs();
@@ -40,7 +46,7 @@ export class CpuRecorder {
     const answers = [...this.#stopWorkers, this.#stopMain].map((stop) => stop());
     const threads = await threadAnswers(answers, this.#clock);
     const period = { startUnixMs: this.#startUnixMs, durationMs };
-    return { name: "profile", ...period, threads, cpuMicros, intervalMicros: INTERVAL_MICROS };
+    return { name: "profile", ...period, threads, cpuMicros, intervalMicros: this.#intervalMicros };
   }
 }
 

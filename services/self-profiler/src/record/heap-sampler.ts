@@ -82,6 +82,9 @@ export class HeapSampler implements Disposable {
 
   /** Stops sampling in all threads. */
   [Symbol.dispose](): void {
+    // Disconnecting alone would leave the sessions of the workers open, and their samplers running.
+    for (const sessionId of this.#threadIds.keys())
+      this.#session.post("NodeWorker.detach", { sessionId }).catch(() => undefined);
     this.#session.disconnect();
   }
 

@@ -39,8 +39,8 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
       const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag));
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
       expect(heldBytes).toBeLessThan((mib - 128) * MIB);
-      for (const [flag, bytes] of sizes)
-        if (LIMITS_ON_ONE_ITEM.test(flag)) expect(bytes).toBeLessThanOrEqual(((mib - 128) * MIB) / 2);
+      for (const [, bytes] of [...sizes].filter(([flag]) => LIMITS_ON_ONE_ITEM.test(flag)))
+        expect(bytes).toBeLessThanOrEqual(((mib - 128) * MIB) / 2);
       expect(Math.max(1, ...threads.values())).toBeLessThanOrEqual(Math.min(cpus, mib / 160));
       const flags = [...sizes, ...threads].map(([flag, value]) => `-${flag}=${value}`);
       expect(budgetOf(Infinity, 1, target, ...flags).sizes).toEqual(sizes);

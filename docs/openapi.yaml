@@ -4251,7 +4251,8 @@ components:
           $ref: "#/components/schemas/hearth.v1.ArrivalSender"
         endpoint:
           type: string
-          description: "`push`, `ingest`, `otlp-http` or `otlp-grpc`."
+          description: "`push`, `ingest`, `otlp-http` or `otlp-grpc`. It is `internal`, and there is no
+            sender, if Hearth has scraped the profile, or has recorded it of itself."
         format:
           type: string
           description: The format, such as `pprof` or `otlp`. Like the next three fields, it is empty if the

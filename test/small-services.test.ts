@@ -1,7 +1,7 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { ProfileDeletionService } from "@hearth/proto/hearth/deletion/v1";
-import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { AnalysisService, ArrivalOutcome, ArrivalsService } from "@hearth/proto/hearth/v1";
 import { PusherService } from "@hearth/proto/push/v1";
 import { SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
@@ -76,6 +76,23 @@ describe("a process with a monitor, and one with all parts that it calls", () =>
     await createClient(SettingsService, as("acme")).set({ setting: { name: "a", value: "1" } });
     expect(await new Tenant(main.url, "acme").call("settings.v1.SettingsService/Get", {})).toMatchObject({
       settings: [{ name: "a", value: "1" }],
+    });
+  });
+
+  it("list their pushes among the tenant's arrivals", async () => {
+    const labels = [
+      { name: "__name__", value: "process_cpu" },
+      { name: "service_name", value: "scraped" },
+    ];
+    const garbage = { series: [{ labels, samples: [{ rawProfile: Buffer.from("garbage") }] }] };
+    await pushRise(as("arriving"), 1);
+    await expect(createClient(PusherService, as("arriving")).push(garbage)).rejects.toThrow("pprof");
+    expect(await createClient(ArrivalsService, as("arriving")).listArrivals({})).toMatchObject({
+      profilesPerMinute: 120n,
+      arrivals: [
+        { endpoint: "internal", serviceName: "scraped", outcome: ArrivalOutcome.REJECTED },
+        { endpoint: "internal", outcome: ArrivalOutcome.ACCEPTED },
+      ],
     });
   });
 

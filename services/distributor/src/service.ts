@@ -9,6 +9,7 @@ import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
+import type { ArrivalReport } from "./arrivals/report.ts";
 import type { DistributorSettings } from "./config.ts";
 import { Aggregator } from "./deliver/aggregation/aggregator.ts";
 import { BatchSender } from "./deliver/batch-sender.ts";
@@ -112,8 +113,9 @@ export class DistributorService implements AsyncDisposable {
           incoming,
           request.series.flatMap(({ samples }) => samples.map(({ rawProfile }) => rawProfile)),
         );
-        const report = reportOf(incoming);
-        await push(request, tenant, this.#distributor, signal, report).catch(throwExplained);
+        const deliver = (report: ArrivalReport): Promise<unknown> =>
+          push(request, tenant, this.#distributor, signal, report).catch(throwExplained);
+        await (incoming ? deliver(reportOf(incoming)) : this.arrivals.recordInternal(tenant, deliver));
         if (!requestHeader.has(MIRRORED_HEADER)) this.#mirror?.send(tenant, pushCopy(request));
         const setHeader = (name: string, value: string): void => responseHeader.set(name, value);
         await this.#delay.wait({ tenant, startMs, signal, setHeader });

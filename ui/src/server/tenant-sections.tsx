@@ -107,6 +107,7 @@ export function Limits(): VNode {
 }
 
 function senderOf({ format, endpoint, sender = {} }: Arrival): string {
+  if (endpoint === "internal") return "collected by Hearth";
   const agent = sender.userAgent ? ` (${sender.userAgent})` : "";
   return `${format ?? "sent"} via ${endpoint} from ${sender.forwardedFor ?? sender.address}${agent}`;
 }

@@ -3,15 +3,15 @@ import { ArrivalLogService } from "@hearth/proto/hearth/distributor/v1";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { RecentMap, type Clock, type Random } from "@hearth/runtime";
-import { callerOf, type RequestObserver } from "@hearth/server";
+import { callerOf, type RequestFailure, type RequestObserver } from "@hearth/server";
 import type { TenantDeletions } from "@hearth/tenant-config/store";
 import type { DistributorMetrics } from "../metrics.ts";
 import { ArrivalLog } from "./arrival-log.ts";
 import { clip, type Origin } from "./build-arrival.ts";
 import { outcomeOf } from "./explanations.ts";
-import { groupProfiles, type ProfileGroup } from "./group-profiles.ts";
+import { failureOf, groupProfiles, type ProfileGroup } from "./group-profiles.ts";
 import type { ArrivalReport } from "./report.ts";
-import { originOf, statedInUrl } from "./request-origin.ts";
+import { INTERNAL_ORIGIN, originOf, statedInUrl } from "./request-origin.ts";
 
 export interface ArrivalRecorderDeps {
   readonly clock: Clock;
@@ -28,7 +28,7 @@ const reports = new WeakMap<IncomingMessage, ArrivalReport>();
 
 /**
  * Returns the report that a handler should fill in for a request. A call without an observed
- * request, such as an in-process call, gets a throwaway report.
+ * request gets a throwaway report.
  */
 export function reportOf(request: IncomingMessage | undefined): ArrivalReport {
   return (request && reports.get(request)) ?? {};
@@ -64,6 +64,20 @@ export class ArrivalRecorder {
       });
     };
   };
+
+  /** Records a push that has no HTTP request to observe, such as that of Hearth's own scraper. */
+  async recordInternal(tenant: string, push: (report: ArrivalReport) => Promise<unknown>): Promise<void> {
+    const report: ArrivalReport = {};
+    let failure: RequestFailure | undefined;
+    try {
+      await push(report);
+    } catch (error) {
+      failure = failureOf(error as Error);
+      throw error;
+    } finally {
+      this.#record(copyOf(tenant), groupProfiles(report, failure), INTERNAL_ORIGIN);
+    }
+  }
 
   /**
    * Returns the internal service through which the logs are read. It trusts the tenant in the

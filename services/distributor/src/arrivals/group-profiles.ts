@@ -77,7 +77,7 @@ function explain(
 }
 
 /** Converts an outcome to a failure. Like the response, it hides the text of unexpected errors. */
-function failureOf(error: Error | undefined): RequestFailure | undefined {
+export function failureOf(error: Error | undefined): RequestFailure | undefined {
   if (error === undefined || error instanceof DomainError) return error;
   return { code: Code.Internal, message: "internal error" };
 }

@@ -14,6 +14,15 @@ const ENDPOINTS: ReadonlyMap<string, Pick<Origin, "endpoint" | "format">> = new 
   [methodPath(ProfilesService.method.export), { endpoint: "otlp-http", format: "otlp" }],
 ]);
 
+/** The origin of the profiles that Hearth has scraped, or has recorded of itself. */
+export const INTERNAL_ORIGIN: Origin = {
+  endpoint: "internal",
+  format: "pprof",
+  address: "",
+  forwardedFor: "",
+  userAgent: "",
+};
+
 /**
  * Returns the origin of a request, or undefined if `path` does not receive profiles. We record only
  * selected headers and never the URL, because the rest may contain credentials.

@@ -156,7 +156,8 @@ export type Arrival = Message<"hearth.v1.Arrival"> & {
   sender?: ArrivalSender | undefined;
 
   /**
-   * `push`, `ingest`, `otlp-http` or `otlp-grpc`.
+   * `push`, `ingest`, `otlp-http` or `otlp-grpc`. It is `internal`, and there is no sender, if
+   * Hearth has scraped the profile, or has recorded it of itself.
    *
    * @generated from field: string endpoint = 5;
    */

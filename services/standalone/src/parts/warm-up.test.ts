@@ -17,7 +17,8 @@ function startWarmUp(resources: AsyncDisposableStack, targets: readonly string[]
   } as unknown as QueryBackendService;
   const part = warmUpPart(context, backend);
   part.onListening?.();
-  const problems = (): unknown[] => part.checks.flatMap(({ check }) => check() ?? []);
+  const problems = (): unknown[] =>
+    part.checks.flatMap(({ check }) => check(new AbortController().signal) ?? []);
   return { running, problems };
 }
 

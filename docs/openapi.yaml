@@ -964,6 +964,7 @@ paths:
         - name: seconds
           in: query
           description: How long to record.
+          example: 1
           schema:
             type: number
             default: 30
@@ -972,7 +973,10 @@ paths:
         "200":
           description: The profile of all threads, as gzipped pprof.
           content:
-            application/octet-stream: {}
+            application/octet-stream:
+              schema:
+                type: string
+                contentMediaType: application/octet-stream
   /debug/pprof/heap:
     get:
       operationId: ownHeapProfile
@@ -983,6 +987,7 @@ paths:
         - name: seconds
           in: query
           description: How long to record.
+          example: 1
           schema:
             type: number
             default: 10
@@ -991,7 +996,10 @@ paths:
         "200":
           description: The profile of all threads, as gzipped pprof.
           content:
-            application/octet-stream: {}
+            application/octet-stream:
+              schema:
+                type: string
+                contentMediaType: application/octet-stream
   /debug/pprof/allocs:
     get:
       operationId: ownAllocationProfile
@@ -1002,6 +1010,7 @@ paths:
         - name: seconds
           in: query
           description: How long to record.
+          example: 1
           schema:
             type: number
             default: 10
@@ -1010,7 +1019,10 @@ paths:
         "200":
           description: The profile of all threads, as gzipped pprof.
           content:
-            application/octet-stream: {}
+            application/octet-stream:
+              schema:
+                type: string
+                contentMediaType: application/octet-stream
   /api/v1/status/buildinfo:
     get:
       operationId: buildInfo

@@ -499,11 +499,14 @@ paths:
         - name: seconds
           in: query
           description: How long to record.
+          example: 1
           schema: { type: number, default: 30, maximum: 300 }
       responses:
         "200":
           description: The profile of all threads, as gzipped pprof.
-          content: { application/octet-stream: {} }
+          content:
+            application/octet-stream:
+              schema: { type: string, contentMediaType: application/octet-stream }
   /debug/pprof/heap:
     get:
       operationId: ownHeapProfile
@@ -513,11 +516,14 @@ paths:
         - name: seconds
           in: query
           description: How long to record.
+          example: 1
           schema: { type: number, default: 10, maximum: 300 }
       responses:
         "200":
           description: The profile of all threads, as gzipped pprof.
-          content: { application/octet-stream: {} }
+          content:
+            application/octet-stream:
+              schema: { type: string, contentMediaType: application/octet-stream }
   /debug/pprof/allocs:
     get:
       operationId: ownAllocationProfile
@@ -527,11 +533,14 @@ paths:
         - name: seconds
           in: query
           description: How long to record.
+          example: 1
           schema: { type: number, default: 10, maximum: 60 }
       responses:
         "200":
           description: The profile of all threads, as gzipped pprof.
-          content: { application/octet-stream: {} }
+          content:
+            application/octet-stream:
+              schema: { type: string, contentMediaType: application/octet-stream }
   /api/v1/status/buildinfo:
     get:
       operationId: buildInfo

@@ -62,7 +62,12 @@ it(
     writeFileSync(tokens, "anonymous: { tenants: all, roles: [monitor] }");
     await using server = await ServerProcess.start({
       dir: folder.path,
-      flags: [`-runtime-config.file=${overrides}`, `-auth.file=${tokens}`, "-ruler.enabled"],
+      flags: [
+        `-runtime-config.file=${overrides}`,
+        `-auth.file=${tokens}`,
+        "-ruler.enabled",
+        "-scrape.targets=nobody=127.0.0.1:1",
+      ],
     });
     const page = await (await fetch(`${server.url}/metrics`)).text();
     const exported = new Set(

@@ -121,8 +121,8 @@ function commonFlags(dir: string): string[] {
 }
 
 /**
- * Starts a frontend with TLS and its own copy of the secret, so that both can be broken alone. It is
- * also the cluster's scraper.
+ * Starts a frontend with TLS and its own copy of the secret, so that both can be broken alone.
+ * It is also the cluster's scraper.
  */
 function startSecuredFrontend(
   dir: string,

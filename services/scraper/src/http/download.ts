@@ -66,7 +66,7 @@ function statusRemedy(status: number, text: string): string {
   if (text.includes("WriteTimeout")) return "raise the WriteTimeout of the program's HTTP server";
   return status === 400
     ? "check whether the scheme must be https"
-    : "look for the cause in the program's log";
+    : "find out why the program refuses, for example by requesting the same URL with curl";
 }
 
 function timedOut(timeoutMs: number): Problem {

@@ -99,6 +99,8 @@ describe.each([...INSTALLATIONS])("the healthy installation $name", (installatio
   ] as [string, string, Pick<Sent, "kind"> & { tenant?: string; sum?: "sizeBytes" }][])(
     "agrees with the clients about %s, line %s",
     async (query, line, { kind, tenant, sum }) => {
+      // A rate misses the first events of a series, so the window must begin well after those.
+      await systemClock.sleep(Math.max(0, startUnixMs + 1.5 * WINDOW_SECONDS * 1000 - Date.now()));
       const shown = await viewerOf({ ...choices, __rate_interval: `${WINDOW_SECONDS}s` }).read(query);
       const sent = recent(kind).filter((each) => tenant === undefined || each.tenant === tenant);
       const total = sent.reduce((all, each) => all + (sum ? each[sum] : 1), 0);

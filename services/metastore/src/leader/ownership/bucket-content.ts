@@ -7,6 +7,7 @@ import {
   type BlockLocation,
   type ObjectStore,
 } from "@hearth/object-store";
+import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockIndex } from "../../block-index/block-index.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey, type BlockKeyParts } from "../../bucket/judge-object.ts";
@@ -19,27 +20,30 @@ const SAMPLES = 16;
  * partitions, because the blocks in any single partition may all have been lost or compacted.
  */
 const SAMPLES_OF_PARTITION = 4;
+/** A segment may lack both a registration and a dead letter for this long after it got its ID. */
+const ARRIVAL_MS = 15_000;
 
 /**
  * Determines whether the bucket's contents match this metastore's index.
  *
  * To avoid listing the bucket, we first sample a few blocks from the index and look for their
  * objects. If none of the objects exists, we list the bucket and check whether the first block we
- * find is in our index. The listing skips blocks that have a dead letter, because segment writers
- * may have stored those blocks before any metastore was running.
+ * find is in our index. The listing skips blocks that have a dead letter or may be about to get
+ * one, because segment writers may have stored those blocks before any metastore was running.
  *
  * @throws if the bucket returns a transient error.
  */
 export async function bucketContent(
   objectStore: Pick<ObjectStore, "head" | "list">,
   state: MetastoreState,
+  nowMs: number,
   signal: AbortSignal,
 ): Promise<BucketContent> {
   const sample = sampleOf(state.index);
   for (const block of sample) {
     if (await isThere(objectStore, blockObjectKey(block), signal)) return "known";
   }
-  const id = await firstRegistered(objectStore, signal);
+  const id = await firstRegistered(objectStore, nowMs, signal);
   if (id !== undefined && (state.index.has(id) || state.compaction.tombstones.has(id))) return "known";
   if (sample.length > 0) return "lost";
   return id === undefined ? "empty" : "unknown";
@@ -78,12 +82,16 @@ export async function isThere(
 
 async function firstRegistered(
   objectStore: Pick<ObjectStore, "head" | "list">,
+  nowMs: number,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   for (const prefix of [BLOCKS_PREFIX, SEGMENTS_PREFIX]) {
     for await (const entry of objectStore.list(prefix, {}, signal)) {
       const place = entry.type === "object" ? parseBlockKey(entry.key) : undefined;
-      if (place && !(await isThere(objectStore, letterOf(place), signal))) return place.id;
+      if (!place) continue;
+      // The writer's clock may be ahead of ours.
+      if (prefix === SEGMENTS_PREFIX && Math.abs(nowMs - ulidTimeMs(place.id)) < ARRIVAL_MS) continue;
+      if (!(await isThere(objectStore, letterOf(place), signal))) return place.id;
     }
   }
   return undefined;

@@ -258,7 +258,7 @@ export class BucketOwnership {
   }
 
   async #judge(signal: AbortSignal): Promise<Verdict> {
-    const { objectStore, reader, state } = this.#deps;
+    const { clock, objectStore, reader, state } = this.#deps;
     for (let looks = 0; looks < MAX_LOOKS; looks++) {
       const found = await readOwner(objectStore, signal);
       const { ownerClaim } = state();
@@ -266,8 +266,9 @@ export class BucketOwnership {
       // This node may not have applied the latest ownership claim yet, so fetch the claim again
       // with a linearizable read.
       const readClaim = (limited: AbortSignal) => reader.read(limited, (current) => current.ownerClaim);
-      const claim = await withTimeLimit(CLAIM_LIMIT, this.#deps.clock, readClaim, signal);
-      const plan = await planOwnership(claim, found, () => bucketContent(objectStore, state(), signal));
+      const claim = await withTimeLimit(CLAIM_LIMIT, clock, readClaim, signal);
+      const content = () => bucketContent(objectStore, state(), clock.nowMs(), signal);
+      const plan = await planOwnership(claim, found, content);
       const verdict = await this.#carryOut(plan, found, signal);
       if (verdict) return verdict;
     }

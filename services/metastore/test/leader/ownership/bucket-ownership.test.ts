@@ -28,7 +28,9 @@ import { clockOfBlocks, START_MS, ulidAt, wireBlock } from "../../support/blocks
 import { until } from "../../support/metastore-group.ts";
 
 const random = seededRandom(1);
-const objects = Array.from({ length: 5 }, (_, i) => blockObject(ulidAt(START_MS + i, random), { shard: 1 }));
+const objects = Array.from({ length: 5 }, (_, i) =>
+  blockObject(ulidAt(START_MS - 60_000 + i, random), { shard: 1 }),
+);
 const ids = objects.map(({ meta }) => meta.id);
 const { signal } = new AbortController();
 const NOT_OWNER = /Use a separate directory.* join the owner.* take over the bucket/u;
@@ -133,6 +135,17 @@ describe("a bucket", () => {
     bucket = disk;
     await using metastore = await startMetastore("a");
     expect(metastore.readinessProblem()).toBeUndefined();
+  });
+
+  it.each([
+    { ageMs: 2_000, want: undefined },
+    { ageMs: -2_000, want: undefined },
+    { ageMs: 60_000, want: expect.stringMatching(NOT_OWNER) },
+    { ageMs: -60_000, want: expect.stringMatching(NOT_OWNER) },
+  ])("may hold a segment that is just being registered: $ageMs ms old", async ({ ageMs, want }) => {
+    await putObjects(bucket, [blockObject(ulidAt(clockOfBlocks.nowMs() - ageMs, random), { shard: 1 })]);
+    await using first = await startMetastore("a");
+    expect(first.readinessProblem()).toEqual(want);
   });
 
   it("without an owner record belongs to the first metastore, even if writers were there before", async () => {

@@ -4,7 +4,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { dirname, join } from "node:path";
 
+import { createClient } from "@connectrpc/connect";
+import { createConnectTransport } from "@connectrpc/connect-node";
 import { authFileText, testToken } from "@hearth/auth/testing";
+import { ClusterService } from "@hearth/proto/hearth/v1";
 import { systemClock } from "@hearth/runtime";
 import { buildPprof, freePorts } from "@hearth/testing";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from "@jest/globals";
@@ -118,6 +121,9 @@ it("hands targets over between replicas, in a cluster with tokens and tenants", 
   expect([await metric(first, "replicas"), await metric(second, "replicas")]).toEqual([2, 2]);
   expect(await as("acme").targets()).toMatchObject({ targetCount: 5, problems: [], jobs: ["shop"] });
   expect(await as("other").targets()).toMatchObject({ targetCount: 0, jobs: [] });
+  const transport = createConnectTransport({ baseUrl: main.url, httpVersion: "1.1" });
+  const { processes } = await createClient(ClusterService, transport).listProcesses({});
+  expect(processes.map(({ parts }) => parts.includes("scraper"))).toEqual([true, true, false]);
   await expect(new Reader(main.url, { "x-scope-orgid": "acme" }).targets()).rejects.toThrow(
     "unauthenticated",
   );

@@ -11,6 +11,7 @@ import { MAX_SILENCE_MS } from "./heartbeats.ts";
 
 /** All parts, in the order in which a profile passes through them. */
 export const PARTS = [
+  "scraper",
   "distributor",
   "segment-writer",
   "metastore",
@@ -19,6 +20,8 @@ export const PARTS = [
   "query-frontend",
 ] as const;
 export type PartName = (typeof PARTS)[number];
+
+const REQUIRED_PARTS = PARTS.filter((part) => part !== "scraper");
 
 export interface FailedCall {
   readonly name: string;
@@ -51,7 +54,7 @@ export function listProcesses({ responses, failures, unaddressed }: Survey): Lis
     );
   const hasAllHeartbeats = metastores.some(({ uptimeMs }) => uptimeMs > MAX_SILENCE_MS);
   const unknown = new Set([...unaddressed, ...(hasAllHeartbeats ? [] : ["compaction-worker"])]);
-  const missingParts = PARTS.filter(
+  const missingParts = REQUIRED_PARTS.filter(
     (part) => !unknown.has(part) && !processes.some(({ parts }) => parts.includes(part)),
   );
   return create(ListProcessesResponseSchema, { processes, missingParts, notes });

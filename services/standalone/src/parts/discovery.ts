@@ -8,6 +8,11 @@ import type { ProcessContext } from "../process-context.ts";
 
 const NO_ADDRESS = "distributors in other processes were not asked; set -distributor.address";
 
+/** `-target=all` includes a scraper, but it runs only if there is something to scrape. */
+export function runsPart(context: ProcessContext, part: PartName): boolean {
+  return context.runs(part) && (part !== "scraper" || isScraping(context.settings.scrape));
+}
+
 /** Finds this process, which runs a query frontend, and all those that have an address. */
 export async function discoverProcesses(context: ProcessContext): Promise<Discovery> {
   const own: KnownProcess = { part: "query-frontend", address: "in process", transport: context.inProcess() };
@@ -68,8 +73,8 @@ export async function discoverBackends(context: ProcessContext): Promise<() => r
 export async function discoverScrapers(
   context: ProcessContext,
 ): Promise<(() => readonly Member[]) | undefined> {
-  const { addresses, scrape } = context.settings;
-  const hasOwn = context.runs("scraper") && isScraping(scrape);
+  const { addresses } = context.settings;
+  const hasOwn = runsPart(context, "scraper");
   if (!hasOwn && addresses.scraper === "") return undefined;
   const pool = addresses.scraper === "" ? undefined : await context.openPool(addresses.scraper);
   // The scraper starts after the console, and a transport knows only the services before it.
@@ -89,8 +94,10 @@ function membersOf({ members }: Pick<ServicePool, "members">): Member[] {
  * been configured.
  */
 function remoteAddresses(context: ProcessContext): Map<PartName, string> {
-  const { distributor, segmentWriter, metastore, queryBackend } = context.settings.addresses;
+  const { scraper, distributor, segmentWriter, metastore, queryBackend } = context.settings.addresses;
   const addresses = new Map<PartName, string>();
+  // Many installations have no scrapers, so we don't ask for their address.
+  if (scraper !== "") addresses.set("scraper", scraper);
   if (distributor !== "" || !context.runs("distributor") || context.metastoreHasPeers)
     addresses.set("distributor", distributor);
   // A query frontend works without the segment writers' address, so the operator may never have set

@@ -18,6 +18,7 @@ import {
   discoverMetastores,
   discoverProcesses,
   discoverScrapers,
+  runsPart,
 } from "./discovery.ts";
 import type { Part } from "./part.ts";
 
@@ -64,7 +65,7 @@ export function processStatus(
     ...context.shared,
     readiness,
     refusedSenders: () => context.auth?.refusedPushes.list() ?? [],
-    runs: (part) => context.runs(part),
+    runs: (part) => runsPart(context, part),
     isAlone: context.isAlone,
     openMetastores: () => discoverMetastores(context),
     openBackends: () => discoverBackends(context),

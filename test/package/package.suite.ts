@@ -171,9 +171,11 @@ describe("the packaged chart", () => {
 describe("the installed server", () => {
   const loadedModules = user.path("loaded-modules");
   const nowMs = systemClock.nowMs();
+  const scraped = createServer((_, response) => response.end(Buffer.from(pprofAt(nowMs), "base64")));
   let server: ServerProcess;
 
   beforeAll(async () => {
+    await once(scraped.listen(0, "127.0.0.1"), "listening");
     server = await ServerProcess.start({
       program: user.program,
       dir: user.path("app"),
@@ -183,6 +185,8 @@ describe("the installed server", () => {
         "-compaction-worker.start-delay=0s",
         "-compaction-worker.job-poll-interval=200ms",
         "-metastore.compaction-lone-block-age=2s",
+        `-scrape.targets=scraped=127.0.0.1:${(scraped.address() as AddressInfo).port}`,
+        "-scrape.interval=2s",
       ],
       env: {
         ...user.env,
@@ -191,7 +195,10 @@ describe("the installed server", () => {
       },
     });
   }, TIMEOUT_MS);
-  afterAll(() => server.kill("SIGKILL"));
+  afterAll(async () => {
+    await server.kill("SIGKILL");
+    scraped.close();
+  });
 
   async function request(path: string, body?: string | object): Promise<string> {
     const json = { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
@@ -266,6 +273,18 @@ describe("the installed server", () => {
     const isNamed = async (): Promise<boolean> =>
       (await query("querier.v1.QuerierService/SelectMergeStacktraces", "native")).includes("books::");
     await waitUntil(isNamed, { timeoutMs: 100_000, what: () => `a C++ name\n${server.logs}` });
+  });
+
+  it("scrapes a program", async () => {
+    const isStored = async (): Promise<boolean> =>
+      (await query("querier.v1.QuerierService/SelectMergeStacktraces", "scraped")).includes("work_of_pprof");
+    await waitUntil(isStored, { timeoutMs: 20_000, what: () => `a scraped profile\n${server.logs}` });
+  });
+
+  it("profiles itself", async () => {
+    const output = user.path("own.pprof");
+    await user.run(user.program, ["record", server.url, "--seconds", "1", "--output", output]);
+    expect(await user.run(user.program, ["top", output])).toContain("CPU");
   });
 
   it("has run every kind of worker thread by now", () => {

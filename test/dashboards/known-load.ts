@@ -19,7 +19,8 @@ interface Urls {
   readonly query: readonly string[];
 }
 
-const TICK_MS = 250;
+/** Not a divisor of the scrape interval, or every scrape could fall between two requests. */
+const TICK_MS = 257;
 const SERVICES = 8;
 
 /**
@@ -50,10 +51,10 @@ export class KnownLoad implements AsyncDisposable {
     void this.#record({ kind: "push", tenant, sizeBytes: profile.length }, () =>
       push(pick(urls.push), { tenant, service, profile, signal }),
     );
-    if (tick % 4 < 2)
-      void this.#record({ kind: "query", tenant, sizeBytes: 0 }, () =>
-        query(pick(urls.query), { tenant, signal }),
-      );
+    // The dashboards also count the server's own queries, so ours must far outnumber those.
+    void this.#record({ kind: "query", tenant, sizeBytes: 0 }, () =>
+      query(pick(urls.query), { tenant, signal }),
+    );
   }
 
   async #record(request: Omit<Sent, "endUnixMs" | "elapsedMs">, send: () => Promise<number>): Promise<void> {

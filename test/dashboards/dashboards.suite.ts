@@ -49,7 +49,7 @@ let startUnixMs: number;
 
 beforeAll(async () => {
   site = await startSite(folder.path, opened);
-  startUnixMs = Date.now();
+  startUnixMs = systemClock.nowMs();
 });
 
 afterAll(async () => {
@@ -100,7 +100,7 @@ describe.each([...INSTALLATIONS])("the healthy installation $name", (installatio
     "agrees with the clients about %s, line %s",
     async (query, line, { kind, tenant, sum }) => {
       // A rate misses the first events of a series, so the window must begin well after those.
-      await systemClock.sleep(Math.max(0, startUnixMs + 1.5 * WINDOW_SECONDS * 1000 - Date.now()));
+      await systemClock.sleep(Math.max(0, startUnixMs + 1.5 * WINDOW_SECONDS * 1000 - systemClock.nowMs()));
       const shown = await viewerOf({ ...choices, __rate_interval: `${WINDOW_SECONDS}s` }).read(query);
       const sent = recent(kind).filter((each) => tenant === undefined || each.tenant === tenant);
       const total = sent.reduce((all, each) => all + (sum ? each[sum] : 1), 0);
@@ -137,7 +137,7 @@ describe.each([...INSTALLATIONS])("the healthy installation $name", (installatio
   });
 
   function recent(kind: Sent["kind"]): Sent[] {
-    const sinceUnixMs = Date.now() - WINDOW_SECONDS * 1000;
+    const sinceUnixMs = systemClock.nowMs() - WINDOW_SECONDS * 1000;
     return site.loads[name].succeeded.filter((each) => each.kind === kind && each.endUnixMs >= sinceUnixMs);
   }
 });
@@ -182,7 +182,7 @@ describe("the cluster's dashboards", () => {
     for (const options of [garbage, garbage, { tenant: "shop", token: "wrong" }])
       await push(site.pushUrl, options);
     const name = "Overview / Is any being refused? / refused in 5 minutes";
-    await waitForValues(viewer(), [name], { sinceUnixMs: Date.now(), above: 2 });
+    await waitForValues(viewer(), [name], { sinceUnixMs: systemClock.nowMs(), above: 2 });
     expect(Object.values(await viewer().read(name))).toEqual([3]);
   });
 
@@ -201,7 +201,9 @@ describe("the cluster's dashboards", () => {
 
   it("show that compaction falls behind without its worker", async () => {
     const name = "Overview / Is compaction keeping up? / oldest segment";
-    expect(await waitForValues(viewer(), [name], { sinceUnixMs: Date.now(), above: 120 })).toEqual([]);
+    expect(await waitForValues(viewer(), [name], { sinceUnixMs: systemClock.nowMs(), above: 120 })).toEqual(
+      [],
+    );
     expect(await viewerOf({ job: "hearth" }).peak(name, startUnixMs)).toBeLessThan(120);
   });
 
@@ -212,7 +214,7 @@ describe("the cluster's dashboards", () => {
   });
 
   async function problemsDuring({ shownBy, normalUpTo = 0, start, repeat, end }: Failure): Promise<string[]> {
-    const sinceUnixMs = Date.now();
+    const sinceUnixMs = systemClock.nowMs();
     await start?.(site);
     try {
       const options = { sinceUnixMs, above: normalUpTo, meanwhile: () => repeat?.(site) };

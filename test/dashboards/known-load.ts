@@ -62,7 +62,7 @@ export class KnownLoad implements AsyncDisposable {
     if ((await send()) !== 200) return;
     this.succeeded.push({
       ...request,
-      endUnixMs: Date.now(),
+      endUnixMs: systemClock.nowMs(),
       elapsedMs: systemClock.monotonicMs() - startMs,
     });
   }
@@ -99,7 +99,12 @@ export function query(
   url: string,
   { rangeMs = 10_000, ...caller }: Caller & { readonly rangeMs?: number },
 ): Promise<number> {
-  const body = { start: Date.now() - rangeMs, end: Date.now(), profileTypeID: TYPE, labelSelector: "{}" };
+  const body = {
+    start: systemClock.nowMs() - rangeMs,
+    end: systemClock.nowMs(),
+    profileTypeID: TYPE,
+    labelSelector: "{}",
+  };
   return post(`${url}/querier.v1.QuerierService/SelectMergeStacktraces`, body, caller);
 }
 

@@ -39,11 +39,13 @@ export function attemptsFor({ method, path }: DeclaredRoute, acceptsGet: boolean
     ? [post("Connect stream", "application/connect+proto", EMPTY_FRAME)]
     : [json, post("protobuf", "application/proto", new Uint8Array())];
   const get = { protocol: "Connect GET", method: "GET", path: `${path}?connect=v1&encoding=json&message={}` };
+  // By default, the server records itself for up to 30 seconds before it responds.
+  const query = path.startsWith("/debug/pprof/") ? "?seconds=0.1" : "";
   const plain = {
     ...(method === "POST" && json),
     protocol: "HTTP",
     method,
-    path: path.replace(/:\w+/u, "abcd"),
+    path: path.replace(/:\w+/u, "abcd") + query,
   };
   const calls =
     method === "RPC"

@@ -9,6 +9,8 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { isRunning } from "./is-running.mjs";
+
 const BUNDLER = "deploy/image/bundle.mjs";
 
 /**
@@ -78,13 +80,5 @@ function removeUnused(cache) {
   for (const { name, state, pid, isLive } of entries) {
     if (pid === undefined ? !used.has(state) : !isLive)
       rmSync(join(cache, name), { recursive: true, force: true });
-  }
-}
-
-function isRunning(pid) {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return error.code === "EPERM";
   }
 }

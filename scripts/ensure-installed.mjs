@@ -8,6 +8,8 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
+import { isRunning } from "./is-running.mjs";
+
 const POLL_INTERVAL_MS = 200;
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -82,12 +84,7 @@ function readOwner() {
 
 function isAnotherProcess(pid) {
   // A restarted container often gets the same process ids again.
-  if (!(pid > 0) || pid === process.pid) return false;
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return error.code === "EPERM";
-  }
+  return pid > 0 && pid !== process.pid && isRunning(pid);
 }
 
 function say(message) {

@@ -1,12 +1,13 @@
 /** Runs `scripts/ensure-installed.mjs` in a clone whose `npm` finishes when the test says so. */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 
 import { afterEach, beforeEach, expect, it } from "@jest/globals";
+
+import { type TemporaryFolder, temporaryFolder } from "./support/temporary-folder.ts";
 
 const SCRIPT = join("scripts", "ensure-installed.mjs");
 const NPM = `#!/bin/sh
@@ -17,12 +18,14 @@ read -r code < exit-code
 exit "$code"
 `;
 
+let folder: TemporaryFolder;
 let root = "";
 const running = new Set<number>();
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), "ensure-installed-"));
-  cpSync(join(import.meta.dirname, "..", SCRIPT), join(root, SCRIPT));
+  folder = temporaryFolder("ensure-installed");
+  root = folder.path;
+  cpSync(join(import.meta.dirname, "..", "scripts"), join(root, "scripts"), { recursive: true });
   writeFileSync(join(root, "package-lock.json"), "first");
   writeFileSync(join(root, "npm"), NPM, { mode: 0o755 });
   execFileSync("mkfifo", [join(root, "exit-code")]);
@@ -31,7 +34,7 @@ beforeEach(() => {
 afterEach(() => {
   for (const pid of running) process.kill(-pid, "SIGKILL");
   running.clear();
-  rmSync(root, { recursive: true, force: true });
+  folder.remove();
 });
 
 it("installs the packages once for each content of the lock file", async () => {

@@ -1,7 +1,8 @@
-import { analyzeProfile, compareProfiles } from "@hearth/analysis";
+import { analyzeProfile } from "@hearth/analysis";
+import { compareProfiles } from "@hearth/findings";
 import { stringAt } from "@hearth/symbols";
 import { bench, group } from "mitata";
-import { report, SCENARIOS, simulate } from "../libs/analysis/test/simulated-service.ts";
+import { report, SCENARIOS, simulate } from "../libs/findings/test/simulated-service.ts";
 import { largeTree } from "./tree.bench.ts";
 
 const LIMITS = { maxNodes: 8192, maxRows: 2000 };

@@ -4,7 +4,7 @@ import {
   decodeOtlpExport,
   DEFAULT_CONVERT_LIMITS,
   type OtlpExport,
-} from "@hearth/otlp";
+} from "@hearth/formats/otlp";
 import { bench, group } from "mitata";
 
 import { nodeWideExport, PROFILES, RESOURCES } from "./otlp/node-wide-export.ts";

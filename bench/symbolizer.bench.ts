@@ -1,5 +1,5 @@
-import { symbolize } from "@hearth/symbolizer";
-import { fixtureFile, indexOf, openBytes } from "@hearth/symbolizer/testing";
+import { symbolize } from "@hearth/elf";
+import { fixtureFile, indexOf, openBytes } from "@hearth/elf/testing";
 import { buildSymbols } from "@hearth/testing";
 import { bench, group } from "mitata";
 

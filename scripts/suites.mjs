@@ -123,6 +123,6 @@ export const SUITES = {
   },
   "debug-files": {
     about: "Feeds mutated debug files to the indexer.",
-    file: "libs/symbolizer/test/run-mutations.ts",
+    file: "libs/elf/test/run-mutations.ts",
   },
 };

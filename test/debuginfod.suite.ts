@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
-import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
+import { fixtureFile, FIXTURES } from "@hearth/elf/testing";
 import { freePorts } from "@hearth/testing";
 
 import { nativeFrames, pushNative } from "./support/native-binaries.ts";

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { systemClock, systemRandom } from "@hearth/runtime";
-import { type FindingEntry, StoredFindings, TenantDeletions } from "@hearth/tenant-config/store";
+import { type FindingEntry, StoredFindings, TenantDeletions } from "@hearth/tenant-store";
 
 /** About this many scans fill the store. Small entries like these take the longest to parse. */
 const ENTRY_COUNT = 5000;

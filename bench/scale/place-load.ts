@@ -1,8 +1,8 @@
 import { defaultsOf } from "@hearth/config";
 import { adaptationLimitsOf, PlacementRouter } from "@hearth/distributor";
+import { limitsSettings } from "@hearth/limits";
+import { fixedLimits } from "@hearth/limits/testing";
 import { AdaptivePlacement, hashKey, type PlacementRule } from "@hearth/placement";
-import { limitsSettings } from "@hearth/tenant-config/limits";
-import { fixedLimits } from "@hearth/tenant-config/testing";
 
 import { observeSegments } from "../../services/metastore/src/rpc/placement-service.ts";
 import {

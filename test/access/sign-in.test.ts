@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { type TestAuthFile, testAuth, testToken } from "@hearth/auth/testing";
 import { defaultsOf } from "@hearth/config";
 import { oidcSettings, openSignIn, uiRoutes } from "@hearth/console";
+import { limitsSettings } from "@hearth/limits";
 import { requestMetrics } from "@hearth/rpc";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus, needs } from "@hearth/server";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
-import { limitsSettings } from "@hearth/tenant-config/limits";
 import { ManualClock } from "@hearth/testing";
 import { afterAll, describe, expect, it } from "@jest/globals";
 

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
-import { fixtureFile } from "@hearth/symbolizer/testing";
+import { fixtureFile } from "@hearth/elf/testing";
 
 import { pushProfiles } from "../../demo/push.ts";
 import { HOUR_MS, Shop } from "../../demo/shop/shop.ts";

@@ -1,7 +1,7 @@
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
-import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
+import { fixtureFile, FIXTURES } from "@hearth/elf/testing";
 import { ArrivalsService, ClusterService, ProcessState } from "@hearth/proto/hearth/v1";
 import { S3TestServer } from "@hearth/testing";
 

@@ -6,7 +6,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { TENANT_FOLDERS, TENANTS_PREFIX } from "@hearth/object-store";
-import { TENANT_DATA, type TenantData, type TenantDataKind } from "@hearth/tenant-config/store";
+import { TENANT_DATA, type TenantData, type TenantDataKind } from "@hearth/tenant-store";
 import { describe, expect, it } from "@jest/globals";
 import { PROBES } from "./tenant-data-probes.ts";
 
@@ -102,12 +102,9 @@ describe("deletion knows", () => {
 
   it("every cache, and every map in a class that deals with tenants", () => {
     // The metastore's state is the subject of deletions, and has its own tests.
-    const files = globSync(
-      ["services/*/src/**/*.ts", "libs/{debug-info/src,tenant-config/src/{rules,store}}/*.ts"],
-      {
-        cwd: ROOT,
-      },
-    )
+    const files = globSync(["services/*/src/**/*.ts", "libs/tenant-store/src/**/*.ts"], {
+      cwd: ROOT,
+    })
       .filter((path) => !path.endsWith(".test.ts") && !path.startsWith("services/metastore/"))
       .filter((path) => keepsData(read(path)));
     expect(files.length).toBeGreaterThan(15);

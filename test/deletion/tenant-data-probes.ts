@@ -1,4 +1,4 @@
-import type { DeletableKind } from "@hearth/tenant-config/store";
+import type { DeletableKind } from "@hearth/tenant-store";
 import { pushSlowRelease } from "../findings/push-history.ts";
 import { uploadDebugInfo } from "../support/native-binaries.ts";
 import { waitUntil } from "../support/wait-until.ts";

@@ -1,6 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { effectOfDeleting, TENANT_DATA, type DeletableKind } from "@hearth/tenant-config/store";
+import { effectOfDeleting, TENANT_DATA, type DeletableKind } from "@hearth/tenant-store";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { freePorts } from "@hearth/testing";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";

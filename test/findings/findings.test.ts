@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { ChangeReport, Comparison, ServiceChanges, ServiceFinding } from "@hearth/analysis";
+import type { ChangeReport, Comparison, ServiceChanges, ServiceFinding } from "@hearth/findings";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { connectAssistant } from "../cli/mcp-clients.ts";

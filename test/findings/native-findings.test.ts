@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ChangeReport } from "@hearth/analysis";
-import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
+import { fixtureFile, FIXTURES } from "@hearth/elf/testing";
+import type { ChangeReport } from "@hearth/findings";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";

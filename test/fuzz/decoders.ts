@@ -21,9 +21,9 @@ import {
   type StoredRows,
 } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
-import { parseProfileType, parseSelector } from "@hearth/labels";
-import { decodeOtlpExport, decodeOtlpExportJson } from "@hearth/otlp";
+import { decodeOtlpExport, decodeOtlpExportJson } from "@hearth/formats/otlp";
 import { decodePprof, gunzipBounded } from "@hearth/formats/pprof";
+import { parseProfileType, parseSelector } from "@hearth/labels";
 import {
   decodeProfileColumns,
   encodeProfileColumns,
@@ -43,7 +43,7 @@ export interface Decoder {
 }
 
 const MAX_PROFILE_BYTES = 4 << 20;
-const otlpFixtures = join(import.meta.dirname, "..", "..", "libs", "otlp", "test", "fixtures");
+const otlpFixtures = join(import.meta.dirname, "..", "..", "libs", "formats", "test", "otlp", "fixtures");
 const goldenProfiles = join(import.meta.dirname, "..", "golden", "profiles");
 
 /** Returns all the library decoders to fuzz, each with its corpus. */

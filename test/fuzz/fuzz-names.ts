@@ -6,8 +6,8 @@ import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
 import { findOwners } from "../../libs/analysis/src/names/own-code.ts";
 import { normalizeClassName } from "../../libs/formats/src/parsers/jfr/class-names.ts";
-import { profileToDot } from "../../libs/render/src/dot/dot-text.ts";
-import { shortFunctionName } from "../../libs/render/src/dot/short-name.ts";
+import { profileToDot } from "../../libs/formats/src/output/dot/dot-text.ts";
+import { shortFunctionName } from "../../libs/formats/src/output/dot/short-name.ts";
 import { candidateLocations } from "../../services/tenant-api/src/vcs/source-location.ts";
 
 /** The pieces of syntax that the parsers look for. */

@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
-import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
+import { fixtureFile, FIXTURES } from "@hearth/elf/testing";
 import { systemClock } from "@hearth/runtime";
 import { buildPprof, S3TestServer } from "@hearth/testing";
 

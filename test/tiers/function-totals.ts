@@ -3,13 +3,13 @@
  * the results of random queries must equal those of a model that walks every stack.
  */
 import {
-  type Comparison,
   type Graph,
   type LabelTotalsReport,
   nodeTotals,
   OTHER_NAME,
   type ProfileAnalysis,
 } from "@hearth/analysis";
+import type { Comparison } from "@hearth/findings";
 import { buildPprof } from "@hearth/testing";
 import { expect } from "@jest/globals";
 import fc from "fast-check";

@@ -1,5 +1,5 @@
 import { expect } from "@jest/globals";
-import { fixtureFile, FIXTURES } from "@hearth/symbolizer/testing";
+import { fixtureFile, FIXTURES } from "@hearth/elf/testing";
 import type { Page } from "playwright-core";
 
 import { pushNative } from "../support/native-binaries.ts";

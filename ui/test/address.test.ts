@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
-import { formatAddress, parseAddress } from "@hearth/presentation/address";
-import { addFilter, equals, formatFilters, parseFilters } from "@hearth/presentation/filters";
+import { formatAddress, parseAddress } from "@hearth/wording/address";
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/wording/filters";
 import {
   defaultFrom,
   editableTime,
@@ -8,7 +8,7 @@ import {
   presetRanges,
   rangeProblem,
   shiftRange,
-} from "@hearth/presentation/time-range";
+} from "@hearth/wording/time-range";
 import fc from "fast-check";
 
 import { translatePyroscopeLink } from "../src/address/pyroscope-links.ts";

@@ -1,9 +1,9 @@
-import type { ChangeEvent, ChangeReport, Comparison, Finding, ServiceChanges } from "@hearth/analysis";
+import type { ChangeEvent, ChangeReport, Comparison, Finding, ServiceChanges } from "@hearth/findings";
 import { describe, expect, it } from "@jest/globals";
-import { changedCalls } from "@hearth/presentation/changed-calls";
-import { describeEvent, sidesOfEvent, sidesOfRelease, untoldRelease } from "@hearth/presentation/events";
-import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/presentation/profile-types";
-import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/presentation/verdicts";
+import { changedCalls } from "@hearth/wording/changed-calls";
+import { describeEvent, sidesOfEvent, sidesOfRelease, untoldRelease } from "@hearth/wording/events";
+import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/wording/profile-types";
+import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/wording/verdicts";
 
 import {
   buildOverview,

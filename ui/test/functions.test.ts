@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
-import { formatAddress, parseAddress, type Address, type Params } from "@hearth/presentation/address";
-import { hasOnlyFirstLine } from "@hearth/presentation/verdicts";
+import { formatAddress, parseAddress, type Address, type Params } from "@hearth/wording/address";
+import { hasOnlyFirstLine } from "@hearth/wording/verdicts";
 import fc from "fast-check";
 
 import { translatePyroscopeLink } from "../src/address/pyroscope-links.ts";

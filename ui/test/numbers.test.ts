@@ -1,6 +1,7 @@
-import { type Comparison, stepFor } from "@hearth/analysis";
+import { stepFor } from "@hearth/analysis";
+import type { Comparison } from "@hearth/findings";
 import { describe, expect, it } from "@jest/globals";
-import { compareNames, languageOf, summarizePrefixes } from "@hearth/presentation/names";
+import { compareNames, languageOf, summarizePrefixes } from "@hearth/wording/names";
 import {
   formatBytes,
   formatChange,
@@ -8,9 +9,9 @@ import {
   formatNumber,
   formatSigned,
   plural,
-} from "@hearth/presentation/numbers";
-import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/presentation/profile-types";
-import { describeFactor, scalingOf } from "@hearth/presentation/scaling";
+} from "@hearth/wording/numbers";
+import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/wording/profile-types";
+import { describeFactor, scalingOf } from "@hearth/wording/scaling";
 
 import { linePath } from "../src/chart/paths.ts";
 import { dropIncompleteSteps, limitSeries, limitVersions, spreadSparse, stack } from "../src/chart/series.ts";

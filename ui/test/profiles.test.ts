@@ -2,14 +2,14 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { readFile } from "@hearth/formats/local-file";
 import {
   analyzeProfile,
   CallTreeBuilder,
   type AnalysisOptions,
   type WeightedCallTree,
 } from "@hearth/analysis";
-import { writeStacks } from "@hearth/render/stacks";
+import { readFile } from "@hearth/formats/local-file";
+import { writeStacks } from "@hearth/formats/output/stacks";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { thisBuild } from "@hearth/config";
 import { failureText } from "@hearth/errors";
-import { createMcpServer } from "@hearth/mcp-tools";
 import { FileSource, Server } from "@hearth/reports";
+import { createMcpServer } from "@hearth/reports/mcp";
 import { systemClock } from "@hearth/runtime";
 import { serveStdio } from "@modelcontextprotocol/server/stdio";
 import { openConnection, serverOptions, type ServerFlags } from "../client/connection.ts";

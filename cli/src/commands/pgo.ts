@@ -1,9 +1,9 @@
 import { gzipSync } from "node:zlib";
 import { FailedPreconditionError } from "@hearth/errors";
-import { formatBytes } from "@hearth/presentation/numbers";
 import { parseMoment, selectorFor, Server, ServerSource } from "@hearth/reports";
-import { CPU_TYPE_ID } from "@hearth/presentation/profile-types";
 import { systemClock } from "@hearth/runtime";
+import { formatBytes } from "@hearth/wording/numbers";
+import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
 import { Argument, Option } from "commander";
 import { connect, serverOptions } from "../client/connection.ts";
 import { UNTIL_KILLED } from "../command.ts";

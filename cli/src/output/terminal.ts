@@ -1,6 +1,6 @@
 import { FailedPreconditionError } from "@hearth/errors";
-import { printable, printableJson } from "@hearth/presentation/printable";
 import type { Report } from "@hearth/reports";
+import { printable, printableJson } from "@hearth/wording/printable";
 
 /** The output of a command. Results go to standard output, and all else to standard error. */
 export class Terminal {

@@ -4,8 +4,8 @@ import { basename, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { DomainError, FailedPreconditionError, NotFoundError } from "@hearth/errors";
 import type { FileFormat } from "@hearth/formats/table";
-import { compareNames } from "@hearth/presentation/names";
 import { NoDataError, type LocalFile } from "@hearth/reports";
+import { compareNames } from "@hearth/wording/names";
 import { UsageError } from "../command.ts";
 
 const PROFILE_NAME =

@@ -2,7 +2,6 @@ import { parseFunctionName } from "@hearth/analysis";
 import { programName, shellWord } from "@hearth/config/command-line";
 import { InvalidArgumentError } from "@hearth/errors";
 import { FILE_FORMATS, type FileFormat } from "@hearth/formats/table";
-import type { TimeRange } from "@hearth/presentation/time-range";
 import {
   DEFAULT_LENGTH,
   FileSource,
@@ -13,6 +12,7 @@ import {
   type Source,
 } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
+import type { TimeRange } from "@hearth/wording/time-range";
 import { Argument, Option } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
 import { UNTIL_KILLED, UsageError } from "../command.ts";

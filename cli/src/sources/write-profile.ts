@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { joinRuns, sumCells } from "@hearth/analysis";
-import { writeStacks } from "@hearth/render/stacks";
+import { writeStacks } from "@hearth/formats/output/stacks";
 import { ServerSource, type Source } from "@hearth/reports";
 
 export type StackFormat = "pprof" | "folded" | "speedscope";

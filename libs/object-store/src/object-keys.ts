@@ -13,8 +13,8 @@
  *     metastore/roll-call                               asks the owner whether it is still running
  *     metastore/deletions/{number}.bin                  deletions on request that are in force
  *     metastore/retention.json                          the retention cutoff last applied to each tenant
- *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/debug-info
- *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-config/store
+ *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/tenant-store/debug-files
+ *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-store
  *     rules/changed                                     tells rulers that some tenant's recording rules have changed
  *     checks/{ulid}                                     temporary objects written by access checks
  */

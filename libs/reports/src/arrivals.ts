@@ -1,12 +1,12 @@
 import { toJson, type MessageInitShape } from "@bufbuild/protobuf";
-import { arrivalsProblem, isAccepted, type Arrival, type Arrivals } from "@hearth/presentation/arrivals";
-import { plural } from "@hearth/presentation/numbers";
-import { formatAgo, formatClock } from "@hearth/presentation/times";
 import {
   ArrivalsService,
   ListArrivalsResponseSchema,
   type ListArrivalsRequestSchema,
 } from "@hearth/proto/hearth/v1";
+import { arrivalsProblem, isAccepted, type Arrival, type Arrivals } from "@hearth/wording/arrivals";
+import { plural } from "@hearth/wording/numbers";
+import { formatAgo, formatClock } from "@hearth/wording/times";
 
 import { describePeriod } from "./period.ts";
 import { paragraph, table, text, value, type Block, type Paragraph, type Report } from "./report.ts";

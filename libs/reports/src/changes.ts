@@ -1,11 +1,11 @@
-import type { Finding } from "@hearth/analysis";
-import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/presentation/events";
-import { splitSelector } from "@hearth/presentation/filters";
-import { formatEstimate } from "@hearth/presentation/numbers";
-import { typeParam } from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
-import { formatTime } from "@hearth/presentation/times";
-import { shortVersion, toneOf } from "@hearth/presentation/verdicts";
+import type { Finding } from "@hearth/findings";
+import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/wording/events";
+import { splitSelector } from "@hearth/wording/filters";
+import { formatEstimate } from "@hearth/wording/numbers";
+import { typeParam } from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
+import { formatTime } from "@hearth/wording/times";
+import { shortVersion, toneOf } from "@hearth/wording/verdicts";
 
 import {
   fetchFleet,

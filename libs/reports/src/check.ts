@@ -1,7 +1,7 @@
-import { judgeFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/analysis";
 import { InvalidArgumentError } from "@hearth/errors";
-import { formatEstimate, formatShare } from "@hearth/presentation/numbers";
-import { typeNoun } from "@hearth/presentation/profile-types";
+import { judgeFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/findings";
+import { formatEstimate, formatShare } from "@hearth/wording/numbers";
+import { typeNoun } from "@hearth/wording/profile-types";
 
 import { reportServerComparison } from "./comparison.ts";
 import {

@@ -1,11 +1,11 @@
-import type { Comparison } from "@hearth/analysis";
 import { InvalidArgumentError } from "@hearth/errors";
-import { changedCalls } from "@hearth/presentation/changed-calls";
-import { sidesOfRelease } from "@hearth/presentation/events";
-import { splitSelector } from "@hearth/presentation/filters";
-import { formatEstimate } from "@hearth/presentation/numbers";
-import { typeParam } from "@hearth/presentation/profile-types";
-import { statementOf, toneOf } from "@hearth/presentation/verdicts";
+import type { Comparison } from "@hearth/findings";
+import { changedCalls } from "@hearth/wording/changed-calls";
+import { sidesOfRelease } from "@hearth/wording/events";
+import { splitSelector } from "@hearth/wording/filters";
+import { formatEstimate } from "@hearth/wording/numbers";
+import { typeParam } from "@hearth/wording/profile-types";
+import { statementOf, toneOf } from "@hearth/wording/verdicts";
 
 import { reportFileComparison } from "./file-comparison.ts";
 import { fetchFleet } from "./fleet.ts";

@@ -1,6 +1,6 @@
-import type { Comparison } from "@hearth/analysis";
-import { formatEstimate } from "@hearth/presentation/numbers";
-import { typeNoun } from "@hearth/presentation/profile-types";
+import type { Comparison } from "@hearth/findings";
+import { formatEstimate } from "@hearth/wording/numbers";
+import { typeNoun } from "@hearth/wording/profile-types";
 
 import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
 import { isBenchmarkRun } from "./runs/go-benchmarks.ts";

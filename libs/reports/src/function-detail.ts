@@ -8,9 +8,9 @@ import {
   type VersionLines,
 } from "@hearth/analysis";
 import { InvalidArgumentError } from "@hearth/errors";
-import { formatShare, plural } from "@hearth/presentation/numbers";
-import { formatTime } from "@hearth/presentation/times";
-import { hasOnlyFirstLine, shortVersion } from "@hearth/presentation/verdicts";
+import { formatShare, plural } from "@hearth/wording/numbers";
+import { formatTime } from "@hearth/wording/times";
+import { hasOnlyFirstLine, shortVersion } from "@hearth/wording/verdicts";
 
 import {
   code,

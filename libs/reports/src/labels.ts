@@ -1,5 +1,5 @@
-import { NO_VALUE } from "@hearth/presentation/names";
-import { formatShare } from "@hearth/presentation/numbers";
+import { NO_VALUE } from "@hearth/wording/names";
+import { formatShare } from "@hearth/wording/numbers";
 
 import { paragraph, table, value, type Block, type Report, type Text } from "./report.ts";
 import { NoDataError, quote, suggest } from "./sources/no-data.ts";

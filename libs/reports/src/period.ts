@@ -1,6 +1,6 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
-import { parseTime, type TimeRange } from "@hearth/presentation/time-range";
-import { formatClock } from "@hearth/presentation/times";
+import { parseTime, type TimeRange } from "@hearth/wording/time-range";
+import { formatClock } from "@hearth/wording/times";
 
 export const DEFAULT_LENGTH = "3h";
 

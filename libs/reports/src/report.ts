@@ -5,9 +5,9 @@
  * `spell`, which removes control characters.
  */
 import type { CallPair } from "@hearth/analysis";
-import { plural } from "@hearth/presentation/numbers";
-import { printable } from "@hearth/presentation/printable";
-import { shortVersion, type Tone } from "@hearth/presentation/verdicts";
+import { plural } from "@hearth/wording/numbers";
+import { printable } from "@hearth/wording/printable";
+import { shortVersion, type Tone } from "@hearth/wording/verdicts";
 
 export interface Report<Data = object> {
   readonly blocks: readonly Block[];

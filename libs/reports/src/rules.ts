@@ -1,7 +1,9 @@
 import { toJson } from "@bufbuild/protobuf";
 import { parseFunctionName } from "@hearth/analysis";
 import { AlreadyExistsError } from "@hearth/errors";
-import type { Json } from "@hearth/presentation/json";
+import { RulerService } from "@hearth/proto/hearth/v1";
+import { RecordingRuleSchema, RecordingRulesService, type RecordingRule } from "@hearth/proto/settings/v1";
+import type { Json } from "@hearth/wording/json";
 import {
   describeDelivery,
   describeRule,
@@ -12,9 +14,7 @@ import {
   rulesProblem,
   suggestMetricName,
   type RuleStatuses,
-} from "@hearth/presentation/rules";
-import { RulerService } from "@hearth/proto/hearth/v1";
-import { RecordingRuleSchema, RecordingRulesService, type RecordingRule } from "@hearth/proto/settings/v1";
+} from "@hearth/wording/rules";
 
 import { findFunction } from "./function-detail.ts";
 import { paragraph, table, text, value, type Report } from "./report.ts";

@@ -1,17 +1,11 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import type {
-  ChangeReport,
-  Comparison,
-  HistoryReport,
-  LabelTotalsReport,
-  LineCosts,
-  ProfileAnalysis,
-} from "@hearth/analysis";
-import { formatAddress, type Params, type View } from "@hearth/presentation/address";
-import { sortTypeIds } from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
+import type { HistoryReport, LabelTotalsReport, LineCosts, ProfileAnalysis } from "@hearth/analysis";
+import type { ChangeReport, Comparison } from "@hearth/findings";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
+import { formatAddress, type Params, type View } from "@hearth/wording/address";
+import { sortTypeIds } from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
 
 /** Calls the public API on behalf of one user. Failed calls reject with a `DomainError`. */
 export interface ApiClient {

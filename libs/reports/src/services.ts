@@ -1,8 +1,8 @@
-import { describeEvent } from "@hearth/presentation/events";
-import { formatChange, plural } from "@hearth/presentation/numbers";
-import { typeParam } from "@hearth/presentation/profile-types";
-import { formatDuration } from "@hearth/presentation/times";
-import { shortVersion, toneOf, verdictLabel } from "@hearth/presentation/verdicts";
+import { describeEvent } from "@hearth/wording/events";
+import { formatChange, plural } from "@hearth/wording/numbers";
+import { typeParam } from "@hearth/wording/profile-types";
+import { formatDuration } from "@hearth/wording/times";
+import { shortVersion, toneOf, verdictLabel } from "@hearth/wording/verdicts";
 
 import {
   fetchFleet,

@@ -1,10 +1,10 @@
 import { toJson } from "@bufbuild/protobuf";
 import { DomainError, isRetryable } from "@hearth/errors";
-import { arrivalsProblem } from "@hearth/presentation/arrivals";
-import { clusterProblem, isReady, stateOf, type Cluster } from "@hearth/presentation/health";
-import { formatBytes, formatCount, formatNumber } from "@hearth/presentation/numbers";
-import { formatDuration } from "@hearth/presentation/times";
 import { ClusterService } from "@hearth/proto/hearth/v1";
+import { arrivalsProblem } from "@hearth/wording/arrivals";
+import { clusterProblem, isReady, stateOf, type Cluster } from "@hearth/wording/health";
+import { formatBytes, formatCount, formatNumber } from "@hearth/wording/numbers";
+import { formatDuration } from "@hearth/wording/times";
 
 import { fetchArrivals, summarizeArrivals } from "./arrivals.ts";
 import { paragraph, table, value, type Block, type Report } from "./report.ts";

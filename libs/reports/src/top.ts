@@ -1,5 +1,5 @@
 import type { CallPair, CallPairTotal, LineCost } from "@hearth/analysis";
-import { formatShare } from "@hearth/presentation/numbers";
+import { formatShare } from "@hearth/wording/numbers";
 
 import {
   callPair,

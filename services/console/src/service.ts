@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
+import type { LimitsSource } from "@hearth/limits";
 import type { ServiceRegistration } from "@hearth/rpc";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { needs } from "@hearth/server";
 import type { FastifyInstance } from "fastify";
 

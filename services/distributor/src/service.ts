@@ -1,11 +1,11 @@
 import type { ServiceImpl } from "@connectrpc/connect";
+import type { LimitsSource } from "@hearth/limits";
 import { PusherService } from "@hearth/proto/push/v1";
 import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock, Random } from "@hearth/runtime";
 import { incomingRequestKey } from "@hearth/server";
 import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import { tenantOfPush } from "@hearth/tenancy";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";

@@ -3,10 +3,10 @@ import { inspect } from "node:util";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
+import type { TenantLimits } from "@hearth/limits";
 import { ArrivalOutcome, type Arrival } from "@hearth/proto/hearth/v1";
 import { ExportProfilesServiceRequestSchema } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { TENANT_HEADER } from "@hearth/tenancy";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
 
 import type { PushedProfile } from "../src/prepare/pprof/index.ts";
 import { NOW_MS, NOW_NANOS, pushedCpu, pushedNameless } from "./support/fakes.ts";

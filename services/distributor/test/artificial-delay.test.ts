@@ -3,11 +3,11 @@ import { createClient, type Interceptor } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { CanceledError, UnavailableError } from "@hearth/errors";
+import { fixedLimits } from "@hearth/limits/testing";
 import { PusherService } from "@hearth/proto/push/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { fixedLimits } from "@hearth/tenant-config/testing";
 import type { FastifyInstance, LightMyRequestResponse } from "fastify";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";

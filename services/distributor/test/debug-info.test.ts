@@ -3,15 +3,15 @@ import { connect, constants } from "node:http2";
 import { fromBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
-import { DebugInfoStore } from "@hearth/debug-info";
+import { limitsSettings } from "@hearth/limits";
+import { fixedLimits } from "@hearth/limits/testing";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { ListDebuginfoResponseSchema } from "@hearth/proto/debuginfo/v1alpha1";
 import { requestMetrics } from "@hearth/rpc";
 import { seededRandom, systemClock } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { limitsSettings } from "@hearth/tenant-config/limits";
-import { fixedLimits } from "@hearth/tenant-config/testing";
+import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock } from "@hearth/testing";
 
 import { debugInfoSettings, type DebugInfoSettings } from "../src/debug-info/config.ts";

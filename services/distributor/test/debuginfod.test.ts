@@ -3,12 +3,12 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
-import { DebugInfoStore, IndexClaim } from "@hearth/debug-info";
+import { limitsSettings } from "@hearth/limits";
+import { fixedLimits } from "@hearth/limits/testing";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { nextRound, seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { limitsSettings } from "@hearth/tenant-config/limits";
-import { fixedLimits } from "@hearth/tenant-config/testing";
+import { DebugInfoStore, IndexClaim } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock } from "@hearth/testing";
 
 import { debugInfoSettings } from "../src/debug-info/config.ts";

@@ -16,8 +16,8 @@ import {
   UnavailableError,
   type RejectionReason,
 } from "@hearth/errors";
+import { limitsSettings, type TenantLimits } from "@hearth/limits";
 import { TENANT_HEADER } from "@hearth/tenancy";
-import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
 
 import { distributorSettings } from "../src/index.ts";
 import { NOW_NANOS, pushedCpu, pushedNameless, type FakeWriter } from "./support/fakes.ts";

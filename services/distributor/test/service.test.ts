@@ -6,13 +6,13 @@ import { createClient, type Interceptor } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { Code } from "@hearth/errors";
+import { limitsSettings } from "@hearth/limits";
+import { fixedLimits } from "@hearth/limits/testing";
 import { decodeProfileColumns, encodeProfileColumns } from "@hearth/profile";
 import { PusherService } from "@hearth/proto/push/v1";
-import { seededRandom } from "@hearth/runtime";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
+import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { limitsSettings } from "@hearth/tenant-config/limits";
-import { fixedLimits } from "@hearth/tenant-config/testing";
 import { buildProfileColumns, sketchRows } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
 

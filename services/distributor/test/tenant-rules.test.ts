@@ -4,7 +4,7 @@
  * differences for users.
  */
 import { describe, expect, it } from "@jest/globals";
-import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
+import { limitsSettings, type TenantLimits } from "@hearth/limits";
 
 import { observe, WAIT_MS, type Effect } from "./support/effects.ts";
 import { NOW_NANOS } from "./support/fakes.ts";

@@ -4,10 +4,10 @@
  */
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { Code } from "@hearth/errors";
 import { exactToBigInt } from "@hearth/columns";
+import { Code } from "@hearth/errors";
 import { labelValue } from "@hearth/labels";
-import type { IngestionLimit, TenantLimits } from "@hearth/tenant-config/limits";
+import type { IngestionLimit, TenantLimits } from "@hearth/limits";
 import { buildPprof } from "@hearth/testing";
 
 import type { PushedProfile } from "../src/prepare/pprof/index.ts";

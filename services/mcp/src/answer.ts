@@ -1,9 +1,9 @@
 import { toBinary } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 import { InvalidArgumentError } from "@hearth/errors";
-import { createMcpServer } from "@hearth/mcp-tools";
 import { Server, type ApiClient, type Site } from "@hearth/reports";
-import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+import { createMcpServer } from "@hearth/reports/mcp";
+import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { createMcpHandler } from "@modelcontextprotocol/server";
 
 export interface AnswerDeps extends Pick<SmallServiceDeps, "publicApi" | "clock" | "logger"> {

@@ -1,4 +1,4 @@
-import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-config/store";
+import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-store";
 import * as z from "zod";
 
 const claimSchema = z.object({ monitor: z.string(), untilMs: z.number() });

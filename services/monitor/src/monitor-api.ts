@@ -2,13 +2,14 @@ import { createClient } from "@connectrpc/connect";
 import { AnalysisService, type RefreshFindingsResponse, type ServiceFinding } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { deadline, throwIfAborted } from "@hearth/runtime";
+import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { Caller } from "@hearth/tenancy";
-import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+import type { TenantStoreDeps } from "@hearth/tenant-store";
 
 import type { MonitorSettings } from "./config.ts";
 import type { MonitorMetrics } from "./metrics.ts";
 
-export interface MonitorDeps extends SmallServiceDeps {
+export interface MonitorDeps extends SmallServiceDeps, TenantStoreDeps {
   readonly metrics: MonitorMetrics;
 }
 

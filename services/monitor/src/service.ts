@@ -1,6 +1,7 @@
 import type { HttpClient } from "@hearth/rpc/clients";
 import { TaskGroup } from "@hearth/runtime";
-import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+import type { SmallServiceDeps } from "@hearth/server/small-service";
+import type { TenantStoreDeps } from "@hearth/tenant-store";
 
 import { Alertmanager } from "./alerts/alertmanager.ts";
 import { Checker } from "./checker.ts";
@@ -12,7 +13,7 @@ export interface MonitorServiceSettings extends MonitorSettings {
   readonly alerts: Pick<AlertSettings, "alertmanagerUrls" | "externalUrl" | "labels">;
 }
 
-export interface MonitorServiceDeps extends SmallServiceDeps {
+export interface MonitorServiceDeps extends SmallServiceDeps, TenantStoreDeps {
   /** The client for all Alertmanagers. */
   readonly client: Pick<HttpClient, "send">;
 }

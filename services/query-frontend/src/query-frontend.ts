@@ -1,8 +1,8 @@
-import type { IndexState } from "@hearth/debug-info";
+import type { QueryLimits } from "@hearth/limits";
 import type { BuildLocation } from "@hearth/object-store";
 import type { AnswerForm } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
-import type { QueryLimits } from "@hearth/tenant-config/limits";
+import type { IndexState } from "@hearth/tenant-store/debug-files";
 
 import type { QueryContext } from "./answer-warnings.ts";
 import type { QueryFrontendSettings } from "./config.ts";

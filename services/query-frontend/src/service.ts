@@ -1,8 +1,8 @@
+import type { QueryLimits } from "@hearth/limits";
 import type { ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import type { QueryLimits } from "@hearth/tenant-config/limits";
-import { StoredFindings, type TenantDeletions } from "@hearth/tenant-config/store";
+import { StoredFindings, type TenantDeletions } from "@hearth/tenant-store";
 import type { TaskThreads, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 

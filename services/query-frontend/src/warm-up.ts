@@ -1,6 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { defaultsOf } from "@hearth/config";
 import { UnimplementedError } from "@hearth/errors";
+import { limitsSettings } from "@hearth/limits";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import {
   QueryMetadataLabelsResponseSchema,
@@ -17,7 +18,6 @@ import {
 import { LabelNamesRequestSchema, LabelValuesRequestSchema } from "@hearth/proto/types/v1";
 import type { Clock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { limitsSettings } from "@hearth/tenant-config/limits";
 import type { TaskThreads } from "@hearth/worker-pool";
 
 import { AnswerWarnings } from "./answer-warnings.ts";

@@ -1,11 +1,11 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { createClient, type Interceptor } from "@connectrpc/connect";
+import type { QueryLimits } from "@hearth/limits";
 import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { ResponseLimit } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
-import type { QueryLimits } from "@hearth/tenant-config/limits";
 import { describe, expect, it } from "@jest/globals";
 
 import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";

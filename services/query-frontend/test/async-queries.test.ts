@@ -4,7 +4,7 @@ import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { AsyncQueryStatus, AsyncQueryType, ProfileFormat } from "@hearth/proto/querier/v1";
 import { seededRandom, untilAborted } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
-import { removeOutdatedQueries } from "@hearth/tenant-config/store";
+import { removeOutdatedQueries } from "@hearth/tenant-store";
 import { ManualClock, settled } from "@hearth/testing";
 import { beforeEach, describe, expect, it, jest } from "@jest/globals";
 

@@ -1,6 +1,7 @@
 import { create, type DescService, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { type Client, createClient, type Interceptor } from "@connectrpc/connect";
 import { defaultsOf } from "@hearth/config";
+import { limitsSettings, type QueryLimits } from "@hearth/limits";
 import type { ObjectStore } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { type BlockMeta, BlockMetaSchema, SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -15,8 +16,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { limitsSettings, type QueryLimits } from "@hearth/tenant-config/limits";
-import { StoredFindings, TenantDeletions } from "@hearth/tenant-config/store";
+import { StoredFindings, TenantDeletions } from "@hearth/tenant-store";
 import { ManualClock } from "@hearth/testing";
 import { afterAll } from "@jest/globals";
 

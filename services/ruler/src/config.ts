@@ -5,7 +5,7 @@ import {
   setting,
   type SettingsOf,
 } from "@hearth/config";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
+import type { TenantLimits } from "@hearth/limits";
 
 export type RulerSettings = SettingsOf<typeof rulerSettings>;
 

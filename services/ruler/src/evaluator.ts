@@ -3,9 +3,9 @@ import { createClient } from "@connectrpc/connect";
 import { Code, DomainError, InvalidArgumentError, UnavailableError } from "@hearth/errors";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { deadline, throwIfAborted } from "@hearth/runtime";
+import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { Caller } from "@hearth/tenancy";
-import type { RecordingRule } from "@hearth/tenant-config/rules";
-import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+import type { RecordingRule } from "@hearth/tenant-store/rules";
 
 import type { RulerLimits, RulerSettings } from "./config.ts";
 import type { RulerMetrics } from "./metrics.ts";

@@ -1,6 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { ListRuleStatusesResponseSchema } from "@hearth/proto/hearth/v1";
-import { ruleMessage, TenantRules, type TenantRulesDeps } from "@hearth/tenant-config/rules";
+import { ruleMessage, TenantRules, type TenantRulesDeps } from "@hearth/tenant-store/rules";
 
 import type { RulerLimits, RulerSettings } from "./config.ts";
 import { formatExposition } from "./exposition.ts";

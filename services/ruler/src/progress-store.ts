@@ -1,4 +1,4 @@
-import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-config/store";
+import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-store";
 
 import { NO_PROGRESS, progressSchema, type Progress } from "./progress.ts";
 

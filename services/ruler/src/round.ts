@@ -1,6 +1,6 @@
 import { deadline, nextRound, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { RecordingRule, TenantRules } from "@hearth/tenant-config/rules";
+import type { RecordingRule, TenantRules } from "@hearth/tenant-store/rules";
 
 import type { Evaluator } from "./evaluator.ts";
 import type { RulerMetrics } from "./metrics.ts";

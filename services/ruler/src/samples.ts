@@ -1,4 +1,4 @@
-import type { RecordingRule } from "@hearth/tenant-config/rules";
+import type { RecordingRule } from "@hearth/tenant-store/rules";
 
 import { RULE_ID_LABEL } from "./config.ts";
 import type { Sample } from "./progress.ts";

@@ -4,8 +4,8 @@
  * later. They normally find nothing to do, and otherwise take over by doing it.
  */
 import { deadline, Semaphore, TaskGroup, throwIfAborted } from "@hearth/runtime";
-import { RuleWatch, TenantRules, type TenantRulesDeps } from "@hearth/tenant-config/rules";
-import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+import type { SmallServiceDeps } from "@hearth/server/small-service";
+import { RuleWatch, TenantRules, type TenantRulesDeps } from "@hearth/tenant-store/rules";
 
 import type { RulerLimits, RulerSettings } from "./config.ts";
 import { Evaluator, type EvaluatorSettings } from "./evaluator.ts";

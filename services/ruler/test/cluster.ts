@@ -11,7 +11,7 @@ import type { HttpRequest } from "@hearth/rpc/clients";
 import { seededRandom, untilAborted, type Random } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import type { Caller } from "@hearth/tenancy";
-import { TenantRules, type RecordingRule, type StaticRule } from "@hearth/tenant-config/rules";
+import { TenantRules, type RecordingRule, type StaticRule } from "@hearth/tenant-store/rules";
 import { ManualClock } from "@hearth/testing";
 
 import { rulerSettings } from "../src/config.ts";

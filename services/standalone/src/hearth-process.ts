@@ -3,6 +3,7 @@ import { renderSettings, thisBuild } from "@hearth/config";
 import type { ProcessStatus } from "@hearth/console";
 import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
+import type { LimitsSource } from "@hearth/limits";
 import { AdaptivePlacement } from "@hearth/placement";
 import { systemClock } from "@hearth/runtime";
 import {
@@ -31,7 +32,6 @@ import {
   type TracingPlan,
 } from "@hearth/telemetry";
 import { clientFeatures } from "@hearth/tenant-api";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { RunningThreads } from "@hearth/worker-pool";
 import {
   adminListener,

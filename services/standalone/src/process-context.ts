@@ -1,18 +1,9 @@
 import { readFile } from "node:fs/promises";
 import type { Transport } from "@connectrpc/connect";
-import {
-  defaultPoolSettings,
-  GroupTransport,
-  metastoreClients,
-  MetastoreGroup,
-  parseTarget,
-  ServicePool,
-  type MetastoreClients,
-} from "@hearth/rpc/clients";
 import { AuditLog, type Auth, AuthFiles, type InternalToken } from "@hearth/auth";
 import { targetsOf, type Target } from "@hearth/config";
-import { DebugInfoStore } from "@hearth/debug-info";
 import { invariant } from "@hearth/errors";
+import { RuntimeLimits } from "@hearth/limits";
 import { hasPeers, type MetastoreService } from "@hearth/metastore";
 import {
   bucketLocation,
@@ -30,11 +21,20 @@ import {
   type RequestMetrics,
   type ServiceRegistration,
 } from "@hearth/rpc";
+import {
+  defaultPoolSettings,
+  GroupTransport,
+  metastoreClients,
+  MetastoreGroup,
+  parseTarget,
+  ServicePool,
+  type MetastoreClients,
+} from "@hearth/rpc/clients";
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
 import { HttpTls, readInternalTls, TlsMetrics } from "@hearth/server";
 import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
-import { RuntimeLimits } from "@hearth/tenant-config/limits";
-import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
+import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
+import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { type MemoryGuard, Threads } from "@hearth/worker-pool";
 import type { HearthSettings } from "./settings.ts";
 

@@ -1,8 +1,9 @@
 import { authSettings } from "@hearth/auth";
-import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config";
 import { compactionWorkerSettings, indexerSettings } from "@hearth/compaction-worker";
+import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config";
 import { oidcSettings } from "@hearth/console";
 import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
+import { limitsSettings, runtimeConfigSettings } from "@hearth/limits";
 import { metastoreSettings } from "@hearth/metastore";
 import { alertSettings, monitorSettings } from "@hearth/monitor";
 import { queryBackendSettings } from "@hearth/query-backend";
@@ -13,7 +14,6 @@ import { segmentWriterSettings } from "@hearth/segment-writer";
 import { selfProfilingSettings } from "@hearth/self-profiler";
 import { httpTlsSettings, internalTlsSettings } from "@hearth/server";
 import { vcsSettings } from "@hearth/tenant-api";
-import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
 import { addressSettings, smallServiceSettings } from "./address-settings.ts";
 
 /** The monitor's settings are listed among those of the query frontend, whose prefix they share. */

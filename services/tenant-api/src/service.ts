@@ -3,7 +3,7 @@ import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
 import { implement, implementOnDemand, type ServiceRegistration } from "@hearth/rpc";
-import type { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
+import type { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { type Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { AdHocDeps, AdHocPool } from "./ad-hoc/ad-hoc-service.ts";

@@ -1,5 +1,5 @@
-import { formatAddress, type Address } from "@hearth/presentation/address";
-import { parseFilters, splitSelector } from "@hearth/presentation/filters";
+import { formatAddress, type Address } from "@hearth/wording/address";
+import { parseFilters, splitSelector } from "@hearth/wording/filters";
 
 import { findId, SPAN_LABELS } from "../selection/sample-ids.ts";
 

@@ -1,5 +1,5 @@
-import { formatAddress, type Address } from "@hearth/presentation/address";
-import { addFilter, equals, formatFilters, parseFilters } from "@hearth/presentation/filters";
+import { formatAddress, type Address } from "@hearth/wording/address";
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/wording/filters";
 
 import { findId, parseSpanId, SPAN_LABELS } from "../selection/sample-ids.ts";
 

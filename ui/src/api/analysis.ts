@@ -1,7 +1,8 @@
 import type { MessageShape } from "@bufbuild/protobuf";
-import type { ChangeReport, Comparison, LabelTotalsReport, ProfileAnalysis } from "@hearth/analysis";
+import type { LabelTotalsReport, ProfileAnalysis } from "@hearth/analysis";
+import type { ChangeReport, Comparison } from "@hearth/findings";
 import type { AnalysisService } from "@hearth/proto/hearth/v1";
-import type { RequestJson } from "@hearth/presentation/json";
+import type { RequestJson } from "@hearth/wording/json";
 
 import { createClient, type Client } from "./client.ts";
 

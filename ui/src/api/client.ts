@@ -1,6 +1,6 @@
 import type { MessageShape, DescService } from "@bufbuild/protobuf";
 import type { QuerierService } from "@hearth/proto/querier/v1";
-import type { Json, RequestJson } from "@hearth/presentation/json";
+import type { Json, RequestJson } from "@hearth/wording/json";
 
 import { request } from "./http.ts";
 

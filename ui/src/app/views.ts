@@ -1,4 +1,4 @@
-import type { View } from "@hearth/presentation/address";
+import type { View } from "@hearth/wording/address";
 import type { ComponentType } from "preact";
 
 import { onDemand } from "../controls/on-demand.tsx";

@@ -1,6 +1,6 @@
-import { arrivalsProblem, isRejected } from "@hearth/presentation/arrivals";
-import { plural } from "@hearth/presentation/numbers";
-import { formatClock } from "@hearth/presentation/times";
+import { arrivalsProblem, isRejected } from "@hearth/wording/arrivals";
+import { plural } from "@hearth/wording/numbers";
+import { formatClock } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

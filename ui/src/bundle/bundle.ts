@@ -1,4 +1,4 @@
-import type { View } from "@hearth/presentation/address";
+import type { View } from "@hearth/wording/address";
 
 /** The URL of the assets, relative to the base path. */
 export const ASSET_PATH = "ui/assets";

@@ -1,4 +1,4 @@
-import type { View } from "@hearth/presentation/address";
+import type { View } from "@hearth/wording/address";
 
 import { ASSET_PATH, type Manifest } from "./bundle.ts";
 

@@ -1,6 +1,7 @@
-import { parseFunctionName, type FindingCause } from "@hearth/analysis";
-import { typeParam } from "@hearth/presentation/profile-types";
-import { hasOnlyFirstLine, locationOf, shortVersion } from "@hearth/presentation/verdicts";
+import { parseFunctionName } from "@hearth/analysis";
+import type { FindingCause } from "@hearth/findings";
+import { typeParam } from "@hearth/wording/profile-types";
+import { hasOnlyFirstLine, locationOf, shortVersion } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

@@ -1,6 +1,6 @@
-import type { ChangeEvent, ServiceChanges } from "@hearth/analysis";
-import { profileType, type ProfileType } from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
+import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
+import { profileType, type ProfileType } from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
 
 import { analysis } from "../api/analysis.ts";
 import { useChecked, type CheckedQuery } from "./use-checked.ts";

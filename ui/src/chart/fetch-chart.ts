@@ -1,6 +1,6 @@
 import { VERSION_LABELS, type TimeGrid } from "@hearth/analysis";
-import { NO_VALUE } from "@hearth/presentation/names";
-import { profileType } from "@hearth/presentation/profile-types";
+import { NO_VALUE } from "@hearth/wording/names";
+import { profileType } from "@hearth/wording/profile-types";
 
 import { querier } from "../api/client.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";

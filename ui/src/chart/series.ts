@@ -1,5 +1,5 @@
 import type { TimeGrid } from "@hearth/analysis";
-import { compareNames } from "@hearth/presentation/names";
+import { compareNames } from "@hearth/wording/names";
 
 import { runsOf, type Run } from "./paths.ts";
 

@@ -1,5 +1,5 @@
-import type { TimeRange } from "@hearth/presentation/time-range";
-import { formatClock, formatDay } from "@hearth/presentation/times";
+import type { TimeRange } from "@hearth/wording/time-range";
+import { formatClock, formatDay } from "@hearth/wording/times";
 
 const DAY_MS = 86_400_000;
 const DISTANCES_MS = [0.25, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60_000);

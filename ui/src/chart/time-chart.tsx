@@ -1,7 +1,7 @@
-import { formatShare } from "@hearth/presentation/numbers";
-import type { ProfileType } from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
-import { formatRange } from "@hearth/presentation/times";
+import { formatShare } from "@hearth/wording/numbers";
+import type { ProfileType } from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
+import { formatRange } from "@hearth/wording/times";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 

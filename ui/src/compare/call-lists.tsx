@@ -1,6 +1,6 @@
-import type { Comparison } from "@hearth/analysis";
-import { changedCalls, type ChangedCall } from "@hearth/presentation/changed-calls";
-import { formatEstimate } from "@hearth/presentation/numbers";
+import type { Comparison } from "@hearth/findings";
+import { changedCalls, type ChangedCall } from "@hearth/wording/changed-calls";
+import { formatEstimate } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

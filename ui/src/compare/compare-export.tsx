@@ -1,4 +1,4 @@
-import { profileType } from "@hearth/presentation/profile-types";
+import { profileType } from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
 
 import { ExportMenu } from "../export/export-menu.tsx";

@@ -1,6 +1,6 @@
-import { hasFilter, selectorOf } from "@hearth/presentation/filters";
-import { sortTypeIds, typeParam } from "@hearth/presentation/profile-types";
-import { formatTime } from "@hearth/presentation/times";
+import { hasFilter, selectorOf } from "@hearth/wording/filters";
+import { sortTypeIds, typeParam } from "@hearth/wording/profile-types";
+import { formatTime } from "@hearth/wording/times";
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 

@@ -1,6 +1,6 @@
-import type { Comparison } from "@hearth/analysis";
-import { formatSigned } from "@hearth/presentation/numbers";
-import type { Scaling } from "@hearth/presentation/scaling";
+import type { Comparison } from "@hearth/findings";
+import { formatSigned } from "@hearth/wording/numbers";
+import type { Scaling } from "@hearth/wording/scaling";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 

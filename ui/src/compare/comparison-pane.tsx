@@ -1,9 +1,9 @@
-import type { Comparison, Normalization } from "@hearth/analysis";
-import { formatFilters } from "@hearth/presentation/filters";
-import { formatShare } from "@hearth/presentation/numbers";
-import { profileType } from "@hearth/presentation/profile-types";
-import { scalingOf } from "@hearth/presentation/scaling";
-import { formatRange, formatTime } from "@hearth/presentation/times";
+import type { Comparison, Normalization } from "@hearth/findings";
+import { formatFilters } from "@hearth/wording/filters";
+import { formatShare } from "@hearth/wording/numbers";
+import { profileType } from "@hearth/wording/profile-types";
+import { scalingOf } from "@hearth/wording/scaling";
+import { formatRange, formatTime } from "@hearth/wording/times";
 import type { ComponentChildren, VNode } from "preact";
 import { useRef } from "preact/hooks";
 

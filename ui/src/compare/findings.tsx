@@ -1,7 +1,7 @@
-import type { Comparison, Finding } from "@hearth/analysis";
-import { formatChange } from "@hearth/presentation/numbers";
-import type { ProfileType } from "@hearth/presentation/profile-types";
-import { statementOf, toneOf } from "@hearth/presentation/verdicts";
+import type { Comparison, Finding } from "@hearth/findings";
+import { formatChange } from "@hearth/wording/numbers";
+import type { ProfileType } from "@hearth/wording/profile-types";
+import { statementOf, toneOf } from "@hearth/wording/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { linkWith } from "../address/router.ts";

@@ -1,9 +1,9 @@
 import { VERSION_LABELS } from "@hearth/analysis";
-import { compareNames } from "@hearth/presentation/names";
-import { plural } from "@hearth/presentation/numbers";
-import { sortTypeIds, typeParam } from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
-import { shortVersion } from "@hearth/presentation/verdicts";
+import { compareNames } from "@hearth/wording/names";
+import { plural } from "@hearth/wording/numbers";
+import { sortTypeIds, typeParam } from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
+import { shortVersion } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";

@@ -1,11 +1,12 @@
-import { VERSION_LABELS, type LabelTotals, type Release } from "@hearth/analysis";
-import type { Params } from "@hearth/presentation/address";
-import { sidesOfRelease } from "@hearth/presentation/events";
-import { addFilter, equals, formatFilters, type Filter } from "@hearth/presentation/filters";
-import { compareNames } from "@hearth/presentation/names";
-import type { TimeRange } from "@hearth/presentation/time-range";
-import { formatDuration } from "@hearth/presentation/times";
-import { shortVersion } from "@hearth/presentation/verdicts";
+import { VERSION_LABELS, type LabelTotals } from "@hearth/analysis";
+import type { Release } from "@hearth/findings";
+import type { Params } from "@hearth/wording/address";
+import { sidesOfRelease } from "@hearth/wording/events";
+import { addFilter, equals, formatFilters, type Filter } from "@hearth/wording/filters";
+import { compareNames } from "@hearth/wording/names";
+import type { TimeRange } from "@hearth/wording/time-range";
+import { formatDuration } from "@hearth/wording/times";
+import { shortVersion } from "@hearth/wording/verdicts";
 
 /** A ready-made choice of sides A and B. */
 export interface Pair {

@@ -1,8 +1,8 @@
-import type { Release } from "@hearth/analysis";
-import { sidesOfRelease } from "@hearth/presentation/events";
-import { addFilter, equals, formatFilters, hasFilter } from "@hearth/presentation/filters";
-import { formatTime } from "@hearth/presentation/times";
-import { shortVersion, verdictLabel } from "@hearth/presentation/verdicts";
+import type { Release } from "@hearth/findings";
+import { sidesOfRelease } from "@hearth/wording/events";
+import { addFilter, equals, formatFilters, hasFilter } from "@hearth/wording/filters";
+import { formatTime } from "@hearth/wording/times";
+import { shortVersion, verdictLabel } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";

@@ -1,12 +1,6 @@
-import {
-  addFilter,
-  formatFilters,
-  isUserLabel,
-  parseFilters,
-  selectorOf,
-} from "@hearth/presentation/filters";
-import { compareNames } from "@hearth/presentation/names";
-import type { TimeRange } from "@hearth/presentation/time-range";
+import { addFilter, formatFilters, isUserLabel, parseFilters, selectorOf } from "@hearth/wording/filters";
+import { compareNames } from "@hearth/wording/names";
+import type { TimeRange } from "@hearth/wording/time-range";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 

@@ -4,7 +4,7 @@ import {
   rangeProblem,
   type RangeProblem,
   type RangeText,
-} from "@hearth/presentation/time-range";
+} from "@hearth/wording/time-range";
 import type { VNode } from "preact";
 import { useId, useState } from "preact/hooks";
 

@@ -1,4 +1,4 @@
-import { describeRange, presetRanges } from "@hearth/presentation/time-range";
+import { describeRange, presetRanges } from "@hearth/wording/time-range";
 import type { VNode } from "preact";
 
 import { useConfig } from "../api/config.ts";

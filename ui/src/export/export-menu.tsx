@@ -1,4 +1,4 @@
-import type { StackFormat } from "@hearth/render/stacks";
+import type { StackFormat } from "@hearth/formats/output/stacks";
 import type { ComponentChildren, VNode } from "preact";
 
 import { Icon } from "../controls/icon.tsx";

@@ -1,5 +1,5 @@
 import { WireWriter } from "@hearth/columns/protobuf";
-import type { StackFormat } from "@hearth/render/stacks";
+import type { StackFormat } from "@hearth/formats/output/stacks";
 
 import { querier } from "../api/client.ts";
 import { request } from "../api/http.ts";

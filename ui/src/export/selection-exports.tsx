@@ -1,4 +1,4 @@
-import { CPU_TYPE_ID } from "@hearth/presentation/profile-types";
+import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
 
 import { chosenTenant, serverUrl } from "../api/http.ts";

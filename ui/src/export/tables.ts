@@ -1,5 +1,6 @@
-import type { Comparison, ProfileAnalysis, ServiceChanges } from "@hearth/analysis";
-import type { ProfileType } from "@hearth/presentation/profile-types";
+import type { ProfileAnalysis } from "@hearth/analysis";
+import type { Comparison, ServiceChanges } from "@hearth/findings";
+import type { ProfileType } from "@hearth/wording/profile-types";
 
 import type { Table } from "./csv.ts";
 

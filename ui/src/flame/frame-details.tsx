@@ -1,4 +1,4 @@
-import { type Format, formatChange, formatShare } from "@hearth/presentation/numbers";
+import { type Format, formatChange, formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
 import { nameOf, ROOT } from "./frame-tree.ts";

@@ -1,5 +1,5 @@
 import { OTHER_NAME } from "@hearth/analysis";
-import { formatShare } from "@hearth/presentation/numbers";
+import { formatShare } from "@hearth/wording/numbers";
 
 import { chainForms, fitText, type Measure } from "./bar-text.ts";
 import { diffFill, LIGHT, type Palette, type Rgb } from "./colors.ts";

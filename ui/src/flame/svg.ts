@@ -1,4 +1,4 @@
-import { formatShare } from "@hearth/presentation/numbers";
+import { formatShare } from "@hearth/wording/numbers";
 
 import type { Measure } from "./bar-text.ts";
 import { layOutCaption } from "./caption.ts";

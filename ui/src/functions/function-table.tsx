@@ -1,8 +1,8 @@
 import { parseFunctionName, type Owner } from "@hearth/analysis";
 import type { ServiceAmount } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/presentation/json";
-import { formatShare } from "@hearth/presentation/numbers";
-import { typeParam, type ProfileType } from "@hearth/presentation/profile-types";
+import type { Json } from "@hearth/wording/json";
+import { formatShare } from "@hearth/wording/numbers";
+import { typeParam, type ProfileType } from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

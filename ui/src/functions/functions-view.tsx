@@ -5,7 +5,7 @@ import {
   sortTypeIds,
   typeNoun,
   typeParam,
-} from "@hearth/presentation/profile-types";
+} from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";

@@ -1,6 +1,6 @@
-import { equals, formatFilters } from "@hearth/presentation/filters";
-import { NO_VALUE } from "@hearth/presentation/names";
-import { profileType } from "@hearth/presentation/profile-types";
+import { equals, formatFilters } from "@hearth/wording/filters";
+import { NO_VALUE } from "@hearth/wording/names";
+import { profileType } from "@hearth/wording/profile-types";
 
 import { analysisService } from "../api/analysis.ts";
 import { spreadSparse, type ChartData, type Series } from "../chart/series.ts";

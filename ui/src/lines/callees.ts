@@ -1,7 +1,7 @@
-import type { ChangeEvent, FindingCause } from "@hearth/analysis";
+import type { ChangeEvent, FindingCause } from "@hearth/findings";
 import type { VersionLines } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/presentation/json";
-import { isRegression } from "@hearth/presentation/verdicts";
+import type { Json } from "@hearth/wording/json";
+import { isRegression } from "@hearth/wording/verdicts";
 
 import type { LineCost } from "./listing.ts";
 

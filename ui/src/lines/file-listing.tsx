@@ -1,6 +1,6 @@
 import { parseFunctionName } from "@hearth/analysis";
-import { formatShare, plural, type Format } from "@hearth/presentation/numbers";
-import { hasOnlyFirstLine } from "@hearth/presentation/verdicts";
+import { formatShare, plural, type Format } from "@hearth/wording/numbers";
+import { hasOnlyFirstLine } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 

@@ -1,7 +1,7 @@
-import { NO_VALUE } from "@hearth/presentation/names";
-import { formatShare } from "@hearth/presentation/numbers";
-import { profileType, typeNoun } from "@hearth/presentation/profile-types";
-import { hasOnlyFirstLine, shortVersion } from "@hearth/presentation/verdicts";
+import { NO_VALUE } from "@hearth/wording/names";
+import { formatShare } from "@hearth/wording/numbers";
+import { profileType, typeNoun } from "@hearth/wording/profile-types";
+import { hasOnlyFirstLine, shortVersion } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 
 import { setParams } from "../address/router.ts";

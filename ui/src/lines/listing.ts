@@ -1,5 +1,5 @@
 import type { LineCost as LineCostMessage } from "@hearth/proto/hearth/v1";
-import type { Json } from "@hearth/presentation/json";
+import type { Json } from "@hearth/wording/json";
 
 export type LineCost = Json<LineCostMessage>;
 

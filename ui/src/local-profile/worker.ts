@@ -7,7 +7,7 @@ import {
 } from "@hearth/analysis";
 import type { TypedCallTree } from "@hearth/formats";
 import { readFile, type FileOptions } from "@hearth/formats/local-file";
-import { writeStacks, type StackFormat } from "@hearth/render/stacks";
+import { writeStacks, type StackFormat } from "@hearth/formats/output/stacks";
 
 let opened: readonly TypedCallTree[] = [];
 /** The trees that have been analyzed. Exports use `opened`, which has the names as stored. */

@@ -1,5 +1,5 @@
 import type { Owner, ProfileAnalysis } from "@hearth/analysis";
-import { type Format, formatShare } from "@hearth/presentation/numbers";
+import { type Format, formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 

@@ -1,6 +1,6 @@
 import type { Owner, ProfileAnalysis } from "@hearth/analysis";
-import { summarizePrefixes } from "@hearth/presentation/names";
-import { formatShare } from "@hearth/presentation/numbers";
+import { summarizePrefixes } from "@hearth/wording/names";
+import { formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

@@ -1,4 +1,4 @@
-import type { Comparison } from "@hearth/analysis";
+import type { Comparison } from "@hearth/findings";
 
 import { analysis } from "../api/analysis.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";

@@ -1,5 +1,5 @@
-import { parseFilters, selectorOf } from "@hearth/presentation/filters";
-import { CPU_TYPE_ID } from "@hearth/presentation/profile-types";
+import { parseFilters, selectorOf } from "@hearth/wording/filters";
+import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
 import {
   describeDelivery,
   describeRule,
@@ -7,7 +7,7 @@ import {
   RULER_IS_OFF,
   suggestMetricName,
   type RuleStatuses,
-} from "@hearth/presentation/rules";
+} from "@hearth/wording/rules";
 import { render, type VNode } from "preact";
 import { useState } from "preact/hooks";
 

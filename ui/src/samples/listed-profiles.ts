@@ -1,8 +1,8 @@
 import type { ListedProfile as ListedProfileMessage } from "@hearth/proto/hearth/v1";
-import { isUserLabel } from "@hearth/presentation/filters";
-import type { Json } from "@hearth/presentation/json";
-import { compareNames } from "@hearth/presentation/names";
-import { sortTypeIds } from "@hearth/presentation/profile-types";
+import { isUserLabel } from "@hearth/wording/filters";
+import type { Json } from "@hearth/wording/json";
+import { compareNames } from "@hearth/wording/names";
+import { sortTypeIds } from "@hearth/wording/profile-types";
 
 export type ListedProfile = Json<ListedProfileMessage>;
 

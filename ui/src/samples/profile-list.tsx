@@ -1,7 +1,7 @@
-import { addFilter, equals, formatFilters, parseFilters } from "@hearth/presentation/filters";
-import { plural } from "@hearth/presentation/numbers";
-import { profileType } from "@hearth/presentation/profile-types";
-import { formatTime } from "@hearth/presentation/times";
+import { addFilter, equals, formatFilters, parseFilters } from "@hearth/wording/filters";
+import { plural } from "@hearth/wording/numbers";
+import { profileType } from "@hearth/wording/profile-types";
+import { formatTime } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";

@@ -1,7 +1,7 @@
-import { formatFilters, type Filter } from "@hearth/presentation/filters";
-import { profileType, typeParam } from "@hearth/presentation/profile-types";
-import { fixedRange, type TimeRange } from "@hearth/presentation/time-range";
-import { formatRange, formatTime } from "@hearth/presentation/times";
+import { formatFilters, type Filter } from "@hearth/wording/filters";
+import { profileType, typeParam } from "@hearth/wording/profile-types";
+import { fixedRange, type TimeRange } from "@hearth/wording/time-range";
+import { formatRange, formatTime } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

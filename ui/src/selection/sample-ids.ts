@@ -3,7 +3,7 @@
  * label filters, but the IDs are stored with the samples. `AnalysisService` understands them in a
  * selector, whereas Pyroscope's APIs would find no series with such a label.
  */
-import { equals, formatFilters, parseFilters, type Filter } from "@hearth/presentation/filters";
+import { equals, formatFilters, parseFilters, type Filter } from "@hearth/wording/filters";
 
 interface Selected {
   readonly selector: string;

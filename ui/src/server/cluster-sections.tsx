@@ -1,7 +1,7 @@
 import type { ClusterService } from "@hearth/proto/hearth/v1";
-import { isReady, stateOf, type Cluster } from "@hearth/presentation/health";
-import { formatBytes } from "@hearth/presentation/numbers";
-import { formatDuration } from "@hearth/presentation/times";
+import { isReady, stateOf, type Cluster } from "@hearth/wording/health";
+import { formatBytes } from "@hearth/wording/numbers";
+import { formatDuration } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { createClient } from "../api/client.ts";

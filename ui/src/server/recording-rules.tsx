@@ -4,7 +4,7 @@ import {
   lastSuccessOf,
   ruleProblem,
   type RuleStatuses,
-} from "@hearth/presentation/rules";
+} from "@hearth/wording/rules";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

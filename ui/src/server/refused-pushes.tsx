@@ -1,6 +1,6 @@
-import type { Cluster } from "@hearth/presentation/health";
-import { plural } from "@hearth/presentation/numbers";
-import { formatAgo } from "@hearth/presentation/times";
+import type { Cluster } from "@hearth/wording/health";
+import { plural } from "@hearth/wording/numbers";
+import { formatAgo } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { Row, Rows, Section } from "./section.tsx";

@@ -1,12 +1,12 @@
-import type { Json } from "@hearth/presentation/json";
-import { plural } from "@hearth/presentation/numbers";
-import { formatAgo } from "@hearth/presentation/times";
 import type {
   ListScrapeTargetsResponse,
   ScrapeProblem,
   ScrapeService,
   ScrapeTarget,
 } from "@hearth/proto/hearth/v1";
+import type { Json } from "@hearth/wording/json";
+import { plural } from "@hearth/wording/numbers";
+import { formatAgo } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

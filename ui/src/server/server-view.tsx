@@ -1,6 +1,6 @@
-import { arrivalsProblem } from "@hearth/presentation/arrivals";
-import { clusterProblem } from "@hearth/presentation/health";
-import { rulesProblem } from "@hearth/presentation/rules";
+import { arrivalsProblem } from "@hearth/wording/arrivals";
+import { clusterProblem } from "@hearth/wording/health";
+import { rulesProblem } from "@hearth/wording/rules";
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";

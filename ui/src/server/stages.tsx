@@ -1,5 +1,5 @@
-import { isReady, type Cluster } from "@hearth/presentation/health";
-import { formatBytes, formatCount, formatNanos, formatNumber } from "@hearth/presentation/numbers";
+import { isReady, type Cluster } from "@hearth/wording/health";
+import { formatBytes, formatCount, formatNanos, formatNumber } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
 import { Sparkline } from "../chart/sparkline.tsx";

@@ -1,8 +1,8 @@
 import type { LimitsService } from "@hearth/proto/hearth/v1";
-import { isAccepted, isRejected, type Arrival, type Arrivals } from "@hearth/presentation/arrivals";
-import { compareNames } from "@hearth/presentation/names";
-import { plural } from "@hearth/presentation/numbers";
-import { formatAgo } from "@hearth/presentation/times";
+import { isAccepted, isRejected, type Arrival, type Arrivals } from "@hearth/wording/arrivals";
+import { compareNames } from "@hearth/wording/names";
+import { plural } from "@hearth/wording/numbers";
+import { formatAgo } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

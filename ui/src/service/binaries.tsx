@@ -1,4 +1,4 @@
-import { formatShare } from "@hearth/presentation/numbers";
+import { formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 

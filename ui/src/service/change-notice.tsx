@@ -1,15 +1,15 @@
-import type { ChangeEvent, Release } from "@hearth/analysis";
-import type { Params } from "@hearth/presentation/address";
+import type { ChangeEvent, Release } from "@hearth/findings";
+import type { Params } from "@hearth/wording/address";
 import {
   describeCoincidence,
   describeEvent,
   sidesOfEvent,
   sidesOfRelease,
   untoldRelease,
-} from "@hearth/presentation/events";
-import { profileType, typeParam } from "@hearth/presentation/profile-types";
-import { formatTime } from "@hearth/presentation/times";
-import { shortVersion, toneOf, type Tone } from "@hearth/presentation/verdicts";
+} from "@hearth/wording/events";
+import { profileType, typeParam } from "@hearth/wording/profile-types";
+import { formatTime } from "@hearth/wording/times";
+import { shortVersion, toneOf, type Tone } from "@hearth/wording/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

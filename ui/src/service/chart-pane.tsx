@@ -1,9 +1,9 @@
 import { parseFunctionName } from "@hearth/analysis";
-import { formatFilters, parseFilters, removeFilter } from "@hearth/presentation/filters";
-import { formatShare } from "@hearth/presentation/numbers";
-import { fixedRange, rangeProblem, type TimeRange } from "@hearth/presentation/time-range";
-import { formatDuration, formatRange } from "@hearth/presentation/times";
-import { shortVersion, verdictLabel } from "@hearth/presentation/verdicts";
+import { formatFilters, parseFilters, removeFilter } from "@hearth/wording/filters";
+import { formatShare } from "@hearth/wording/numbers";
+import { fixedRange, rangeProblem, type TimeRange } from "@hearth/wording/time-range";
+import { formatDuration, formatRange } from "@hearth/wording/times";
+import { shortVersion, verdictLabel } from "@hearth/wording/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { currentAddress, linkTo, setParams, useAddress } from "../address/router.ts";

@@ -6,11 +6,11 @@ import {
   hasFilter,
   removeFilter,
   type Filter,
-} from "@hearth/presentation/filters";
-import { NO_VALUE } from "@hearth/presentation/names";
-import { formatShare } from "@hearth/presentation/numbers";
-import { typeParam } from "@hearth/presentation/profile-types";
-import { fixedRange } from "@hearth/presentation/time-range";
+} from "@hearth/wording/filters";
+import { NO_VALUE } from "@hearth/wording/names";
+import { formatShare } from "@hearth/wording/numbers";
+import { typeParam } from "@hearth/wording/profile-types";
+import { fixedRange } from "@hearth/wording/time-range";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

@@ -1,6 +1,6 @@
 import { VERSION_LABELS, type LabelTotals } from "@hearth/analysis";
-import { isUserLabel, type Filter } from "@hearth/presentation/filters";
-import { compareNames } from "@hearth/presentation/names";
+import { isUserLabel, type Filter } from "@hearth/wording/filters";
+import { compareNames } from "@hearth/wording/names";
 
 export interface LabelGroups {
   /** The labels that have several values, have a filter, or split the chart. */

@@ -1,5 +1,5 @@
-import { recentRejections } from "@hearth/presentation/arrivals";
-import { plural } from "@hearth/presentation/numbers";
+import { recentRejections } from "@hearth/wording/arrivals";
+import { plural } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

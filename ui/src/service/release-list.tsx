@@ -1,7 +1,7 @@
-import { sidesOfRelease } from "@hearth/presentation/events";
-import { typeParam } from "@hearth/presentation/profile-types";
-import { formatTime } from "@hearth/presentation/times";
-import { shortVersion, toneOf, verdictLabel } from "@hearth/presentation/verdicts";
+import { sidesOfRelease } from "@hearth/wording/events";
+import { typeParam } from "@hearth/wording/profile-types";
+import { formatTime } from "@hearth/wording/times";
+import { shortVersion, toneOf, verdictLabel } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

@@ -1,6 +1,6 @@
-import { sidesOfEvent } from "@hearth/presentation/events";
-import { formatFilters } from "@hearth/presentation/filters";
-import { CPU_TYPE_ID, profileType, typeParam } from "@hearth/presentation/profile-types";
+import { sidesOfEvent } from "@hearth/wording/events";
+import { formatFilters } from "@hearth/wording/filters";
+import { CPU_TYPE_ID, profileType, typeParam } from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
 
 import { linkTo, setParams, useAddress } from "../address/router.ts";

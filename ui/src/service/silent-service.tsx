@@ -1,5 +1,5 @@
-import { selectorOf } from "@hearth/presentation/filters";
-import { formatDuration } from "@hearth/presentation/times";
+import { selectorOf } from "@hearth/wording/filters";
+import { formatDuration } from "@hearth/wording/times";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";

@@ -1,8 +1,8 @@
 import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
-import { parseFilters, type Filter, selectorOf } from "@hearth/presentation/filters";
-import { languageOf } from "@hearth/presentation/names";
-import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
+import { parseFilters, type Filter, selectorOf } from "@hearth/wording/filters";
+import { languageOf } from "@hearth/wording/names";
+import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
 import { useRef } from "preact/hooks";
 
 import { useAddress } from "../address/router.ts";

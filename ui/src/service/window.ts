@@ -1,4 +1,4 @@
-import type { TimeRange } from "@hearth/presentation/time-range";
+import type { TimeRange } from "@hearth/wording/time-range";
 
 /** Parses the `window` parameter. Returns the part of the window that is within `range`, if any. */
 export function parseWindow(text: string, range: TimeRange): TimeRange | undefined {

@@ -1,13 +1,13 @@
-import type { ChangeReport } from "@hearth/analysis";
-import { LANGUAGE_LABELS } from "@hearth/presentation/names";
+import type { ChangeReport } from "@hearth/findings";
+import { LANGUAGE_LABELS } from "@hearth/wording/names";
 import {
   CPU_TYPE_ID,
   isEquivalentType,
   profileType,
   sortTypeIds,
   type ProfileType,
-} from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
+} from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
 
 import { analysis } from "../api/analysis.ts";
 import { fetchLabelSets } from "../api/label-sets.ts";

@@ -1,7 +1,7 @@
-import type { ChangeReport, Finding, ServiceChanges } from "@hearth/analysis";
-import { compareNames, languageOf } from "@hearth/presentation/names";
-import { sortTypeIds } from "@hearth/presentation/profile-types";
-import { isRegression } from "@hearth/presentation/verdicts";
+import type { ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
+import { compareNames, languageOf } from "@hearth/wording/names";
+import { sortTypeIds } from "@hearth/wording/profile-types";
+import { isRegression } from "@hearth/wording/verdicts";
 
 import type { Leak } from "../changes/use-changes.ts";
 

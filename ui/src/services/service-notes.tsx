@@ -1,4 +1,4 @@
-import { plural } from "@hearth/presentation/numbers";
+import { plural } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
 import { onDemand } from "../controls/on-demand.tsx";

@@ -1,16 +1,17 @@
-import { NO_PROFILES, type ChangeEvent, type Release } from "@hearth/analysis";
+import { NO_PROFILES } from "@hearth/analysis";
+import type { ChangeEvent, Release } from "@hearth/findings";
 import {
   describeCoincidence,
   describeEvent,
   sidesOfEvent,
   sidesOfRelease,
   untoldRelease,
-} from "@hearth/presentation/events";
-import { formatChange, formatSigned } from "@hearth/presentation/numbers";
-import { isEquivalentType, profileType, typeParam } from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
-import { formatDuration, formatTime } from "@hearth/presentation/times";
-import { shortVersion, statementOf, toneOf } from "@hearth/presentation/verdicts";
+} from "@hearth/wording/events";
+import { formatChange, formatSigned } from "@hearth/wording/numbers";
+import { isEquivalentType, profileType, typeParam } from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
+import { formatDuration, formatTime } from "@hearth/wording/times";
+import { shortVersion, statementOf, toneOf } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 

@@ -1,5 +1,5 @@
-import { typeParam } from "@hearth/presentation/profile-types";
-import { formatDuration } from "@hearth/presentation/times";
+import { typeParam } from "@hearth/wording/profile-types";
+import { formatDuration } from "@hearth/wording/times";
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 

@@ -1,4 +1,4 @@
-import { formatChange, plural } from "@hearth/presentation/numbers";
+import { formatChange, plural } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
 import { navigate } from "../address/router.ts";

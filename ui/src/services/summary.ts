@@ -1,5 +1,5 @@
-import { plural } from "@hearth/presentation/numbers";
-import type { ProfileType } from "@hearth/presentation/profile-types";
+import { plural } from "@hearth/wording/numbers";
+import type { ProfileType } from "@hearth/wording/profile-types";
 
 import { MIN_CHANGE, regressionsOf, type Overview, type ServiceRow } from "./overview.ts";
 

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileProblem } from "@hearth/config";
+import { detailOf, readBuildIds, readElf, type Detail, type RangeSource } from "@hearth/elf";
 import { InvalidArgumentError } from "@hearth/errors";
-import { detailOf, readBuildIds, readElf, type Detail, type RangeSource } from "@hearth/symbolizer";
 import { UsageError } from "../../command.ts";
 
 export interface DebugFile {

@@ -1,9 +1,9 @@
 import { openAsBlob } from "node:fs";
 import { basename } from "node:path";
+import { Detail } from "@hearth/elf";
 import { failureText } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
 import { retry, throwIfAborted, type Clock, type Random } from "@hearth/runtime";
-import { Detail } from "@hearth/symbolizer";
 import { RETRIES, type ServerApi } from "../../client/server-api.ts";
 import type { DebugFile } from "./find-files.ts";
 

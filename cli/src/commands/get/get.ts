@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { formatBytes } from "@hearth/presentation/numbers";
 import { parseMoment } from "@hearth/reports";
+import { formatBytes } from "@hearth/wording/numbers";
 import { InvalidArgumentError, Option } from "commander";
 import { defineCommand, usageError } from "../../define-command.ts";
 import { saveFile } from "../../output/save-file.ts";

@@ -1,8 +1,8 @@
 /** Writes a source as the three tables that docs/cli-sql.md describes. */
 import { identifyFunctions, joinRuns, sourceFileOf, type LineTree, type Run } from "@hearth/analysis";
-import { equals, formatFilters } from "@hearth/presentation/filters";
-import type { TimeRange } from "@hearth/presentation/time-range";
 import { selectorFor, ServerSource, withMatchers, type FileSource, type Source } from "@hearth/reports";
+import { equals, formatFilters } from "@hearth/wording/filters";
+import type { TimeRange } from "@hearth/wording/time-range";
 import { parquetWriteBuffer, type ColumnSource } from "hyparquet-writer";
 import { usageError } from "../../define-command.ts";
 import type { Terminal } from "../../output/terminal.ts";

@@ -1,5 +1,5 @@
-import { METRIC_PREFIX } from "@hearth/presentation/rules";
 import { createRule, Server } from "@hearth/reports";
+import { METRIC_PREFIX } from "@hearth/wording/rules";
 import { Argument, Option } from "commander";
 import { connect, serverOptions } from "../../client/connection.ts";
 import { UNTIL_KILLED } from "../../command.ts";

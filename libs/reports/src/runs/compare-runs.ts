@@ -1,5 +1,6 @@
-import { compareProfiles, joinRuns, withPathsOf, type Comparison, type Run } from "@hearth/analysis";
+import { joinRuns, withPathsOf, type Run } from "@hearth/analysis";
 import { InvalidArgumentError } from "@hearth/errors";
+import { compareProfiles, type Comparison } from "@hearth/findings";
 
 import { totalOf } from "../sources/file-source.ts";
 import { quote } from "../sources/no-data.ts";

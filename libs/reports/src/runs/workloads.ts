@@ -1,5 +1,5 @@
 import type { Run } from "@hearth/analysis";
-import { plural } from "@hearth/presentation/numbers";
+import { plural } from "@hearth/wording/numbers";
 
 import { totalOf } from "../sources/file-source.ts";
 import { quote } from "../sources/no-data.ts";

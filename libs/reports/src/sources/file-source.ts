@@ -12,9 +12,9 @@ import {
 } from "@hearth/analysis";
 import type { TypedCallTree } from "@hearth/formats";
 import type { FileContent } from "@hearth/formats/local-file";
-import { typesOfFile } from "@hearth/presentation/file-types";
-import { plural, type Format } from "@hearth/presentation/numbers";
-import { profileType, type ProfileType } from "@hearth/presentation/profile-types";
+import { typesOfFile } from "@hearth/wording/file-types";
+import { plural, type Format } from "@hearth/wording/numbers";
+import { profileType, type ProfileType } from "@hearth/wording/profile-types";
 
 import { text, value, type Text } from "../report.ts";
 import { quote } from "./no-data.ts";

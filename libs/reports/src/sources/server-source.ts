@@ -6,18 +6,18 @@ import {
   type Run,
 } from "@hearth/analysis";
 import { NotFoundError } from "@hearth/errors";
-import type { Params } from "@hearth/presentation/address";
-import { equals, formatFilters, splitSelector } from "@hearth/presentation/filters";
-import type { Format } from "@hearth/presentation/numbers";
+import { QuerierService } from "@hearth/proto/querier/v1";
+import type { Params } from "@hearth/wording/address";
+import { equals, formatFilters, splitSelector } from "@hearth/wording/filters";
+import type { Format } from "@hearth/wording/numbers";
 import {
   isEquivalentType,
   profileType,
   sortTypeIds,
   typeParam,
   type ProfileType,
-} from "@hearth/presentation/profile-types";
-import type { TimeRange } from "@hearth/presentation/time-range";
-import { QuerierService } from "@hearth/proto/querier/v1";
+} from "@hearth/wording/profile-types";
+import type { TimeRange } from "@hearth/wording/time-range";
 
 import { describePeriod } from "../period.ts";
 import { text, value, type Text } from "../report.ts";

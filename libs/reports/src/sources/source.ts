@@ -1,7 +1,7 @@
 import type { LineCosts, ProfileAnalysis, Run } from "@hearth/analysis";
-import type { Params } from "@hearth/presentation/address";
-import type { Format } from "@hearth/presentation/numbers";
-import type { ProfileType } from "@hearth/presentation/profile-types";
+import type { Params } from "@hearth/wording/address";
+import type { Format } from "@hearth/wording/numbers";
+import type { ProfileType } from "@hearth/wording/profile-types";
 
 import type { Text } from "../report.ts";
 

@@ -1,4 +1,4 @@
-import { isEquivalentType, sortTypeIds } from "@hearth/presentation/profile-types";
+import { isEquivalentType, sortTypeIds } from "@hearth/wording/profile-types";
 
 import { NoDataError, quote } from "./no-data.ts";
 

@@ -1,5 +1,5 @@
-import type { IndexOutcome } from "@hearth/debug-info";
 import { shareBucket, type BucketSource } from "@hearth/object-store";
+import type { IndexOutcome } from "@hearth/tenant-store/debug-files";
 import { Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type * as tasks from "./index-worker.ts";

@@ -1,10 +1,10 @@
 /** The worker thread code that turns a debug file into an index. */
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { FolderReader, openUpload, type Content, type IndexOutcome } from "@hearth/debug-info";
+import { buildIndex, createDemangler, DEMANGLER_FILE } from "@hearth/elf/build";
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import { openBucketHandle, type BucketHandle, type BuildLocation } from "@hearth/object-store";
-import { buildIndex, createDemangler, DEMANGLER_FILE } from "@hearth/symbolizer/build";
+import { FolderReader, openUpload, type Content, type IndexOutcome } from "@hearth/tenant-store/debug-files";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { lowerThreadPriority } from "../merge/low-priority.ts";

@@ -1,9 +1,14 @@
 import { describe, expect, it } from "@jest/globals";
-import { DebugInfoStore, IndexClaim, listIndexRequests, type IndexOutcome } from "@hearth/debug-info";
 import { storageFailure, UnavailableError } from "@hearth/errors";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, untilAborted } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import {
+  DebugInfoStore,
+  IndexClaim,
+  listIndexRequests,
+  type IndexOutcome,
+} from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock } from "@hearth/testing";
 
 import type { IndexTask } from "./index-worker.ts";

@@ -1,3 +1,7 @@
+import { isStorageFailure } from "@hearth/errors";
+import type { BuildLocation, ObjectStore } from "@hearth/object-store";
+import { deadline, TaskGroup, UlidFactory, type Clock, type Random } from "@hearth/runtime";
+import { counter, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import {
   findUnindexed,
   IndexClaim,
@@ -5,11 +9,7 @@ import {
   tenantsWithDebugInfo,
   type IndexOutcome,
   type IndexRequest,
-} from "@hearth/debug-info";
-import { isStorageFailure } from "@hearth/errors";
-import type { BuildLocation, ObjectStore } from "@hearth/object-store";
-import { deadline, TaskGroup, UlidFactory, type Clock, type Random } from "@hearth/runtime";
-import { counter, type Logger, type MetricRegistry } from "@hearth/telemetry";
+} from "@hearth/tenant-store/debug-files";
 
 import { Sleeper } from "../sleeper.ts";
 import type { IndexerSettings } from "./config.ts";

@@ -1,9 +1,8 @@
 import { extname } from "node:path";
 
 import { NotFoundError } from "@hearth/errors";
-import { VIEW_PATHS, viewAt } from "@hearth/presentation/address";
+import { combineQueryLimits, type LimitsSource } from "@hearth/limits";
 import { acceptsEncoding, callerOf, needs } from "@hearth/server";
-import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
 import {
   ASSET_PATH,
   ASSET_TYPES,
@@ -16,6 +15,7 @@ import {
   type Bundle,
   type UiConfig,
 } from "@hearth/ui";
+import { VIEW_PATHS, viewAt } from "@hearth/wording/address";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { escapeHtml } from "../html/escape-html.ts";

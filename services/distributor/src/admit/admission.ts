@@ -1,6 +1,6 @@
 import { RejectedError, ThrottledError } from "@hearth/errors";
+import type { TenantLimits } from "@hearth/limits";
 import type { Clock } from "@hearth/runtime";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
 import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 import type { IngestionQuota } from "./ingestion-quota.ts";
 import type { ProfileCounters } from "./profile-counters.ts";

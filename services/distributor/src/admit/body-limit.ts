@@ -1,5 +1,5 @@
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
+import type { TenantLimits } from "@hearth/limits";
 
 /** A size limit for a request body as received, and the setting that it comes from. */
 export interface BodyLimit {

@@ -1,7 +1,7 @@
 import { parseDuration } from "@hearth/config";
 import { ThrottledError } from "@hearth/errors";
+import type { IngestionLimit } from "@hearth/limits";
 import type { Clock } from "@hearth/runtime";
-import type { IngestionLimit } from "@hearth/tenant-config/limits";
 
 interface Period {
   startMs: number;

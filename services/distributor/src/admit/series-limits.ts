@@ -1,7 +1,7 @@
 import { ThrottledError } from "@hearth/errors";
+import type { TenantLimits } from "@hearth/limits";
 import { readColumnsHead } from "@hearth/profile";
 import type { Clock } from "@hearth/runtime";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { ActiveItems, type TooMany } from "./active-items.ts";
 

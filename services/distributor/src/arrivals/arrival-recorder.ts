@@ -4,7 +4,7 @@ import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { RecentMap, type Clock, type Random } from "@hearth/runtime";
 import { callerOf, type RequestFailure, type RequestObserver } from "@hearth/server";
-import type { TenantDeletions } from "@hearth/tenant-config/store";
+import type { TenantDeletions } from "@hearth/tenant-store";
 import type { DistributorMetrics } from "../metrics.ts";
 import { ArrivalLog } from "./arrival-log.ts";
 import { clip, type Origin } from "./build-arrival.ts";

@@ -3,7 +3,7 @@ import { ArrivalsService } from "@hearth/proto/hearth/v1";
 import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { incomingRequestKey } from "@hearth/server";
 import { onlyTenant } from "@hearth/tenancy";
-import type { TenantDeletions } from "@hearth/tenant-config/store";
+import type { TenantDeletions } from "@hearth/tenant-store";
 import { ArrivalCollector, type ArrivalCollectorDeps } from "./arrival-collector.ts";
 import { ArrivalStreams, type ArrivalStreamsDeps } from "./arrival-streams.ts";
 

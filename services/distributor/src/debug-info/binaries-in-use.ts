@@ -1,8 +1,8 @@
-import { usePrecisionMs, type DebugInfoStore } from "@hearth/debug-info";
+import type { LimitsSource } from "@hearth/limits";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
 import { RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
+import { usePrecisionMs, type DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import type { DebugInfoMetrics } from "./metrics.ts";
 
 export interface BinariesInUseDeps {

@@ -1,9 +1,9 @@
-import type { DebugInfoStore } from "@hearth/debug-info";
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import type { LimitsSource } from "@hearth/limits";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
 import { deadline, FairQueue, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
+import type { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { debuginfodUrlsOf, type DebugInfoSettings } from "./config.ts";
 import { DebuginfodServer } from "./debuginfod-server.ts";
 import type { DebugInfoMetrics } from "./metrics.ts";

@@ -1,7 +1,6 @@
 import { create, toBinary, toJsonString, type MessageInitShape } from "@bufbuild/protobuf";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
 import type { HandlerContext } from "@connectrpc/connect";
-import type { Claim } from "@hearth/debug-info";
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import {
   DebuginfoService,
@@ -14,6 +13,7 @@ import {
 } from "@hearth/proto/debuginfo/v1alpha1";
 import { answerFormKey, encodedMessage, implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { tenantOfPush } from "@hearth/tenancy";
+import type { Claim } from "@hearth/tenant-store/debug-files";
 import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
 
 type Answer = Claim | "exists_without_lines" | "disabled" | "no_build_id";

@@ -1,6 +1,6 @@
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
+import type { LimitsSource } from "@hearth/limits";
 import type { Clock } from "@hearth/runtime";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { RateLimiter, type Rate } from "../admit/rate-limiter.ts";
 
 /**

@@ -1,7 +1,7 @@
-import { MAX_UPLOAD_MS, type DebugInfoStore } from "@hearth/debug-info";
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
 import type { Clock } from "@hearth/runtime";
+import { MAX_UPLOAD_MS, type DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import type { BinariesInUse } from "./binaries-in-use.ts";
 import type { DebugInfoSettings } from "./config.ts";
 import type { DebugInfoMetrics } from "./metrics.ts";

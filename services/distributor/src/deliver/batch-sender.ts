@@ -1,7 +1,7 @@
 import { DeadlineExceededError, isStorageFailure } from "@hearth/errors";
+import type { TenantLimits } from "@hearth/limits";
 import { deadline, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { DistributorMetrics } from "../metrics.ts";
 import type { Batch, StoreOutcome } from "../prepare/batch.ts";
 import { sendToShard, storeError } from "./send-to-shard.ts";

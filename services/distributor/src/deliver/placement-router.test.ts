@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
+import { limitsSettings, type TenantLimits } from "@hearth/limits";
+import { fixedLimits } from "@hearth/limits/testing";
 import { encodeProfileColumns } from "@hearth/profile";
 import { buildProfileColumns } from "@hearth/testing";
-import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
-import { fixedLimits } from "@hearth/tenant-config/testing";
 
 import { PlacementRouter } from "./placement-router.ts";
 import type { KnownWriter, SegmentWriterClient } from "./writer-client.ts";

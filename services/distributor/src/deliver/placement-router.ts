@@ -1,4 +1,5 @@
 import { RETRY, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
+import type { LimitsSource, TenantLimits } from "@hearth/limits";
 import {
   hashKey,
   place,
@@ -9,7 +10,6 @@ import {
   type SlotTable,
 } from "@hearth/placement";
 import { profileIdsIn } from "@hearth/profile";
-import type { LimitsSource, TenantLimits } from "@hearth/tenant-config/limits";
 import type { Batch } from "../prepare/batch.ts";
 import type { KnownWriter, Router, ShardWriters } from "./writer-client.ts";
 

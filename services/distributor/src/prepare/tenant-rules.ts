@@ -1,4 +1,4 @@
-import { toRelabelRule, type TenantLimits } from "@hearth/tenant-config/limits";
+import { toRelabelRule, type TenantLimits } from "@hearth/limits";
 import type { PrepareLimits } from "./pprof/index.ts";
 import type { RelabelConfig } from "./relabeling.ts";
 

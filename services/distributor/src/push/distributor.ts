@@ -6,8 +6,8 @@ import {
   UnavailableError,
   type ThrottledError,
 } from "@hearth/errors";
+import type { LimitsSource } from "@hearth/limits";
 import { deadline, type Random } from "@hearth/runtime";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { Admission, estimateChargedBytes, type Push } from "../admit/admission.ts";
 import { bodyLimitOf, pprofFormLimitOf, type BodyLimit } from "../admit/body-limit.ts";
 import { IngestionQuota } from "../admit/ingestion-quota.ts";

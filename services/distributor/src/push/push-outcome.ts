@@ -1,5 +1,5 @@
 import { Code, DomainError, inContext, InternalError, rejectionOf, RestatedError } from "@hearth/errors";
-import type { ProfileRejection } from "@hearth/otlp";
+import type { ProfileRejection } from "@hearth/formats/otlp";
 import type { StoreOutcome } from "../prepare/batch.ts";
 
 /** The codes of errors that may affect only some of the profiles in a push. */

@@ -1,4 +1,4 @@
-import type { TenantLimits } from "@hearth/tenant-config/limits";
+import type { TenantLimits } from "@hearth/limits";
 import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 import type { PushedProfile } from "../prepare/pprof/index.ts";
 

@@ -1,5 +1,5 @@
+import type { LimitsSource } from "@hearth/limits";
 import type { Clock, Random } from "@hearth/runtime";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 
 export interface ArtificialDelayDeps {
   readonly limits: LimitsSource;

@@ -1,5 +1,5 @@
 import { UnavailableError } from "@hearth/errors";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
+import type { TenantLimits } from "@hearth/limits";
 import { sketchRows } from "@hearth/testing";
 
 import type { Protocol, Sketch } from "./protocols.ts";

@@ -1,15 +1,15 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { defaultsOf } from "@hearth/config";
+import { limitsSettings, type TenantLimits } from "@hearth/limits";
+import { decodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import {
   PushResponseSchema,
   type PushRequestSchema,
   type PushResponse,
 } from "@hearth/proto/hearth/segmentwriter/v1";
-import { decodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { seededRandom, type Clock } from "@hearth/runtime";
 import { MetricRegistry, type LogEvent } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
-import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
 import { buildPprof, type PprofSketch } from "@hearth/testing";
 
 import { distributorSettings, type DistributorSettings } from "../../src/config.ts";

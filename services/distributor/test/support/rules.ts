@@ -1,4 +1,4 @@
-import type { IngestionLimit, RelabelRule } from "@hearth/tenant-config/limits";
+import type { IngestionLimit, RelabelRule } from "@hearth/limits";
 
 import { NOW_MS } from "./fakes.ts";
 

@@ -8,13 +8,13 @@ import { buffer } from "node:stream/consumers";
 import { encodeEnvelope } from "@connectrpc/connect/protocol";
 import { afterAll, beforeAll } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
+import type { TenantLimits } from "@hearth/limits";
 import type { Arrival } from "@hearth/proto/hearth/v1";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
 
 import { ArrivalCollector } from "../../src/arrivals/arrival-collector.ts";
 import { DistributorService, distributorSettings } from "../../src/index.ts";

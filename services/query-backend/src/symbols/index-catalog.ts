@@ -1,13 +1,13 @@
+import { readIndexHeader, readIndexPage, type RangeSource, type SymbolIndex } from "@hearth/elf";
+import type { BucketReader, BuildLocation } from "@hearth/object-store";
+import type { Clock } from "@hearth/runtime";
 import {
   listBuildIds,
   openIndex,
   readIndexState,
   type IndexLocation,
   type IndexState,
-} from "@hearth/debug-info";
-import type { BucketReader, BuildLocation } from "@hearth/object-store";
-import type { Clock } from "@hearth/runtime";
-import { readIndexHeader, readIndexPage, type RangeSource, type SymbolIndex } from "@hearth/symbolizer";
+} from "@hearth/tenant-store/debug-files";
 import type { SectionCache } from "../leaf/section-cache.ts";
 
 /** For how long an upload, a new index or a deletion can go unnoticed. */

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
-import { DebugInfoStore, IndexClaim } from "@hearth/debug-info";
+import { fixtureFile, indexOf } from "@hearth/elf/testing";
 import { UnavailableError } from "@hearth/errors";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, UlidFactory } from "@hearth/runtime";
-import { fixtureFile, indexOf } from "@hearth/symbolizer/testing";
+import { DebugInfoStore, IndexClaim } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock, type RowSketch } from "@hearth/testing";
 
 import {

@@ -1,12 +1,12 @@
 import { hash } from "node:crypto";
 import { create } from "@bufbuild/protobuf";
-import type { IndexLocation } from "@hearth/debug-info";
+import { symbolize, type SymbolIndex } from "@hearth/elf";
 import { ResourceExhaustedError } from "@hearth/errors";
 import type { BuildLocation } from "@hearth/object-store";
 import { NamingUsageSchema, type NamingUsage } from "@hearth/proto/hearth/query/v1";
 import { deadline, mapAhead, throwIfAborted, type Clock } from "@hearth/runtime";
-import { symbolize, type SymbolIndex } from "@hearth/symbolizer";
 import type { Symbols } from "@hearth/symbols";
+import type { IndexLocation } from "@hearth/tenant-store/debug-files";
 import { unnamedBinaries, type FrameNamer, type FrameNaming } from "../leaf/frame-naming.ts";
 import { FRESH_MS, type IndexCatalog } from "./index-catalog.ts";
 import { noteIndex } from "./naming-usage.ts";

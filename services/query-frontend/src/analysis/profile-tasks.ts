@@ -3,6 +3,7 @@ import type { AnalysisOptions } from "@hearth/analysis";
 import { VERSION_LABELS } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { formatProfileType } from "@hearth/labels";
+import { allowedMaxNodes } from "@hearth/limits";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import {
   AnalysisOptionsSchema,
@@ -13,7 +14,6 @@ import {
   type GetLabelTotalsRequest,
   type SampleFilter,
 } from "@hearth/proto/hearth/v1";
-import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
 import type { AnalysisTask } from "../merge/analysis-task.ts";
 import { type CellSelection, fetchCells } from "../fetch/cells-query.ts";

@@ -16,7 +16,7 @@ import {
 } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
-import { isOutdatedBy, type QuerySources, type TenantDeletions } from "@hearth/tenant-config/store";
+import { isOutdatedBy, type QuerySources, type TenantDeletions } from "@hearth/tenant-store";
 
 import { uuid } from "../merge/time-series/series-answer.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";

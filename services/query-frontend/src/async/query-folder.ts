@@ -12,7 +12,7 @@ import {
   ObjectExistsError,
   type ObjectStore,
 } from "@hearth/object-store";
-import { encodeSources, type QuerySources, readSources, SOURCES_NAME } from "@hearth/tenant-config/store";
+import { encodeSources, type QuerySources, readSources, SOURCES_NAME } from "@hearth/tenant-store";
 
 export const QUERY_LIFETIME_MS = 30 * 60_000;
 const NO_BYTES = new Uint8Array(0);

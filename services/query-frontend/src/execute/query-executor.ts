@@ -15,6 +15,7 @@ import {
   type QueryLeaf,
   type QueryPlan,
 } from "../plan/plan-query.ts";
+import type { QueryLimits } from "@hearth/limits";
 import {
   childController,
   deadline,
@@ -27,7 +28,6 @@ import {
 } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
-import type { QueryLimits } from "@hearth/tenant-config/limits";
 
 import { UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
 import type { DamagedBlocks } from "../damage/damaged-blocks.ts";

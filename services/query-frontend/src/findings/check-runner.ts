@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
-import type { DueCheck } from "@hearth/analysis";
 import { CanceledError } from "@hearth/errors";
+import type { DueCheck } from "@hearth/findings";
 import type { BucketReader } from "@hearth/object-store";
 import { OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { FindingEntry, StoredFindings } from "@hearth/tenant-config/store";
+import type { FindingEntry, StoredFindings } from "@hearth/tenant-store";
 
 import { AnswerWarnings } from "../answer-warnings.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";

@@ -1,6 +1,6 @@
-import type { DueCheck, Subject } from "@hearth/analysis";
+import type { DueCheck, Subject } from "@hearth/findings";
 import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
-import { entryKey, type FindingEntry } from "@hearth/tenant-config/store";
+import { entryKey, type FindingEntry } from "@hearth/tenant-store";
 
 import { fetchOwnCodePrefixes } from "../analysis/own-code-prefixes.ts";
 import type { Review, ReviewTask } from "../merge/findings-task.ts";

@@ -1,5 +1,5 @@
-import type { ScanIntervals } from "@hearth/analysis";
 import { type TimeGrid, VERSION_LABELS } from "@hearth/analysis/usage";
+import type { ScanIntervals } from "@hearth/findings";
 import { formatProfileType, isClassicLabelName } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListChangesRequest } from "@hearth/proto/hearth/v1";

@@ -1,6 +1,6 @@
-import type { DueCheck, Side } from "@hearth/analysis";
 import { cellStepMs, ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
+import type { DueCheck, Side } from "@hearth/findings";
 
 import { fetchComparison } from "../analysis/comparison-query.ts";
 import { type CellSelection, fetchCells } from "../fetch/cells-query.ts";

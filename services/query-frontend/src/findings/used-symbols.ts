@@ -3,9 +3,9 @@
  * result therefore lists the indexes that it was computed with, as `tenant/build ID=index ID`
  * separated by spaces, and is computed again once one of them has changed.
  */
-import { listBuildIds, readIndexState } from "@hearth/debug-info";
 import type { BucketReader } from "@hearth/object-store";
 import { mapAhead } from "@hearth/runtime";
+import { listBuildIds, readIndexState } from "@hearth/tenant-store/debug-files";
 
 /** Further binaries of a result can change unnoticed. */
 const MAX_BINARIES = 32;

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, formatProfileType } from "@hearth/labels";
-import { allowedMaxNodes } from "@hearth/tenant-config/limits";
+import { allowedMaxNodes } from "@hearth/limits";
 
 import { fetchTrees } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, goQuote } from "@hearth/labels";
-import { allowedMaxNodes } from "@hearth/tenant-config/limits";
+import { allowedMaxNodes } from "@hearth/limits";
 
 import { fetchDot } from "../fetch/dot-query.ts";
 import { fetchTimeSeries } from "../fetch/time-series-query.ts";

@@ -1,11 +1,8 @@
 import { type DescMessage, fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
 import {
   analyzeProfile,
-  compareProfiles,
   identifyFunctions,
   isGauge,
-  listFindings,
-  type Regression,
   reportHistory,
   reportLabelTotals,
   reportLineCosts,
@@ -15,8 +12,9 @@ import {
   topFunctionSums,
 } from "@hearth/analysis";
 import { assertNever } from "@hearth/errors";
+import { compareProfiles, listFindings, type Regression } from "@hearth/findings";
+import { encodeJson } from "@hearth/formats/output/message";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
-import { encodeJson } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import type { AnalysisTask } from "./analysis-task.ts";

@@ -1,5 +1,6 @@
-import { type ComparedProfiles, coverageOf, isGauge } from "@hearth/analysis";
+import { coverageOf, isGauge } from "@hearth/analysis";
 import { type Coverage, mergeUsage } from "@hearth/analysis/usage";
+import type { ComparedProfiles } from "@hearth/findings";
 
 import type { CellsAndUsage, ComparisonInputs } from "./analysis-task.ts";
 import { decodeCellsOfSides } from "./decode-cells.ts";

@@ -1,13 +1,13 @@
 import { createHash } from "node:crypto";
+import { isGauge } from "@hearth/analysis";
 import {
   type CheckRecord,
   compareProfiles,
   NO_SAMPLES,
   finishScan,
-  isGauge,
   reportChanges,
   type Subject,
-} from "@hearth/analysis";
+} from "@hearth/findings";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 

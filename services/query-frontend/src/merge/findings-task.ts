@@ -1,6 +1,6 @@
-import type { ChangeOptions, DueCheck, PlannedComparison, Scan, Subject } from "@hearth/analysis";
+import type { ChangeOptions, DueCheck, PlannedComparison, Scan, Subject } from "@hearth/findings";
 import type { Encoding } from "@hearth/runtime";
-import type { FindingEntry } from "@hearth/tenant-config/store";
+import type { FindingEntry } from "@hearth/tenant-store";
 
 import type { ComparisonInputs, KnownRecord, UsageParts } from "./analysis-task.ts";
 import type { EncodedCells } from "./decode-cells.ts";

@@ -1,9 +1,14 @@
 import { fromBinary } from "@bufbuild/protobuf";
+import { profileToDot } from "@hearth/formats/output/dot";
+import {
+  drawDiff,
+  drawFlameGraph,
+  encodeMergedTree,
+  type EncodedTrees,
+} from "@hearth/formats/output/flame-graph";
+import { type EncodedAnswer, encodeMessage } from "@hearth/formats/output/message";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
-import { profileToDot } from "@hearth/render/dot";
-import { drawDiff, drawFlameGraph, encodeMergedTree, type EncodedTrees } from "@hearth/render/flame-graph";
-import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
 import { encodeBinariesAnswer } from "./pprof/binaries-answer.ts";

@@ -1,4 +1,4 @@
-import type { EncodedAnswer } from "@hearth/render/message";
+import type { EncodedAnswer } from "@hearth/formats/output/message";
 import { type Clock, deadline, ResponseLimit, sizeOf, type Encoding } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import { type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";

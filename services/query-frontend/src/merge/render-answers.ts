@@ -1,6 +1,4 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import type { ProfileType } from "@hearth/labels";
-import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import {
   doubleFlamebearer,
   singleFlamebearer,
@@ -8,8 +6,10 @@ import {
   drawDiff,
   drawFlameGraph,
   type EncodedTrees,
-} from "@hearth/render/flame-graph";
-import { type EncodedAnswer, encodeJson } from "@hearth/render/message";
+} from "@hearth/formats/output/flame-graph";
+import { type EncodedAnswer, encodeJson } from "@hearth/formats/output/message";
+import type { ProfileType } from "@hearth/labels";
+import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
 import { MAX_GROUPS, timeline, type TimelineGrid } from "./time-series/timeline.ts";

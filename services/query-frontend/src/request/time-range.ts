@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import type { QueryLimits } from "@hearth/tenant-config/limits";
+import type { QueryLimits } from "@hearth/limits";
 
 import { durationText } from "./duration-text.ts";
 

@@ -1,4 +1,5 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { allowedMaxNodes } from "@hearth/limits";
 import {
   type DiffRequest,
   type DiffResponseSchema,
@@ -7,7 +8,6 @@ import {
 } from "@hearth/proto/querier/v1";
 import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
-import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
 import { fetchTrees, type TreeQuery } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";

@@ -1,4 +1,4 @@
-import type { ScanIntervals } from "@hearth/analysis";
+import type { ScanIntervals } from "@hearth/findings";
 import {
   type ListChangesRequest,
   type ListChangesResponse,

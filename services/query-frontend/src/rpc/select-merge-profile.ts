@@ -1,8 +1,8 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { allowedProfileMaxNodes } from "@hearth/limits";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import type { SelectMergeProfileRequest } from "@hearth/proto/querier/v1";
 import { writtenAnswer } from "@hearth/rpc";
-import { allowedProfileMaxNodes } from "@hearth/tenant-config/limits";
 
 import { fetchPprof } from "../fetch/pprof-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";

@@ -1,5 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
+import { allowedMaxNodes, allowedProfileMaxNodes } from "@hearth/limits";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import {
   type FlameGraph,
@@ -10,7 +11,6 @@ import {
 } from "@hearth/proto/querier/v1";
 import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
-import { allowedMaxNodes, allowedProfileMaxNodes } from "@hearth/tenant-config/limits";
 
 import { fetchDot } from "../fetch/dot-query.ts";
 import { fetchPprof } from "../fetch/pprof-query.ts";

@@ -1,8 +1,8 @@
 import { dirname, resolve } from "node:path";
 import { FailedPreconditionError } from "@hearth/errors";
 import { createRelabeler, type Relabeler } from "@hearth/labels";
+import { toRelabelRule } from "@hearth/limits";
 import { checkTenantId, DEFAULT_TENANT } from "@hearth/tenancy";
-import { toRelabelRule } from "@hearth/tenant-config/limits";
 import { LineCounter, parseDocument } from "yaml";
 
 import { parseNamedTarget, type ScrapeSettings } from "../config.ts";

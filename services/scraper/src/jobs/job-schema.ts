@@ -1,6 +1,6 @@
 /** The keys of a scrape job. They are those of Prometheus and Parca, as far as we support them. */
 import { parseDuration } from "@hearth/config";
-import { relabelRules } from "@hearth/tenant-config/limits";
+import { relabelRules } from "@hearth/limits";
 import * as z from "zod";
 
 export type JobEntry = z.infer<typeof jobEntry>;

@@ -9,8 +9,9 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { callerTransport, metastoreClients } from "@hearth/rpc/clients";
 import { gatewayService, partCheck, type ReadinessCheck } from "@hearth/server";
+import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
-import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+import type { TenantStoreDeps } from "@hearth/tenant-store";
 import { publicListener } from "../listeners.ts";
 import type { ProcessContext } from "../process-context.ts";
 import type { HearthSettings } from "../settings.ts";
@@ -82,12 +83,12 @@ export async function connectPublicApis(
 export async function connectSmallService(
   context: ProcessContext,
   { name, calls }: ApiUser,
-): Promise<{ deps: SmallServiceDeps; checks: ReadinessCheck[] }> {
+): Promise<{ deps: SmallServiceDeps & TenantStoreDeps; checks: ReadinessCheck[] }> {
   const { addresses, process } = context.settings;
   const { publicApi, checks } = await connectPublicApis(context, { name, calls });
   await context.followDeletions();
   const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
-  const deps: SmallServiceDeps = {
+  const deps: SmallServiceDeps & TenantStoreDeps = {
     ...context.shared,
     publicApi,
     async listTenants(signal) {

@@ -1,6 +1,6 @@
-import { metastoreClients } from "@hearth/rpc/clients";
 import { CompactionWorkerService, DebugInfoIndexer, IndexThread } from "@hearth/compaction-worker";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
+import type { LimitsSource } from "@hearth/limits";
+import { metastoreClients } from "@hearth/rpc/clients";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 

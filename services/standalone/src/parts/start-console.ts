@@ -8,8 +8,8 @@ import {
   type ConsoleDeps,
 } from "@hearth/console";
 import { arrivalsService } from "@hearth/distributor";
+import type { LimitsSource } from "@hearth/limits";
 import type { Readiness, Routes } from "@hearth/server";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
 import { schemas } from "../settings.ts";
 import {

@@ -1,23 +1,23 @@
 import { createClient } from "@connectrpc/connect";
 import {
-  segmentWriterClient,
-  segmentWriterMembers,
-  type SegmentWriterMember,
-  type ServicePool,
-} from "@hearth/rpc/clients";
-import {
   DebugInfoReceiver,
   DistributorService,
   followRulesUntil,
   PlacementRouter,
   type KnownWriter,
 } from "@hearth/distributor";
+import type { LimitsSource } from "@hearth/limits";
 import type { PlacementRule } from "@hearth/placement";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
+import {
+  segmentWriterClient,
+  segmentWriterMembers,
+  type SegmentWriterMember,
+  type ServicePool,
+} from "@hearth/rpc/clients";
 import { releaseBytes, TaskGroup } from "@hearth/runtime";
 import { partCheck } from "@hearth/server";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 

@@ -1,9 +1,9 @@
+import { combineQueryLimits, type LimitsSource } from "@hearth/limits";
 import { QueryBackendService as QueryBackendRpc } from "@hearth/proto/hearth/query/v1";
-import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
 import type { QueryBackendService } from "@hearth/query-backend";
 import { QueryFrontendService } from "@hearth/query-frontend";
+import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
 import { partCheck } from "@hearth/server";
-import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 import { startConsole } from "./start-console.ts";

@@ -1,8 +1,8 @@
 import { httpClientOptions } from "@hearth/config";
+import type { LimitsSource } from "@hearth/limits";
 import { HttpClient } from "@hearth/rpc/clients";
 import { rulerApi } from "@hearth/ruler";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 import { connectSmallService } from "./public-apis.ts";

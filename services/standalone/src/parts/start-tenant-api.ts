@@ -1,6 +1,6 @@
+import { combineQueryLimits, type LimitsSource } from "@hearth/limits";
 import { metastoreClients } from "@hearth/rpc/clients";
 import { TenantApiService } from "@hearth/tenant-api";
-import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
 import type { Threads } from "@hearth/worker-pool";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";

@@ -1,10 +1,10 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
+import { allowedMaxNodes, type QueryLimits } from "@hearth/limits";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { answerFormKey, singleTenant, writtenAnswer } from "@hearth/rpc";
 import { deadline, OwnerSemaphore } from "@hearth/runtime";
-import { allowedMaxNodes, type QueryLimits } from "@hearth/tenant-config/limits";
-import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-config/store";
+import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-store";
 import type { WorkerPool } from "@hearth/worker-pool";
 
 import type * as tasks from "./ad-hoc-worker.ts";

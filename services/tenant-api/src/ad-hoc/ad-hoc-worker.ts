@@ -1,7 +1,7 @@
 import { create, type DescMessage, fromJsonString, toBinary } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
+import { encodeMessage } from "@hearth/formats/output/message";
 import { AdHocProfileService, AdHocProfilesUploadRequestSchema } from "@hearth/proto/adhocprofiles/v1";
-import { encodeMessage } from "@hearth/render/message";
 import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 

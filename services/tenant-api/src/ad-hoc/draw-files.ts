@@ -1,8 +1,13 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
+import {
+  drawDiff,
+  drawFlameGraph,
+  doubleFlamebearer,
+  singleFlamebearer,
+} from "@hearth/formats/output/flame-graph";
 import { briefQuote } from "@hearth/labels";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
-import { drawDiff, drawFlameGraph, doubleFlamebearer, singleFlamebearer } from "@hearth/render/flame-graph";
 import type { ResponseLimit } from "@hearth/runtime";
 import { encodeTree } from "@hearth/tree";
 

@@ -18,7 +18,7 @@ import {
 import { type DeletionStatus, DeletionState, type LabelMatcher } from "@hearth/proto/hearth/metastore/v1";
 import { callerKey, implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
 import { identityName, onlyTenant } from "@hearth/tenancy";
-import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-config/store";
+import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-store";
 
 import type { DeletionClient } from "./deletion-client.ts";
 

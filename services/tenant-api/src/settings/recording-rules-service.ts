@@ -11,7 +11,7 @@ import {
   withRule,
   type RecordingRule,
   type TenantRulesDeps,
-} from "@hearth/tenant-config/rules";
+} from "@hearth/tenant-store/rules";
 
 const ID_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const ID_LENGTH = 10;

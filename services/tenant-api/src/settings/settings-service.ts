@@ -2,7 +2,7 @@ import type { ServiceImpl } from "@connectrpc/connect";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { SettingsService } from "@hearth/proto/settings/v1";
 import { singleTenant } from "@hearth/rpc";
-import type { TenantSetting, TenantSettings } from "@hearth/tenant-config/store";
+import type { TenantSetting, TenantSettings } from "@hearth/tenant-store";
 
 export function settingsService(store: TenantSettings): ServiceImpl<typeof SettingsService> {
   return {

@@ -1,7 +1,7 @@
 import { DomainError, InternalError } from "@hearth/errors";
+import type { TenantLimits } from "@hearth/limits";
 import { deadline, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { DistributorMetrics } from "../../metrics.ts";
 import type { StoreOutcome } from "../../prepare/batch.ts";
 import type { Preparer } from "../../prepare/worker/preparer.ts";

@@ -1,6 +1,6 @@
 import { SESSION_LABEL, sortLabels, type Label } from "@hearth/labels";
+import type { TenantLimits } from "@hearth/limits";
 import { readColumnsHead, seriesKey } from "@hearth/profile";
-import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { Batch } from "../../prepare/batch.ts";
 import type { EncodedProfile } from "../../prepare/prepare-profiles.ts";
 

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, RejectedError } from "@hearth/errors";
-import { decodeOtlpExport, decodeOtlpExportJson, type OtlpExport } from "@hearth/otlp";
+import { decodeOtlpExport, decodeOtlpExportJson, type OtlpExport } from "@hearth/formats/otlp";
 import { isGzip, OTLP_EXPORT, recognizeForeignFormat } from "@hearth/formats/pprof";
 
 /** Encoding of an OTLP message. */

@@ -1,6 +1,6 @@
 import { rejection } from "@hearth/errors";
+import type { ConvertedProfile, ProfileRejection, SkippedProfile } from "@hearth/formats/otlp";
 import { labelValue, type Labels } from "@hearth/labels";
-import type { ConvertedProfile, ProfileRejection, SkippedProfile } from "@hearth/otlp";
 import { explainDrop, type DropReason } from "../../arrivals/explanations.ts";
 import { STRIPPED_WARNING, type ReportedProfile } from "../../arrivals/report.ts";
 import { isStripped } from "../metering/judge-series.ts";

@@ -1,5 +1,5 @@
 import { shorten } from "@hearth/errors";
-import { isUnknownService } from "@hearth/otlp";
+import { isUnknownService } from "@hearth/formats/otlp";
 
 /**
  * Returns advice for the sender of an export that was stored under the given service names.

@@ -1,5 +1,5 @@
+import type { PartFate, ProfilePart } from "@hearth/formats/otlp";
 import { labelValue } from "@hearth/labels";
-import type { PartFate, ProfilePart } from "@hearth/otlp";
 import { labelsToStore, type MeteringVerdict, type SeriesJudge } from "../metering/judge-series.ts";
 import type { Relabel } from "../pprof/index.ts";
 import { keepsSampleType } from "../pprof/sample-types.ts";

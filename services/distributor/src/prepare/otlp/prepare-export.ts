@@ -9,9 +9,9 @@ import {
   type ConvertLimits,
   type ProfileRejection,
   type ServiceColumns,
-} from "@hearth/otlp";
-import { isPreciseTime } from "@hearth/profile";
+} from "@hearth/formats/otlp";
 import type { Label, Labels } from "@hearth/labels";
+import { isPreciseTime } from "@hearth/profile";
 import type { ReportedProfile } from "../../arrivals/report.ts";
 import { judgeOf, type MeteringTask } from "../metering/metering-task.ts";
 import { ExpansionBudget } from "../pprof/expansion-budget.ts";

@@ -1,8 +1,8 @@
-import { sweepTenant, tenantsWithDebugInfo, usePrecisionMs } from "@hearth/debug-info";
 import { tenantDeletedMs, type DeletionInForce } from "@hearth/block/deletions";
 import type { ObjectStore } from "@hearth/object-store";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { sweepTenant, tenantsWithDebugInfo, usePrecisionMs } from "@hearth/tenant-store/debug-files";
 import { readCutoffs } from "./cutoff-record.ts";
 import { wantedCutoffs } from "./retention.ts";
 

@@ -1,6 +1,6 @@
 import { tenantDeletedMs } from "@hearth/block/deletions";
 import { parseTenantObjectKey, TENANTS_PREFIX } from "@hearth/object-store";
-import { isDeletedObject, removeOutdatedQueries, sweepFindings } from "@hearth/tenant-config/store";
+import { isDeletedObject, removeOutdatedQueries, sweepFindings } from "@hearth/tenant-store";
 import { readCutoffs } from "./cutoff-record.ts";
 import type { DebugInfoRetentionDeps } from "./debug-info-retention.ts";
 import { wantedCutoffs } from "./retention.ts";

@@ -1,7 +1,7 @@
+import { type EncodedAnswer, encodeJsonList } from "@hearth/formats/output/message";
 import { isClassicLabelName, type Label, profileTypeOrNone } from "@hearth/labels";
 import { encodeLabelSets } from "@hearth/labels/sets";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
-import { type EncodedAnswer, encodeJsonList } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";

@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
+import { type EncodedAnswer, encodeMessage } from "@hearth/formats/output/message";
 import { isClassicLabelName, sortByBytes } from "@hearth/labels";
 import { LabelValuesResponseSchema } from "@hearth/proto/types/v1";
-import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 interface StringsInput {

@@ -1,9 +1,9 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { WORD } from "@hearth/columns";
+import type { EncodedAnswer } from "@hearth/formats/output/message";
 import { compareBytes } from "@hearth/labels";
 import { decodeProfileColumns, plainBuildId, type ProfileColumns } from "@hearth/profile";
 import { ListUnsymbolizedBinariesResponseSchema } from "@hearth/proto/hearth/v1";
-import type { EncodedAnswer } from "@hearth/render/message";
 import { ALL_MAPPING_FLAGS, stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 
 export interface BinariesTask {

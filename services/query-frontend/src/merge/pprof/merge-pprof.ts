@@ -1,5 +1,5 @@
+import type { EncodedAnswer } from "@hearth/formats/output/message";
 import { encodePprof, encodePprofJson } from "@hearth/formats/pprof";
-import type { EncodedAnswer } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { truncateStacks } from "./truncate-stacks.ts";

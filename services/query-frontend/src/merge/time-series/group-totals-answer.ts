@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
+import { type EncodedAnswer, encodeMessage } from "@hearth/formats/output/message";
 import { GetGroupTotalsResponseSchema, GroupTotalSchema } from "@hearth/proto/hearth/v1";
-import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
 import type { EncodedTimeSeries } from "./series-answer.ts";

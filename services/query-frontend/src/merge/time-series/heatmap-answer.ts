@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { ResourceExhaustedError } from "@hearth/errors";
+import { type EncodedAnswer, encodeMessage } from "@hearth/formats/output/message";
 import { SelectHeatmapResponseSchema } from "@hearth/proto/querier/v1";
-import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { type EncodedTimeSeries, wireExemplar } from "./series-answer.ts";

@@ -1,9 +1,9 @@
 import { create, type MessageInitShape, toJsonString } from "@bufbuild/protobuf";
 import { LARGEST } from "@hearth/columns";
 import { WireWriter } from "@hearth/columns/protobuf";
+import { type EncodedAnswer, encodeJsonList, encodeMessage } from "@hearth/formats/output/message";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { type ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";
-import { type EncodedAnswer, encodeJsonList, encodeMessage } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import {

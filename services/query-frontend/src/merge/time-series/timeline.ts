@@ -1,4 +1,4 @@
-import type { Timeline } from "@hearth/render/flame-graph";
+import type { Timeline } from "@hearth/formats/output/flame-graph";
 
 import type { MergedSeries } from "./time-series.ts";
 import type { QueryRange } from "../../request/time-range.ts";

@@ -1,0 +1,121 @@
+import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage, VERSION_LABELS } from "@hearth/analysis";
+import { between, mean } from "@hearth/analysis/statistics";
+
+import type { Release } from "./change-report.ts";
+
+export interface Versions {
+  /** The label that holds the version, or an empty string if the service has none. */
+  readonly label: string;
+  /** Oldest first. A service without versions has one run, whose version is empty. */
+  readonly runs: readonly Run[];
+  readonly rollouts: readonly Rollout[];
+}
+
+/** The time during which a version ran, until it stopped or other versions replaced it. */
+export interface Run {
+  readonly version: string;
+  /** The usage of all runs of the version. */
+  readonly usage: Usage;
+  readonly startMs: number;
+  readonly endMs: number;
+  /** Whether the run is among those that sent the service's latest profiles. */
+  readonly isCurrent: boolean;
+}
+
+export interface Rollout {
+  readonly release: Release;
+  readonly run: Run;
+  readonly previous: Run;
+  /**
+   * The time at which the rollout was nearly complete: the version's share of the service's
+   * profiles had reached 90% of its peak.
+   */
+  readonly settledMs: number;
+}
+
+/** The longest that a rollout is assumed to take. */
+export const MAX_ROLLOUT_MS = 60 * 60_000;
+
+/**
+ * If a version reappears after other versions have run without it for this long, we treat its
+ * return as a new release (a rollback).
+ */
+const MIN_ABSENCE_MS = 10 * 60_000;
+/** A version has stopped once other versions have sent profiles without it for this long. */
+const MIN_SILENCE_MS = 2 * 60_000;
+const MAX_RELEASES = 50;
+
+/**
+ * Finds a service's versions and releases. A release is a version that appears after the service
+ * was already running, or that returns after an absence.
+ */
+export function findVersions(parts: readonly LabeledUsage[], service: Usage, grid: TimeGrid): Versions {
+  const valueCount = (name: string): number =>
+    new Set(parts.flatMap(({ labels }) => labels[name] ?? [])).size;
+  const label =
+    VERSION_LABELS.find((name) => valueCount(name) > 1) ??
+    VERSION_LABELS.find((name) => valueCount(name) > 0) ??
+    "";
+  const byVersion = Map.groupBy(parts, ({ labels }) => labels[label] ?? "");
+  const runs = [...byVersion]
+    .flatMap(([version, usages]) =>
+      runsOf(version, byVersion.size === 1 ? service : mergeUsage(usages, grid), service, grid),
+    )
+    .sort((a, b) => a.startMs - b.startMs);
+  const rollouts = runs
+    .filter(({ version, startMs }) => version !== "" && startMs > service.firstMs + 2 * service.intervalMs)
+    .slice(-MAX_RELEASES)
+    .flatMap((run) => {
+      const step = Math.floor((run.startMs - grid.startMs) / grid.stepMs);
+      const previous = predecessorOf(run, runs, service, step);
+      if (!previous) return [];
+      const release = { label, version: run.version, previousVersion: previous.version, timeMs: run.startMs };
+      const settledMs = run.startMs + rolloutSteps(run.usage, service, step, grid) * grid.stepMs;
+      return { release, run, previous, settledMs };
+    });
+  return { label, runs, rollouts };
+}
+
+function runsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): Run[] {
+  const minAbsenceMs = Math.max(MIN_ABSENCE_MS, 3 * service.intervalMs);
+  const timeOf = (step: number): number => grid.startMs + step * grid.stepMs;
+  const runs: Run[] = [];
+  let startMs = Math.floor(usage.firstMs);
+  let lastStep: number | undefined;
+  let absenceMs = 0;
+  for (const [step, count] of usage.counts.entries()) {
+    if (count === 0) {
+      if (service.counts[step]! > 0) absenceMs += grid.stepMs;
+      continue;
+    }
+    if (lastStep !== undefined && absenceMs >= minAbsenceMs) {
+      runs.push({ version, usage, startMs, endMs: timeOf(lastStep + 1), isCurrent: false });
+      startMs = timeOf(step);
+    }
+    lastStep = step;
+    absenceMs = 0;
+  }
+  const isCurrent = service.lastMs - usage.lastMs <= Math.max(MIN_SILENCE_MS, 3 * service.intervalMs);
+  return [...runs, { version, usage, startMs, endMs: Math.ceil(usage.lastMs + usage.intervalMs), isCurrent }];
+}
+
+/** Returns the run of the version that sent the most profiles just before `run` began. */
+function predecessorOf(run: Run, runs: readonly Run[], service: Usage, step: number): Run | undefined {
+  const earlier = service.counts.findLastIndex((count, i) => i < step && count > 0);
+  const countOf = ({ usage }: Run): number => usage.counts[earlier < 0 ? step : earlier]!;
+  return runs
+    .filter(({ version, startMs }) => version !== run.version && startMs < run.startMs)
+    .reduce<Run | undefined>(
+      (best, next) => (best && countOf(best) > countOf(next) ? best : next),
+      undefined,
+    );
+}
+
+function rolloutSteps(version: Usage, service: Usage, first: number, { stepMs }: TimeGrid): number {
+  const counts = version.counts.slice(first, first + 1 + Math.ceil(MAX_ROLLOUT_MS / stepMs));
+  const shares = counts.map((count, i) => count / service.counts[first + i]!);
+  // Average the share over ten steps before taking its peak, because the new version's share also
+  // rises briefly while an old instance restarts.
+  const peak = Math.max(...shares.map((_, i) => mean(between(shares, i - 9, i + 1)) || 0));
+  return shares.findIndex((share) => share >= 0.9 * peak) + 1;
+}

@@ -1,0 +1,304 @@
+/*
+ * Joins what the totals show with what the checks have found. Every release is checked, whether or
+ * not the totals moved. So is every step of the totals that no release explains, and every cut that
+ * a scan has found.
+ */
+import { mean } from "@hearth/analysis/statistics";
+
+import { MIN_SIDE_MS, tooEarly } from "../regressions/compare-cells.ts";
+import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
+import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
+import type { CheckBook, ComparisonPlan } from "./check-book.ts";
+import {
+  type Cut,
+  findingOf,
+  type FinishedComparison,
+  isRegression,
+  lengthOf,
+  type Regression,
+} from "./check.ts";
+import { endOfRegression } from "./follow-regression.ts";
+import { planRelease, planStep, type Step, type TooEarly } from "./plan-comparisons.ts";
+import { planScans, type ScanIntervals } from "./scans.ts";
+import {
+  countIn,
+  HOUR_MS,
+  levelsIn,
+  MINUTE_MS,
+  type ServiceHistory,
+  type TimeSpan,
+} from "./service-history.ts";
+
+export interface ServiceReview {
+  /** The lasting changes, in no particular order. */
+  readonly events: readonly ChangeEvent[];
+  readonly releases: readonly Release[];
+  /** The regressions to keep, which replace the service's known ones. */
+  readonly regressions: readonly Regression[];
+}
+
+/** A release or a step, and what is known about it. */
+interface Suspect {
+  readonly timeMs: number;
+  readonly rollout?: Rollout;
+  readonly check?: FinishedComparison | undefined;
+  readonly finding?: CheckedFinding | undefined;
+  /** The steps of the totals that belong to it. */
+  readonly steps: ChangeEvent[];
+}
+
+/** A step belongs to a release if the version's share of the profiles grew by this much. */
+const MIN_SHARE_SHIFT = 0.1;
+/** `lastSeenMs` is rounded to this, so that a regression's record rarely changes. */
+const SEEN_PRECISION_MS = 15 * MINUTE_MS;
+
+/**
+ * Reviews one service, and leaves the checks that are due in `book`.
+ *
+ * @param totals - the lasting changes of the totals, oldest first.
+ */
+export function reviewService(
+  book: CheckBook,
+  totals: readonly ChangeEvent[],
+  intervals: ScanIntervals,
+): ServiceReview {
+  const { history } = book;
+  const cuts = planScans(book, intervals);
+  const released = history.rollouts.map((rollout): Suspect => {
+    const plan = planRelease(history, rollout, (version) =>
+      history.isGauge ? [] : (cuts.get(version) ?? []),
+    );
+    return { timeMs: rollout.release.timeMs, rollout, ...judge(book, plan), steps: [] };
+  });
+  const unexplained: ChangeEvent[] = [];
+  for (const step of totals)
+    (released.findLast(({ rollout }) => explains(history, rollout!, step))?.steps ?? unexplained).push(step);
+  const suspects = [
+    ...released,
+    ...stepSuspects(book, cuts, unexplained).sort((a, b) => a.timeMs - b.timeMs),
+  ];
+  const checks = suspects.flatMap(({ check }) => check ?? []);
+  const regressions = earlierRegressions(book, suspects, checks);
+  const events: ChangeEvent[] = [];
+  for (const suspect of suspects) {
+    const { check, finding, steps } = suspect;
+    const isReturn = suspect.rollout !== undefined && isRollback(book, suspect.rollout);
+    if (check && isRegression(finding) && !isReturn && isNews(check, regressions)) {
+      const regression = follow(book, check, checks);
+      regressions.push(regression);
+      events.push(regressionEvent(history, suspect, regression));
+      continue;
+    }
+    // The further growth of a known leak is no event of its own.
+    if (!suspect.rollout && finding?.verdict === "leak" && check?.b.version !== undefined) continue;
+    const isRecovery = ({ totalChange, before, after }: ChangeEvent): boolean =>
+      totalChange < 0 &&
+      regressions.some(
+        ({ endMs }) => endMs > before.endMs - book.toleranceMs && endMs < after.startMs + book.toleranceMs,
+      );
+    for (const step of steps) {
+      const isOver = step.isOver || isRecovery(step) || (isReturn && isRegression(finding));
+      events.push({
+        ...step,
+        ...(suspect.rollout && { coincidingRelease: suspect.rollout.release }),
+        ...(finding && { finding }),
+        isOver,
+      });
+    }
+  }
+  const releases = released.map(({ rollout, finding }) => ({
+    ...rollout!.release,
+    ...(finding && { finding }),
+  }));
+  return { events, releases, regressions: [...regressions, ...retracted(book, suspects, regressions)] };
+}
+
+function judge(book: CheckBook, plan: ComparisonPlan | TooEarly): Pick<Suspect, "check" | "finding"> {
+  if ("measuredMs" in plan) return { finding: tooEarly(plan.measuredMs) };
+  const check = book.compare(plan);
+  return { check, finding: check && findingOf(check) };
+}
+
+function explains(history: ServiceHistory, { run }: Rollout, step: ChangeEvent): boolean {
+  if (run.startMs >= step.after.endMs || run.endMs <= step.after.startMs) return false;
+  const arrives = Math.abs(run.startMs - step.timeMs) <= 2 * history.grid.stepMs;
+  return arrives || shareShift(history, run, step) >= MIN_SHARE_SHIFT;
+}
+
+function shareShift(history: ServiceHistory, run: Run, { before, after }: ChangeEvent): number {
+  return shareIn(history, run, after) - shareIn(history, run, before);
+}
+
+function shareIn(history: ServiceHistory, run: Run, { startMs: start, endMs: end }: MeasuredPeriod): number {
+  const span = { start: Math.max(start, run.startMs), end: Math.min(end, run.endMs) };
+  return countIn(history, run.usage, span) / countIn(history, history.usage, { start, end }) || 0;
+}
+
+/** Checks the steps. Kept checks come first, so that a step keeps its sides from plan to plan. */
+function stepSuspects(
+  book: CheckBook,
+  cuts: ReadonlyMap<string, readonly Cut[]>,
+  totals: readonly ChangeEvent[],
+): Suspect[] {
+  const { history, toleranceMs } = book;
+  const found: { step: Step; steps: ChangeEvent[] }[] = [];
+  const add = (step: Step): ChangeEvent[] => {
+    const known = found.find(
+      (each) =>
+        step.beforeEndMs < each.step.afterStartMs + toleranceMs &&
+        step.afterStartMs > each.step.beforeEndMs - toleranceMs,
+    );
+    if (known) return known.steps;
+    found.push({ step, steps: [] });
+    return found.at(-1)!.steps;
+  };
+  const isInView = ({ beforeEndMs, afterStartMs }: Step): boolean =>
+    beforeEndMs > history.grid.startMs && afterStartMs < history.endMs;
+  const kept = book.records
+    .filter((record) => "finding" in record)
+    .filter(({ type, finding }) => type === "step" && (isRegression(finding) || finding.verdict === "faster"))
+    .map(({ timeMs, a, b }) => ({
+      timeMs,
+      ...(lengthOf(a) < MIN_SIDE_MS && { beforeStartMs: a.start }),
+      beforeEndMs: a.end,
+      afterStartMs: b.start,
+      version: b.version,
+    }));
+  const scanned = [...cuts].flatMap(([version, own]) => own.map((cut) => ({ ...cut, version })));
+  for (const step of [...kept, ...scanned].filter(isInView)) add(step);
+  for (const event of totals) {
+    const { timeMs, before, after } = event;
+    add({
+      timeMs,
+      beforeEndMs: before.endMs,
+      afterStartMs: after.startMs,
+      version: steadyVersion(history, event),
+    }).push(event);
+  }
+  return found.map(({ step, steps }) => {
+    const others = (step.version === undefined ? [] : (cuts.get(step.version) ?? [])).filter(
+      ({ timeMs }) => Math.abs(timeMs - step.timeMs) > toleranceMs,
+    );
+    return { timeMs: step.timeMs, ...judge(book, planStep(history, step, others)), steps };
+  });
+}
+
+/** Returns the version that sent the most profiles around a step, unless the mix changed. */
+function steadyVersion(history: ServiceHistory, step: ChangeEvent): string | undefined {
+  if (history.runs.some((run) => Math.abs(shareShift(history, run, step)) >= MIN_SHARE_SHIFT))
+    return undefined;
+  const shares = history.runs.map((run) => shareIn(history, run, step.after));
+  return history.runs[shares.indexOf(Math.max(...shares))]?.version;
+}
+
+/** Tells whether a release returns to a version that is older than the one that it replaces. */
+function isRollback({ history, records }: CheckBook, { run, previous }: Rollout): boolean {
+  const releases = records.flatMap((record) => ("finding" in record && record.release) || []);
+  const firstSeenMs = (version: string): number =>
+    Math.min(
+      history.runs.find((each) => each.version === version)?.startMs ?? Infinity,
+      ...releases.filter((each) => each.version === version).map(({ timeMs }) => timeMs),
+      ...releases.filter((each) => each.previousVersion === version).map(({ timeMs }) => timeMs - 1),
+    );
+  return firstSeenMs(run.version) < Math.min(firstSeenMs(previous.version), run.startMs - MINUTE_MS);
+}
+
+/**
+ * Tells whether a step's finding is a regression of its own. It isn't if it only reflects a shift
+ * of traffic between versions, or the further growth of a known leak.
+ */
+function isNews({ type, b, finding, timeMs }: FinishedComparison, known: readonly Regression[]): boolean {
+  if (type === "release") return true;
+  if (b.version === undefined) return false;
+  return !known.some(
+    ({ check, endMs }) =>
+      check.finding.verdict === "leak" &&
+      check.timeMs < b.end &&
+      (endMs === 0 || endMs > timeMs) &&
+      check.finding.causes[0]?.functionName === finding.causes[0]?.functionName,
+  );
+}
+
+function follow(
+  book: CheckBook,
+  check: FinishedComparison,
+  checks: readonly FinishedComparison[],
+): Regression {
+  const { key, timeMs } = knownRegressions(book).find((known) => book.isSameTopic(known, check)) ?? check;
+  const lastSeenMs = Math.floor(book.history.usage.lastMs / SEEN_PRECISION_MS) * SEEN_PRECISION_MS;
+  const endMs = endOfRegression(book, check, checks);
+  return { type: "regression", key, timeMs, check, endMs, lastSeenMs: endMs || lastSeenMs };
+}
+
+function knownRegressions({ records }: CheckBook): Regression[] {
+  return records.filter((record) => record.type === "regression");
+}
+
+/** Follows the known regressions that no suspect has judged, above all those before the grid. */
+function earlierRegressions(
+  book: CheckBook,
+  suspects: readonly Suspect[],
+  checks: readonly FinishedComparison[],
+): Regression[] {
+  const { history } = book;
+  return knownRegressions(book)
+    .filter((known) => !checks.some((check) => book.isSameTopic(check, known)))
+    .flatMap((known) => {
+      if (
+        known.check.b.end > history.endMs ||
+        (known.endMs > 0 && known.endMs < history.grid.startMs + HOUR_MS)
+      )
+        return known;
+      const isInView =
+        known.timeMs > history.grid.startMs + MAX_ROLLOUT_MS && known.check.a.end > history.usage.firstMs;
+      const isSuspect = suspects.some(({ timeMs }) => Math.abs(timeMs - known.timeMs) < book.toleranceMs);
+      // Profiles that arrived late have shown that there was no release at this time.
+      if (known.check.release && isInView && !isSuspect) return [];
+      // The check is missing if the setting for own code has changed.
+      const { finding: _, ...plan } = known.check;
+      const check = isSuspect ? known.check : (book.compare({ ...plan, isComplete: true }) ?? known.check);
+      if (isRegression(check.finding)) return follow(book, check, checks);
+      return { ...known, endMs: known.endMs || history.endMs };
+    });
+}
+
+/** Ends the regressions that a later check has not confirmed, so that their alerts resolve. */
+function retracted(
+  book: CheckBook,
+  suspects: readonly Suspect[],
+  current: readonly Regression[],
+): Regression[] {
+  return knownRegressions(book)
+    .filter((known) => suspects.some(({ check }) => check && book.isSameTopic(check, known)))
+    .filter((known) => !current.some((regression) => book.isSameTopic(regression, known)))
+    .map((known) => ({ ...known, endMs: known.endMs || book.history.endMs }));
+}
+
+function regressionEvent(
+  history: ServiceHistory,
+  { timeMs, rollout, steps }: Suspect,
+  { check, endMs }: Regression,
+): ChangeEvent {
+  const { a, b, finding } = check;
+  const earlier = finding.isSideBySide
+    ? { start: b.start - Math.max(lengthOf(b), HOUR_MS), end: b.start }
+    : a;
+  const before = steps[0]?.before ?? periodOf(history, earlier);
+  const after = steps.at(-1)?.after ?? periodOf(history, b);
+  const coincidingRelease = steps[0]?.coincidingRelease;
+  return {
+    type: finding.verdict === "leak" ? "leak" : "step",
+    timeMs,
+    totalChange: before.level > 0 && after.level > 0 ? after.level / before.level - 1 : 0,
+    before,
+    after,
+    ...(rollout ? { release: rollout.release } : coincidingRelease && { coincidingRelease }),
+    isOver: endMs > 0,
+    finding: findingOf(check),
+  };
+}
+
+function periodOf(history: ServiceHistory, { start, end }: TimeSpan): MeasuredPeriod {
+  const level = mean(levelsIn(history, { start, end })) || 0;
+  return { startMs: Math.min(Math.max(start, history.usage.firstMs), end), endMs: end, level };
+}

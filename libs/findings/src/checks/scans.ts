@@ -1,0 +1,156 @@
+/*
+ * A change that comes without a release can be anywhere, so every version's profiles are scanned as
+ * they arrive. A scan reads only the new profiles and a little before them. It yields nothing but
+ * times. An ordinary comparison then judges each of those, and is refined like that of a release.
+ */
+import type { CellProfile } from "@hearth/analysis";
+
+import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
+import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
+import type { Run } from "../changes/releases.ts";
+import { type CheckBook, END_TOLERANCE_MS } from "./check-book.ts";
+import { type Cut, isRegression, lengthOf, type Scan } from "./check.ts";
+import { fullLengthMs } from "./plan-comparisons.ts";
+import { HOUR_MS, MINUTE_MS, sideOf } from "./service-history.ts";
+
+/** A scan needs two 5-minute buckets on each side of a cut, and the bucket of the cut. */
+const MIN_SCAN_MS = 25 * MINUTE_MS;
+const MAX_SCAN_MS = 6 * HOUR_MS;
+/** A scan starts this long before the end of the last one, to find the cuts near that end. */
+const OVERLAP_MS = 30 * MINUTE_MS;
+/** A heap changes slowly, so its scans overlap more, and are this many times as far apart. */
+const GAUGE_FACTOR = 4;
+const LEAK_OPENING_MS = 5 * MINUTE_MS;
+const KEPT_MS = 24 * HOUR_MS;
+const MAX_SCANNED_RUNS = 8;
+const MAX_CUTS = 16;
+/** Cuts that are closer than this are the same change. */
+const MIN_CUT_DISTANCE_MS = 15 * MINUTE_MS;
+
+/** How long a service's new profiles may wait until they are scanned. */
+export interface ScanIntervals {
+  readonly scanIntervalMs: number;
+  /** A longer wait for services with a version label, whose new code shows as a release anyway. */
+  readonly versionedScanIntervalMs?: number;
+}
+
+/** Returns the known cuts of each version, and requests the scans that are due. */
+export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string, Cut[]> {
+  const { label, runs, endMs, isGauge } = book.history;
+  const { scanIntervalMs, versionedScanIntervalMs = 0 } = intervals;
+  const intervalMs = Math.max(
+    (isGauge ? GAUGE_FACTOR : 1) * scanIntervalMs,
+    label === "" ? 0 : versionedScanIntervalMs,
+  );
+  const keyOf = (version: string): string => JSON.stringify(["scan", label, version]);
+  const scans = book.records.filter((record) => record.type === "scan");
+  const scansOf = (version: string): Scan[] => scans.filter(({ key }) => key === keyOf(version));
+  // Only the last run of a version is scanned, since there is one record per version.
+  const latest = new Map(runs.map((run) => [run.version, run]));
+  const scanned = [...latest.values()].sort((a, b) => a.endMs - b.endMs).slice(-MAX_SCANNED_RUNS);
+  for (const run of scanned)
+    planScan(book, { run, key: keyOf(run.version), known: scansOf(run.version), intervalMs });
+  return new Map(
+    Array.from(latest.keys(), (version) => [
+      version,
+      distinct(scansOf(version).flatMap(({ cuts }) => cuts)).filter(
+        ({ afterStartMs }) => afterStartMs < endMs,
+      ),
+    ]),
+  );
+}
+
+/** Runs a scan on the cells of its side. */
+export function finishScan(scan: Scan, profile: CellProfile, options: LastingChangeOptions): Scan {
+  const cuts = options.isGauge ? leakCuts(scan, profile, options) : changeCuts(profile, options);
+  return { ...scan, cuts: distinct([...scan.cuts, ...cuts]).slice(-MAX_CUTS) };
+}
+
+function leakCuts({ side, cuts }: Scan, profile: CellProfile, options: LastingChangeOptions): Cut[] {
+  const found = findLastingChange(profile, options);
+  if (!found) return [];
+  const { timeMs, beforeEndMs, afterStartMs } = found;
+  if (timeMs >= side.start + MIN_SIDE_MS) return [{ timeMs, beforeEndMs, afterStartMs, isRise: true }];
+  // Every later scan sees the same leak growing from its start.
+  if (cuts.length > 0) return [];
+  const cutMs = side.start + LEAK_OPENING_MS;
+  return [
+    { timeMs: cutMs, beforeStartMs: side.start, beforeEndMs: cutMs, afterStartMs: cutMs, isRise: true },
+  ];
+}
+
+function changeCuts(profile: CellProfile, options: LastingChangeOptions): Cut[] {
+  const cuts: Cut[] = [];
+  // Each cut divides its part in two, so that a change and its end are both found.
+  for (const parts = [profile.cells]; parts.length > 0 && cuts.length < MAX_CUTS;) {
+    const cells = parts.shift()!;
+    const found = findLastingChange({ ...profile, cells }, options);
+    if (!found) continue;
+    const { timeMs, beforeEndMs, afterStartMs, finding } = found;
+    cuts.push({ timeMs, beforeEndMs, afterStartMs, isRise: isRegression(finding) });
+    parts.push(
+      cells.filter(({ startMs }) => startMs < beforeEndMs),
+      cells.filter(({ startMs }) => startMs >= afterStartMs),
+    );
+  }
+  return cuts;
+}
+
+function planScan(
+  book: CheckBook,
+  { run, key, known, intervalMs }: { run: Run; key: string; known: readonly Scan[]; intervalMs: number },
+): void {
+  const { history } = book;
+  const overlapMs = (history.isGauge ? GAUGE_FACTOR : 1) * OVERLAP_MS;
+  const end = Math.min(run.endMs, history.endMs);
+  const start = Math.max(run.startMs, Math.min(history.endMs, history.usage.lastMs) - MAX_SCAN_MS);
+  if (end - start < MIN_SCAN_MS) return;
+  // Until the comparison of a release is complete, any leak of its heap is left to that comparison.
+  const isReleased = history.rollouts.some((rollout) => rollout.run === run);
+  if (history.isGauge && isReleased && end - run.startMs < fullLengthMs(history)) return;
+  const isRetrospective = known.some(({ side }) => side.end > history.endMs + END_TOLERANCE_MS);
+  const last = known
+    .filter(({ coveredFromMs, side }) => coveredFromMs < start + MIN_CUT_DISTANCE_MS && side.end > start)
+    .sort((a, b) => b.side.end - a.side.end)[0];
+  const request = (from: number, coveredFromMs: number, cuts: readonly Cut[]): void => {
+    const side = sideOf(history, run.version, { start: from, end });
+    const kept = cuts.filter(({ timeMs }) => timeMs > end - KEPT_MS);
+    book.request(
+      {
+        type: "scan",
+        key,
+        timeMs: 0,
+        side,
+        coveredFromMs: Math.max(coveredFromMs, end - KEPT_MS),
+        cuts: kept,
+      },
+      { isRetrospective, isRepeat: last !== undefined },
+    );
+  };
+  if (!last) return request(start, start, []);
+  if (book.hasLateProfiles(last.side)) {
+    const from = Math.max(start, Math.min(last.side.start, end - MIN_SCAN_MS));
+    return request(
+      from,
+      last.coveredFromMs,
+      last.cuts.filter(({ timeMs }) => timeMs < from + OVERLAP_MS / 2),
+    );
+  }
+  // A short history is scanned again sooner, and so is the end of a run.
+  const coveredMs = lengthOf({ start: last.coveredFromMs, end: last.side.end });
+  const waitMs = run.isCurrent ? Math.min(intervalMs, coveredMs / 2) : END_TOLERANCE_MS;
+  if (end - last.side.end >= Math.max(waitMs, history.grid.stepMs))
+    request(Math.max(start, last.side.end - overlapMs), last.coveredFromMs, last.cuts);
+}
+
+/** Sorts cuts by time. Of two cuts for the same change, the one that came first is kept. */
+function distinct(cuts: readonly Cut[]): Cut[] {
+  const kept: Cut[] = [];
+  for (const cut of cuts) {
+    const isKnown = kept.some(
+      ({ timeMs, isRise }) => isRise === cut.isRise && Math.abs(timeMs - cut.timeMs) < MIN_CUT_DISTANCE_MS,
+    );
+    if (!isKnown) kept.push(cut);
+  }
+  return kept.sort((a, b) => a.timeMs - b.timeMs);
+}

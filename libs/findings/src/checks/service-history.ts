@@ -1,0 +1,95 @@
+import type { TimeGrid, Usage } from "@hearth/analysis";
+import { between, present } from "@hearth/analysis/statistics";
+
+import type { Run, Versions } from "../changes/releases.ts";
+import type { Side, Subject } from "./check.ts";
+
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 60 * MINUTE_MS;
+
+/** Describes one service and profile type, using only its totals. */
+export interface ServiceHistory extends Subject, Versions {
+  readonly usage: Usage;
+  /** The level in each step of the grid, or NaN. */
+  readonly levels: readonly number[];
+  readonly grid: TimeGrid;
+  /** The end of the request's time range. No check may look further. */
+  readonly endMs: number;
+  readonly isGauge: boolean;
+  /** The request's matchers that narrow down the service's series, such as `region="eu"`. */
+  readonly matchers: readonly string[];
+}
+
+export interface TimeSpan {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Selects the profiles of one version, or those of all versions. */
+export function sideOf(history: ServiceHistory, version: string | undefined, span: TimeSpan): Side {
+  const { serviceName, label, matchers } = history;
+  const name = /^\w+$/u.test(label) ? label : JSON.stringify(label);
+  const all = [
+    `service_name=${JSON.stringify(serviceName)}`,
+    ...matchers,
+    ...(label === "" || version === undefined ? [] : [`${name}=${JSON.stringify(version)}`]),
+  ];
+  const [start, end] = [Math.floor(span.start), Math.ceil(Math.min(span.end, history.endMs))];
+  const usage = usageOf(history, version);
+  const profileCount = usage ? Math.round(countIn(history, usage, { start, end })) : 0;
+  return {
+    labelSelector: `{${all.join(",")}}`,
+    start,
+    end,
+    ...(version !== undefined && { version }),
+    profileCount,
+  };
+}
+
+/** Returns the usage of one version or of all, or undefined if the version has no profiles. */
+export function usageOf({ runs, usage }: ServiceHistory, version: string | undefined): Usage | undefined {
+  return version === undefined ? usage : runs.find((run) => run.version === version)?.usage;
+}
+
+/** Returns when a run began, or 0 if that may have been before the grid's start. */
+export function earliestMs({ grid }: ServiceHistory, { startMs, usage }: Run): number {
+  return startMs < grid.startMs + grid.stepMs + 2 * usage.intervalMs ? 0 : startMs;
+}
+
+/** Returns the known levels within a span, which covers at least one step. */
+export function levelsIn({ grid, levels }: ServiceHistory, { start, end }: TimeSpan): number[] {
+  const stepAt = (timeMs: number): number => Math.round((timeMs - grid.startMs) / grid.stepMs);
+  return present(between(levels, stepAt(start), Math.max(stepAt(end), stepAt(start) + 1)));
+}
+
+/** Estimates the number of profiles in a span. */
+export function countIn({ grid }: ServiceHistory, { counts }: Usage, span: TimeSpan): number {
+  return sumOver(grid, span, (step) => counts[step]!);
+}
+
+/** Returns a number of profiles that the span certainly has, however coarse the grid is. */
+export function leastCountIn(history: ServiceHistory, usage: Usage, { start, end }: TimeSpan): number {
+  const { startMs, stepMs } = history.grid;
+  // A profile is spread over one interval, so the first steps may hold parts of earlier profiles.
+  const first = Math.ceil((start + usage.intervalMs - startMs) / stepMs);
+  const last = Math.floor((end - startMs) / stepMs);
+  return countIn(history, usage, { start: startMs + first * stepMs, end: startMs + last * stepMs });
+}
+
+/** Returns how much of a span has profiles of all usages. Time before the grid counts in full. */
+export function recordedMs({ grid }: ServiceHistory, usages: readonly Usage[], span: TimeSpan): number {
+  const inGrid = sumOver(grid, span, (step) =>
+    usages.every(({ counts }) => counts[step]! > 0) ? grid.stepMs : 0,
+  );
+  return Math.round(inGrid + Math.max(0, Math.min(span.end, grid.startMs) - span.start));
+}
+
+/** Sums a value of each step, in proportion to the step's part that lies within the span. */
+function sumOver(grid: TimeGrid, { start, end }: TimeSpan, valueOf: (step: number) => number): number {
+  const from = Math.max(0, (start - grid.startMs) / grid.stepMs);
+  const to = Math.min(grid.stepCount, (end - grid.startMs) / grid.stepMs);
+  let sum = 0;
+  for (let step = Math.floor(from); step < to; step++)
+    sum += valueOf(step) * Math.max(0, Math.min(to, step + 1) - Math.max(from, step));
+  return sum;
+}

@@ -1,0 +1,47 @@
+export {
+  type ChangeEvent,
+  type ChangeReport,
+  type CheckedFinding,
+  type ComparedSelection,
+  type MeasuredPeriod,
+  type Release,
+  type ServiceChanges,
+  type ServiceFinding,
+} from "./changes/change-report.ts";
+export { reportChanges, type ChangeOptions, type ChangeReview } from "./report-changes.ts";
+export type {
+  Check,
+  CheckRecord,
+  Comparison as PlannedComparison,
+  DueCheck,
+  Regression,
+  Scan,
+  Side,
+  Subject,
+} from "./checks/check.ts";
+export { listFindings } from "./checks/list-findings.ts";
+export { finishScan, type ScanIntervals } from "./checks/scans.ts";
+export {
+  compareProfiles,
+  type ComparedCallPair,
+  type ComparedFunction,
+  type ComparedSide,
+  type ComparedProfiles,
+  type Comparison,
+  type Normalization,
+} from "./regressions/compare-profiles.ts";
+export type { Estimate, Finding, FindingCause, Verdict } from "./regressions/finding.ts";
+export {
+  compareCells,
+  MIN_SIDE_MS,
+  NO_SAMPLES,
+  tooEarly,
+  type ComparedCells,
+  type FindingOptions,
+} from "./regressions/compare-cells.ts";
+export {
+  findLastingChange,
+  type LastingChange,
+  type LastingChangeOptions,
+} from "./regressions/lasting-change.ts";
+export { judgeFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";

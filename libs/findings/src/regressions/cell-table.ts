@@ -1,0 +1,119 @@
+/*
+ * The tests work on tables. A row is one instance slot in one time bucket, and a column is a piece
+ * of code, such as a function. The scatter between the rows tells how noisy a column is.
+ */
+import type { Cell } from "@hearth/analysis";
+import { sum } from "@hearth/analysis/statistics";
+
+/** The two sides of a comparison. A is the older one. */
+export interface Sides<Value> {
+  readonly a: Value;
+  readonly b: Value;
+}
+
+/** The value of a piece of code in each row. */
+export type Column = Sides<Float64Array>;
+
+export type Layout = Sides<SideLayout>;
+
+export interface SideLayout {
+  /** The instance slot of each row. */
+  readonly slots: readonly number[];
+  /** The start of each row's time bucket, in ascending order. */
+  readonly startsMs: readonly number[];
+  readonly total: number;
+  /** The value of one sample, or 0 if it is unknown. */
+  readonly sampleValue: number;
+}
+
+/** A side's cells, grouped into rows. Cells that differ only in their labels share a row. */
+export interface SideRows extends SideLayout {
+  readonly rows: readonly (readonly Cell[])[];
+}
+
+/** In a mapping from nodes to columns, this marks a node that belongs to no column. */
+export const NO_COLUMN = -1;
+
+export function mapSides<From, To>(
+  sides: Sides<From>,
+  convert: (side: From, key: "a" | "b") => To,
+): Sides<To> {
+  return { a: convert(sides.a, "a"), b: convert(sides.b, "b") };
+}
+
+export function rowsOf(cells: readonly Cell[]): SideRows {
+  const sorted = cells.toSorted((x, y) => x.startMs - y.startMs || x.slot - y.slot);
+  const rows = [...Map.groupBy(sorted, ({ slot, startMs }) => `${startMs} ${slot}`).values()];
+  return {
+    rows,
+    slots: rows.map(([cell]) => cell!.slot),
+    startsMs: rows.map(([cell]) => cell!.startMs),
+    total: totalOf(cells),
+    sampleValue: sampleValueOf(cells),
+  };
+}
+
+export function totalOf(cells: readonly Cell[]): number {
+  return sum(cells.map(({ values }) => sum(values)));
+}
+
+/** Stored profiles don't say how many samples they have, but many rare stacks have exactly one. */
+function sampleValueOf(cells: readonly Cell[]): number {
+  if (cells[0]?.sampleValue) return cells[0].sampleValue;
+  let smallest = Infinity;
+  let count = 0;
+  for (const { values } of cells) {
+    for (let i = 0; i < values.length; i++) {
+      if (values[i]! > 0 && values[i]! < smallest) [smallest, count] = [values[i]!, 0];
+      if (values[i] === smallest) count++;
+    }
+  }
+  return count > 2 * cells.length ? smallest : 0;
+}
+
+/**
+ * Sums the rows of a side into `count` columns.
+ *
+ * @param columnOf - the column of each node of the cells' tree, or {@link NO_COLUMN}.
+ */
+export function sumRows({ rows }: SideRows, columnOf: ArrayLike<number>, count: number): Float64Array[] {
+  const columns = Array.from({ length: count }, () => new Float64Array(rows.length));
+  for (const [row, cells] of rows.entries()) {
+    for (const { nodes, values } of cells) {
+      for (let i = 0; i < nodes.length; i++) {
+        const column = columnOf[nodes[i]!]!;
+        if (column !== NO_COLUMN) columns[column]![row]! += values[i]!;
+      }
+    }
+  }
+  return columns;
+}
+
+/** Like {@link sumRows}, for both sides. */
+export function sumColumns(sides: Sides<SideRows>, columnOf: ArrayLike<number>, count: number): Column[] {
+  const { a, b } = mapSides(sides, (side) => sumRows(side, columnOf, count));
+  return a.map((values, column) => ({ a: values, b: b[column]! }));
+}
+
+export function addColumns(layout: Layout, columns: readonly Column[]): Column {
+  return mapSides(layout, ({ slots }, side) => {
+    const sums = new Float64Array(slots.length);
+    for (const column of columns)
+      for (let row = 0; row < sums.length; row++) sums[row]! += column[side][row]!;
+    return sums;
+  });
+}
+
+export function subtractColumn(whole: Column, part: Column): Column {
+  return mapSides(whole, (values, side) => values.map((value, row) => value - part[side][row]!));
+}
+
+/** Returns the column's sum in B divided by its sum in A. */
+export function ratioOf({ a, b }: Column): number {
+  return sum(b) / sum(a);
+}
+
+/** Returns the column's share of side A or of side B, whichever is larger. */
+export function largerShare(layout: Layout, { a, b }: Column): number {
+  return Math.max(sum(a) / layout.a.total || 0, sum(b) / layout.b.total || 0);
+}

@@ -1,0 +1,139 @@
+import { type Cell, type LineTree, sumCells } from "@hearth/analysis";
+import { largest, sum } from "@hearth/analysis/statistics";
+
+import { attribute } from "./attribution.ts";
+import { mapSides, type Sides, totalOf } from "./cell-table.ts";
+import type { Estimate, Finding, FindingCause } from "./finding.ts";
+import { judge, type Judgment } from "./judge.ts";
+import { findLeak } from "./leaks.ts";
+import { locateChange } from "./locate-change.ts";
+import { measure, type Measurement } from "./measure.ts";
+import { testShare } from "./share-test.ts";
+import { type Subject, summarize } from "./summary.ts";
+import { MIN_CHANGE, type TestedUnit, testTogether, type UnitTests } from "./unit-tests.ts";
+
+/** Cells are grouped by the endpoint labels, and both sides have the same time buckets. */
+export interface ComparedCells extends Sides<readonly Cell[]> {
+  readonly tree: LineTree;
+  readonly isGauge: boolean;
+}
+
+export interface FindingOptions extends Omit<Subject, "isGauge"> {
+  /** The name or path prefixes with which the tenant has marked functions as its own code. */
+  readonly prefixes?: readonly string[] | undefined;
+}
+
+/** A release is judged only once each side has this much data. */
+export const MIN_SIDE_MS = 10 * 60_000;
+
+const MAX_CAUSES = 5;
+
+/** The finding of a comparison that measured nothing, apart from its verdict. */
+export const NOTHING_MEASURED: Omit<Finding, "verdict" | "summary"> = {
+  change: 0,
+  changeLow: 0,
+  changeHigh: 0,
+  loadChange: 0,
+  causes: [],
+  relatedName: "",
+  smallestVisibleChange: 0,
+  smallestVisibleChangeInLargest: 0,
+  isSideBySide: false,
+};
+
+export const NO_SAMPLES: Finding = {
+  ...NOTHING_MEASURED,
+  verdict: "unclear",
+  summary: "Cannot tell: one side has no samples.",
+};
+
+/**
+ * Tells whether the same work costs more in B than in A, and where. The verdict for a gauge is
+ * "leak" or "unchanged", because a heap does not follow the load as CPU time does.
+ */
+export function compareCells(sides: ComparedCells, options: FindingOptions): Finding {
+  if (totalOf(sides.a) === 0 || totalOf(sides.b) === 0) return NO_SAMPLES;
+  const attribution = attribute(sides.tree, [...sides.a, ...sides.b], options, sides.a);
+  return findingOf(measure(attribution, sides, options.totalChange), sides, options);
+}
+
+/** @param measuredMs - the length of the shorter side. */
+export function tooEarly(measuredMs: number): Finding {
+  const minutes = Math.max(0, Math.floor(Math.min(measuredMs, MIN_SIDE_MS - 1) / 60_000));
+  const summary = `Too early to tell: ${minutes} of ${MIN_SIDE_MS / 60_000} minutes.`;
+  return { ...NOTHING_MEASURED, verdict: "too_early", summary };
+}
+
+export function findingOf(measurement: Measurement, sides: ComparedCells, options: FindingOptions): Finding {
+  const { attribution, tests, steadyLoad, isSideBySide } = measurement;
+  const measured = {
+    ...NOTHING_MEASURED,
+    ...visibleChanges(tests),
+    loadChange: tests.unchanged.load / steadyLoad - 1,
+    isSideBySide,
+  };
+  const leak = sides.isGauge ? findLeak(attribution, sides) : undefined;
+  const finding = sides.isGauge
+    ? { ...measured, ...leakVerdict(leak?.cause, options.totalChange) }
+    : { ...measured, ...describe(measurement, judge(measurement, options.totalChange)) };
+  return { ...finding, summary: summarize(finding, { ...options, isGauge: sides.isGauge }, leak?.oldHeap) };
+}
+
+/** Without a leak, the change of a gauge is simply that of its level. */
+export function leakVerdict(
+  leak: FindingCause | undefined,
+  totalChange: number,
+): Pick<Finding, "verdict" | "causes" | "loadChange"> & Estimate {
+  return leak
+    ? { verdict: "leak", causes: [leak], loadChange: 0, ...estimateOf(leak) }
+    : {
+        verdict: "unchanged",
+        causes: [],
+        loadChange: 0,
+        change: totalChange,
+        changeLow: totalChange,
+        changeHigh: totalChange,
+      };
+}
+
+function describe(
+  { attribution, cells, tests }: Measurement,
+  { verdict, causes, counted, busierName, source }: Judgment,
+): Pick<Finding, "verdict" | "causes" | "relatedName"> & Estimate {
+  const self = mapSides(cells, (side, key) =>
+    sumCells(attribution.lines, side).map((value) => (key === "b" ? value / tests.unchanged.load : value)),
+  );
+  const locate = ({ column }: TestedUnit) => locateChange(attribution, self, column.unit);
+  return {
+    verdict,
+    ...(causes.length > 0 ? estimateOf(testTogether(tests, counted)) : noiseEstimate(tests, counted)),
+    causes: causes.slice(0, MAX_CAUSES).map((unit) => ({ ...locate(unit), ...estimateOf(unit) })),
+    relatedName: busierName ?? (source ? locate(source).functionName : ""),
+  };
+}
+
+/** If no function stands out, the largest one could hide the most, so it sets the interval. */
+function noiseEstimate(tests: UnitTests, counted: readonly TestedUnit[]): Estimate {
+  const together = testTogether(tests, counted);
+  const widest = largest([together, ...tests.units], (test) => test.changeHigh - test.changeLow)!;
+  const { change } = together;
+  return {
+    change,
+    changeLow: change + widest.changeLow - widest.change,
+    changeHigh: change + widest.changeHigh - widest.change,
+  };
+}
+
+function visibleChanges(
+  tests: UnitTests,
+): Pick<Finding, "smallestVisibleChange" | "smallestVisibleChangeInLargest"> {
+  const { layout, unchanged, units, minZ } = tests;
+  const onePercent = mapSides(unchanged, (values) => values.map((value) => value / 100));
+  const inSmall = Math.max(MIN_CHANGE, testShare(layout, onePercent, unchanged).changeAt(minZ));
+  const inLargest = largest(units, ({ column }) => sum(column.a))?.changeAt(minZ) ?? 0;
+  return { smallestVisibleChange: inSmall, smallestVisibleChangeInLargest: Math.max(inSmall, inLargest) };
+}
+
+function estimateOf({ change, changeLow, changeHigh }: Estimate): Estimate {
+  return { change, changeLow, changeHigh };
+}

@@ -1,0 +1,108 @@
+/*
+ * If one endpoint gets more traffic, its functions gain share although no code changed. Where
+ * samples name their endpoint, we measure the load of each endpoint, and rescale side B to the
+ * traffic mix of side A.
+ */
+import type { Cell } from "@hearth/analysis";
+import { largest, sum } from "@hearth/analysis/statistics";
+
+import type { Attribution } from "./attribution.ts";
+import {
+  addColumns,
+  type Column,
+  largerShare,
+  mapSides,
+  ratioOf,
+  type Sides,
+  totalOf,
+} from "./cell-table.ts";
+import { findUnchangedCode } from "./unchanged-code.ts";
+import { type UnitTable, unitTableOf } from "./unit-table.ts";
+
+export interface EvenMix {
+  /** The cells of both sides, as if the traffic mix had not changed. */
+  readonly cells: Sides<readonly Cell[]>;
+  /** The endpoint whose traffic added the most, beyond the overall change in load. */
+  readonly busiestEndpoint: string;
+  /** The share of side B whose endpoint is known. */
+  readonly labeledShare: number;
+}
+
+/** An endpoint is compared by itself if it has this share of a side. The others are pooled. */
+const MIN_ENDPOINT_SHARE = 0.02;
+
+/** A unit dominates its endpoint if it has this share of it on either side. */
+const MIN_DOMINANT_SHARE = 2 / 3;
+
+/** Code can vouch for the traffic of its endpoint if it has this share of side A. */
+const MIN_WITNESS_SHARE = 0.005;
+
+/**
+ * Evens out the traffic mix. Endpoints that exist on only one side are left out, since there is
+ * nothing to compare them with. Returns undefined if the labels don't allow a comparison.
+ *
+ * @param load - the load of the whole service.
+ */
+export function evenOutMix(
+  attribution: Attribution,
+  cells: Sides<readonly Cell[]>,
+  load: number,
+): EvenMix | undefined {
+  const totals = mapSides(cells, totalOf);
+  const endpoints = [...groupByEndpoint(cells, totals)].map(([name, sides]) => ({
+    name,
+    sides,
+    ...mapSides(sides, totalOf),
+  }));
+  const common = endpoints.filter(({ a, b }) => a > 0 && b > 0);
+  const kept = mapSides(totals, (_, side) => sum(common.map((endpoint) => endpoint[side])));
+  if (endpoints.length < 2 || kept.a < totals.a / 2 || kept.b < totals.b / 2) return undefined;
+  const minWitness = MIN_WITNESS_SHARE * totals.a;
+  const measured = common.map((endpoint) => ({
+    ...endpoint,
+    load: endpointLoad(unitTableOf(attribution, endpoint.sides), load, minWitness),
+  }));
+  const meanLoad = sum(measured.map((endpoint) => endpoint.a * endpoint.load)) / kept.a;
+  const addedBy = (endpoint: (typeof endpoints)[number]): number => endpoint.b - endpoint.a * load;
+  const named = endpoints.filter(({ name }) => name !== "");
+  return {
+    cells: {
+      a: measured.flatMap(({ sides }) => sides.a),
+      b: measured.flatMap((endpoint) =>
+        endpoint.sides.b.map((cell) => scale(cell, meanLoad / endpoint.load)),
+      ),
+    },
+    busiestEndpoint: largest(named, addedBy)?.name ?? "",
+    labeledShare: sum(named.map(({ b }) => b)) / totals.b,
+  };
+}
+
+/** Small endpoints share the empty name with the samples that have none. */
+function groupByEndpoint(cells: Sides<readonly Cell[]>, totals: Sides<number>): Map<string, Sides<Cell[]>> {
+  const named = mapSides(cells, (side) => Map.groupBy(side, ({ labels }) => Object.values(labels).join(" ")));
+  const endpoints = new Map<string, Sides<Cell[]>>();
+  for (const name of new Set([...named.a.keys(), ...named.b.keys()])) {
+    const sides = mapSides(named, (byName) => byName.get(name) ?? []);
+    const share = Math.max(totalOf(sides.a) / totals.a, totalOf(sides.b) / totals.b);
+    const key = share >= MIN_ENDPOINT_SHARE ? name : "";
+    const endpoint = endpoints.get(key) ?? { a: [], b: [] };
+    for (const side of ["a", "b"] as const) for (const cell of sides[side]) endpoint[side].push(cell);
+    endpoints.set(key, endpoint);
+  }
+  return endpoints;
+}
+
+function endpointLoad(table: UnitTable, serviceLoad: number, minWitness: number): number {
+  // A function that dominates its endpoint can double without changing its share much. It must not
+  // pass for traffic if the rest of the endpoint stayed closer to the load of the service.
+  const main = table.units.find((unit) => largerShare(table.layout, unit) >= MIN_DOMINANT_SHARE);
+  const units = table.units.filter((unit) => unit !== main);
+  const witness = addColumns(table.layout, [table.rest, ...units]);
+  const distanceOf = (column: Column): number => Math.abs(Math.log(ratioOf(column) / serviceLoad));
+  const isAlone = main && sum(witness.a) >= minWitness && distanceOf(witness) < distanceOf(main) / 2;
+  return findUnchangedCode(isAlone ? { ...table, units } : table, serviceLoad).load;
+}
+
+function scale(cell: Cell, factor: number): Cell {
+  return { ...cell, values: Float64Array.from(cell.values, (value) => value * factor) };
+}

@@ -1,0 +1,81 @@
+/*
+ * In production, more cost may mean more load, so only proportions say something about the code. In
+ * a benchmark the work is known, and the total says something too. The two tests complement each
+ * other: the total shows code that is uniformly slower, but it moves with the speed of the machine.
+ * Proportions don't, so they show a smaller change in one function. docs/cli-check.md has more.
+ */
+import { mean, sum } from "@hearth/analysis/statistics";
+
+import { mapSides, type Sides } from "./cell-table.ts";
+import type { Estimate, Finding } from "./finding.ts";
+import { significantZ } from "./share-test.ts";
+
+export interface FixedWork {
+  /** The cost of one unit of work in each run, above 0. Undefined if the work is unknown. */
+  readonly costs: Sides<readonly number[]> | undefined;
+  /** The variance of the logarithm of B ÷ A that is due to sampling. */
+  readonly samplingVariance: number;
+  /** The comparison of the sides' proportions, if both have stacks. */
+  readonly finding: Finding | undefined;
+}
+
+export interface FixedWorkOptions {
+  /** The largest increase that is accepted, as a fraction. */
+  readonly maxIncrease: number;
+  /** The expected standard deviation of identical runs, as a fraction. More runs override it. */
+  readonly noise: number;
+  /** The number of benchmarks that are judged together. Each is a chance for a false alarm. */
+  readonly testCount: number;
+}
+
+export interface FixedWorkVerdict extends Estimate {
+  /** "noise" means that the cost rose by more than is accepted, but by no more than runs differ. */
+  readonly verdict: "slower" | "faster" | "noise" | "unchanged";
+  /** The test that the verdict and the estimate come from. */
+  readonly basis: "total" | "functions";
+  /** The smallest uniform slowdown that would have been found. Infinite if the work is unknown. */
+  readonly smallestVisibleChange: number;
+}
+
+/** The expected noise counts as much as this many further runs. */
+const PRIOR_RUNS = 2;
+/** A machine's speed also drifts from one side's runs to the other's, which no spread reveals. */
+const DRIFT_SHARE = 0.4;
+
+/** Decides whether the same work costs more in B than in A. */
+export function judgeFixedWork(work: FixedWork, options: FixedWorkOptions): FixedWorkVerdict {
+  const { finding } = work;
+  const total = testTotal(work, options);
+  const hasRisen = finding?.verdict === "slower" || finding?.verdict === "mix";
+  // If one function gets much faster, all others seem to grow. The total tells the cases apart.
+  const isSlower = hasRisen && finding.change > options.maxIncrease && (!work.costs || total.change > 0);
+  if (!isSlower || total.verdict === "slower") return total;
+  const { change, changeLow, changeHigh } = finding;
+  return { ...total, verdict: "slower", basis: "functions", change, changeLow, changeHigh };
+}
+
+function testTotal(
+  { costs, samplingVariance }: FixedWork,
+  { maxIncrease, noise, testCount }: FixedWorkOptions,
+): FixedWorkVerdict {
+  if (!costs) {
+    const none = { change: 0, changeLow: 0, changeHigh: 0 };
+    return { ...none, verdict: "unchanged", basis: "functions", smallestVisibleChange: Infinity };
+  }
+  const { a, b } = mapSides(costs, (side) => side.map(Math.log));
+  const squares = sum([a, b].flatMap((side) => side.map((value) => (value - mean(side)) ** 2)));
+  const variance = (PRIOR_RUNS * noise ** 2 + squares) / (PRIOR_RUNS + a.length + b.length - 2);
+  const drift = DRIFT_SHARE * noise;
+  const error = Math.sqrt(variance * (1 / a.length + 1 / b.length) + drift ** 2 + samplingVariance);
+  const [shift, margin] = [mean(b) - mean(a), significantZ(testCount) * error];
+  const change = Math.expm1(shift);
+  const rise = shift > margin ? "slower" : "noise";
+  return {
+    verdict: change > maxIncrease ? rise : -shift > margin && -change > maxIncrease ? "faster" : "unchanged",
+    basis: "total",
+    change,
+    changeLow: Math.expm1(shift - 1.96 * error),
+    changeHigh: Math.expm1(shift + 1.96 * error),
+    smallestVisibleChange: Math.max(maxIncrease, Math.expm1(margin)),
+  };
+}

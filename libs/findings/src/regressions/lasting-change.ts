@@ -1,0 +1,139 @@
+import type { Cell, CellProfile } from "@hearth/analysis";
+import { largest, sum } from "@hearth/analysis/statistics";
+
+import { attribute, type Attribution } from "./attribution.ts";
+import { type Column, mapSides, type SideLayout, type Sides, totalOf } from "./cell-table.ts";
+import { compareCells, type FindingOptions, leakVerdict, NOTHING_MEASURED } from "./compare-cells.ts";
+import type { Finding } from "./finding.ts";
+import { findLeak } from "./leaks.ts";
+import { summarize } from "./summary.ts";
+import { type UnitTable, unitTableOf } from "./unit-table.ts";
+import { movedUnits, testUnits } from "./unit-tests.ts";
+
+/** A change that was found without a version label to point at it. */
+export interface LastingChange {
+  readonly timeMs: number;
+  /** Side A ends here. It is empty for a leak that began before the first cell. */
+  readonly beforeEndMs: number;
+  /** Side B starts here. The bucket in which the change happened belongs to neither side. */
+  readonly afterStartMs: number;
+  /** The verdict is "slower", "faster", "mix" or "leak". */
+  readonly finding: Finding;
+}
+
+export interface LastingChangeOptions extends Omit<FindingOptions, "version" | "totalChange"> {
+  readonly isGauge: boolean;
+}
+
+/** Each side keeps at least this many time buckets. */
+const MIN_SIDE_BUCKETS = 2;
+
+/** Without a release to date it, growth must last this long. A cache may take a while to fill. */
+const MIN_LEAK_MS = 20 * 60_000;
+
+/**
+ * Finds the clearest lasting change in the cells, or a leak if they are of a gauge. A rise comes
+ * before a fall.
+ */
+export function findLastingChange(
+  profile: CellProfile,
+  options: LastingChangeOptions,
+): LastingChange | undefined {
+  const attribution = attribute(profile.tree, profile.cells, options);
+  const bucketsMs = [...new Set(profile.cells.map(({ startMs }) => startMs))].sort((x, y) => x - y);
+  if (options.isGauge) return findGrowth(attribution, profile.cells, bucketsMs, options);
+  const cut = findCut(attribution, profile.cells, bucketsMs);
+  if (cut === undefined) return undefined;
+  const [beforeEndMs, afterStartMs] = [bucketsMs[cut]!, bucketsMs[cut + 1]!];
+  const sides = split(profile.cells, beforeEndMs, afterStartMs);
+  const levels = mapSides(sides, (cells) => totalOf(cells) / bucketCountOf(cells));
+  const totalChange = levels.b / levels.a - 1;
+  const finding = compareCells({ ...sides, tree: profile.tree, isGauge: false }, { ...options, totalChange });
+  if (!["slower", "faster", "mix"].includes(finding.verdict)) return undefined;
+  return { timeMs: (beforeEndMs + afterStartMs) / 2, beforeEndMs, afterStartMs, finding };
+}
+
+/** Tries each bucket as the time of the change, and returns the index of the clearest one. */
+function findCut(
+  attribution: Attribution,
+  cells: readonly Cell[],
+  bucketsMs: readonly number[],
+): number | undefined {
+  const cuts = [...bucketsMs.keys()].slice(MIN_SIDE_BUCKETS, -MIN_SIDE_BUCKETS);
+  if (cuts.length === 0) return undefined;
+  // Code gets a column if it is large in a part of the range, since it may be new in that part.
+  const eighths = Map.groupBy(cells, ({ startMs }) =>
+    Math.floor((8 * bucketsMs.indexOf(startMs)) / bucketsMs.length),
+  );
+  const whole = unitTableOf(attribution, { a: cells, b: [] }, [...eighths.values()]);
+  const rowTotals = whole.layout.a.rows.map(totalOf);
+  const tried = cuts.map((cut) => {
+    const table = cutTable(whole, rowTotals, bucketsMs[cut]!);
+    const tests = testUnits(table, (bucketsMs.length - cut - 1) / cut, cuts.length);
+    const clearest = (direction: 1 | -1): number =>
+      Math.max(0, ...movedUnits(tests, direction).map(({ decidingZ }) => decidingZ));
+    return { cut, rise: clearest(1), fall: clearest(-1) };
+  });
+  const key = tried.some(({ rise }) => rise > 0) ? "rise" : "fall";
+  const best = largest(tried, (attempt) => attempt[key])!;
+  return best[key] > 0 ? best.cut : undefined;
+}
+
+/** Divides the rows of a table's side A into those before a bucket and those after it. */
+function cutTable(
+  { layout, units, rest }: UnitTable,
+  rowTotals: readonly number[],
+  bucketMs: number,
+): UnitTable {
+  const { slots, startsMs, sampleValue } = layout.a;
+  const ranges: Sides<[number, number]> = {
+    a: [0, startsMs.indexOf(bucketMs)],
+    b: [startsMs.lastIndexOf(bucketMs) + 1, startsMs.length],
+  };
+  const cut = ({ a }: Column): Column => mapSides(ranges, (range) => a.subarray(...range));
+  const layoutOf = (range: [number, number]): SideLayout => ({
+    slots: slots.slice(...range),
+    startsMs: startsMs.slice(...range),
+    total: sum(rowTotals.slice(...range)),
+    sampleValue,
+  });
+  return {
+    layout: mapSides(ranges, layoutOf),
+    units: units.map((unit) => ({
+      ...unit,
+      ...cut(unit),
+      parts: unit.parts.map((part) => ({ ...part, ...cut(part) })),
+    })),
+    rest: cut(rest),
+  };
+}
+
+/** Looks for a leak that began at one of a few times, the earliest first. */
+function findGrowth(
+  attribution: Attribution,
+  cells: readonly Cell[],
+  bucketsMs: readonly number[],
+  options: LastingChangeOptions,
+): LastingChange | undefined {
+  for (const eighth of [0, 2, 4, 6]) {
+    const timeMs = bucketsMs[Math.floor((eighth * bucketsMs.length) / 8)];
+    if (timeMs === undefined || bucketsMs.at(-1)! - timeMs < MIN_LEAK_MS) break;
+    const leak = findLeak(attribution, split(cells, timeMs, timeMs));
+    if (!leak) continue;
+    const finding = { ...NOTHING_MEASURED, ...leakVerdict(leak.cause, 0) };
+    const summary = summarize(finding, { ...options, totalChange: 0 }, leak.oldHeap);
+    return { timeMs, beforeEndMs: timeMs, afterStartMs: timeMs, finding: { ...finding, summary } };
+  }
+  return undefined;
+}
+
+function split(cells: readonly Cell[], beforeEndMs: number, afterStartMs: number): Sides<Cell[]> {
+  return {
+    a: cells.filter(({ startMs }) => startMs < beforeEndMs),
+    b: cells.filter(({ startMs }) => startMs >= afterStartMs),
+  };
+}
+
+function bucketCountOf(cells: readonly Cell[]): number {
+  return new Set(cells.map(({ startMs }) => startMs)).size;
+}

@@ -1,0 +1,59 @@
+import type { Cell } from "@hearth/analysis";
+
+import type { Attribution } from "./attribution.ts";
+import { mapSides, type SideRows, type Sides } from "./cell-table.ts";
+import { evenOutMix } from "./endpoints.ts";
+import { unitTableOf } from "./unit-table.ts";
+import { movedUnits, testUnits, type UnitTests } from "./unit-tests.ts";
+
+/** The tests of two sides, from which the verdict and the rows of a comparison follow. */
+export interface Measurement {
+  readonly attribution: Attribution;
+  /** The cells that were tested. Where endpoints are known, B has the traffic mix of A. */
+  readonly cells: Sides<readonly Cell[]>;
+  readonly rows: Sides<SideRows>;
+  readonly tests: UnitTests;
+  /** The load that B would have if it had done as much work per second as A. */
+  readonly steadyLoad: number;
+  readonly isSideBySide: boolean;
+  /** Whether most samples were compared within their endpoint. */
+  readonly isByEndpoint: boolean;
+  /** Set if functions grew as a share of the service, which this endpoint's traffic may explain. */
+  readonly busierEndpoint?: string;
+}
+
+/** The sides ran side by side if each spent this share of its time buckets with the other. */
+const MIN_COMMON_BUCKETS = 0.8;
+
+/**
+ * Tests the code of two sides. Neither may be empty.
+ *
+ * @param totalChange - the change of the level from A to B, including any change in load.
+ */
+export function measure(
+  attribution: Attribution,
+  cells: Sides<readonly Cell[]>,
+  totalChange: number,
+): Measurement {
+  const table = unitTableOf(attribution, cells);
+  const steadyLoad = table.layout.b.total / table.layout.a.total / (1 + totalChange);
+  const tests = testUnits(table, steadyLoad);
+  const common = { attribution, steadyLoad, isSideBySide: isSideBySide(cells) };
+  const mix = evenOutMix(attribution, cells, tests.unchanged.load);
+  if (!mix) return { ...common, cells, rows: table.layout, tests, isByEndpoint: false };
+  const evenTable = unitTableOf(attribution, mix.cells);
+  return {
+    ...common,
+    cells: mix.cells,
+    rows: evenTable.layout,
+    tests: testUnits(evenTable, steadyLoad),
+    isByEndpoint: mix.labeledShare >= 0.5,
+    ...(movedUnits(tests, 1).length > 0 && { busierEndpoint: mix.busiestEndpoint }),
+  };
+}
+
+function isSideBySide(cells: Sides<readonly Cell[]>): boolean {
+  const { a, b } = mapSides(cells, (side) => new Set(side.map(({ startMs }) => startMs)));
+  const commonCount = [...a].filter((startMs) => b.has(startMs)).length;
+  return commonCount >= 2 && commonCount >= MIN_COMMON_BUCKETS * Math.max(a.size, b.size);
+}

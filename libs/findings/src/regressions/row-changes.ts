@@ -1,0 +1,168 @@
+import { sumCells, sumFunctions, selfByFunctionNode } from "@hearth/analysis";
+import { sum } from "@hearth/analysis/statistics";
+
+import { RUNTIME } from "./attribution.ts";
+import { type Column, mapSides, NO_COLUMN, type Sides, subtractColumn, sumColumns } from "./cell-table.ts";
+import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
+import type { Measurement } from "./measure.ts";
+import { NOISE_FLOOR, testShare } from "./share-test.ts";
+import { MIN_TESTED_SHARE } from "./unit-table.ts";
+import { MIN_CHANGE } from "./unit-tests.ts";
+
+/** A row's change for the same work, as a fraction of A's total, with its 95% interval. */
+export interface RowChange {
+  readonly sameWorkChange: number;
+  readonly sameWorkChangeLow: number;
+  readonly sameWorkChangeHigh: number;
+  readonly isSignificant: boolean;
+}
+
+/** The arguments are indexes into the names and the call pairs of the function index. */
+export interface RowChanges {
+  readonly ofFunction: (name: number) => RowChange;
+  readonly ofPair: (pair: number) => RowChange;
+}
+
+const NO_CHANGE: RowChange = {
+  sameWorkChange: 0,
+  sameWorkChangeLow: 0,
+  sameWorkChangeHigh: 0,
+  isSignificant: false,
+};
+
+/** The changes of a comparison with an empty side. */
+export const NO_ROW_CHANGES: RowChanges = { ofFunction: () => NO_CHANGE, ofPair: () => NO_CHANGE };
+
+/** One row on both sides, in three layers. */
+interface Layers<Value> {
+  readonly all: Sides<Value>;
+  /** The part that is in a unit that clearly changed. */
+  readonly changed: Sides<Value>;
+  readonly runtime: Sides<Value>;
+}
+
+/** A row that holds more of the unchanged code than this leaves too little to test it against. */
+const MAX_OVERLAP = 0.75;
+
+/**
+ * Estimates the change of every function and call pair. A row is significant only if most of its
+ * change is in code that the finding regards as changed, so that the two never disagree. The
+ * rows of a gauge are not corrected for load.
+ */
+export function rowChangesOf(measurement: Measurement, isGauge: boolean): RowChanges {
+  const { attribution, cells, tests } = measurement;
+  const { lines, functions, index, parts, partOf } = attribution;
+  const self = mapSides(cells, (side) => sumCells(lines, side));
+  const sumsWhere = (isCounted: (unit: number) => boolean) =>
+    mapSides(self, (values) => {
+      const counted = values.map((value, node) => (isCounted(parts[partOf[node]!]!.unit) ? value : 0));
+      return sumFunctions(index, selfByFunctionNode(functions, counted));
+    });
+  const changedUnits = new Set(
+    tests.units.flatMap(({ column, direction }) => (direction ? column.unit : [])),
+  );
+  const sums = {
+    all: sumsWhere(() => true),
+    changed: sumsWhere((unit) => isGauge || changedUnits.has(unit)),
+    runtime: sumsWhere((unit) => unit === RUNTIME),
+  };
+  const layersOf = (list: "totalByName" | "byPair", row: number): Layers<number> => ({
+    all: mapSides(sums.all, (side) => side[list][row]!),
+    changed: mapSides(sums.changed, (side) => side[list][row]!),
+    runtime: mapSides(sums.runtime, (side) => side[list][row]!),
+  });
+  const largeRows = (list: "totalByName" | "byPair"): number[] => {
+    const { a, b } = sums.all;
+    const shares = a[list].map((value, row) => Math.max(value / a.total, b[list][row]! / b.total));
+    return chooseColumns(shares, MIN_TESTED_SHARE);
+  };
+  const isUnchanged = unchangedNodes(measurement);
+  const functionColumns = inclusiveColumns(measurement, largeRows("totalByName"), isUnchanged);
+  const pairColumns = callPairColumns(measurement, largeRows("byPair"), isUnchanged);
+  const load = isGauge ? measurement.steadyLoad : tests.unchanged.load;
+  return {
+    ofFunction: (name) =>
+      rowChange(measurement, load, layersOf("totalByName", name), functionColumns.get(name)),
+    ofPair: (pair) => rowChange(measurement, load, layersOf("byPair", pair), pairColumns.get(pair)),
+  };
+}
+
+interface RowColumns {
+  readonly all: Column;
+  /** The part of the row that is in the unchanged code. */
+  readonly overlap: Column;
+}
+
+function rowChange(
+  { tests, steadyLoad }: Measurement,
+  load: number,
+  { all, changed, runtime }: Layers<number>,
+  columns: RowColumns | undefined,
+): RowChange {
+  const { layout, unchanged } = tests;
+  const changeOf = (a: number, b: number): number => (b / load - a) / layout.a.total;
+  // The runtime's cost may stay the same or follow the load. Only what lies beyond both is a
+  // change.
+  const [least, most] = [Math.min(steadyLoad, load), Math.max(steadyLoad, load)];
+  const expected = Math.min(Math.max(runtime.b, least * runtime.a), most * runtime.a);
+  const change = changeOf(all.a - runtime.a, all.b - expected);
+  let below = plainMargin(Math.max(all.a, all.b / load) / layout.a.total);
+  let above = below;
+  if (columns && sum(columns.overlap.a) <= MAX_OVERLAP * sum(unchanged.a)) {
+    const test = testShare(layout, columns.all, subtractColumn(unchanged, columns.overlap));
+    [below, above] = [test.change - test.changeLow, test.changeHigh - test.change];
+  }
+  const isClear = Math.abs(change) >= MIN_CHANGE / 2 && (change - below > 0 || change + above < 0);
+  return {
+    sameWorkChange: change,
+    sameWorkChangeLow: Math.max(change - below, -all.a / layout.a.total),
+    sameWorkChangeHigh: change + above,
+    isSignificant: isClear && changeOf(changed.a, changed.b) / change >= 0.5,
+  };
+}
+
+/** Returns half the width of the interval that the noise floor alone gives a row of this share. */
+function plainMargin(share: number): number {
+  return 1.96 * NOISE_FLOOR * Math.sqrt(Math.min(share, 0.5));
+}
+
+/** Flags the nodes of the line tree that belong to the unchanged code. */
+function unchangedNodes({ attribution, tests }: Measurement): Uint8Array {
+  const { parts, partOf } = attribution;
+  const kept = new Set(Array.from(tests.unchanged.units, ({ unit }) => unit));
+  const tested = new Set(tests.units.map(({ column }) => column.unit));
+  return Uint8Array.from(partOf, (part) => {
+    const { unit } = parts[part]!;
+    return Number(unit !== RUNTIME && (kept.has(unit) || !tested.has(unit)));
+  });
+}
+
+function inclusiveColumns(
+  { attribution, rows }: Measurement,
+  names: readonly number[],
+  isUnchanged: Uint8Array,
+): Map<number, RowColumns> {
+  const all = mapSides(rows, (side) => sumInclusive(attribution, side, names));
+  const overlap = mapSides(rows, (side) => sumInclusive(attribution, side, names, isUnchanged));
+  return new Map(
+    names.map((name, i) => [
+      name,
+      { all: mapSides(all, (columns) => columns[i]!), overlap: mapSides(overlap, (columns) => columns[i]!) },
+    ]),
+  );
+}
+
+function callPairColumns(
+  { attribution: { functions, index }, rows }: Measurement,
+  pairs: readonly number[],
+  isUnchanged: Uint8Array,
+): Map<number, RowColumns> {
+  const positions = new Map(pairs.map((pair, position) => [pair, position]));
+  const columnOf = Int32Array.from(functions.nodeOf, (node) =>
+    node === 0 ? NO_COLUMN : (positions.get(index.pairOf[node]!) ?? NO_COLUMN),
+  );
+  const all = sumColumns(rows, columnOf, pairs.length);
+  const unchangedColumnOf = columnOf.map((column, node) => (isUnchanged[node] === 1 ? column : NO_COLUMN));
+  const overlap = sumColumns(rows, unchangedColumnOf, pairs.length);
+  return new Map(pairs.map((pair, i) => [pair, { all: all[i]!, overlap: overlap[i]! }]));
+}

@@ -1,0 +1,92 @@
+/*
+ * Totals cannot separate load from code, but proportions can: more load leaves the proportion
+ * between two pieces of code as it was. This test asks whether one piece of code has changed its
+ * share against a reference. Shares are compared as angles, 2·asin(√q), because the noise of an
+ * angle hardly depends on the size of the share. docs/regressions.md has the formulas.
+ */
+import { sum } from "@hearth/analysis/statistics";
+
+import type { Column, Layout, SideLayout } from "./cell-table.ts";
+import type { Estimate } from "./finding.ts";
+
+export interface ShareTest extends Estimate {
+  /** The change of the share in standard errors. It is positive if the share grew. */
+  readonly z: number;
+  /** Returns the change that would have had the given `z`. */
+  readonly changeAt: (z: number) => number;
+}
+
+/**
+ * The noise, as an angle, between runs of identical code. JIT decisions, memory layout and the
+ * machine cause it, so more samples don't reduce it. It measured 0.045 to 0.093 in four languages.
+ */
+export const NOISE_FLOOR = 0.07;
+
+const Z_95 = 1.96;
+
+/** The share of this angle is 99.9%. The odds of a larger one would make an interval endless. */
+const MAX_ANGLE = angleOf(0.999);
+
+const NO_EVIDENCE: ShareTest = { z: 0, change: 0, changeLow: 0, changeHigh: 0, changeAt: () => 0 };
+
+/**
+ * Tests whether `code` has changed against `reference`, which must not contain it. Changes are
+ * fractions of side A's total.
+ */
+export function testShare(layout: Layout, code: Column, reference: Column): ShareTest {
+  const [referenceA, referenceB] = [sum(reference.a), sum(reference.b)];
+  // A reference that was computed by subtraction may keep a rounding error instead of being 0.
+  if (referenceA <= 1e-9 * layout.a.total || referenceB <= 1e-9 * layout.b.total) return NO_EVIDENCE;
+  const a = shareOf(layout.a, code.a, reference.a);
+  const b = shareOf(layout.b, code.b, reference.b);
+  const error = Math.sqrt(a.variance + b.variance + NOISE_FLOOR ** 2);
+  const changeAt = (z: number): number =>
+    ((oddsOf(a.angle + z * error) - oddsOf(a.angle)) * referenceA) / layout.a.total;
+  const z = (b.angle - a.angle) / error;
+  return { z, change: changeAt(z), changeLow: changeAt(z - Z_95), changeHigh: changeAt(z + Z_95), changeAt };
+}
+
+/**
+ * Returns the `z` that noise exceeds with a probability of 1% in any of `testCount` tests.
+ *
+ * @remarks The error is below 0.0005. Source: Abramowitz and Stegun, formula 26.2.23.
+ */
+export function significantZ(testCount: number): number {
+  const t = Math.sqrt(-2 * Math.log(0.01 / Math.max(1, testCount)));
+  return (
+    t - (2.515517 + t * (0.802853 + t * 0.010328)) / (1 + t * (1.432788 + t * (0.189269 + t * 0.001308)))
+  );
+}
+
+/** Returns the angle of the code's share on one side, and the variance of that angle. */
+function shareOf(
+  { slots, sampleValue }: SideLayout,
+  code: Float64Array,
+  reference: Float64Array,
+): { angle: number; variance: number } {
+  const total = sum(code) + sum(reference);
+  const share = Math.min(Math.max(sum(code) / total, 0), 1);
+  const byRow = code.map((value, row) => value - share * (value + reference[row]!));
+  const bySlot = new Map<number, number>();
+  for (const [row, slot] of slots.entries()) bySlot.set(slot, (bySlot.get(slot) ?? 0) + byRow[row]!);
+  // The cells of an instance share its accidents, so they may understate the noise. But instances
+  // are often too few to show it. The larger estimate is the safer one.
+  const scatter = Math.max(scatterOf(byRow), scatterOf([...bySlot.values()]));
+  const measured = share > 0 && share < 1 ? scatter / (total ** 2 * share * (1 - share)) : 0;
+  // A single cell has no scatter, but it still has the error of its few samples.
+  return { angle: angleOf(share), variance: Math.max(measured, sampleValue / total) };
+}
+
+function scatterOf(residuals: ArrayLike<number>): number {
+  let squares = 0;
+  for (let i = 0; i < residuals.length; i++) squares += residuals[i]! ** 2;
+  return residuals.length > 1 ? (squares * residuals.length) / (residuals.length - 1) : 0;
+}
+
+function angleOf(share: number): number {
+  return 2 * Math.asin(Math.sqrt(share));
+}
+
+function oddsOf(angle: number): number {
+  return Math.tan(Math.min(Math.max(angle, 0), MAX_ANGLE) / 2) ** 2;
+}

@@ -1,0 +1,43 @@
+import { largest, sum } from "@hearth/analysis/statistics";
+
+import { addColumns, type Column, ratioOf, subtractColumn } from "./cell-table.ts";
+import { testShare } from "./share-test.ts";
+import type { UnitColumn, UnitTable } from "./unit-table.ts";
+
+/** The code that kept its proportions. Its growth is the load. */
+export interface UnchangedCode extends Column {
+  /** The large units that belong to it. The small ones always do. */
+  readonly units: ReadonlySet<UnitColumn>;
+  /** The work that B did, divided by the work that A did. */
+  readonly load: number;
+}
+
+/**
+ * A unit is left out of the unchanged code if its share moved by more standard errors than this.
+ */
+const MAX_UNCHANGED_Z = 2.5;
+
+/**
+ * Starts with the units that exist on both sides, and removes the one that moved most until the
+ * others agree.
+ *
+ * @param expectedLoad - the load if nothing else is known. It only breaks ties: of the last two
+ *   units, each has moved as far as the other.
+ */
+export function findUnchangedCode({ layout, units, rest }: UnitTable, expectedLoad: number): UnchangedCode {
+  const kept = new Set(units.filter(({ a, b }) => sum(a) > 0 && sum(b) > 0));
+  for (;;) {
+    const all = addColumns(layout, [rest, ...kept]);
+    const moves = Array.from(kept, (unit) => {
+      const { z } = testShare(layout, unit, subtractColumn(all, unit));
+      return { unit, z: Math.abs(z), surprise: Math.abs(Math.log(ratioOf(unit) / expectedLoad)) };
+    });
+    const maxZ = Math.max(...moves.map(({ z }) => z));
+    if (maxZ <= MAX_UNCHANGED_Z) {
+      const load = ratioOf(all);
+      return { ...all, units: kept, load: load > 0 && load < Infinity ? load : expectedLoad };
+    }
+    const candidates = moves.filter(({ z }) => z >= 0.9 * maxZ);
+    kept.delete(largest(candidates, ({ surprise }) => surprise)!.unit);
+  }
+}

@@ -1,0 +1,89 @@
+import { sum } from "@hearth/analysis/statistics";
+
+import { addColumns, type Column, largerShare, type Layout, subtractColumn } from "./cell-table.ts";
+import { type ShareTest, significantZ, testShare } from "./share-test.ts";
+import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
+import { MIN_TESTED_SHARE, type UnitColumn, type UnitTable } from "./unit-table.ts";
+
+export interface UnitTests {
+  readonly layout: Layout;
+  readonly unchanged: UnchangedCode;
+  /** The share of side A, not counting the runtime, that belongs to the unchanged code. */
+  readonly unchangedShare: number;
+  /** False if too little code stayed the same to measure the load. */
+  readonly isLoadKnown: boolean;
+  readonly units: readonly TestedUnit[];
+  /** The smallest `z` that counts as a change, given the number of tests. */
+  readonly minZ: number;
+}
+
+export interface TestedUnit extends ShareTest {
+  readonly column: UnitColumn;
+  /** 1 if the unit clearly costs more, -1 if it clearly costs less, and otherwise 0. */
+  readonly direction: Direction | 0;
+  /** The `z` that decided the direction. It may be that of one of the unit's parts. */
+  readonly decidingZ: number;
+}
+
+export type Direction = 1 | -1;
+
+/** A change must be at least this fraction of the old total to be reported. */
+export const MIN_CHANGE = 0.03;
+
+const MIN_UNCHANGED_SHARE = 1 / 3;
+
+/**
+ * Tests every unit and part against the unchanged code.
+ *
+ * @param attempts - the number of comparisons among which the caller will pick the best. More
+ *   attempts give noise more chances, so they raise `minZ`.
+ */
+export function testUnits(table: UnitTable, expectedLoad: number, attempts = 1): UnitTests {
+  const { layout } = table;
+  const unchanged = findUnchangedCode(table, expectedLoad);
+  const isTested = (column: Column): boolean => largerShare(layout, column) >= MIN_TESTED_SHARE;
+  const columns = table.units.filter(isTested);
+  const minZ = significantZ(
+    attempts * columns.flatMap((unit) => [unit, ...unit.parts.filter(isTested)]).length,
+  );
+  const isClear = ({ z, change }: ShareTest): boolean =>
+    Math.abs(z) >= minZ && Math.abs(change) >= MIN_CHANGE;
+  const units = columns.map((column): TestedUnit => {
+    const reference = unchanged.units.has(column) ? subtractColumn(unchanged, column) : unchanged;
+    const test = testShare(layout, column, reference);
+    // A new call stands out in its call pair long before it does in a large function. The function
+    // must have followed, or else the cost only moved between its callees.
+    const parts = column.parts
+      .filter(isTested)
+      .map((part) => testShare(layout, part, reference))
+      .filter(({ change }) => test.change / change >= 0.5 && Math.abs(test.change) >= MIN_CHANGE);
+    const decidingZ = Math.max(0, ...[test, ...parts].filter(isClear).map(({ z }) => Math.abs(z)));
+    const direction = decidingZ === 0 ? 0 : test.change > 0 ? 1 : -1;
+    return { ...test, column, direction, decidingZ };
+  });
+  const unchangedShare = sum(unchanged.a) / sum(addColumns(layout, [table.rest, ...table.units]).a) || 0;
+  const isLoadKnown = sum(unchanged.b) > 0 && unchangedShare > MIN_UNCHANGED_SHARE;
+  return { layout, unchanged, unchangedShare, isLoadKnown, units, minZ };
+}
+
+/** Tests several units as one. */
+export function testTogether({ layout, unchanged }: UnitTests, units: readonly TestedUnit[]): ShareTest {
+  const columns = [...new Set(units)].map(({ column }) => column);
+  const overlap = columns.filter((column) => unchanged.units.has(column));
+  return testShare(
+    layout,
+    addColumns(layout, columns),
+    subtractColumn(unchanged, addColumns(layout, overlap)),
+  );
+}
+
+/** Returns the units that clearly moved in a direction, the most certain change first. */
+export function movedUnits({ units }: UnitTests, direction: Direction): TestedUnit[] {
+  const certain = ({ changeLow, changeHigh }: TestedUnit): number =>
+    direction > 0 ? changeLow : -changeHigh;
+  return units.filter((unit) => unit.direction === direction).sort((x, y) => certain(y) - certain(x));
+}
+
+export function totalChangeOf(units: readonly TestedUnit[]): number {
+  return sum(units.map(({ change }) => change));
+}

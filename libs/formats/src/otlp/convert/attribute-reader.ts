@@ -1,0 +1,95 @@
+import { xxHash64 } from "@hearth/profile";
+import type { OtlpAttribute, OtlpStrings } from "../export/otlp-export.ts";
+
+/** An attribute with its string indexes resolved. */
+export interface TextAttribute {
+  readonly key: string;
+  /**
+   * The value as text, or an empty string if it cannot be used as a label value. Only strings and
+   * integers can be used, either directly or as the only element of a list.
+   */
+  readonly value: string;
+}
+
+/**
+ * Attribute keys and values are truncated to this length, which is far above any label limit.
+ * Truncating bounds the work we do when many attributes or profiles refer to the same huge string.
+ * The unit is bytes for entries in the string table, and characters for inline strings.
+ */
+const MAX_TEXT_LENGTH = 16_384;
+
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+const encoder = new TextEncoder();
+
+/** Resolves attributes against the string table. Each string is decoded at most once. */
+export class AttributeReader {
+  readonly #strings: OtlpStrings;
+  readonly #attributes: readonly OtlpAttribute[];
+  readonly #texts = new Map<number, string>();
+  readonly #hashes = new Map<string, bigint>();
+  readonly #resolved: (TextAttribute | undefined)[];
+
+  constructor(strings: OtlpStrings, attributes: readonly OtlpAttribute[]) {
+    this.#strings = strings;
+    this.#attributes = attributes;
+    this.#resolved = Array.from({ length: attributes.length });
+  }
+
+  /** Number of entries in the attribute table. */
+  get attributeCount(): number {
+    return this.#attributes.length;
+  }
+
+  /**
+   * Returns entry `index` of the string table, or `undefined` if the index is out of range. Entry 0
+   * exists even in an empty table. Long strings are truncated to `MAX_TEXT_LENGTH` bytes.
+   */
+  text(index: number): string | undefined {
+    if (index === 0 && this.#strings.count === 0) return "";
+    const known = this.#texts.get(index);
+    if (known !== undefined || index >= this.#strings.count) return known;
+    const { bytes, offsets } = this.#strings;
+    const start = offsets[index]!;
+    const end = Math.min(offsets[index + 1]!, start + MAX_TEXT_LENGTH);
+    const text = decoder.decode(bytes.subarray(start, end));
+    this.#texts.set(index, text);
+    return text;
+  }
+
+  /**
+   * Returns entry `index` of the attribute table with its strings resolved. Returns `undefined` if
+   * there is no such entry, or if the entry refers to a string that doesn't exist.
+   */
+  tableEntry(index: number): TextAttribute | undefined {
+    const attribute = this.#attributes[index];
+    if (attribute === undefined) return undefined;
+    return (this.#resolved[index] ??= this.resolve(attribute));
+  }
+
+  /**
+   * Resolves an attribute's key and value to text. Returns `undefined` if either refers to a string
+   * that doesn't exist.
+   */
+  resolve({ key, keyIndex, value }: OtlpAttribute): TextAttribute | undefined {
+    const keyText = key === "" ? this.text(keyIndex) : key;
+    const valueText = typeof value === "number" ? this.text(value) : (value ?? "");
+    if (keyText === undefined || valueText === undefined) return undefined;
+    return { key: keyText.slice(0, MAX_TEXT_LENGTH), value: valueText.slice(0, MAX_TEXT_LENGTH) };
+  }
+
+  /** Returns a 16-byte hash of a list of attributes. */
+  identityOf(attributes: readonly TextAttribute[]): Uint8Array {
+    const hashes = attributes.flatMap(({ key, value }) => [this.hashOf(key), this.hashOf(value)]);
+    const bytes = new Uint8Array(BigUint64Array.from(hashes).buffer);
+    return new Uint8Array(BigUint64Array.of(xxHash64(bytes), xxHash64(bytes, 1n)).buffer);
+  }
+
+  /** Returns the hash of a string, and caches it for later calls. */
+  hashOf(text: string): bigint {
+    const known = this.#hashes.get(text);
+    if (known !== undefined) return known;
+    const hash = xxHash64(encoder.encode(text));
+    this.#hashes.set(text, hash);
+    return hash;
+  }
+}

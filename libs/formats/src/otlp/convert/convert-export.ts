@@ -1,0 +1,332 @@
+import { shorten } from "@hearth/errors";
+import type { Label, Labels } from "@hearth/labels";
+import { excessiveTotal } from "@hearth/profile";
+import { hasOnlyPayload } from "../export/layout-error.ts";
+import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
+import { AttributeFilter, DEFAULT_ATTRIBUTE_POLICY, type AttributePolicy } from "./attribute-policy.ts";
+import { AttributeReader, type TextAttribute } from "./attribute-reader.ts";
+import {
+  MAX_REJECTIONS,
+  malformed,
+  RejectedProfile,
+  type ConvertedExport,
+  type ConvertedProfile,
+  type ConvertLimits,
+  type PrepareLabels,
+  type ProfileRejection,
+  type SkippedProfile,
+} from "./converted-export.ts";
+import { firstEntryWarnings } from "./first-entries.ts";
+import { GroupBuilder } from "./group-builder.ts";
+import { KindReader } from "./kind-reader.ts";
+import { LinkConverter } from "./link-converter.ts";
+import { PartFates, type JudgePart } from "./part-fates.ts";
+import type { ProfileKind } from "./profile-kind.ts";
+import { PayloadNumbering, profilePayload } from "./profile-payload.ts";
+import { SampleAttributes, type SampleSeries } from "./sample-attributes.ts";
+import { sampleValue, type ValueRules } from "./sample-value.ts";
+import { ScopeLabels } from "./scope-labels.ts";
+import { countLongStrings } from "./string-converter.ts";
+import { SymbolsConverter } from "./symbols-converter.ts";
+
+export interface ConvertOptions {
+  /** The default timestamp, used for profiles that do not specify a time. */
+  readonly nowNanos: bigint;
+  readonly limits: ConvertLimits;
+  readonly attributes?: AttributePolicy;
+  /** Attributes that apply to every resource. A resource's own attribute with the same key wins. */
+  readonly defaultAttributes?: readonly Label[] | undefined;
+  /**
+   * Relabels and validates a label set. Results are cached separately for each OTLP resource and
+   * scope. If this function is omitted, label sets are left unchanged.
+   */
+  readonly prepareLabels?: PrepareLabels;
+  /**
+   * Decides about each part of a profile, before the limits and `prepareLabels` apply. If this
+   * function is omitted, all parts are kept.
+   */
+  readonly judge?: JudgePart | undefined;
+  /**
+   * Called for each profile that is rejected or has no samples left to store, unless `judge` has
+   * skipped all of its parts.
+   */
+  readonly onSkipped?: (profile: SkippedProfile) => void;
+}
+
+/** The default limits, which match Pyroscope's. */
+export const DEFAULT_CONVERT_LIMITS: ConvertLimits = {
+  maxSamplesPerProfile: 16_000,
+  maxAttributesPerSample: 100,
+  maxStacktraceDepth: 1000,
+  maxSymbolValueLengthBytes: 65_535,
+  maxLabelNamesPerSeries: 30,
+};
+
+const DEFAULT_DURATION_NANOS = 10_000_000_000;
+const INT64_LIMIT = 2n ** 63n;
+
+/**
+ * Converts a decoded OTLP export to an intermediate form, from which `buildServices` later builds
+ * the rows. The export's dictionary becomes a symbol table that all profiles share. Each profile is
+ * split into its metadata (the head) and one group of samples per label set. An invalid profile is
+ * rejected without affecting the rest of the export.
+ */
+export function convertOtlpExport(exported: OtlpExport, options: ConvertOptions): ConvertedExport {
+  return new ExportConverter(exported, options).convert();
+}
+
+class ExportConverter {
+  readonly #exported: OtlpExport;
+  readonly #options: ConvertOptions;
+  readonly #reader: AttributeReader;
+  readonly #filter: AttributeFilter;
+  readonly #defaultAttributes: readonly TextAttribute[];
+  readonly #kinds: KindReader;
+  readonly #symbols: SymbolsConverter;
+  readonly #links: LinkConverter;
+  readonly #sampleAttributes: SampleAttributes;
+  readonly #numbering = new PayloadNumbering();
+  readonly #profiles: ConvertedProfile[] = [];
+  readonly #rejections: ProfileRejection[] = [];
+  readonly #counts = {
+    receivedProfiles: 0,
+    rejectedProfiles: 0,
+    negativeValues: 0,
+    zeroSamples: 0,
+    relabelDroppedSamples: 0,
+    trimmedLabels: 0,
+  };
+
+  constructor(exported: OtlpExport, options: ConvertOptions) {
+    const { dictionary } = exported;
+    this.#exported = exported;
+    this.#options = options;
+    this.#reader = new AttributeReader(dictionary.strings, dictionary.attributes);
+    this.#filter = new AttributeFilter(options.attributes ?? DEFAULT_ATTRIBUTE_POLICY);
+    this.#defaultAttributes = (options.defaultAttributes ?? []).map(({ name, value }) => ({
+      key: name,
+      value,
+    }));
+    this.#kinds = new KindReader(dictionary.strings, this.#reader);
+    this.#symbols = new SymbolsConverter(dictionary, this.#reader, options.limits);
+    this.#links = new LinkConverter(dictionary.links);
+    this.#sampleAttributes = new SampleAttributes(this.#reader, this.#filter);
+  }
+
+  convert(): ConvertedExport {
+    for (const resource of this.#exported.resources) {
+      for (const scope of resource.scopes) this.#convertScope(resource, scope);
+    }
+    return {
+      profiles: this.#profiles,
+      symbols: this.#symbols.build(),
+      rejections: this.#rejections,
+      warnings: firstEntryWarnings(this.#exported.dictionary),
+      counts: {
+        ...this.#counts,
+        receivedSamples: this.#exported.samples.count,
+        truncatedStacks: this.#symbols.truncatedCount,
+        truncatedStrings: countLongStrings(
+          this.#exported.dictionary.strings,
+          this.#options.limits.maxSymbolValueLengthBytes,
+        ),
+      },
+    };
+  }
+
+  #convertScope(resource: OtlpResource, scope: OtlpScope): void {
+    if (scope.profiles.length === 0) return;
+    const labels = new ScopeLabels(
+      { resource, scope },
+      {
+        reader: this.#reader,
+        filter: this.#filter,
+        defaultAttributes: this.#defaultAttributes,
+        maxLabelNamesPerSeries: this.#options.limits.maxLabelNamesPerSeries,
+        prepareLabels: this.#options.prepareLabels ?? ((set) => set),
+      },
+    );
+    for (const profile of scope.profiles) this.#convertOrReject(profile, labels);
+    this.#counts.trimmedLabels += labels.trimmedCount;
+  }
+
+  #convertOrReject(profile: OtlpProfile, labels: ScopeLabels): void {
+    const index = this.#counts.receivedProfiles++;
+    const { relabelDroppedSamples } = this.#counts;
+    const { serviceName } = labels;
+    try {
+      const converted = this.#convertProfile(profile, labels, index);
+      const why =
+        this.#counts.relabelDroppedSamples > relabelDroppedSamples ? "dropped_by_relabel_rules" : "empty";
+      if (converted === "skipped") return;
+      if (converted !== undefined) this.#profiles.push(converted);
+      else this.#options.onSkipped?.({ index, serviceName, why });
+    } catch (error) {
+      if (!(error instanceof RejectedProfile)) throw error;
+      this.#counts.rejectedProfiles++;
+      this.#options.onSkipped?.({ index, serviceName, why: error.rejection });
+      if (this.#rejections.length >= MAX_REJECTIONS) return;
+      this.#rejections.push({ ...error.rejection, index });
+    }
+  }
+
+  /** Converts one profile. It returns `undefined` if the profile has no samples to store. */
+  #convertProfile(
+    profile: OtlpProfile,
+    labels: ScopeLabels,
+    index: number,
+  ): ConvertedProfile | "skipped" | undefined {
+    if (hasOnlyPayload(profile)) throw unreadPayload(profile);
+    // If a profile has no samples, skip it, since there is nothing to store. Its `sample_type`
+    // field must still be present. We don't validate the field's contents, though, because some
+    // senders leave the name and unit empty.
+    const isEmpty = profile.firstSample === profile.endSample;
+    if (isEmpty && profile.sampleType !== undefined) return undefined;
+    const kind = this.#kinds.read(profile);
+    const timeNanos = this.#timeOf(profile);
+    const fates = this.#judge(profile, { index, kind, labels });
+    if (fates?.skipsAll) return "skipped";
+    const groups = this.#groupSamples(profile, kind, labels, fates);
+    const [firstGroup] = groups;
+    if (firstGroup === undefined) return undefined;
+    const { durationNanos, period } = profile;
+    return {
+      index,
+      head: {
+        sampleTypes: [kind.sampleType],
+        periodType: kind.periodType,
+        period: kind.periodType === undefined ? 0 : Math.max(0, Number(period)),
+        timeNanos,
+        durationNanos: durationNanos === 0n ? DEFAULT_DURATION_NANOS : Number(durationNanos),
+      },
+      uploadId: profile.id,
+      labels: firstGroup.labels,
+      payload: this.#payloadOf(
+        groups,
+        labels,
+        `${profile.id ?? ""} ${timeNanos} ${this.#reader.hashOf(kind.sampleType.type)}`,
+      ),
+      groups: groups.map((group) => group.build()),
+    };
+  }
+
+  #payloadOf(groups: readonly GroupBuilder[], { identity }: ScopeLabels, context: string): Uint8Array {
+    const hashOf = (stacktrace: number): number => this.#symbols.stacktraceHash(stacktrace);
+    const payload = profilePayload({ scopeIdentity: identity, groups, links: this.#links, hashOf });
+    this.#numbering.number(payload, context);
+    return payload;
+  }
+
+  #timeOf({ timeUnixNanos }: OtlpProfile): bigint {
+    if (timeUnixNanos >= INT64_LIMIT)
+      throw malformed(
+        `profile time is out of range: time_unix_nano=${timeUnixNanos}`,
+        "send Unix time in nanoseconds, or 0 for the current time",
+      );
+    return timeUnixNanos === 0n ? this.#options.nowNanos : timeUnixNanos;
+  }
+
+  #judge(
+    { firstSample, endSample }: OtlpProfile,
+    profile: { index: number; kind: ProfileKind; labels: ScopeLabels },
+  ): PartFates | undefined {
+    const { judge } = this.#options;
+    if (judge === undefined) return undefined;
+    const series: SampleSeries[] = [];
+    for (let i = firstSample; i < endSample; i++) series.push(this.#seriesOf(i));
+    return new PartFates({ ...profile, series }, judge);
+  }
+
+  #groupSamples(
+    profile: OtlpProfile,
+    kind: ProfileKind,
+    scopeLabels: ScopeLabels,
+    fates: PartFates | undefined,
+  ): readonly GroupBuilder[] {
+    const { samples } = this.#exported;
+    this.#checkSampleCount(fates?.keptSampleCount ?? profile.endSample - profile.firstSample);
+    const rules: ValueRules = {
+      scale: kind.isScaledByPeriod ? profile.period : 1n,
+      hasManyValues: kind.hasManyValues,
+    };
+    const groups = new Map<Labels, GroupBuilder>();
+    for (let i = profile.firstSample; i < profile.endSample; i++) {
+      const position = i - profile.firstSample;
+      const fate = fates?.of(position) ?? "keep";
+      if (fate === "skip") continue;
+      const isKept = fate === "keep";
+      const stacktrace = isKept ? this.#symbols.stacktrace(samples.stack[i]!) : 0;
+      const link = isKept ? this.#links.number(samples.link[i]!) : 0;
+      const value = sampleValue(samples, i, rules);
+      // A negative value would reduce a total, whereas it is dropped from a complete profile.
+      if (!isKept && value < 0) continue;
+      if (isKept) this.#checkAttributeCount(i);
+      const labels = isKept
+        ? scopeLabels.labels(kind.name, fates?.series[position] ?? this.#seriesOf(i))
+        : scopeLabels.prepared(fate.totalLabels);
+      if (value === 0 || labels === undefined) {
+        if (value === 0) this.#counts.zeroSamples++;
+        else this.#counts.relabelDroppedSamples++;
+        continue;
+      }
+      let group = groups.get(labels);
+      if (group === undefined) groups.set(labels, (group = new GroupBuilder(labels, this.#links)));
+      group.add(stacktrace, link, value);
+    }
+    const stored = [...groups.values()];
+    for (const group of stored) this.#counts.negativeValues += group.dropNegative();
+    checkTotal(stored, kind);
+    return stored.filter(({ values }) => values.length > 0);
+  }
+
+  #checkSampleCount(count: number): void {
+    const { maxSamplesPerProfile } = this.#options.limits;
+    if (maxSamplesPerProfile === 0 || count <= maxSamplesPerProfile) return;
+    throw new RejectedProfile({
+      reason: "samples_limit",
+      problem: `profile has ${count} samples, and the limit is ${maxSamplesPerProfile} (max_profile_stacktrace_samples)`,
+      setting: "-validation.max-profile-stacktrace-samples",
+      remedy: "send smaller profiles or raise the limit",
+    });
+  }
+
+  #seriesOf(sample: number): SampleSeries {
+    const { firstAttribute, attribute } = this.#exported.samples;
+    return this.#sampleAttributes.seriesOf(
+      attribute.subarray(firstAttribute[sample], firstAttribute[sample + 1]),
+    );
+  }
+
+  #checkAttributeCount(sample: number): void {
+    const { firstAttribute } = this.#exported.samples;
+    const count = firstAttribute[sample + 1]! - firstAttribute[sample]!;
+    const { maxAttributesPerSample } = this.#options.limits;
+    if (maxAttributesPerSample !== 0 && count > maxAttributesPerSample) {
+      throw new RejectedProfile({
+        reason: "sample_labels_limit",
+        problem: `sample has ${count} attributes, and the limit is ${maxAttributesPerSample} (max_profile_stacktrace_sample_labels)`,
+        setting: "-validation.max-profile-stacktrace-sample-labels",
+        remedy: "send fewer attributes or raise the limit",
+      });
+    }
+  }
+}
+
+function checkTotal(groups: readonly GroupBuilder[], { sampleType }: ProfileKind): void {
+  const total = groups.reduce(
+    (sum, { values }) => values.reduce((all: number, each) => all + Number(each), sum),
+    0,
+  );
+  const excess = excessiveTotal(sampleType, total);
+  if (excess !== undefined) throw new RejectedProfile(excess);
+}
+
+function unreadPayload({ originalPayloadBytes, originalPayloadFormat }: OtlpProfile): RejectedProfile {
+  const format =
+    originalPayloadFormat === "" ? "an unnamed format" : `the format ${shorten(originalPayloadFormat)}`;
+  const known = /^(?:pprof|jfr)/u.exec(originalPayloadFormat.toLowerCase());
+  return malformed(
+    `profile has no samples, only an original_payload of ${originalPayloadBytes} bytes in ${format}, which is not supported`,
+    `send the profile as samples, or send the payload to /ingest?name=my-service${known ? `&format=${known[0]}` : ""}`,
+  );
+}

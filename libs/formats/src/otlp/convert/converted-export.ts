@@ -1,0 +1,152 @@
+import { rejection, type Rejection, type RejectionFacts } from "@hearth/errors";
+import type { Labels } from "@hearth/labels";
+import type { ProfileHead, SampleGroup } from "@hearth/profile";
+import type { Symbols } from "@hearth/symbols";
+import { OUT_OF_RANGE } from "../export/otlp-export.ts";
+
+/** The result of `convertOtlpExport`. Pass it to `buildServices` to turn it into rows. */
+export interface ConvertedExport {
+  /** The converted profiles, in their original order. Rejected and empty profiles are left out. */
+  readonly profiles: readonly ConvertedProfile[];
+  /**
+   * The symbol table built from the export's dictionary. All profiles share it, although most use
+   * only a few of its entries.
+   */
+  readonly symbols: Symbols;
+  /**
+   * The rejected profiles and the reason for each, to be reported in the response's
+   * `partial_success` field. Only the first {@link MAX_REJECTIONS} are listed.
+   */
+  readonly rejections: readonly ProfileRejection[];
+  /** Advice for the sender about defects that did not cause a rejection. */
+  readonly warnings: readonly string[];
+  readonly counts: ConvertCounts;
+}
+
+/** Statistics about the conversion of an export, for use in metrics and logs. */
+export interface ConvertCounts {
+  readonly receivedProfiles: number;
+  /** The number of profiles that were rejected. */
+  readonly rejectedProfiles: number;
+  readonly receivedSamples: number;
+  /** The number of stack traces that were dropped because the sum of their values is negative. */
+  readonly negativeValues: number;
+  /** The number of samples that were dropped because their value is 0. */
+  readonly zeroSamples: number;
+  /** The number of samples that the tenant's relabeling rules dropped. */
+  readonly relabelDroppedSamples: number;
+  /**
+   * The number of attributes that were dropped to stay within the limit on labels per series. An
+   * attribute counts once for each label set that it was dropped from.
+   */
+  readonly trimmedLabels: number;
+  /** The number of stack traces that were truncated to the maximum depth. */
+  readonly truncatedStacks: number;
+  /** The number of strings that were truncated to the maximum length. */
+  readonly truncatedStrings: number;
+}
+
+/**
+ * Applies a tenant's relabeling and validation rules to a label set, and returns the resulting
+ * labels. Returns `undefined` if samples with these labels should be dropped, or a `Rejection`
+ * if the labels are invalid.
+ */
+export type PrepareLabels = (labels: Labels) => Labels | undefined | Rejection;
+
+/**
+ * The maximum number of rejected profiles that are reported individually. Any further rejections
+ * are only counted.
+ */
+export const MAX_REJECTIONS = 1000;
+
+export interface ConvertedProfile {
+  /** The position of this profile in the export. */
+  readonly index: number;
+  readonly head: Omit<ProfileHead, "profileId">;
+  /**
+   * The `profile_id` that the sender chose, if any. It distinguishes profiles that are otherwise
+   * identical.
+   */
+  readonly uploadId: string | undefined;
+  /** The labels of the first sample group, used to identify the profile in error messages. */
+  readonly labels: Labels;
+  /**
+   * The bytes from which `profileIdOf` derives the profile's ID. They cover the samples, the
+   * resource attributes and the scope attributes, and don't depend on the order of dictionary
+   * entries. Even identical profiles within one export get different payloads.
+   */
+  readonly payload: Uint8Array;
+  /**
+   * The profile's samples, grouped by label set. Different groups may belong to different services.
+   */
+  readonly groups: readonly SampleGroup[];
+}
+
+/** A profile of which nothing is stored. */
+export interface SkippedProfile {
+  /** Index of the profile in the export. */
+  readonly index: number;
+  readonly serviceName: string;
+  readonly why: "empty" | "dropped_by_relabel_rules" | Rejection;
+}
+
+export interface ProfileRejection extends Rejection {
+  /** Index of the profile in the export. */
+  readonly index: number;
+}
+
+/** The tenant's limits for the conversion. A value of 0 means no limit. */
+export interface ConvertLimits {
+  readonly maxSamplesPerProfile: number;
+  readonly maxAttributesPerSample: number;
+  /**
+   * The maximum number of frames in a stack trace. Deeper stacks keep only the frames nearest the
+   * root.
+   */
+  readonly maxStacktraceDepth: number;
+  /**
+   * The maximum length of a symbol string, such as a function name. Longer strings are shortened by
+   * cutting off their beginning.
+   */
+  readonly maxSymbolValueLengthBytes: number;
+  /**
+   * The maximum number of labels in a series. Attributes that don't fit are dropped and counted in
+   * {@link ConvertCounts.trimmedLabels}.
+   */
+  readonly maxLabelNamesPerSeries: number;
+}
+
+/**
+ * Thrown when a profile cannot be converted. The converter catches it and records a {@link
+ * ProfileRejection}. This class doesn't extend `Error`, because capturing stack traces would
+ * dominate the conversion time when many profiles are invalid.
+ */
+export class RejectedProfile {
+  readonly rejection: Rejection;
+
+  constructor(what: RejectionFacts | Rejection) {
+    this.rejection = "problem" in what ? rejection(what) : what;
+  }
+}
+
+/** Creates the rejection of a profile that is invalid regardless of its tenant's limits. */
+export function malformed(problem: string, remedy?: string): RejectedProfile {
+  return new RejectedProfile({ reason: "malformed_profile", problem, remedy });
+}
+
+/**
+ * Returns the error for an index that is out of range.
+ *
+ * @param from - the kind of entry that the index refers to, such as "link".
+ * @param table - the table's name in the OTLP protocol, such as "link_table".
+ */
+export function indexOutOfRange(
+  from: string,
+  index: number,
+  { table, count }: { readonly table: string; readonly count: number },
+): RejectedProfile {
+  const shown = index === OUT_OF_RANGE ? "negative or larger than 32 bits" : String(index);
+  return malformed(
+    `${from} index is out of range: it is ${shown}, but ${table} has ${count} entries (counted from 0, which means "none")`,
+  );
+}

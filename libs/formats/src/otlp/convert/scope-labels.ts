@@ -1,0 +1,185 @@
+import type { Rejection } from "@hearth/errors";
+import { compareBytes, type Label, type Labels } from "@hearth/labels";
+import { seriesKey } from "@hearth/profile";
+import type { OtlpAttribute, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
+import type { AttributeFilter } from "./attribute-policy.ts";
+import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
+import { RejectedProfile, type PrepareLabels } from "./converted-export.ts";
+import type { SampleSeries } from "./sample-attributes.ts";
+import { betterService, serviceOf, type ServiceCandidate } from "./service-name.ts";
+
+export interface ScopeLabelOptions {
+  readonly reader: AttributeReader;
+  readonly filter: AttributeFilter;
+  /** Attributes that apply to every resource. A resource's own attribute with the same key wins. */
+  readonly defaultAttributes: readonly TextAttribute[];
+  /** The maximum number of labels in a series, or 0 for no limit. */
+  readonly maxLabelNamesPerSeries: number;
+  readonly prepareLabels: PrepareLabels;
+}
+
+/** Result of applying the tenant's rules to a label set. */
+type Outcome =
+  | { readonly type: "kept"; readonly labels: Labels }
+  | { readonly type: "dropped" }
+  | { readonly type: "refused"; readonly refusal: Rejection };
+
+/**
+ * The maximum number of attributes that become labels. This cap applies even if the tenant has no
+ * label limit.
+ */
+const MAX_ATTRIBUTES = 1024;
+
+/**
+ * Builds the label sets for the profiles in one resource and scope. If several attributes have the
+ * same key, we use the first non-empty value, looking at the resource first, then the scope, and
+ * then the sample.
+ */
+export class ScopeLabels {
+  /**
+   * The resource and scope attributes that become labels. Attributes beyond the limit on labels per
+   * series are left out.
+   */
+  readonly #attributes: ReadonlyMap<string, string>;
+  /**
+   * The number of resource and scope attributes that were left out of `#attributes` because there
+   * were too many.
+   */
+  readonly #leftOutCount: number;
+  readonly #service: ServiceCandidate;
+  readonly #maxCount: number;
+  readonly #prepareLabels: PrepareLabels;
+  readonly #outcomes = new Map<string, Map<SampleSeries, Outcome>>();
+  readonly #received = new Map<string, Labels>();
+  readonly #ofOwnLabels = new Map<Labels, Outcome>();
+  readonly #byContent = new Map<string, Labels>();
+  /**
+   * A hash of all attributes, including those that do not become labels. The hash lets us tell
+   * resources apart even if they have the same labels.
+   */
+  readonly identity: Uint8Array;
+  #trimmedCount = 0;
+
+  constructor({ resource, scope }: { resource: OtlpResource; scope: OtlpScope }, options: ScopeLabelOptions) {
+    const { reader, filter, maxLabelNamesPerSeries } = options;
+    const ofResource = [...resolveAll(resource.attributes, reader), ...options.defaultAttributes];
+    const all = [...ofResource, ...resolveAll(scope.attributes, reader)];
+    const kept = [...firstByKey(all.filter(({ key }) => filter.keeps(key)))];
+    this.#maxCount = maxLabelNamesPerSeries === 0 ? Number.POSITIVE_INFINITY : maxLabelNamesPerSeries;
+    this.#attributes = new Map(kept.slice(0, Math.min(this.#maxCount, MAX_ATTRIBUTES)));
+    this.#leftOutCount = kept.length - this.#attributes.size;
+    this.#service = serviceOf(ofResource);
+    this.#prepareLabels = options.prepareLabels;
+    this.identity = reader.identityOf(all);
+  }
+
+  /**
+   * The number of attributes that were dropped to stay within the limit on labels per series. An
+   * attribute counts once for each label set that it was dropped from.
+   */
+  get trimmedCount(): number {
+    return this.#trimmedCount;
+  }
+
+  /** The service that the resource names. A sample may override it. */
+  get serviceName(): string {
+    return this.#service.name;
+  }
+
+  /**
+   * Returns the sorted labels for a sample, after applying the tenant's rules. The labels that
+   * describe the profile type are not included. Label sets are interned, so they can be compared by
+   * identity.
+   *
+   * @param profileName - the value of the `__name__` label.
+   * @returns `undefined` if the rules drop samples with these labels.
+   * @throws {RejectedProfile} if the rules reject the label set as invalid.
+   */
+  labels(profileName: string, series: SampleSeries): Labels | undefined {
+    let outcomes = this.#outcomes.get(profileName);
+    if (outcomes === undefined) this.#outcomes.set(profileName, (outcomes = new Map()));
+    let outcome = outcomes.get(series);
+    if (outcome === undefined) {
+      const { labels, trimmedCount } = this.#build(profileName, this.serviceOf(series), series.attributes);
+      this.#trimmedCount += trimmedCount;
+      outcomes.set(series, (outcome = this.#prepare(labels)));
+    }
+    return labelsOf(outcome);
+  }
+
+  /** Returns the name of the service that a sample belongs to, before relabeling. */
+  serviceOf({ service }: SampleSeries): string {
+    return betterService(service, this.#service).name;
+  }
+
+  /** Returns the labels that all samples of a service share, before the tenant's rules. */
+  receivedLabels(profileName: string, serviceName: string): Labels {
+    const key = `${profileName.length} ${profileName}${serviceName}`;
+    let labels = this.#received.get(key);
+    if (labels === undefined)
+      this.#received.set(key, (labels = this.#build(profileName, serviceName, []).labels));
+    return labels;
+  }
+
+  /** Works like {@link labels}, for a label set that the caller has built. */
+  prepared(labels: Labels): Labels | undefined {
+    let outcome = this.#ofOwnLabels.get(labels);
+    if (outcome === undefined) this.#ofOwnLabels.set(labels, (outcome = this.#prepare(labels)));
+    return labelsOf(outcome);
+  }
+
+  #prepare(labels: Labels): Outcome {
+    const prepared = this.#prepareLabels(labels);
+    if (prepared === undefined) return { type: "dropped" };
+    if ("reason" in prepared) return { type: "refused", refusal: prepared };
+    return { type: "kept", labels: this.#intern(prepared) };
+  }
+
+  #intern(labels: Labels): Labels {
+    const content = seriesKey(labels);
+    const known = this.#byContent.get(content);
+    if (known !== undefined) return known;
+    this.#byContent.set(content, labels);
+    return labels;
+  }
+
+  #build(
+    profileName: string,
+    serviceName: string,
+    attributes: readonly TextAttribute[],
+  ): { labels: Labels; trimmedCount: number } {
+    let trimmedCount = this.#leftOutCount;
+    const values = new Map([
+      ["__name__", profileName],
+      ["service_name", serviceName],
+      ["__otel__", "true"],
+    ]);
+    const add = (key: string, value: string): void => {
+      if (values.size < this.#maxCount || values.has(key)) values.set(key, value);
+      else trimmedCount++;
+    };
+    // Add the sample's attributes first, so that they are kept if we reach the label limit. They
+    // matter most, because they distinguish the series within a profile.
+    for (const { key, value } of attributes) add(key, this.#attributes.get(key) ?? value);
+    for (const [key, value] of this.#attributes) add(key, value);
+    const labels: Label[] = [];
+    for (const [name, value] of values) labels.push({ name, value });
+    return { labels: labels.sort((a, b) => compareBytes(a.name, b.name)), trimmedCount };
+  }
+}
+
+function labelsOf(outcome: Outcome): Labels | undefined {
+  if (outcome.type === "refused") throw new RejectedProfile(outcome.refusal);
+  return outcome.type === "kept" ? outcome.labels : undefined;
+}
+
+/** Resolves the attributes, dropping any attribute that contains an invalid reference. */
+function resolveAll(attributes: readonly OtlpAttribute[], reader: AttributeReader): TextAttribute[] {
+  return attributes.flatMap((attribute) => reader.resolve(attribute) ?? []);
+}
+
+function firstByKey(attributes: readonly TextAttribute[]): ReadonlyMap<string, string> {
+  const values = new Map<string, string>();
+  for (const { key, value } of attributes) if (value !== "" && !values.has(key)) values.set(key, value);
+  return values;
+}

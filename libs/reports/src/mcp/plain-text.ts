@@ -1,0 +1,75 @@
+import { omittedRows, spell, type Block, type Report, type Style } from "../index.ts";
+
+/** A result becomes part of an assistant's context, where every byte has a price. */
+export const MAX_RESULT_BYTES = 4000;
+
+const MAX_NAME_LENGTH = 120;
+const MAX_WORDS_LENGTH = 600;
+const MAX_LINK_BYTES = 800;
+const MAX_WARNINGS = 2;
+
+/** Names are untrusted, so they are quoted and cannot end their quotes. */
+const STYLE: Style = {
+  words: (words) => elided(words, MAX_WORDS_LENGTH),
+  function: (name) => `\`${elided(name, MAX_NAME_LENGTH).replaceAll("`", "'")}\``,
+  value: (name) => JSON.stringify(elided(name, MAX_NAME_LENGTH)),
+  location: (path) => JSON.stringify(elided(path, MAX_NAME_LENGTH)),
+};
+
+/** Writes a report in at most {@link MAX_RESULT_BYTES}. Tables lose rows until it fits. */
+export function plainText(
+  { blocks, link }: Pick<Report, "blocks" | "link">,
+  warnings: Iterable<string>,
+): string {
+  const end = [
+    ...[...warnings]
+      .slice(0, MAX_WARNINGS)
+      .map((warning) => cut(`Warning: ${spell(warning, STYLE)}`, MAX_WORDS_LENGTH)),
+    // A link with a huge name in it still leads to the right page without its parameters.
+    ...(link === undefined
+      ? []
+      : [`UI: ${sizeOf(link) > MAX_LINK_BYTES ? cut(link.split("?")[0]!, MAX_LINK_BYTES) : link}`]),
+  ];
+  const room = MAX_RESULT_BYTES - sizeOf(["", ...end].join("\n"));
+  const bodyWith = (maxRows: number): string => blocks.map((block) => blockText(block, maxRows)).join("\n");
+  let maxRows = Math.max(1, ...blocks.map((block) => (block.type === "table" ? block.rows.length : 0)));
+  while (maxRows > 1 && sizeOf(bodyWith(maxRows)) > room) maxRows = Math.floor(0.8 * maxRows);
+  return [cut(bodyWith(maxRows), room), ...end].join("\n");
+}
+
+function blockText(block: Block, maxRows: number): string {
+  if (block.type === "paragraph")
+    return [block.headline ?? "", block.text]
+      .map((part) => spell(part, STYLE))
+      .join(" ")
+      .trim();
+  const rows = block.rows.slice(0, maxRows);
+  const lines = [block.columns.map(({ title }) => title), ...rows.map(({ cells }) => cells)];
+  const omitted = omittedRows({ ...block, rows });
+  return [
+    ...lines.map((cells) =>
+      cells
+        .map((cell) => spell(cell, STYLE))
+        .join(" | ")
+        .replace(/[ |]+$/u, ""),
+    ),
+    ...(omitted === "" ? [] : [`(${omitted})`]),
+  ].join("\n");
+}
+
+/** Keeps more of the end, where a name is most specific. */
+function elided(name: string, maxLength: number): string {
+  if (name.length <= maxLength) return name;
+  return `${name.slice(0, maxLength / 3)}…${name.slice((-2 * maxLength) / 3)}`.toWellFormed();
+}
+
+function cut(text: string, maxBytes: number): string {
+  if (sizeOf(text) <= maxBytes) return text;
+  const mark = "… (cut)";
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(maxBytes - sizeOf(mark)));
+  return text.slice(0, read) + mark;
+}
+
+function sizeOf(text: string): number {
+  return new TextEncoder().encode(text).length;
+}

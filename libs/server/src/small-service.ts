@@ -1,0 +1,18 @@
+import type { Transport } from "@connectrpc/connect";
+import type { Clock } from "@hearth/runtime";
+import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import type { Caller } from "@hearth/tenancy";
+
+/**
+ * The dependencies of a small service, which works for tenants through the public APIs. One that
+ * keeps state in the bucket also takes `TenantStoreDeps`. See docs/small-services.md.
+ */
+export interface SmallServiceDeps {
+  /** Returns a transport for calling the public APIs on behalf of `caller`. It is cheap to call. */
+  readonly publicApi: (caller: Caller) => Transport;
+  /** Lists the tenants that have stored profiles. */
+  readonly listTenants: (signal: AbortSignal) => Promise<readonly string[]>;
+  readonly clock: Clock;
+  readonly registry: MetricRegistry;
+  readonly logger: Logger;
+}

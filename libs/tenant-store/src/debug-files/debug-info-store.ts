@@ -1,0 +1,273 @@
+import { checkElf } from "@hearth/elf";
+import { FailedPreconditionError, NotFoundError } from "@hearth/errors";
+import {
+  debugInfoPrefix,
+  indexRequestKey,
+  ObjectExistsError,
+  parseDebugInfoKey,
+  type BuildLocation,
+  type ObjectStore,
+} from "@hearth/object-store";
+import { deadline, mapAhead, UlidFactory, type Clock, type Random } from "@hearth/runtime";
+
+import { BuildFolder, FINISHED, PENDING, USED, type UploadRecord } from "./build-folder.ts";
+import { readIndexState, type IndexState } from "./index-state.ts";
+import { QuotaShare, type QuotaScope } from "./quota.ts";
+import { decline, isBetter, mayBeBetter } from "./replacement.ts";
+
+/**
+ * An upload must be finished within this time. The sweep relies on this limit when it removes the
+ * parts of old, unfinished uploads.
+ */
+export const MAX_UPLOAD_MS = 12 * 3_600_000;
+/**
+ * After this many failures, a new attempt has to wait until the pending upload is stale. The first
+ * retries are immediate so that a person can correct a mistake. The limit stops an agent from
+ * sending the same bad file over and over.
+ */
+const MAX_QUICK_ATTEMPTS = 3;
+const CLEANUP_TIMEOUT_MS = 5_000;
+const CONCURRENT_READS = 32;
+
+export type Claim = "granted" | "in_progress" | "exists";
+
+export interface DebugInfoStoreDeps {
+  /** Opens the bucket on first use, since most installations never receive debug information. */
+  readonly openObjectStore: () => Promise<ObjectStore>;
+  readonly tenantDeletions: {
+    /** Returns the time before which everything of the tenant is deleted, or 0. */
+    tenantDeletedMs(tenant: string, signal: AbortSignal): Promise<number>;
+  };
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/**
+ * Stores debug information by tenant and build ID. All state is in the bucket, so each step of an
+ * upload (`claim`, `receive`, `finish`) may run in a different process.
+ */
+export class DebugInfoStore {
+  readonly #deps: DebugInfoStoreDeps;
+  readonly #ulids: UlidFactory;
+  readonly #receiving = new Set<QuotaShare>();
+  /** Called when this process has finished an upload, so that a local indexer need not poll. */
+  onUploaded: () => void = () => {};
+
+  constructor(deps: DebugInfoStoreDeps) {
+    this.#deps = deps;
+    this.#ulids = new UlidFactory(deps);
+  }
+
+  /**
+   * Decides whether the caller should upload a file. If so, records a pending upload, so that other
+   * callers get the answer `in_progress`. A file that may be better than the stored one is wanted.
+   *
+   * @throws {ResourceExhaustedError} if the file is needed, but the tenant's quota is used up.
+   */
+  async claim(
+    build: BuildLocation,
+    {
+      file,
+      staleMs,
+      quotaBytes = 0,
+    }: { readonly file: UploadRecord["file"]; readonly staleMs: number; readonly quotaBytes?: number },
+    signal: AbortSignal,
+  ): Promise<Claim> {
+    const scope = await this.#scope(build, quotaBytes, signal);
+    const folder = new BuildFolder(scope.bucket, build, signal);
+    if (await folder.isDeleted(scope.tenantDeletedMs)) await folder.remove(await folder.entries());
+    // Check PENDING before FINISHED. `finish` creates FINISHED and then removes PENDING, so in the
+    // opposite order we could miss both records.
+    const found = await folder.read(PENDING);
+    const stored = await folder.read(FINISHED);
+    if (stored && !(await mayBeBetter(folder, stored, file))) return "exists";
+    const replaces = stored?.content?.uploadId;
+    const pending = found?.replaces === replaces ? found : undefined;
+    const nowMs = this.#deps.clock.nowMs();
+    const failureCount = pending?.failureCount ?? 0;
+    const mayRetry = pending?.hasFailed === true && failureCount < MAX_QUICK_ATTEMPTS;
+    if (pending && !mayRetry && nowMs - pending.startedUnixMs < Math.min(staleMs, MAX_UPLOAD_MS))
+      return "in_progress";
+    const share = new QuotaShare(scope);
+    await share.measure(signal);
+    share.add(1);
+    // Our clock may be behind the metastore's, but this upload starts after the deletion.
+    const startedUnixMs = Math.max(nowMs, scope.tenantDeletedMs);
+    const record = { file, startedUnixMs, failureCount, hasFailed: false, replaces };
+    try {
+      await folder.write(PENDING, record, found ? {} : { ifNoneMatch: "*" });
+      return "granted";
+    } catch (error) {
+      if (error instanceof ObjectExistsError) return "in_progress";
+      throw error;
+    }
+  }
+
+  /**
+   * Stores and validates the file of a claimed build ID.
+   *
+   * @throws {FailedPreconditionError} if no upload is pending.
+   * @throws {InvalidArgumentError} if the body is not the ELF file with this build ID.
+   * @throws {ResourceExhaustedError} if the file does not fit into `quotaBytes`, unless that is 0.
+   */
+  async receive(
+    {
+      quotaBytes = 0,
+      needsBuildId = false,
+      ...build
+    }: BuildLocation & { readonly quotaBytes?: number; readonly needsBuildId?: boolean },
+    body: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const scope = await this.#scope(build, quotaBytes, signal);
+    const folder = new BuildFolder(scope.bucket, build, signal);
+    if (!(await this.#pending(folder, build, signal))) throw new FailedPreconditionError(notPending(build));
+    const uploadId = this.#ulids.next();
+    const share = new QuotaShare(scope, uploadId, this.#receiving);
+    this.#receiving.add(share);
+    let record: UploadRecord;
+    try {
+      await share.measure(signal);
+      const content = await folder.writeParts(uploadId, share.meter(body));
+      await checkElf(folder.open(content), build.buildId, { needsBuildId });
+      await share.measure(signal);
+      share.add(0);
+      // Somebody may have finished or deleted the upload in the meantime.
+      const pending = await this.#pending(folder, build, signal);
+      if (!pending) throw new FailedPreconditionError(notPending(build));
+      record = { ...pending, content, hasFailed: false };
+    } catch (error) {
+      share.release();
+      // The caller needs the original error. If cleaning up fails too, the sweep does it later.
+      await this.#discard(build, uploadId).catch(() => undefined);
+      throw error;
+    } finally {
+      this.#receiving.delete(share);
+    }
+    // This write is outside the `try` block on purpose. A write that reports a failure may still
+    // have stored the record, so we must not discard the parts that the record refers to.
+    await folder.write(PENDING, record);
+  }
+
+  /**
+   * Makes the received file permanent, unless the stored one is at least as good.
+   *
+   * @throws {NotFoundError} if no upload is pending.
+   * @throws {FailedPreconditionError} if no file was received, or the upload is already finished.
+   */
+  async finish(build: BuildLocation, signal: AbortSignal): Promise<void> {
+    const folder = await this.#folder(build, signal);
+    const pending = await this.#pending(folder, build, signal);
+    if (!pending) throw new NotFoundError(notPending(build));
+    const parts = pending.content ? await folder.partsOf(pending.content.uploadId) : [];
+    if (parts.reduce((sum, part) => sum + part.sizeBytes, 0) !== pending.content?.sizeBytes) {
+      throw new FailedPreconditionError(
+        `no valid file was received; send it to /debuginfo.v1alpha1.DebuginfoService/Upload/${build.buildId} first`,
+      );
+    }
+    const finished = { ...pending, finishedUnixMs: this.#deps.clock.nowMs() };
+    const stored = pending.replaces === undefined ? undefined : await folder.read(FINISHED);
+    if (stored && !(await isBetter(folder, stored, pending))) {
+      await decline(folder, pending.file);
+      // A repeated call may have stored this very upload in the meantime.
+      const isStored = (await folder.read(FINISHED))?.content?.uploadId === pending.content.uploadId;
+      return folder.remove([{ name: PENDING }, ...(isStored ? [] : parts)]);
+    }
+    try {
+      await folder.write(FINISHED, finished, stored ? {} : { ifNoneMatch: "*" });
+    } catch (error) {
+      if (!(error instanceof ObjectExistsError)) throw error;
+    }
+    const bucket = await this.#deps.openObjectStore();
+    await bucket.put(indexRequestKey(build, this.#ulids.next()), new Uint8Array(0), {}, signal);
+    this.onUploaded();
+    await folder.remove([
+      { name: PENDING },
+      ...(pending.replaces ? await folder.partsOf(pending.replaces) : []),
+    ]);
+  }
+
+  /** Returns whether a file is stored for the build ID, and how indexing it ended. */
+  async state(build: BuildLocation, signal: AbortSignal): Promise<IndexState> {
+    const bucket = await this.#deps.openObjectStore();
+    const found = await readIndexState(bucket, build, signal);
+    if (found.state === "missing") return found;
+    return (await this.#isDeleted(new BuildFolder(bucket, build, signal), build, signal))
+      ? { state: "missing" }
+      : found;
+  }
+
+  /** Restarts the retention period of a file. Does nothing if the file does not exist. */
+  async markUsed(build: BuildLocation, signal: AbortSignal): Promise<void> {
+    const folder = await this.#folder(build, signal);
+    if (await folder.has(FINISHED)) await folder.touch(USED);
+  }
+
+  /** Yields a tenant's finished and pending uploads, sorted by build ID. */
+  async *list(tenant: string, signal: AbortSignal): AsyncGenerator<UploadRecord & BuildLocation> {
+    const bucket = await this.#deps.openObjectStore();
+    const deletedMs = await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal);
+    const folders = bucket.list(debugInfoPrefix(tenant), { delimiter: "/" }, signal);
+    const uploads = mapAhead(folders, CONCURRENT_READS, async (entry) => {
+      const build = entry.type === "prefix" ? parseDebugInfoKey(entry.prefix) : undefined;
+      if (!build) return undefined;
+      const folder = new BuildFolder(bucket, build, signal);
+      // As in `claim`, reading PENDING first ensures that we see an upload that is just finishing.
+      const pending = await folder.read(PENDING);
+      const record = (await folder.read(FINISHED)) ?? pending;
+      return record && { ...record, tenant, buildId: build.buildId };
+    });
+    for await (const upload of uploads) if (upload && upload.startedUnixMs >= deletedMs) yield upload;
+  }
+
+  async delete(build: BuildLocation, signal: AbortSignal): Promise<void> {
+    const folder = await this.#folder(build, signal);
+    await folder.remove(await folder.entries());
+  }
+
+  async #isDeleted(folder: BuildFolder, { tenant }: BuildLocation, signal: AbortSignal): Promise<boolean> {
+    return folder.isDeleted(await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal));
+  }
+
+  async #scope({ tenant }: BuildLocation, quotaBytes: number, signal: AbortSignal): Promise<QuotaScope> {
+    const tenantDeletedMs = await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal);
+    return { bucket: await this.#deps.openObjectStore(), tenant, quotaBytes, tenantDeletedMs };
+  }
+
+  async #pending(
+    folder: BuildFolder,
+    build: BuildLocation,
+    signal: AbortSignal,
+  ): Promise<UploadRecord | undefined> {
+    if (await this.#isDeleted(folder, build, signal)) return undefined;
+    const pending = await folder.read(PENDING);
+    const stored = await folder.read(FINISHED);
+    if (stored && stored.content?.uploadId !== pending?.replaces) {
+      throw new FailedPreconditionError(
+        `the upload is already finished: gnu_build_id=${build.buildId}; to replace the file, call DeleteDebuginfo first`,
+      );
+    }
+    return pending && this.#deps.clock.nowMs() - pending.startedUnixMs < MAX_UPLOAD_MS ? pending : undefined;
+  }
+
+  /**
+   * Records a failed attempt and removes its parts. The cleanup has its own deadline, because the
+   * request's signal may already be aborted.
+   */
+  async #discard(build: BuildLocation, uploadId: string): Promise<void> {
+    using limit = deadline(CLEANUP_TIMEOUT_MS, this.#deps.clock);
+    const folder = await this.#folder(build, limit.signal);
+    const pending = await folder.read(PENDING);
+    if (pending && !pending.content)
+      await folder.write(PENDING, { ...pending, hasFailed: true, failureCount: pending.failureCount + 1 });
+    await folder.remove(await folder.partsOf(uploadId));
+  }
+
+  async #folder(build: BuildLocation, signal: AbortSignal): Promise<BuildFolder> {
+    return new BuildFolder(await this.#deps.openObjectStore(), build, signal);
+  }
+}
+
+function notPending({ buildId }: BuildLocation): string {
+  return `no upload is pending: gnu_build_id=${buildId}; call ShouldInitiateUpload first`;
+}

@@ -1,0 +1,59 @@
+/** Tells queries about a tenant's debug information, without writing to the bucket. */
+import type { RangeSource } from "@hearth/elf";
+import {
+  debugInfoPrefix,
+  parseDebugInfoKey,
+  type BucketReader,
+  type BuildLocation,
+} from "@hearth/object-store";
+
+import { FINISHED, FolderReader, type IndexLocation, type IndexRecord } from "./build-folder.ts";
+
+export type IndexState =
+  | { readonly state: "missing" }
+  | { readonly state: "indexing"; readonly uploadedUnixMs: number }
+  | Pick<IndexRecord, "state" | "problem" | "index" | "missingSupplement">;
+
+/** Lists the build IDs that may have a file, so that nobody has to ask for the others. */
+export async function listBuildIds(
+  bucket: BucketReader,
+  tenant: string,
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const buildIds = new Set<string>();
+  for await (const entry of bucket.list(debugInfoPrefix(tenant), { delimiter: "/" }, signal)) {
+    const build = entry.type === "prefix" ? parseDebugInfoKey(entry.prefix) : undefined;
+    if (build) buildIds.add(build.buildId);
+  }
+  return buildIds;
+}
+
+export async function readIndexState(
+  bucket: BucketReader,
+  build: BuildLocation,
+  signal: AbortSignal,
+): Promise<IndexState> {
+  const folder = new FolderReader(bucket, build, signal);
+  const upload = await folder.read(FINISHED);
+  if (!upload) return { state: "missing" };
+  return (await folder.indexed(upload)) ?? { state: "indexing", uploadedUnixMs: upload.finishedUnixMs ?? 0 };
+}
+
+export function openIndex(
+  bucket: BucketReader,
+  location: BuildLocation & IndexLocation,
+  signal: AbortSignal,
+): RangeSource {
+  return new FolderReader(bucket, location, signal).openIndex(location);
+}
+
+/** Opens the file that was uploaded for a build ID, if there is one. */
+export async function openUpload(
+  bucket: BucketReader,
+  build: BuildLocation,
+  signal: AbortSignal,
+): Promise<RangeSource | undefined> {
+  const folder = new FolderReader(bucket, build, signal);
+  const content = (await folder.read(FINISHED))?.content;
+  return content && folder.open(content);
+}

@@ -1,0 +1,106 @@
+import type { ChangeEvent, Release, ServiceChanges } from "@hearth/findings";
+
+import type { Params } from "./address.ts";
+import { equals, formatFilters, splitSelector } from "./filters.ts";
+import { formatChange } from "./numbers.ts";
+import { typeNoun, type ProfileType } from "./profile-types.ts";
+import type { TimeRange } from "./time-range.ts";
+import { formatRange, formatTime } from "./times.ts";
+import { shortVersion, statementOf, toneOf, type Statement } from "./verdicts.ts";
+
+export interface EventText extends Statement {
+  /** For example "Since 14:30". */
+  readonly time: string;
+}
+
+/**
+ * Describes an event with the same words and numbers on every screen. If the finding says how much
+ * changed, the change in total is left out, so that one event has one number.
+ */
+export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: number): EventText {
+  const { totalChange, finding, after, timeMs } = event;
+  if (event.type === "spike") {
+    const period = formatRange({ fromMs: after.startMs, toMs: after.endMs }, nowMs);
+    return {
+      headline: `${Number((1 + totalChange).toFixed(1))}× ${typeNoun(type)}`,
+      detail: "",
+      time: `From ${period}`,
+    };
+  }
+  const time = event.isOver
+    ? `From ${formatRange({ fromMs: timeMs, toMs: after.endMs }, nowMs)}, now over`
+    : `Since ${formatTime(timeMs, nowMs)}`;
+  if (finding && (toneOf(finding) !== "quiet" || finding.verdict === "uniform"))
+    return { ...statementOf(finding), time };
+  const headline = `${formatChange(totalChange)} ${typeNoun(type)} ${type.isGauge ? "per instance" : "in total"}`;
+  return { headline, detail: finding?.summary ?? "", time };
+}
+
+/** Says what is known about a release that came with an event, but is not blamed for it. */
+export function describeCoincidence({ finding, coincidingRelease }: ChangeEvent): string {
+  if (!coincidingRelease || toneOf(finding) !== "quiet") return "";
+  const isOpen = !finding || finding.verdict === "too_early" || finding.verdict === "unclear";
+  const verdict = isOpen ? "it is not known whether it is responsible" : "nothing points to it as the cause";
+  return `${shortVersion(coincidingRelease.version)} arrived at about the same time, but ${verdict}.`;
+}
+
+/** Returns the newest release in a range, unless an event on screen is newer or mentions it. */
+export function untoldRelease(
+  { events: [event] = [], releases }: Partial<ServiceChanges>,
+  leak: ChangeEvent | undefined,
+  range: TimeRange,
+): Release | undefined {
+  const release = releases?.at(-1);
+  const told = [event?.release ?? event?.coincidingRelease, leak?.release];
+  const isUntold =
+    release &&
+    release.timeMs >= Math.max(range.fromMs, event?.timeMs ?? 0) &&
+    !told.some((each) => each?.version === release.version);
+  return isUntold ? release : undefined;
+}
+
+/** Returns the Compare view's parameters for the two sides of an event. */
+export function sidesOfEvent({ finding, before, after }: ChangeEvent, range: TimeRange): Params {
+  // Limit each side to the length of the page's time range. That length has already been checked
+  // against the tenant's maximum query length.
+  const lengthMs = range.toMs - range.fromMs;
+  return (
+    sidesOfFinding(finding) ?? {
+      afrom: Math.max(before.startMs, before.endMs - lengthMs),
+      ato: before.endMs,
+      bfrom: after.startMs,
+      bto: Math.min(after.endMs, after.startMs + lengthMs),
+    }
+  );
+}
+
+/** Returns the Compare view's parameters for a release and its predecessor. */
+export function sidesOfRelease(release: Release, range: TimeRange): Params {
+  const { label, previousVersion, version, timeMs, finding } = release;
+  const lengthMs = range.toMs - range.fromMs;
+  const rangeShowsOldVersion = timeMs > range.fromMs + lengthMs / 10;
+  return (
+    sidesOfFinding(finding) ?? {
+      a: formatFilters([equals(label, previousVersion)]),
+      b: formatFilters([equals(label, version)]),
+      afrom: rangeShowsOldVersion ? "" : timeMs - lengthMs,
+      ato: rangeShowsOldVersion ? "" : timeMs,
+      bfrom: rangeShowsOldVersion ? "" : timeMs,
+      bto: rangeShowsOldVersion ? "" : Math.min(range.toMs, timeMs + lengthMs),
+    }
+  );
+}
+
+/** Selects exactly what the server compared, because only then are the numbers the same. */
+function sidesOfFinding(finding: Release["finding"]): Params | undefined {
+  if (!finding?.a || !finding.b) return undefined;
+  const { a, b } = finding;
+  return {
+    a: splitSelector(a.labelSelector).filters,
+    b: splitSelector(b.labelSelector).filters,
+    afrom: a.start,
+    ato: a.end,
+    bfrom: b.start,
+    bto: b.end,
+  };
+}

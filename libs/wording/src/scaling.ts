@@ -1,0 +1,53 @@
+import type { Comparison, Normalization } from "@hearth/findings";
+
+import { formatShare, type Format } from "./numbers.ts";
+import type { ProfileType } from "./profile-types.ts";
+
+/** Describes how a comparison's values are shown under one normalization. */
+export interface Scaling {
+  /** The factor by which side B's values are multiplied to make them comparable with side A's. */
+  readonly scale: number;
+  readonly isSameWork: boolean;
+  /** Formats a value of A, or a scaled value of B. Omits "cores" or "threads": see `caption`. */
+  readonly format: Format;
+  /** Explains the formatted values, such as "In cores. B is scaled to the same work as A." */
+  readonly caption: string;
+  /** The text of the flame graph's root. */
+  readonly rootLabel: string;
+}
+
+export function scalingOf(
+  { a, b, scales }: Pick<Comparison, "a" | "b" | "scales">,
+  { type, normalization }: { readonly type: ProfileType; readonly normalization: Normalization },
+): Scaling {
+  const scale = scales[normalization];
+  if (normalization === "share") {
+    const format: Format = (value) => formatShare(value / a.total);
+    return {
+      scale,
+      isSameWork: false,
+      format,
+      caption: "Shares of each side’s total.",
+      rootLabel: "All  100% of each side",
+    };
+  }
+  const levelOf = (value: number): number => (value / a.total) * a.level;
+  const unit = type.isGauge ? "Per instance." : type.levelUnit ? `In ${type.levelUnit}.` : "Per second.";
+  const levels = `All  A ${type.formatLevel(a.level)}, B ${type.formatLevel(levelOf(b.total * scale))}`;
+  const isSameWork = normalization === "work";
+  // A heap does not follow the load, so the server never scales a gauge to the same work.
+  const isRescaled = isSameWork && !type.isGauge;
+  return {
+    scale,
+    isSameWork,
+    format: (value) => type.formatShortLevel(levelOf(value)),
+    caption: isRescaled ? `${unit} B is scaled to the same work as A.` : unit,
+    rootLabel: isRescaled ? `${levels} for the same work` : levels,
+  };
+}
+
+/** Describes a call's cost in B relative to A, such as "new in B" or "3.2× as much". */
+export function describeFactor(a: number, scaledB: number): string {
+  if (a === 0) return "new in B";
+  return scaledB === 0 ? "gone in B" : `${Number((scaledB / a).toPrecision(3))}× as much`;
+}

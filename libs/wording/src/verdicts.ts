@@ -1,0 +1,63 @@
+import type { Finding, FindingCause, Verdict } from "@hearth/findings";
+
+import { formatEstimate } from "./numbers.ts";
+
+/** Decides the color of a change. In the UI, it is a CSS class. */
+export type Tone = "more" | "less" | "quiet";
+
+/** A statement in two parts, so that the first can be emphasized. Backticks enclose functions. */
+export interface Statement {
+  readonly headline: string;
+  readonly detail: string;
+}
+
+const VERDICTS: Record<Verdict, readonly [label: string, tone: Tone]> = {
+  slower: ["slower", "more"],
+  leak: ["leak", "more"],
+  faster: ["faster", "less"],
+  unchanged: ["unchanged", "quiet"],
+  uniform: ["probably load", "quiet"],
+  mix: ["other traffic", "quiet"],
+  moved: ["cost moved", "quiet"],
+  unclear: ["cannot tell", "quiet"],
+  too_early: ["too early", "quiet"],
+};
+
+/** Only verdicts about the code have a color. A change in traffic stays gray. */
+export function toneOf(finding: Finding | undefined): Tone {
+  return finding ? VERDICTS[finding.verdict][1] : "quiet";
+}
+
+export function isRegression(finding: Finding | undefined): boolean {
+  return toneOf(finding) === "more";
+}
+
+/** Returns a verdict in a few words, such as "slower, +28%", where the summary would not fit. */
+export function verdictLabel(finding: Finding | undefined): string {
+  if (!finding) return "not checked yet";
+  const [label, tone] = VERDICTS[finding.verdict];
+  return tone === "quiet" ? label : `${label}, ${formatEstimate(finding.change)}`;
+}
+
+/** Splits the server's summary after its first sentence. */
+export function statementOf({ summary }: Finding): Statement {
+  const [, headline = summary, detail = ""] = /^((?:`[^`]*`|[^`])*?\.) (.*)$/su.exec(summary) ?? [];
+  return { headline, detail };
+}
+
+/** Returns where a cause is, such as "sku.go:42", or "" if the profiles don't say. */
+export function locationOf({ file, line }: Pick<FindingCause, "file" | "line">): string {
+  const name = file.replace(/^.*[/\\]/su, "");
+  if (line === 0) return name;
+  return name ? `${name}:${line}` : `line ${line}`;
+}
+
+/** Returns whether a name is from the Node.js SDK, which reports only a function's first line. */
+export function hasOnlyFirstLine(functionName: string): boolean {
+  return /^node:|\.[cm]?[jt]sx?:/u.test(functionName);
+}
+
+/** Abbreviates the Git commit hashes in a version or a sentence. */
+export function shortVersion(text: string): string {
+  return text.replaceAll(/\b([\da-f]{7})[\da-f]{33}\b/gu, "$1");
+}

@@ -59,6 +59,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "partial-results.ts",
     "quota.ts",
     "rate-limiter.ts",
+    "upload-limits.ts",
     "recent-profiles.ts",
     "running-queries.ts",
     "series-frequency.ts",
@@ -118,6 +119,6 @@ describe("deletion knows", () => {
 });
 
 function keepsData(source: string): boolean {
-  if (/new (?:RecentMap|LRUCache)\b/u.test(source)) return true;
+  if (/new (?:RecentMap|LRUCache|TokenBuckets)\b/u.test(source)) return true;
   return /#\w+ = new Map<string,/u.test(source) && /\btenant/iu.test(source);
 }

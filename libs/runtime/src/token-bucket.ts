@@ -46,3 +46,33 @@ export class TokenBucket {
     this.#tokens = this.balance() - count;
   }
 }
+
+/** Once there are this many buckets, we evict those that have refilled completely. */
+const MAX_IDLE_BUCKETS = 10_000;
+
+/** A token bucket for each owner, such as a tenant. */
+export class TokenBuckets {
+  readonly #clock: Clock;
+  readonly #buckets = new Map<string, TokenBucket>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Returns the owner's bucket, set to `rate`. Don't keep it, since it may be evicted. */
+  of(owner: string, rate: TokenRate): TokenBucket {
+    let bucket = this.#buckets.get(owner);
+    if (!bucket) {
+      if (this.#buckets.size >= MAX_IDLE_BUCKETS) this.#removeFull();
+      this.#buckets.set(owner, (bucket = new TokenBucket(rate, this.#clock)));
+    }
+    bucket.rate = rate;
+    return bucket;
+  }
+
+  /** This loses no information, because a new bucket also starts out full. */
+  #removeFull(): void {
+    for (const [owner, bucket] of this.#buckets)
+      if (bucket.balance() >= bucket.rate.burst) this.#buckets.delete(owner);
+  }
+}

@@ -39,4 +39,5 @@ export { TlsMetrics } from "./tls/metrics.ts";
 export { metastoreCheck, partCheck, storageCheck } from "./operations/dependency-checks.ts";
 export { registerOutageRoutes, type Outage } from "./operations/outage-routes.ts";
 export { ProcessHealth } from "./operations/process-health.ts";
+export { clientSignal } from "./routing/client-signal.ts";
 export { gatewayService } from "./routing/gateway.ts";

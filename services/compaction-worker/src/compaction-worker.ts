@@ -6,7 +6,7 @@
  */
 import { Code, DomainError } from "@hearth/errors";
 import type { PollJobsRequest, PollJobsResponse } from "@hearth/proto/hearth/metastore/v1";
-import { TaskGroup, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
+import { Sleeper, TaskGroup, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import {
@@ -31,7 +31,6 @@ import { noRest, stepRest } from "./jobs/rest.ts";
 import type { CompactionWorkerMetrics } from "./metrics.ts";
 import { decodeAnswer, encodePoll, reportSizeBytes } from "./rpc/poll-codec.ts";
 import type { JobRunner } from "./run/job-runner.ts";
-import { Sleeper } from "./sleeper.ts";
 
 /** The subset of the metastore API that a compaction worker uses. */
 export interface JobSource {

@@ -1,8 +1,6 @@
 export type { KnownDistributors } from "./arrivals/arrival-collector.ts";
 export { arrivalsService } from "./arrivals/arrivals-service.ts";
 export { distributorSettings, type DistributorSettings } from "./config.ts";
-export { debugInfoSettings } from "./debug-info/config.ts";
-export { DebugInfoReceiver } from "./debug-info/service.ts";
 export { adaptationLimitsOf, PlacementRouter } from "./deliver/placement-router.ts";
 export { followRulesUntil } from "./deliver/placement-rules.ts";
 export type { KnownWriter, Router, SegmentWriterClient, ShardWriters } from "./deliver/writer-client.ts";

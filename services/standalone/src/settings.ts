@@ -1,8 +1,9 @@
 import { authSettings } from "@hearth/auth";
-import { compactionWorkerSettings, indexerSettings } from "@hearth/compaction-worker";
+import { compactionWorkerSettings } from "@hearth/compaction-worker";
 import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config";
 import { oidcSettings } from "@hearth/console";
-import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
+import { debugInfoSettings, indexerSettings } from "@hearth/debug-files";
+import { distributorSettings } from "@hearth/distributor";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/limits";
 import { metastoreSettings } from "@hearth/metastore";
 import { alertSettings, monitorSettings } from "@hearth/monitor";

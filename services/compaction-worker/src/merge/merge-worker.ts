@@ -9,10 +9,9 @@ import {
 } from "@hearth/block";
 import { blockObjectKey, openBucketHandle, type BucketHandle } from "@hearth/object-store";
 import { RateLimit, retry, systemClock, systemRandom } from "@hearth/runtime";
-import { transferring, workerTask } from "@hearth/worker-pool";
+import { lowerThreadPriority, transferring, workerTask } from "@hearth/worker-pool";
 
 import { STORAGE_RETRIES } from "../storage-retry.ts";
-import { lowerThreadPriority } from "./low-priority.ts";
 import type { Merged } from "./merger.ts";
 import { OutputSpool } from "./output-spool.ts";
 

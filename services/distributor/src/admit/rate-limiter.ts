@@ -1,6 +1,6 @@
 import { ThrottledError } from "@hearth/errors";
 import { MAX_PROFILE_TYPES_BYTES } from "@hearth/profile";
-import { TokenBucket, type Clock } from "@hearth/runtime";
+import { TokenBuckets, type Clock, type TokenBucket } from "@hearth/runtime";
 
 const MIB = 2 ** 20;
 /**
@@ -16,10 +16,6 @@ const INDEX_COST = 8;
  * be admitted.
  */
 const MAX_DEBT_BYTES = INDEX_COST * MAX_PROFILE_TYPES_BYTES;
-/**
- * Once there are this many token buckets, we start evicting buckets that have refilled completely.
- */
-const MAX_IDLE_BUCKETS = 10_000;
 
 /** A tenant's rate limit. Fields that end in `Mb` are measured in MiB. */
 export interface Rate {
@@ -35,11 +31,10 @@ export interface Rate {
 
 /** Limits each tenant's ingestion rate with a token bucket, where one token represents one byte. */
 export class RateLimiter {
-  readonly #clock: Clock;
-  readonly #buckets = new Map<string, TokenBucket>();
+  readonly #buckets: TokenBuckets;
 
   constructor(deps: { clock: Clock }) {
-    this.#clock = deps.clock;
+    this.#buckets = new TokenBuckets(deps.clock);
   }
 
   /**
@@ -82,31 +77,8 @@ export class RateLimiter {
     if (rate.ingestionRateMb > 0) this.#bucketOf(tenant, rate).take(sizeBytes);
   }
 
-  /** Returns how long it takes until the tenant's bucket is no longer overdrawn. */
-  debtMs(tenant: string, rate: Rate): number {
-    if (rate.ingestionRateMb === 0) return 0;
-    const debtBytes = Math.max(0, -this.#bucketOf(tenant, rate).balance());
-    return Math.ceil((debtBytes / (rate.ingestionRateMb * MIB)) * 1000);
-  }
-
   #bucketOf(tenant: string, rate: Rate): TokenBucket {
-    const tokenRate = { ratePerSecond: rate.ingestionRateMb * MIB, burst: burstBytes(rate) };
-    let bucket = this.#buckets.get(tenant);
-    if (!bucket) {
-      if (this.#buckets.size >= MAX_IDLE_BUCKETS) this.#removeFull();
-      this.#buckets.set(tenant, (bucket = new TokenBucket(tokenRate, this.#clock)));
-    }
-    bucket.rate = tokenRate;
-    return bucket;
-  }
-
-  /**
-   * Evicts all token buckets that are full. This loses no information, because a new bucket also
-   * starts out full.
-   */
-  #removeFull(): void {
-    for (const [tenant, bucket] of this.#buckets)
-      if (bucket.balance() >= bucket.rate.burst) this.#buckets.delete(tenant);
+    return this.#buckets.of(tenant, { ratePerSecond: rate.ingestionRateMb * MIB, burst: burstBytes(rate) });
   }
 }
 

@@ -1,5 +1,7 @@
+import { clientSignal } from "@hearth/server";
+
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { clientSignal, tenantOf, type WriteRouteDeps } from "./write-request.ts";
+import { tenantOf, type WriteRouteDeps } from "./write-request.ts";
 
 /**
  * Delays the successful responses of all routes in `scope` by the tenant's configured artificial

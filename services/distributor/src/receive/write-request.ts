@@ -1,7 +1,6 @@
-import { CanceledError } from "@hearth/errors";
 import { callerOf, HttpRefusal, readBody } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { BodyLimit } from "../admit/body-limit.ts";
 import type { Distributor } from "../push/distributor.ts";
 import type { ArtificialDelay } from "./artificial-delay.ts";
@@ -77,13 +76,4 @@ function bodyTooLarge({ bytes, key, setting }: BodyLimit): HttpRefusal {
     setting,
     remedy: "send smaller requests or raise the limit",
   });
-}
-
-/** Returns a signal that aborts if the client disconnects before it has received the response. */
-export function clientSignal(reply: FastifyReply): AbortSignal {
-  const abort = new AbortController();
-  reply.raw.once("close", () => {
-    if (!reply.raw.writableFinished) abort.abort(new CanceledError("client disconnected"));
-  });
-  return abort.signal;
 }

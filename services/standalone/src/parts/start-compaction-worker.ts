@@ -1,4 +1,5 @@
-import { CompactionWorkerService, DebugInfoIndexer, IndexThread } from "@hearth/compaction-worker";
+import { CompactionWorkerService } from "@hearth/compaction-worker";
+import { DebugInfoIndexer, IndexThread } from "@hearth/debug-files";
 import type { LimitsSource } from "@hearth/limits";
 import { metastoreClients } from "@hearth/rpc/clients";
 import type { ProcessContext } from "../process-context.ts";

@@ -1,11 +1,6 @@
 import { createClient } from "@connectrpc/connect";
-import {
-  DebugInfoReceiver,
-  DistributorService,
-  followRulesUntil,
-  PlacementRouter,
-  type KnownWriter,
-} from "@hearth/distributor";
+import { DebugInfoReceiver } from "@hearth/debug-files";
+import { DistributorService, followRulesUntil, PlacementRouter, type KnownWriter } from "@hearth/distributor";
 import type { LimitsSource } from "@hearth/limits";
 import type { PlacementRule } from "@hearth/placement";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";

@@ -1,6 +1,6 @@
 import { Code } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import { sendPlainError, needs } from "@hearth/server";
+import { clientSignal, needs, sendPlainError } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
@@ -9,7 +9,6 @@ import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
 import { delayResponses } from "../delay-responses.ts";
 import { throwExplained } from "../explain-error.ts";
 import {
-  clientSignal,
   mirrorFor,
   readBodiesAsBytes,
   refuseByHeaders,

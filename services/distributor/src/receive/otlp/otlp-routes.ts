@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { shorten, DomainError } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
-import { HttpRefusal, noteFailure, needs } from "@hearth/server";
+import { clientSignal, HttpRefusal, needs, noteFailure } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../delay-responses.ts";
@@ -10,7 +10,6 @@ import { throwExplained, withRejection } from "../explain-error.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import {
   bodyOf,
-  clientSignal,
   mirrorFor,
   readBodiesAsBytes,
   refuseByHeaders,

@@ -1,8 +1,7 @@
 import { getPriority } from "node:os";
 
-import { workerTask } from "@hearth/worker-pool";
-
-import { lowerThreadPriority } from "../../src/merge/low-priority.ts";
+import { workerTask } from "../src/index.ts";
+import { lowerThreadPriority } from "../src/low-priority.ts";
 
 /**
  * Calls `lowerThreadPriority` with each of the two given niceness values, and returns the thread's

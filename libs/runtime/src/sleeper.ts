@@ -1,4 +1,4 @@
-import type { Clock } from "@hearth/runtime";
+import type { Clock } from "./clock.ts";
 
 /** A sleep that can be cut short. */
 export class Sleeper {

@@ -1,9 +1,9 @@
 import type { IncomingMessage } from "node:http";
 import { CanceledError, Code, DomainError, FailedPreconditionError } from "@hearth/errors";
 import { deadline, itemsUntilAborted, throwIfAborted } from "@hearth/runtime";
-import { replaceReadTimeout, sendPlainError, needs } from "@hearth/server";
+import { callerOf, clientSignal, needs, replaceReadTimeout, sendPlainError } from "@hearth/server";
+import { tenantOfPush } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { clientSignal, tenantOf } from "../receive/write-request.ts";
 import { buildOf, REQUEST_COST_BYTES, uploadTimeoutMs, type Uploads } from "./uploads.ts";
 
 interface UploadRoute {
@@ -64,7 +64,7 @@ async function upload(
   client: AbortSignal,
 ): Promise<void> {
   const { settings, store, limits, clock } = uploads;
-  const build = buildOf(tenantOf(request), request.params);
+  const build = buildOf(tenantOfPush(callerOf(request.raw).requireTenants()), request.params);
   if (!settings.enabled)
     throw new FailedPreconditionError("uploads of debug information are disabled; set -debug-info.enabled");
   using _slot = limits.admit(build.tenant);

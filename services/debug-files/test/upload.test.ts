@@ -14,8 +14,8 @@ import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock } from "@hearth/testing";
 
-import { debugInfoSettings, type DebugInfoSettings } from "../src/debug-info/config.ts";
-import { DebugInfoReceiver } from "../src/debug-info/service.ts";
+import { debugInfoSettings, type DebugInfoSettings } from "../src/receive/config.ts";
+import { DebugInfoReceiver } from "../src/receive/service.ts";
 
 const PATH = "/debuginfo.v1alpha1.DebuginfoService";
 const ELF = buildElf({ buildId: "abcd" });

@@ -1,10 +1,9 @@
 import { getPriority, platform } from "node:os";
 
 import { describe, expect, it } from "@jest/globals";
-import { Threads, WorkerPool } from "@hearth/worker-pool";
-
-import { lowerThreadPriority } from "../src/merge/low-priority.ts";
-import type * as tasks from "./support/priority-worker.ts";
+import { Threads, WorkerPool } from "../src/index.ts";
+import { lowerThreadPriority } from "../src/low-priority.ts";
+import type * as tasks from "./priority-worker.ts";
 
 const { signal } = new AbortController();
 
@@ -13,7 +12,7 @@ describe("lowerThreadPriority", () => {
     const isLinux = platform() === "linux";
     const before = getPriority();
     await using threads = new Threads({ role: "compaction", maxThreads: 1, idleTimeoutMs: 1000 });
-    const entry = new URL("./support/priority-worker.ts", import.meta.url);
+    const entry = new URL("./priority-worker.ts", import.meta.url);
     await using pool = new WorkerPool<typeof tasks>({ entry, maxQueued: 1 }, threads);
     expect(await pool.run("niceness", [19, 5], [], signal)).toEqual(isLinux ? [19, 19] : [before, before]);
     lowerThreadPriority(19);

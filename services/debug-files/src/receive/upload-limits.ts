@@ -1,7 +1,8 @@
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import type { LimitsSource } from "@hearth/limits";
-import type { Clock } from "@hearth/runtime";
-import { RateLimiter, type Rate } from "../admit/rate-limiter.ts";
+import { TokenBuckets, type Clock, type TokenBucket } from "@hearth/runtime";
+
+const MIB = 2 ** 20;
 
 /**
  * Limits the rate and concurrency of uploads. Clients rarely announce a file's size, so we charge
@@ -11,14 +12,14 @@ import { RateLimiter, type Rate } from "../admit/rate-limiter.ts";
 export class UploadLimits {
   readonly #maxConcurrent: number;
   readonly #limits: LimitsSource;
-  readonly #rates: RateLimiter;
+  readonly #rates: TokenBuckets;
   /** The tenant of each running upload. */
   readonly #running: string[] = [];
 
   constructor(maxConcurrent: number, deps: { readonly limits: LimitsSource; readonly clock: Clock }) {
     this.#maxConcurrent = maxConcurrent;
     this.#limits = deps.limits;
-    this.#rates = new RateLimiter(deps);
+    this.#rates = new TokenBuckets(deps.clock);
   }
 
   get runningCount(): number {
@@ -34,11 +35,13 @@ export class UploadLimits {
         { retryAfterMs: RETRY_AFTER_MS },
       );
     }
-    const rate = this.#rateOf(tenant);
-    const retryAfterMs = this.#rates.debtMs(tenant, rate);
-    if (retryAfterMs === 0) return;
+    const bucket = this.#bucketOf(tenant);
+    if (bucket === undefined) return;
+    const { ratePerSecond } = bucket.rate;
+    const retryAfterMs = Math.ceil((-bucket.balance() / ratePerSecond) * 1000);
+    if (retryAfterMs <= 0) return;
     throw new ResourceExhaustedError(
-      `tenant ${tenant} exceeded its upload rate of ${rate.ingestionRateMb} MiB per second; retry in ${Math.ceil(retryAfterMs / 1000)} s, or raise -debug-info.upload-rate-mb`,
+      `tenant ${tenant} exceeded its upload rate of ${ratePerSecond / MIB} MiB per second; retry in ${Math.ceil(retryAfterMs / 1000)} s, or raise -debug-info.upload-rate-mb`,
       { retryAfterMs },
     );
   }
@@ -55,15 +58,12 @@ export class UploadLimits {
   }
 
   charge(tenant: string, sizeBytes: number): void {
-    this.#rates.overdraw(tenant, sizeBytes, this.#rateOf(tenant));
+    this.#bucketOf(tenant)?.take(sizeBytes);
   }
 
-  #rateOf(tenant: string): Rate {
+  #bucketOf(tenant: string): TokenBucket | undefined {
     const { debugInfoRateMb, debugInfoBurstSizeMb } = this.#limits.limitsFor(tenant);
-    return {
-      ingestionRateMb: debugInfoRateMb,
-      ingestionBurstSizeMb: debugInfoBurstSizeMb,
-      maxProfileSizeBytes: 0,
-    };
+    const rate = { ratePerSecond: debugInfoRateMb * MIB, burst: debugInfoBurstSizeMb * MIB };
+    return debugInfoRateMb === 0 ? undefined : this.#rates.of(tenant, rate);
   }
 }

@@ -5,9 +5,7 @@ import { buildIndex, createDemangler, DEMANGLER_FILE } from "@hearth/elf/build";
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import { openBucketHandle, type BucketHandle, type BuildLocation } from "@hearth/object-store";
 import { FolderReader, openUpload, type Content, type IndexOutcome } from "@hearth/tenant-store/debug-files";
-import { transferring, workerTask } from "@hearth/worker-pool";
-
-import { lowerThreadPriority } from "../merge/low-priority.ts";
+import { lowerThreadPriority, transferring, workerTask } from "@hearth/worker-pool";
 
 export interface IndexTask {
   readonly build: BuildLocation;

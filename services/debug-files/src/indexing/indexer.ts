@@ -1,6 +1,6 @@
 import { isStorageFailure } from "@hearth/errors";
 import type { BuildLocation, ObjectStore } from "@hearth/object-store";
-import { deadline, TaskGroup, UlidFactory, type Clock, type Random } from "@hearth/runtime";
+import { deadline, Sleeper, TaskGroup, UlidFactory, type Clock, type Random } from "@hearth/runtime";
 import { counter, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import {
   findUnindexed,
@@ -11,7 +11,6 @@ import {
   type IndexRequest,
 } from "@hearth/tenant-store/debug-files";
 
-import { Sleeper } from "../sleeper.ts";
 import type { IndexerSettings } from "./config.ts";
 import type { IndexTask } from "./index-worker.ts";
 

@@ -11,9 +11,9 @@ import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { DebugInfoStore, IndexClaim } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock } from "@hearth/testing";
 
-import { debugInfoSettings } from "../src/debug-info/config.ts";
-import { DebuginfodFetcher } from "../src/debug-info/debuginfod-fetcher.ts";
-import { debugInfoMetrics } from "../src/debug-info/metrics.ts";
+import { debugInfoSettings } from "../src/receive/config.ts";
+import { DebuginfodFetcher } from "../src/receive/debuginfod-fetcher.ts";
+import { debugInfoMetrics } from "../src/receive/metrics.ts";
 
 const { signal } = new AbortController();
 

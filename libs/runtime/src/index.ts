@@ -12,7 +12,7 @@ export { OwnerSemaphore } from "./owner-semaphore.ts";
 export { seededRandom, systemRandom, type Random } from "./random.ts";
 export { RateLimit } from "./rate-limit.ts";
 export { RecentMap } from "./recent-map.ts";
-export { retry, type RetryPolicy } from "./retry.ts";
+export { backoffMs, retry, type Backoff, type RetryPolicy } from "./retry.ts";
 export { Semaphore } from "./semaphore.ts";
 export { Sleeper } from "./sleeper.ts";
 export { TaskGroup } from "./task-group.ts";

@@ -1,19 +1,30 @@
 import type { Clock } from "./clock.ts";
 import type { Random } from "./random.ts";
 
-export interface RetryPolicy {
-  /** The maximum number of attempts, including the first. Must be at least 1. */
-  readonly attempts: number;
+export interface Backoff {
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;
+}
+
+export interface RetryPolicy extends Backoff {
+  /** The maximum number of attempts, including the first. Must be at least 1. */
+  readonly attempts: number;
   /** Returns whether an operation that failed with `error` is worth retrying. */
   readonly isRetryable: (error: unknown) => boolean;
 }
 
 /**
+ * Returns the pause after a failure: `minBackoffMs`, doubled for each earlier failure in a row, up
+ * to `maxBackoffMs`. Callers that may fail together multiply it by a random number.
+ */
+export function backoffMs({ minBackoffMs, maxBackoffMs }: Backoff, earlierFailureCount: number): number {
+  // Without a cap, the power would reach Infinity, which turns a minimum of 0 into NaN.
+  return Math.min(maxBackoffMs, minBackoffMs * 2 ** Math.min(64, earlierFailureCount));
+}
+
+/**
  * Calls `operation` until it succeeds. Gives up when an error is not retryable, the attempts are
- * used up, or `signal` aborts. Retries use exponential backoff with full jitter: retry `n`
- * (counting from 0) first waits for a random time below `min(maxBackoffMs, minBackoffMs · 2^n)`.
+ * used up, or `signal` aborts. Each retry first waits for a random time below {@link backoffMs}.
  *
  * @throws the last error from `operation`, or the signal's abort reason.
  */
@@ -28,8 +39,7 @@ export async function retry<T>(
       return await operation(attempt);
     } catch (error) {
       if (attempt + 1 >= policy.attempts || signal.aborted || !policy.isRetryable(error)) throw error;
-      const ceilingMs = Math.min(policy.maxBackoffMs, policy.minBackoffMs * 2 ** attempt);
-      await deps.clock.sleep(deps.random.next() * ceilingMs, signal);
+      await deps.clock.sleep(deps.random.next() * backoffMs(policy, attempt), signal);
     }
   }
 }

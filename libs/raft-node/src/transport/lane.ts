@@ -1,6 +1,6 @@
 import { Code, DomainError } from "@hearth/errors";
 import type { NodeId } from "@hearth/raft";
-import type { Clock, Random } from "@hearth/runtime";
+import { backoffMs, type Backoff, type Clock, type Random } from "@hearth/runtime";
 import { splitAppend } from "./append-parts.ts";
 import type { FrameMessage } from "./frame-message.ts";
 import { MessageQueue } from "./message-queue.ts";
@@ -20,10 +20,8 @@ export interface LaneDeps {
   readonly onUnreachable: (node: NodeId) => void;
 }
 
-export interface LaneSettings {
+export interface LaneSettings extends Backoff {
   readonly queue: QueueLimits;
-  readonly minBackoffMs: number;
-  readonly maxBackoffMs: number;
 }
 
 /**
@@ -115,11 +113,7 @@ export class Lane implements AsyncDisposable {
     this.#drop(isClosing ? "closed" : reasonOf(error), messageCount);
     if (isClosing) return;
     this.#noteUnreachable();
-    const { minBackoffMs, maxBackoffMs } = this.#settings;
-    // Cap the exponent to avoid an overflow. This does not affect the delay, which reaches
-    // `maxBackoffMs` long before the exponent reaches the cap.
-    const ceilingMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** Math.min(30, this.#failures++));
-    await this.#sleep(this.#deps.random.next() * ceilingMs);
+    await this.#sleep(this.#deps.random.next() * backoffMs(this.#settings, this.#failures++));
   }
 
   /** Sleeps for `ms` milliseconds, or until the lane is closed. */

@@ -1,5 +1,5 @@
 import { Code, DomainError } from "@hearth/errors";
-import { type Clock, type Random, type RateLimit } from "@hearth/runtime";
+import { backoffMs, type Clock, type Random, type RateLimit } from "@hearth/runtime";
 import { MAX_CHUNK_BYTES } from "./frame-limits.ts";
 import type { SnapshotId } from "./snapshot-id.ts";
 import type { SnapshotResponse } from "./snapshot-receiver.ts";
@@ -110,7 +110,7 @@ class SendingProgress {
    * @returns how long to wait before the next call, in milliseconds.
    */
   note(answer: SnapshotResponse | Failure, wasProbe: boolean, jitter: number): number {
-    if (typeof answer === "string") return jitter * this.#nextBackoffMs();
+    if (typeof answer === "string") return jitter * backoffMs(this.#settings, this.#failures++);
     const before = this.offset;
     this.offset = answer.offset;
     if (answer.state === "verifying") {
@@ -124,17 +124,12 @@ class SendingProgress {
       this.#extendBy(this.#settings.snapshotStallMs);
       this.#failures = 0;
     } else if (!wasProbe) {
-      return jitter * this.#nextBackoffMs();
+      return jitter * backoffMs(this.#settings, this.#failures++);
     }
     return 0;
   }
 
   #extendBy(ms: number): void {
     this.#giveUpAtMs = this.#nowMs() + ms;
-  }
-
-  #nextBackoffMs(): number {
-    const { minBackoffMs, maxBackoffMs } = this.#settings;
-    return Math.min(maxBackoffMs, minBackoffMs * 2 ** Math.min(30, this.#failures++));
   }
 }

@@ -1,5 +1,7 @@
+import type { Backoff } from "@hearth/runtime";
+
 /** The settings for the Raft transport. All numeric values must be positive. */
-export interface RaftTransportSettings {
+export interface RaftTransportSettings extends Backoff {
   /** How long to wait for a response after sending a frame or a snapshot chunk. */
   readonly transportTimeoutMs: {
     readonly control: number;
@@ -16,13 +18,6 @@ export interface RaftTransportSettings {
    */
   readonly controlQueue: QueueLimits;
   readonly appendQueue: QueueLimits;
-  /**
-   * The parameters of the exponential backoff. After a failure, we wait for a random time between 0
-   * and `min(maxBackoffMs, minBackoffMs · 2^n)`, where `n` is the number of consecutive failures
-   * before this one.
-   */
-  readonly minBackoffMs: number;
-  readonly maxBackoffMs: number;
   /**
    * The maximum number of peers that can be connected at once. The limit is set higher than the
    * size of any real Raft group.

@@ -1,4 +1,5 @@
 /** Decides when to poll. All functions are pure, and all times come from one monotonic clock. */
+import { backoffMs } from "@hearth/runtime";
 
 export interface PollTiming {
   /** Time of the first poll. */
@@ -33,8 +34,7 @@ export interface PollHistory {
  * reported in a single poll.
  */
 export const MIN_PAUSE_MS = 100;
-const MIN_BACKOFF_MS = 250;
-const MAX_BACKOFF_MS = 10_000;
+const BACKOFF = { minBackoffMs: 250, maxBackoffMs: 10_000 };
 const UNIMPLEMENTED_BACKOFF_MS = 60_000;
 
 export const noPolls: PollHistory = {
@@ -81,8 +81,8 @@ export function nextPollMs(
   if (endedMs === undefined) return timing.firstPollMs;
   const renewalMs = now.holdsLeases ? history.leaseMs / 3 : Infinity;
   if (failureCount > 0) {
-    const ceilingMs = Math.min(backoffMs(history), renewalMs);
-    return endedMs + ceilingMs * (0.5 + now.jitter / 2);
+    const pauseMs = history.isUnimplemented ? UNIMPLEMENTED_BACKOFF_MS : backoffMs(BACKOFF, failureCount - 1);
+    return endedMs + Math.min(pauseMs, renewalMs) * (0.5 + now.jitter / 2);
   }
   const soonestMs = endedMs + MIN_PAUSE_MS;
   if (now.hasNews) return soonestMs;
@@ -92,10 +92,4 @@ export function nextPollMs(
 /** Returns the time after which the worker must assume that its leases have expired. */
 export function leaseEndMs({ renewedMs, leaseMs }: PollHistory): number {
   return renewedMs === undefined ? Infinity : renewedMs + leaseMs;
-}
-
-function backoffMs({ failureCount, isUnimplemented }: PollHistory): number {
-  return isUnimplemented
-    ? UNIMPLEMENTED_BACKOFF_MS
-    : Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** (failureCount - 1));
 }

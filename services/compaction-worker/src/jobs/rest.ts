@@ -1,3 +1,5 @@
+import { backoffMs } from "@hearth/runtime";
+
 import type { JobOutcome } from "./job.ts";
 
 /**
@@ -12,8 +14,7 @@ export interface Rest {
   readonly failureCount: number;
 }
 
-const MIN_REST_MS = 5_000;
-const MAX_REST_MS = 60_000;
+const BACKOFF = { minBackoffMs: 5_000, maxBackoffMs: 60_000 };
 
 export const noRest: Rest = { untilMs: 0, failureCount: 0 };
 
@@ -24,6 +25,5 @@ export function stepRest(rest: Rest, outcome: JobOutcome, nowMs: number): Rest {
   // A job that fails during the pause has hit the same outage that started the pause, so we don't
   // count it as another failure.
   if (nowMs < rest.untilMs) return rest;
-  const restMs = Math.min(MAX_REST_MS, MIN_REST_MS * 2 ** rest.failureCount);
-  return { untilMs: nowMs + restMs, failureCount: rest.failureCount + 1 };
+  return { untilMs: nowMs + backoffMs(BACKOFF, rest.failureCount), failureCount: rest.failureCount + 1 };
 }

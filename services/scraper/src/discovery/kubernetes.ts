@@ -5,7 +5,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { shorten, UnavailableError } from "@hearth/errors";
-import { deadline, throwIfAborted, Turns, type Clock, type Random } from "@hearth/runtime";
+import { backoffMs, deadline, throwIfAborted, Turns, type Clock, type Random } from "@hearth/runtime";
 
 import { readBody, type Get, type Response } from "../http/http-get.ts";
 import type { HttpConfig, KubernetesConfig } from "../jobs/job-schema.ts";
@@ -44,7 +44,7 @@ const MAX_JSON_BYTES = 3 * 2 ** 20;
 const REQUEST_MS = 30_000;
 const WATCH_SECONDS = 300;
 const MIN_PAUSE_MS = 1000;
-const MAX_PAUSE_MS = 30_000;
+const BACKOFF = { minBackoffMs: MIN_PAUSE_MS, maxBackoffMs: 30_000 };
 const GONE = 410;
 const NEWLINE = 0x0a;
 
@@ -85,8 +85,7 @@ class PodWatch {
       } catch (error) {
         throwIfAborted(stop);
         this.#sink.report(apiProblem(error));
-        const pauseMs = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** failureCount++);
-        await clock.sleep(pauseMs * (1 + random.next()), stop);
+        await clock.sleep(backoffMs(BACKOFF, failureCount++) * (1 + random.next()), stop);
       }
     }
   }

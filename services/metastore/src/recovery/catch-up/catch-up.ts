@@ -9,7 +9,7 @@
  * is done, they carry a warning.
  */
 import { DomainError, UnavailableError } from "@hearth/errors";
-import { deadline, untilAborted, type Clock } from "@hearth/runtime";
+import { backoffMs, deadline, untilAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { BucketOwnership } from "../../leader/ownership/bucket-ownership.ts";
 import type { DeletionRegistry } from "../../leader/proposals/deletion-registry.ts";
@@ -41,13 +41,13 @@ export interface CatchUpDeps {
 interface Failure {
   readonly text: string;
   readonly term: number;
-  readonly pauseMs: number;
+  readonly count: number;
   readonly retryMs: number;
 }
 
 const RETRY_MS = 1_000;
-/** A round may list the whole bucket, so the pause after a failure doubles up to this limit. */
-const MAX_RETRY_MS = 15_000;
+/** A round may list the whole bucket, so the pause after a failure grows. */
+const BACKOFF = { minBackoffMs: RETRY_MS, maxBackoffMs: 15_000 };
 /** How long a read waits for the catch-up. Clients try another node after two seconds. */
 const READ_WAIT_MS = 1_500;
 /** How often the mark is saved. A follower asks the leader for the time to save just as often. */
@@ -169,9 +169,8 @@ export class CatchUp {
       const text = error instanceof DomainError ? error.message : "internal error";
       const level = isLeader && this.#failure === undefined ? "warn" : "debug";
       logger[level]("could not catch up with the bucket; will retry", { error });
-      const lastPauseMs = isLeader && this.#failure?.term === term ? this.#failure.pauseMs : 0;
-      const pauseMs = Math.min(MAX_RETRY_MS, Math.max(RETRY_MS, 2 * lastPauseMs));
-      this.#failure = { text, term, pauseMs, retryMs: clock.monotonicMs() + pauseMs };
+      const count = isLeader && this.#failure?.term === term ? this.#failure.count + 1 : 1;
+      this.#failure = { text, term, count, retryMs: clock.monotonicMs() + backoffMs(BACKOFF, count - 1) };
     }
   }
 

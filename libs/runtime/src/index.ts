@@ -5,6 +5,7 @@ export { childController, deadline, remainingMs } from "./deadline.ts";
 export { FairQueue } from "./fair-queue.ts";
 export { hedged, type Runner } from "./hedge.ts";
 export { joinBytes } from "./join-bytes.ts";
+export { Ledger } from "./ledger.ts";
 export { type Encoding, ResponseLimit, sizeOf } from "./response-limit.ts";
 export { releaseBytes, releaseTransferred } from "./release-bytes.ts";
 export { makeFolders } from "./make-folders.ts";

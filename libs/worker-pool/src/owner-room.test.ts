@@ -15,7 +15,27 @@ function taken(room: OwnerRoom, owners: readonly string[]): number[] {
 
 describe("OwnerRoom", () => {
   it("accepts a share of each owner after one has filled it, up to twice its size", () => {
-    expect(taken(new OwnerRoom(20), ["greedy", "b", "c", "d"])).toEqual([20, 16, 4, 0]);
+    expect(taken(new OwnerRoom(20), ["greedy", "b", "c", "d", "e"])).toEqual([20, 10, 7, 3, 0]);
+  });
+
+  it.each([
+    { size: 1, want: 2 },
+    { size: 10, want: 16 },
+    { size: 100, want: 100 },
+  ])("gives a lone owner $want places if its size is $size", ({ size, want }) => {
+    expect(taken(new OwnerRoom(size), ["a"])).toEqual([want]);
+  });
+
+  it("regains room for a newcomer while many owners take every place they can get", () => {
+    const room = new OwnerRoom(100);
+    const greedy = Array.from({ length: 20 }, (_, index) => `greedy-${index}`);
+    const fill = (): string[] =>
+      taken(room, greedy).flatMap((count, index) => Array<string>(count).fill(greedy[index]!));
+    for (const owner of fill()) {
+      room.leave(owner);
+      fill();
+    }
+    expect(room.hasPlaceFor("newcomer")).toBe(true);
   });
 
   it("accepts no further work without an owner when it is full", () => {

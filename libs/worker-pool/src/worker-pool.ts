@@ -13,7 +13,7 @@ export interface WorkerPoolSettings {
   readonly entry: URL;
   /**
    * The maximum number of queued tasks. Once the queue is full, new tasks are refused unless their
-   * owner has only a few tasks outstanding (see {@link OwnerRoom}).
+   * owner is below its fair share (see {@link OwnerRoom}).
    */
   readonly maxQueued: number;
   /**

@@ -60,7 +60,7 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     flag: "query-frontend.max-partial-results-size",
     default: 512 * 2 ** 20,
     min: 1024,
-    doc: "Memory for the partial results of all running queries together. A query that finds no room is refused, unless its tenant holds less than an equal share.",
+    doc: "Memory for the partial results of all running queries together. A query that finds no room is refused, unless its tenant is within its fair share.",
   }),
   maxPointsPerSeries: setting.int({
     flag: "query-frontend.max-points-per-series",

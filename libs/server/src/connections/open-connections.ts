@@ -1,3 +1,5 @@
+import { Ledger } from "@hearth/runtime";
+
 /** A socket or an HTTP/2 session. */
 export interface Connection {
   destroy(): unknown;
@@ -23,7 +25,7 @@ interface ConnectionState {
  */
 export class OpenConnections {
   readonly #states = new Map<Connection, ConnectionState>();
-  readonly #countOf = new Map<string, number>();
+  readonly #byAddress = new Ledger();
   /** Connections that have not sent a request yet, oldest first. */
   readonly #silent = new Set<Connection>();
   /** Connections without a pending request, in the order in which they became idle. */
@@ -37,7 +39,7 @@ export class OpenConnections {
 
   add(connection: Connection, address = ""): void {
     this.#states.set(connection, { address, requestCount: 0 });
-    this.#countOf.set(address, (this.#countOf.get(address) ?? 0) + 1);
+    this.#byAddress.add(address, 1);
     this.#silent.add(connection);
     connection.once("close", () => this.remove(connection));
   }
@@ -48,9 +50,7 @@ export class OpenConnections {
     this.#states.delete(connection);
     this.#silent.delete(connection);
     this.#idle.delete(connection);
-    const left = this.#countOf.get(state.address)! - 1;
-    if (left > 0) this.#countOf.set(state.address, left);
-    else this.#countOf.delete(state.address);
+    this.#byAddress.add(state.address, -1);
   }
 
   /**
@@ -86,7 +86,7 @@ export class OpenConnections {
   }
 
   #leastImportant(): Connection | undefined {
-    const preferredAddress = this.#mostCommonAddress();
+    const preferredAddress = this.#byAddress.largest();
     let other: Connection | undefined;
     for (const connection of this.#waitingForClients()) {
       if (this.#states.get(connection)?.address === preferredAddress) return connection;
@@ -101,16 +101,5 @@ export class OpenConnections {
     for (const [request, connection] of this.#requests) {
       if (!request.complete && this.#states.has(connection)) yield connection;
     }
-  }
-
-  #mostCommonAddress(): string | undefined {
-    let most: string | undefined;
-    let mostCount = 0;
-    for (const [address, count] of this.#countOf) {
-      if (count <= mostCount) continue;
-      most = address;
-      mostCount = count;
-    }
-    return most;
   }
 }

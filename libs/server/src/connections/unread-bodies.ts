@@ -1,5 +1,7 @@
 import { constants, type ServerHttp2Stream } from "node:http2";
 
+import { Ledger } from "@hearth/runtime";
+
 /**
  * The memory that a waiting chunk takes besides its bytes. A client can send chunks of one byte.
  */
@@ -12,13 +14,10 @@ const CHUNK_BYTES = 512;
  * wanted is read at once.
  */
 export class UnreadBodies {
-  readonly #maxBytes: number;
-  /** The memory of each stream that has unread data. The one that has waited longest is first. */
-  readonly #held = new Map<ServerHttp2Stream, number>();
-  #totalBytes = 0;
+  readonly #held: Ledger<ServerHttp2Stream>;
 
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+    this.#held = new Ledger({ capacity: maxBytes });
   }
 
   /** Node reports data only when it is read, so we watch it being pushed into the stream. */
@@ -27,7 +26,7 @@ export class UnreadBodies {
     let lastBuffer: ArrayBufferLike | undefined;
     stream.push = (chunk: Buffer | null) => {
       if (stream.readableLength === 0) {
-        this.#release(stream);
+        this.#held.set(stream, 0);
         lastBuffer = undefined;
       }
       const wantsMore = push(chunk);
@@ -38,24 +37,18 @@ export class UnreadBodies {
       this.#hold(stream, sizeBytes);
       return wantsMore;
     };
-    for (const event of ["end", "close"]) stream.once(event, () => this.#release(stream));
+    for (const event of ["end", "close"]) stream.once(event, () => this.#held.set(stream, 0));
   }
 
   #hold(stream: ServerHttp2Stream, sizeBytes: number): void {
-    this.#held.set(stream, (this.#held.get(stream) ?? 0) + sizeBytes);
-    this.#totalBytes += sizeBytes;
-    for (const oldest of this.#held.keys()) {
-      if (this.#totalBytes <= this.#maxBytes) return;
-      this.#release(oldest);
+    this.#held.add(stream, sizeBytes);
+    while (this.#held.isOverdrawn) {
+      const oldest = this.#held.oldest()!;
+      this.#held.set(oldest, 0);
       if (oldest.readableLength === 0) continue;
       // This code tells the client that it is safe to send the request again.
       oldest.on("error", () => undefined).close(constants.NGHTTP2_REFUSED_STREAM);
       oldest.destroy();
     }
-  }
-
-  #release(stream: ServerHttp2Stream): void {
-    this.#totalBytes -= this.#held.get(stream) ?? 0;
-    this.#held.delete(stream);
   }
 }

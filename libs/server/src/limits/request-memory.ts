@@ -1,34 +1,34 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
-import { type Clock, FairQueue } from "@hearth/runtime";
+import { type Clock, FairQueue, Ledger } from "@hearth/runtime";
 
 import { holdableBytes, READ_BYTES } from "./unread-requests.ts";
 
 /** The fraction of the memory limit that a single tenant may use. */
-const TENANT_SHARE = 0.5;
+const TENANT_CEILING = 0.5;
 /**
  * The fraction of the memory limit that is reserved for small tenants. Without this reserve, a few
  * large tenants could occupy all of the memory.
  */
-const RESERVED_SHARE = 0.25;
+const RESERVED_FRACTION = 0.25;
 /** A tenant counts as small while it uses no more than this fraction of the memory limit. */
-const SMALL_TENANT_SHARE = 1 / 32;
+const SMALL_TENANT_FRACTION = 1 / 32;
 /** We start to read a body while this fraction of the limit suffices, as it may need more later. */
-const READING_SHARE = 0.5;
+const READING_FRACTION = 0.5;
 /** The fraction of the limit that remains while the process as a whole is short of memory. */
-const SHORTAGE_SHARE = 0.25;
+const SHORTAGE_FRACTION = 0.25;
 
 /**
  * We expect no request to need more than this fraction of the limit, and count no more for the work
  * on its body. A very large request could otherwise never pass while its tenant sends others.
  */
-const MAX_ESTIMATED_SHARE = 1 / 8;
+const MAX_ESTIMATED_FRACTION = 1 / 8;
 
 /** What a waiting request holds in the buffers of Node and of the kernel. */
 const SOCKET_BYTES = 3 * READ_BYTES;
 /** The fraction of the limit that the buffers of waiting requests may take. */
-const WAITING_SHARE = 0.5;
+const WAITING_FRACTION = 0.5;
 /** How much memory we expect a request to need for each byte of its body. */
 const EXPECTED_GROWTH = 6;
 /** How long we keep the expected room free. After that, a slow sender holds only what it sent. */
@@ -42,21 +42,17 @@ export interface MemoryShortage {
   refusal(): Error;
 }
 
-interface Usage {
-  /** The bytes that are in memory. */
-  heldBytes: number;
-  /** The bytes that are expected in addition. */
-  reservedBytes: number;
-  waitingCount: number;
-}
-
-interface Account extends Usage {
+interface Account {
   /** The tenant. */
   readonly owner: string;
   readonly expectedBytes: number;
   readonly begin: () => void;
+  /** The bytes that are in memory. */
+  heldBytes: number;
+  /** The bytes that are expected in addition. */
+  reservedBytes: number;
   /** The fraction of the limit beyond which the request is refused. */
-  share: number;
+  fraction: number;
   /** When the wait or the reservation ends. */
   untilMs: number;
 }
@@ -77,8 +73,10 @@ export class RequestMemory {
   readonly #maxBytes: number;
   readonly #clock: Clock;
   readonly #shortage: MemoryShortage | undefined;
-  readonly #all: Usage = noUsage();
-  readonly #usageOf = new Map<string, Usage>();
+  readonly #held = new Ledger();
+  readonly #reserved = new Ledger();
+  /** Counts the requests in `#waiting`. */
+  readonly #places: Ledger;
   readonly #waiting = new FairQueue<Account>();
   /** The accounts that wait or have a reservation. */
   readonly #timed = new Set<Account>();
@@ -89,11 +87,13 @@ export class RequestMemory {
     this.#maxBytes = maxBytes || Infinity;
     this.#clock = deps.clock;
     this.#shortage = deps.shortage;
+    const capacity = Math.ceil((this.#maxBytes * WAITING_FRACTION) / SOCKET_BYTES);
+    this.#places = new Ledger({ capacity, ceiling: Math.ceil(capacity * TENANT_CEILING) });
   }
 
   /** The memory that all requests hold. */
   get bytes(): number {
-    return this.#all.heldBytes;
+    return this.#held.total;
   }
 
   /**
@@ -105,7 +105,15 @@ export class RequestMemory {
   admit(request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void): void {
     const bodyBytes = holdableBytes(request);
     const expectedBytes = bodyBytes > SOCKET_BYTES ? this.#capped(bodyBytes * EXPECTED_GROWTH) : 0;
-    const account = { ...noUsage(), owner: tenant, expectedBytes, begin, share: 1, untilMs: 0 };
+    const account = {
+      owner: tenant,
+      expectedBytes,
+      begin,
+      heldBytes: 0,
+      reservedBytes: 0,
+      fraction: 1,
+      untilMs: 0,
+    };
     counters.set(request, (bytes, isEstimate) =>
       this.#take(account, isEstimate ? this.#capped(bytes) : bytes),
     );
@@ -114,29 +122,30 @@ export class RequestMemory {
       this.#end(account);
     });
     if (expectedBytes === 0) begin();
-    else if (this.#usage(tenant).waitingCount === 0 && this.#hasRoomFor(account)) this.#reserve(account);
-    else if (this.#mayWait(tenant)) this.#wait(account);
+    else if (this.#places.usedBy(tenant) === 0 && this.#hasRoomFor(account)) this.#reserve(account);
+    else if (this.#places.fits(tenant, 1)) this.#wait(account);
     else beginWithoutRoom(account);
   }
 
   /** Charges `bytes` to the request, or throws if that would exceed a limit. */
   #take(account: Account, bytes: number): void {
-    const ofTenant = this.#usage(account.owner).heldBytes + bytes;
-    const all = this.#all.heldBytes + bytes;
+    const ofTenant = this.#held.usedBy(account.owner) + bytes;
+    const all = this.#held.total + bytes;
     const own = account.heldBytes + bytes;
-    const limits = limitsFor(ofTenant, this.#currentMaxBytes * account.share);
+    const limits = limitsFor(ofTenant, this.#currentMaxBytes * account.fraction);
     if ((ofTenant > own && ofTenant > limits.maxOfTenant) || (all > own && all > limits.maxOfAll))
       throw this.#shortage?.isShort ? this.#shortage.refusal() : tooMuch({ ofTenant, all, ...limits });
-    this.#add(account, "heldBytes", bytes);
-    this.#add(account, "reservedBytes", -Math.min(bytes, account.reservedBytes));
+    account.heldBytes = own;
+    this.#held.add(account.owner, bytes);
+    this.#addReserved(account, -Math.min(bytes, account.reservedBytes));
   }
 
   #hasRoomFor({ owner, expectedBytes }: Account): boolean {
-    const ofTenant = claimedBytes(this.#usage(owner));
-    const all = claimedBytes(this.#all);
+    const ofTenant = this.#held.usedBy(owner) + this.#reserved.usedBy(owner);
+    const all = this.#held.total + this.#reserved.total;
     const { maxOfTenant, maxOfAll } = limitsFor(
       ofTenant + expectedBytes,
-      this.#currentMaxBytes * READING_SHARE,
+      this.#currentMaxBytes * READING_FRACTION,
     );
     return (
       (ofTenant === 0 || ofTenant + expectedBytes <= maxOfTenant) &&
@@ -144,35 +153,31 @@ export class RequestMemory {
     );
   }
 
-  #mayWait(tenant: string): boolean {
-    const places = (this.#maxBytes * WAITING_SHARE) / SOCKET_BYTES;
-    return this.#all.waitingCount < places && this.#usage(tenant).waitingCount < places * TENANT_SHARE;
-  }
-
   #wait(account: Account): void {
-    this.#add(account, "waitingCount", 1);
+    this.#places.add(account.owner, 1);
     this.#waiting.add(account);
     this.#limitTime(account, MAX_WAIT_MS);
   }
 
   #reserve(account: Account): void {
-    this.#add(account, "reservedBytes", account.expectedBytes);
+    this.#addReserved(account, account.expectedBytes);
     this.#limitTime(account, RESERVATION_MS);
     account.begin();
   }
 
   #end(account: Account): void {
     this.#endClaim(account);
-    this.#add(account, "heldBytes", -account.heldBytes);
+    this.#held.add(account.owner, -account.heldBytes);
     this.#beginWaiting();
   }
 
-  /** Ends the account's wait or its reservation. */
-  #endClaim(account: Account): void {
-    if (!this.#timed.delete(account)) return;
-    this.#waiting.drop(account);
-    this.#add(account, "waitingCount", -account.waitingCount);
-    this.#add(account, "reservedBytes", -account.reservedBytes);
+  /** Ends the account's wait or its reservation, and returns whether it was waiting. */
+  #endClaim(account: Account): boolean {
+    if (!this.#timed.delete(account)) return false;
+    this.#addReserved(account, -account.reservedBytes);
+    const wasWaiting = this.#waiting.drop(account);
+    if (wasWaiting) this.#places.add(account.owner, -1);
+    return wasWaiting;
   }
 
   /** Tenants take turns, and a tenant whose next request does not fit is passed over. */
@@ -180,7 +185,7 @@ export class RequestMemory {
     while (!this.#waiting.isEmpty) {
       const next = this.#waiting.takeIf((account) => this.#hasRoomFor(account));
       if (next === undefined) return;
-      this.#add(next, "waitingCount", -1);
+      this.#places.add(next.owner, -1);
       this.#reserve(next);
     }
   }
@@ -198,8 +203,7 @@ export class RequestMemory {
       await this.#clock.sleep(RESERVATION_MS / 4);
       const nowMs = this.#clock.monotonicMs();
       for (const account of [...this.#timed].filter(({ untilMs }) => untilMs <= nowMs)) {
-        const hasWaited = account.waitingCount > 0;
-        this.#endClaim(account);
+        const hasWaited = this.#endClaim(account);
         if (hasWaited) beginWithoutRoom(account);
       }
       this.#beginWaiting();
@@ -208,25 +212,16 @@ export class RequestMemory {
   }
 
   #capped(estimatedBytes: number): number {
-    return Math.min(estimatedBytes, Math.ceil(this.#maxBytes * MAX_ESTIMATED_SHARE));
+    return Math.min(estimatedBytes, Math.ceil(this.#maxBytes * MAX_ESTIMATED_FRACTION));
   }
 
   get #currentMaxBytes(): number {
-    return this.#shortage?.isShort ? this.#maxBytes * SHORTAGE_SHARE : this.#maxBytes;
+    return this.#shortage?.isShort ? this.#maxBytes * SHORTAGE_FRACTION : this.#maxBytes;
   }
 
-  #usage(tenant: string): Usage {
-    return this.#usageOf.get(tenant) ?? noUsage();
-  }
-
-  #add(account: Account, field: keyof Usage, amount: number): void {
-    if (amount === 0) return;
-    const ofTenant = this.#usage(account.owner);
-    account[field] += amount;
-    ofTenant[field] += amount;
-    this.#all[field] += amount;
-    if (claimedBytes(ofTenant) + ofTenant.waitingCount > 0) this.#usageOf.set(account.owner, ofTenant);
-    else this.#usageOf.delete(account.owner);
+  #addReserved(account: Account, bytes: number): void {
+    account.reservedBytes += bytes;
+    this.#reserved.add(account.owner, bytes);
   }
 }
 
@@ -248,24 +243,16 @@ export function countWork(request: IncomingMessage, bytes: number): void {
 
 /** Such a request is refused early, so that those with a reservation have room to finish. */
 function beginWithoutRoom(account: Account): void {
-  account.share = READING_SHARE;
+  account.fraction = READING_FRACTION;
   account.begin();
-}
-
-function noUsage(): Usage {
-  return { heldBytes: 0, reservedBytes: 0, waitingCount: 0 };
-}
-
-function claimedBytes({ heldBytes, reservedBytes }: Usage): number {
-  return heldBytes + reservedBytes;
 }
 
 /** Returns the limits for a tenant that uses `ofTenant` bytes. */
 function limitsFor(ofTenant: number, maxBytes: number): { maxOfTenant: number; maxOfAll: number } {
-  const isSmall = ofTenant <= maxBytes * SMALL_TENANT_SHARE;
+  const isSmall = ofTenant <= maxBytes * SMALL_TENANT_FRACTION;
   return {
-    maxOfTenant: maxBytes * TENANT_SHARE,
-    maxOfAll: isSmall ? maxBytes : maxBytes * (1 - RESERVED_SHARE),
+    maxOfTenant: maxBytes * TENANT_CEILING,
+    maxOfAll: isSmall ? maxBytes : maxBytes * (1 - RESERVED_FRACTION),
   };
 }
 

@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { constants, type Http2ServerResponse } from "node:http2";
 
 import type { RequestMetrics } from "@hearth/rpc";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, Ledger } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 const LOG_INTERVAL_MS = 60_000;
@@ -10,13 +10,6 @@ const LOG_INTERVAL_MS = 60_000;
 const MIN_COUNTED_BYTES = 1024;
 
 type Response = ServerResponse | Http2ServerResponse;
-
-/** The responses that wait for the clients of one tenant. */
-interface Waiting {
-  /** The size of each response, oldest first. */
-  readonly responses: Map<Response, number>;
-  sizeBytes: number;
-}
 
 /**
  * Limits the memory of the responses that are complete but not sent yet. Such a response is out of
@@ -26,10 +19,10 @@ interface Waiting {
  * has the most bytes waiting loses its oldest response.
  */
 export class ResponseMemory {
-  readonly #maxBytes: number;
+  readonly #bytes: Ledger;
   readonly #onCut: () => void;
-  readonly #byTenant = new Map<string, Waiting>();
-  #sizeBytes = 0;
+  /** The size of each response that waits for a tenant's clients, oldest first. */
+  readonly #waiting = new Map<string, Map<Response, number>>();
 
   /**
    * Creates a limiter that allows `maxBytes` in total. Pass 0 to disable the limit.
@@ -37,7 +30,7 @@ export class ResponseMemory {
    * @param onCut - is called for each response that is cut off.
    */
   constructor(maxBytes: number, onCut: () => void) {
-    this.#maxBytes = maxBytes || Infinity;
+    this.#bytes = new Ledger({ capacity: maxBytes || Infinity });
     this.#onCut = onCut;
   }
 
@@ -56,35 +49,28 @@ export class ResponseMemory {
 
   #add(tenant: string, response: Response, sizeBytes: number): void {
     this.#remove(tenant, response);
-    while (this.#sizeBytes > 0 && this.#sizeBytes + sizeBytes > this.#maxBytes)
-      this.#cutOne(tenant, sizeBytes);
-    let waiting = this.#byTenant.get(tenant);
-    if (!waiting) this.#byTenant.set(tenant, (waiting = { responses: new Map(), sizeBytes: 0 }));
-    waiting.responses.set(response, sizeBytes);
-    waiting.sizeBytes += sizeBytes;
-    this.#sizeBytes += sizeBytes;
+    while (this.#bytes.total > 0 && !this.#bytes.fits(tenant, sizeBytes)) this.#cutOne(tenant, sizeBytes);
+    this.#waiting.set(tenant, (this.#waiting.get(tenant) ?? new Map()).set(response, sizeBytes));
+    this.#bytes.add(tenant, sizeBytes);
   }
 
   #cutOne(addingTenant: string, addedBytes: number): void {
-    let largest = { tenant: "", sizeBytes: 0 };
-    for (const [tenant, waiting] of this.#byTenant) {
-      const sizeBytes = waiting.sizeBytes + (tenant === addingTenant ? addedBytes : 0);
-      if (sizeBytes > largest.sizeBytes) largest = { tenant, sizeBytes };
-    }
-    const [oldest] = this.#byTenant.get(largest.tenant)!.responses.keys();
-    this.#remove(largest.tenant, oldest!);
+    const largest = this.#bytes.largest()!;
+    const ownBytes = this.#bytes.usedBy(addingTenant);
+    const loser =
+      ownBytes > 0 && ownBytes + addedBytes > this.#bytes.usedBy(largest) ? addingTenant : largest;
+    const [oldest] = this.#waiting.get(loser)!.keys();
+    this.#remove(loser, oldest!);
     cut(oldest!);
     this.#onCut();
   }
 
   #remove(tenant: string, response: Response): void {
-    const waiting = this.#byTenant.get(tenant);
-    const sizeBytes = waiting?.responses.get(response);
-    if (waiting === undefined || sizeBytes === undefined) return;
-    waiting.responses.delete(response);
-    waiting.sizeBytes -= sizeBytes;
-    this.#sizeBytes -= sizeBytes;
-    if (waiting.responses.size === 0) this.#byTenant.delete(tenant);
+    const responses = this.#waiting.get(tenant);
+    if (responses === undefined) return;
+    this.#bytes.add(tenant, -(responses.get(response) ?? 0));
+    responses.delete(response);
+    if (responses.size === 0) this.#waiting.delete(tenant);
   }
 }
 

@@ -1,5 +1,7 @@
 import type { IncomingMessage } from "node:http";
 
+import { Ledger } from "@hearth/runtime";
+
 /** Node reads this much from a socket at once, so a smaller body may have arrived already. */
 export const READ_BYTES = 64 * 1024;
 
@@ -15,12 +17,11 @@ export function holdableBytes({ httpVersionMajor, headers }: IncomingMessage): n
  * read four buffers ahead for each of them. Pausing the socket leaves at most two.
  */
 export class UnreadRequests {
-  readonly #maxCount: number;
-  readonly #held = new Set<IncomingMessage>();
+  readonly #held: Ledger<IncomingMessage>;
 
   /** @param maxBytes - the memory for all waiting requests, or 0 for no limit. */
   constructor(maxBytes: number) {
-    this.#maxCount = maxBytes / (2 * READ_BYTES) || Infinity;
+    this.#held = new Ledger({ capacity: maxBytes || Infinity });
   }
 
   /**
@@ -29,13 +30,14 @@ export class UnreadRequests {
    */
   hold(request: IncomingMessage): void {
     if (holdableBytes(request) === 0) return;
-    if (this.#held.size >= this.#maxCount) return void request.socket.destroy();
-    this.#held.add(request);
+    if (this.#held.total >= this.#held.capacity) return void request.socket.destroy();
+    this.#held.set(request, 2 * READ_BYTES);
     request.socket.pause();
-    request.once("close", () => this.#held.delete(request));
+    request.once("close", () => this.#held.set(request, 0));
   }
 
   release(request: IncomingMessage): void {
-    if (this.#held.delete(request)) request.socket.resume();
+    if (this.#held.usedBy(request) > 0) request.socket.resume();
+    this.#held.set(request, 0);
   }
 }

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import type { LimitsSource } from "@hearth/limits";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
-import { deadline, FairQueue, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
+import { deadline, FairQueue, Ledger, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { debuginfodUrlsOf, type DebugInfoSettings } from "./config.ts";
@@ -36,7 +36,7 @@ export class DebuginfodFetcher implements AsyncDisposable {
   /** The monotonic time until which each binary is left alone. */
   readonly #quietUntilMs = new RecentMap<string, number>(MEMORY_BYTES);
   readonly #queue = new FairQueue<{ readonly owner: string; readonly buildId: string }>();
-  readonly #waitingCounts = new Map<string, number>();
+  readonly #waiting = new Ledger({ ceiling: MAX_WAITING_PER_TENANT });
   #runningCount = 0;
 
   constructor(settings: DebugInfoSettings, deps: DebuginfodFetcherDeps) {
@@ -56,11 +56,10 @@ export class DebuginfodFetcher implements AsyncDisposable {
     )
       return;
     for (const buildId of buildIds.flatMap((text) => normalizeBuildId(text) ?? [])) {
-      const waitingCount = this.#waitingCounts.get(tenant) ?? 0;
-      if (waitingCount === MAX_WAITING_PER_TENANT) return;
+      if (!this.#waiting.fits(tenant, 1)) return;
       if ((this.#quietUntilMs.get(`${tenant}/${buildId}`) ?? -Infinity) > clock.monotonicMs()) continue;
       this.#leaveAlone({ tenant, buildId }, SETTLED_MS);
-      this.#waitingCounts.set(tenant, waitingCount + 1);
+      this.#waiting.add(tenant, 1);
       this.#queue.add({ owner: tenant, buildId });
       if (this.#runningCount === this.#settings.maxConcurrentFetches) continue;
       this.#runningCount++;
@@ -76,9 +75,7 @@ export class DebuginfodFetcher implements AsyncDisposable {
   async #fetchWaiting(stop: AbortSignal): Promise<void> {
     for (let next = this.#queue.take(); next; next = this.#queue.take()) {
       const build = { tenant: next.owner, buildId: next.buildId };
-      const waitingCount = this.#waitingCounts.get(build.tenant)! - 1;
-      if (waitingCount === 0) this.#waitingCounts.delete(build.tenant);
-      else this.#waitingCounts.set(build.tenant, waitingCount);
+      this.#waiting.add(build.tenant, -1);
       const isSettled = await this.#provide(build, stop).catch((error: unknown) =>
         this.#report(build, error, stop),
       );

@@ -1,6 +1,6 @@
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import type { LimitsSource } from "@hearth/limits";
-import { TokenBuckets, type Clock, type TokenBucket } from "@hearth/runtime";
+import { Ledger, TokenBuckets, type Clock, type TokenBucket } from "@hearth/runtime";
 
 const MIB = 2 ** 20;
 
@@ -10,28 +10,25 @@ const MIB = 2 ** 20;
  * upload may start only when the tenant's limit is no longer overdrawn.
  */
 export class UploadLimits {
-  readonly #maxConcurrent: number;
   readonly #limits: LimitsSource;
   readonly #rates: TokenBuckets;
-  /** The tenant of each running upload. */
-  readonly #running: string[] = [];
+  readonly #running: Ledger;
 
   constructor(maxConcurrent: number, deps: { readonly limits: LimitsSource; readonly clock: Clock }) {
-    this.#maxConcurrent = maxConcurrent;
+    this.#running = new Ledger({ capacity: maxConcurrent, ceiling: Math.ceil(maxConcurrent / 2) });
     this.#limits = deps.limits;
     this.#rates = new TokenBuckets(deps.clock);
   }
 
   get runningCount(): number {
-    return this.#running.length;
+    return this.#running.total;
   }
 
   /** @throws {ResourceExhaustedError} if the tenant may not start an upload now. */
   check(tenant: string): void {
-    const ownCount = this.#running.filter((other) => other === tenant).length;
-    if (this.runningCount >= this.#maxConcurrent || ownCount >= this.#maxConcurrent / 2) {
+    if (!this.#running.fits(tenant, 1)) {
       throw new ResourceExhaustedError(
-        `too many uploads at once: the limit is ${this.#maxConcurrent}, and half of that per tenant; retry, or raise -debug-info.max-concurrent-uploads`,
+        `too many uploads at once: the limit is ${this.#running.capacity}, and half of that per tenant; retry, or raise -debug-info.max-concurrent-uploads`,
         { retryAfterMs: RETRY_AFTER_MS },
       );
     }
@@ -49,8 +46,8 @@ export class UploadLimits {
   /** Like {@link check}, but also occupies a slot until the result is disposed of. */
   admit(tenant: string): Disposable {
     this.check(tenant);
-    this.#running.push(tenant);
-    return { [Symbol.dispose]: () => this.#running.splice(this.#running.indexOf(tenant), 1) };
+    this.#running.add(tenant, 1);
+    return { [Symbol.dispose]: () => this.#running.add(tenant, -1) };
   }
 
   quotaBytes(tenant: string): number {

@@ -5,7 +5,7 @@ import type {
   ListArrivalsResponse,
   ServiceArrival,
 } from "@hearth/proto/hearth/v1";
-import { deadline, type Clock } from "@hearth/runtime";
+import { deadline, Ledger, type Clock } from "@hearth/runtime";
 import { listCollected, type ArrivalCollector, type Collected } from "./arrival-collector.ts";
 
 export interface ArrivalStreamsDeps {
@@ -24,7 +24,6 @@ export interface Watcher {
 
 /** The state that all streams of a tenant share. */
 interface Feed {
-  streamCount: number;
   collected?: Promise<Collected>;
   expiresMs: number;
 }
@@ -45,7 +44,7 @@ const MAX_STREAMS_PER_TENANT = 32;
 export class ArrivalStreams {
   readonly #deps: ArrivalStreamsDeps;
   readonly #feeds = new Map<string, Feed>();
-  #streamCount = 0;
+  readonly #streams = new Ledger({ capacity: MAX_STREAMS, ceiling: MAX_STREAMS_PER_TENANT });
 
   constructor(deps: ArrivalStreamsDeps) {
     this.#deps = deps;
@@ -92,18 +91,17 @@ export class ArrivalStreams {
   }
 
   #subscribe(tenant: string): Disposable & { readonly feed: Feed } {
-    const feed = this.#feeds.get(tenant) ?? { streamCount: 0, expiresMs: 0 };
-    if (this.#streamCount >= MAX_STREAMS || feed.streamCount >= MAX_STREAMS_PER_TENANT)
+    const feed = this.#feeds.get(tenant) ?? { expiresMs: 0 };
+    if (!this.#streams.fits(tenant, 1))
       throw new ResourceExhaustedError(
         `too many arrival streams: tenant_limit=${MAX_STREAMS_PER_TENANT} process_limit=${MAX_STREAMS}; call ListArrivals instead`,
       );
     this.#feeds.set(tenant, feed);
-    this.#streamCount++;
-    feed.streamCount++;
+    this.#streams.add(tenant, 1);
     const cleanup = new DisposableStack();
     cleanup.defer(() => {
-      this.#streamCount--;
-      if (--feed.streamCount === 0) this.#feeds.delete(tenant);
+      this.#streams.add(tenant, -1);
+      if (this.#streams.usedBy(tenant) === 0) this.#feeds.delete(tenant);
     });
     return Object.assign(cleanup, { feed });
   }

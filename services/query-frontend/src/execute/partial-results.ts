@@ -1,4 +1,5 @@
 import { InvalidArgumentError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
+import { Ledger } from "@hearth/runtime";
 
 const SETTING = "-query-frontend.max-partial-results-size";
 
@@ -16,15 +17,13 @@ export interface HeldResults extends Disposable {
 /**
  * One budget for the partial results of all running queries. A query that finds it used up fails
  * instead of waiting, because queries that wait for each other's memory would never finish. A
- * tenant with less than an equal share is not refused, so one tenant cannot lock out the others.
+ * tenant within its fair share is not refused, so one tenant cannot lock out the others.
  */
 export class PartialResults {
-  readonly #budgetBytes: number;
-  readonly #byTenant = new Map<string, number>();
-  #usedBytes = 0;
+  readonly #bytes: Ledger;
 
   constructor(budgetBytes: number) {
-    this.#budgetBytes = budgetBytes;
+    this.#bytes = new Ledger({ capacity: budgetBytes });
   }
 
   /**
@@ -35,16 +34,16 @@ export class PartialResults {
   hold(tenant: string, initialBytes = 0): HeldResults {
     let heldBytes = initialBytes;
     let isReleased = false;
-    this.#count(tenant, initialBytes);
+    this.#bytes.add(tenant, initialBytes);
     const release = (): void => {
-      if (!isReleased) this.#count(tenant, -heldBytes);
+      if (!isReleased) this.#bytes.add(tenant, -heldBytes);
       isReleased = true;
     };
     const add = (sizeBytes: number): void => {
       // A read may still answer after its query has failed.
       if (isReleased) return;
       heldBytes += sizeBytes;
-      this.#count(tenant, sizeBytes);
+      this.#bytes.add(tenant, sizeBytes);
       const refusal = this.#refusal(tenant, heldBytes);
       if (!refusal) return;
       // Make room at once, so that the other queries are not refused too.
@@ -54,22 +53,14 @@ export class PartialResults {
     return { add, [Symbol.dispose]: release };
   }
 
-  #count(tenant: string, sizeBytes: number): void {
-    const ofTenant = (this.#byTenant.get(tenant) ?? 0) + sizeBytes;
-    if (ofTenant > 0) this.#byTenant.set(tenant, ofTenant);
-    else this.#byTenant.delete(tenant);
-    this.#usedBytes += sizeBytes;
-  }
-
   #refusal(tenant: string, heldBytes: number): Error | undefined {
-    const limit = `limit_bytes=${this.#budgetBytes} (${SETTING})`;
-    if (heldBytes > this.#budgetBytes) {
+    const limit = `limit_bytes=${this.#bytes.capacity} (${SETTING})`;
+    if (heldBytes > this.#bytes.capacity) {
       return new InvalidArgumentError(
         `the partial results of the query are too large: ${limit}; match fewer series or shorten the time range`,
       );
     }
-    const shareBytes = this.#budgetBytes / this.#byTenant.size;
-    if (this.#usedBytes <= this.#budgetBytes || (this.#byTenant.get(tenant) ?? 0) <= shareBytes)
+    if (!this.#bytes.isOverdrawn || this.#bytes.usedBy(tenant) <= this.#bytes.fairShare(tenant))
       return undefined;
     return new ResourceExhaustedError(
       `the running queries hold too many partial results: ${limit}; retry in a moment`,

@@ -1,4 +1,4 @@
-import { childController } from "@hearth/runtime";
+import { childController, Ledger } from "@hearth/runtime";
 
 import { ScrapeError, type Problem } from "../problem.ts";
 
@@ -14,16 +14,14 @@ export interface Reservation extends Disposable {
  * than the newest, so that targets which send a lot slowly cannot starve the others.
  */
 export class Buffers {
-  readonly #maxBytes: number;
-  readonly #sizes = new Map<AbortController, number>();
-  #usedBytes = 0;
+  readonly #bytes: Ledger<AbortController>;
 
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+    this.#bytes = new Ledger({ capacity: maxBytes });
   }
 
   get usedBytes(): number {
-    return this.#usedBytes;
+    return this.#bytes.total;
   }
 
   reserve(parent: AbortSignal): Reservation {
@@ -32,29 +30,23 @@ export class Buffers {
       signal: controller.signal,
       resize: (sizeBytes) => {
         if (controller.signal.aborted) return;
-        this.#set(controller, sizeBytes);
-        while (this.#usedBytes > this.#maxBytes) this.#dropLargest();
+        this.#bytes.set(controller, sizeBytes);
+        while (this.#bytes.isOverdrawn) this.#dropLargest();
       },
       [Symbol.dispose]: () => {
-        this.#set(controller, 0);
+        this.#bytes.set(controller, 0);
         controller[Symbol.dispose]();
       },
     };
   }
 
-  #set(holder: AbortController, sizeBytes: number): void {
-    this.#usedBytes += sizeBytes - (this.#sizes.get(holder) ?? 0);
-    if (sizeBytes === 0) this.#sizes.delete(holder);
-    else this.#sizes.set(holder, sizeBytes);
-  }
-
   #dropLargest(): void {
-    const [largest] = [...this.#sizes].reduce((a, b) => (b[1] > a[1] ? b : a));
-    this.#set(largest, 0);
+    const largest = this.#bytes.largest()!;
+    this.#bytes.set(largest, 0);
     largest.abort(
       new ScrapeError({
         reason: "overloaded",
-        message: `profiles in flight need more than ${this.#maxBytes} bytes, and this one was the largest`,
+        message: `profiles in flight need more than ${this.#bytes.capacity} bytes, and this one was the largest`,
         remedy: "raise -scrape.max-buffer-memory or add scrapers, and check that distributors accept pushes",
       }),
     );
@@ -66,31 +58,27 @@ export class Buffers {
  * instead would always hit the target that is scraped next, so that none would get a delta.
  */
 export class BaselineRoom {
-  readonly #maxBytes: number;
-  #usedBytes = 0;
+  readonly #bytes: Ledger<object>;
 
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+    this.#bytes = new Ledger({ capacity: maxBytes, ceiling: maxBytes / 8 });
   }
 
   get usedBytes(): number {
-    return this.#usedBytes;
+    return this.#bytes.total;
   }
 
-  /** Takes room for a baseline, or returns why there is none. */
-  take(sizeBytes: number): Problem | undefined {
-    if (sizeBytes <= Math.min(this.#maxBytes / 8, this.#maxBytes - this.#usedBytes)) {
-      this.#usedBytes += sizeBytes;
+  /** Frees a target's room, and takes room for its next baseline or returns why there is none. */
+  replace(target: object, sizeBytes: number): Problem | undefined {
+    this.#bytes.set(target, 0);
+    if (this.#bytes.fits(target, sizeBytes)) {
+      this.#bytes.set(target, sizeBytes);
       return undefined;
     }
     return {
       reason: "baseline_memory",
-      message: `allocations and waits are not stored, because there is no room for a baseline of ${sizeBytes} bytes: used=${this.#usedBytes} limit=${this.#maxBytes}`,
+      message: `allocations and waits are not stored, because there is no room for a baseline of ${sizeBytes} bytes: used=${this.usedBytes} limit=${this.#bytes.capacity}`,
       remedy: "raise -scrape.max-baseline-memory, of which one target may use an eighth, or add scrapers",
     };
-  }
-
-  release(sizeBytes: number): void {
-    this.#usedBytes -= sizeBytes;
   }
 }

@@ -140,9 +140,7 @@ export class TargetLoop {
 
   /** Replaces the baseline. If the new one does not fit, there is none, and we return why. */
   #keep(baseline: TimedBaseline | undefined): Problem | undefined {
-    const { baselineRoom } = this.#deps;
-    baselineRoom.release(sizeOf(this.#baseline));
-    const problem = baselineRoom.take(sizeOf(baseline));
+    const problem = this.#deps.baselineRoom.replace(this, sizeOf(baseline));
     this.#baseline = problem ? undefined : baseline;
     return problem;
   }

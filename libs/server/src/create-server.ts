@@ -32,8 +32,7 @@ import { compressPlainAnswers } from "./routing/response-gzip.ts";
 import { reportCutResponses, ResponseMemory } from "./limits/response-memory.ts";
 import { requestPath } from "./routing/request-path.ts";
 import { type MemoryShortage, RequestMemory } from "./limits/request-memory.ts";
-import { RequestTurns } from "./limits/request-turns.ts";
-import { UnreadRequests } from "./limits/unread-requests.ts";
+import { admission } from "./limits/admission.ts";
 import { rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
 import { traceRequests } from "./observation/trace-requests.ts";
 import { typeUntypedBody } from "./routing/untyped-bodies.ts";
@@ -286,8 +285,7 @@ function createApp(
   },
   handleDirectly: (request: IncomingMessage, response: ServerResponse, caller: Caller) => boolean,
 ): FastifyInstance {
-  const turns = new RequestTurns();
-  const unread = new UnreadRequests(settings.memory ? (settings.maxRequestMemoryBytes ?? 0) : 0);
+  const admit = admission(settings.memory, settings.maxRequestMemoryBytes);
   const app = fastify({
     logger: false,
     bodyLimit: settings.readMaxBytes,
@@ -296,17 +294,9 @@ function createApp(
       server.on("request", (request, response) => {
         const caller = identifyCaller(request, settings.callers);
         request.url = requestPath(request.url ?? "/");
-        const share = shareOf(caller.tenants);
-        let hasBegun = false;
-        const takeTurn = (): void =>
-          turns.add(request, response, share, () => {
-            hasBegun = true;
-            unread.release(request);
-            if (!handleDirectly(request, response, caller)) handler(request, response);
-          });
-        if (settings.memory) settings.memory.admit(request, response, share, takeTurn);
-        else takeTurn();
-        if (!hasBegun) unread.hold(request);
+        admit(request, response, shareOf(caller.tenants), () => {
+          if (!handleDirectly(request, response, caller)) handler(request, response);
+        });
       }),
   });
   // Remove Fastify's default body parsers, which would parse JSON even for unknown paths. Routes

@@ -48,6 +48,18 @@ export function estimateChargedBytes(body: Uint8Array, { maxProfileSizeBytes }: 
   return maxProfileSizeBytes > 0 && sizeBytes > maxProfileSizeBytes ? 0 : sizeBytes;
 }
 
+/** @throws {RejectedError} if a push has no profiles, or more than `limit`. */
+export function checkProfileCount(count: number, limit: number): void {
+  if (count === 0) throw new RejectedError({ reason: "invalid_request", problem: "no profiles received" });
+  if (count <= limit) return;
+  throw new RejectedError({
+    reason: "invalid_request",
+    problem: `request has too many profiles: profiles=${count} limit=${limit} (-distributor.push.max-profiles)`,
+    setting: "-distributor.push.max-profiles",
+    remedy: "send them in several requests or raise the limit",
+  });
+}
+
 /**
  * Admits or rejects a push based on its size and on the tenant's quota and rate limit. The true
  * size is not known until the body has been decompressed, so each push is checked twice: once with

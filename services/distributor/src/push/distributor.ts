@@ -1,6 +1,5 @@
 import {
   DeadlineExceededError,
-  RejectedError,
   RETRY,
   RETRY_AFTER_MS,
   UnavailableError,
@@ -8,7 +7,7 @@ import {
 } from "@hearth/errors";
 import type { LimitsSource } from "@hearth/limits";
 import { deadline, type Random } from "@hearth/runtime";
-import { Admission, estimateChargedBytes, type Push } from "../admit/admission.ts";
+import { Admission, checkProfileCount, estimateChargedBytes, type Push } from "../admit/admission.ts";
 import { bodyLimitOf, pprofFormLimitOf, type BodyLimit } from "../admit/body-limit.ts";
 import { IngestionQuota } from "../admit/ingestion-quota.ts";
 import { MeteringGate } from "../admit/metering-gate.ts";
@@ -116,9 +115,7 @@ export class Distributor {
     signal: AbortSignal,
     report: ArrivalReport = {},
   ): Promise<PushOutcomes> {
-    if (profiles.length === 0)
-      throw new RejectedError({ reason: "invalid_request", problem: "no profiles received" });
-    if (profiles.length > this.#maxProfiles) throw tooManyProfiles(profiles.length, this.#maxProfiles);
+    checkProfileCount(profiles.length, this.#maxProfiles);
     report.profiles = profiles;
     report.outcomes = await this.#equalProfiles.track({ tenant, profiles }, signal, {
       store: (tracked) => this.#store(tenant, profiles, tracked, report, signal),
@@ -362,13 +359,4 @@ function exportOutcome(
     unlistedRejections,
     warnings,
   };
-}
-
-function tooManyProfiles(count: number, limit: number): RejectedError {
-  return new RejectedError({
-    reason: "invalid_request",
-    problem: `request has too many profiles: profiles=${count} limit=${limit} (-distributor.push.max-profiles)`,
-    setting: "-distributor.push.max-profiles",
-    remedy: "send them in several requests or raise the limit",
-  });
 }

@@ -1,0 +1,32 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+
+import type { RequestMemory } from "./request-memory.ts";
+import { RequestTurns } from "./request-turns.ts";
+import { UnreadRequests } from "./unread-requests.ts";
+
+/** Calls `begin` once the request may start. `tenant` is the result of `shareOf`. */
+type Admit = (request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void) => void;
+
+/**
+ * Chains the gates between a request's headers and its handler. A request waits first for memory,
+ * and then for its turn, so that freed memory cannot start a burst. Its body stays unread.
+ * "Admission" in docs/architecture.md lists the gates before and after these.
+ *
+ * @param memory - is undefined on an internal listener, whose requests only take turns.
+ */
+export function admission(memory: RequestMemory | undefined, maxUnreadBytes = 0): Admit {
+  const turns = new RequestTurns();
+  const unread = new UnreadRequests(memory ? maxUnreadBytes : 0);
+  return (request, response, tenant, begin) => {
+    let hasBegun = false;
+    const takeTurn = (): void =>
+      turns.add(request, response, tenant, () => {
+        hasBegun = true;
+        unread.release(request);
+        begin();
+      });
+    if (memory) memory.admit(request, response, tenant, takeTurn);
+    else takeTurn();
+    if (!hasBegun) unread.hold(request);
+  };
+}

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Transport } from "@connectrpc/connect";
 import { ScraperService as ScraperRpc } from "@hearth/proto/hearth/scraper/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { TaskGroup } from "@hearth/runtime";
+import { Ledger, TaskGroup } from "@hearth/runtime";
 import type { MetricRegistry } from "@hearth/telemetry";
 import { Caller } from "@hearth/tenancy";
 
@@ -61,7 +61,7 @@ export class Scraper implements AsyncDisposable {
       maxProfileBytes: settings.maxProfileBytes,
       buffers: new Buffers(settings.maxBufferBytes),
       baselineRoom: new BaselineRoom(settings.maxBaselineBytes),
-      targetRoom: { max: settings.maxTargets, used: 0 },
+      targetRoom: new Ledger({ capacity: settings.maxTargets }),
       scrapes: this.#scrapes,
       metrics: scraperMetrics(deps.registry),
     };

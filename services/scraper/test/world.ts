@@ -56,6 +56,7 @@ export class World {
   repeatCount = 0;
   /** The shares of scrapes that fail, and of pushes whose response is lost. */
   failureRate = 0;
+  isDistributorDown = false;
 
   constructor(seed = 1) {
     this.random = seededRandom(seed);
@@ -99,6 +100,7 @@ export class World {
   #distributor(tenant: string): Transport {
     const pusher = implement(PusherService, {
       push: ({ series: [series] }) => {
+        if (this.isDistributorDown) throw new UnavailableError("down");
         const { labels, samples } = series!;
         const payload = gunzipSync(samples[0]!.rawProfile);
         const { timeNanos, durationNanos, samples: values } = decodePprof(payload);

@@ -13,7 +13,10 @@ export interface Sink {
   report(problem: Problem | undefined): void;
 }
 
-/** Looks for targets until `stop` aborts. */
+/**
+ * Looks for targets until `stop` aborts. It can be started again. Each run must begin by setting
+ * all of its sources and then calling `report`.
+ */
 export type Discovery = (sink: Sink, stop: AbortSignal) => Promise<void>;
 
 /** Creates a discovery that calls `refresh` again and again, and reports how that went. */

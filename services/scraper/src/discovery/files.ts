@@ -51,5 +51,6 @@ export function fileDiscovery(config: FileConfig, baseDir: string, clock: Pick<C
       await readOne(path, sink).catch((error: unknown) => failures.push(`${path}: ${messageOf(error)}`));
     if (failures.length > 0) throw new InvalidArgumentError(failures[0]!);
   };
-  return polling(refresh, { intervalMs: config.refresh_interval, remedy: REMEDY }, clock);
+  const poll = polling(refresh, { intervalMs: config.refresh_interval, remedy: REMEDY }, clock);
+  return (sink, stop) => poll(sink, stop).finally(() => texts.clear());
 }

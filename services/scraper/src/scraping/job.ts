@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { TaskGroup, Turns } from "@hearth/runtime";
+import { type Ledger, TaskGroup, Turns } from "@hearth/runtime";
 
 import type { Discovery, Sink } from "../discovery/discovery.ts";
 import { dnsDiscovery, type DnsResolver } from "../discovery/dns.ts";
@@ -16,8 +16,8 @@ import { TargetLoop, type LoopDeps } from "./target-loop.ts";
 export interface JobDeps extends Omit<LoopDeps, "job" | "get"> {
   readonly connect: (config: HttpConfig, baseDir: string) => Get;
   readonly resolver: DnsResolver;
-  /** Counts the targets of all jobs. */
-  readonly targetRoom: { readonly max: number; used: number };
+  /** Counts the targets of all jobs, by tenant. */
+  readonly targetRoom: Ledger;
 }
 
 interface Running {
@@ -40,22 +40,20 @@ export class Job implements AsyncDisposable {
   readonly #discoveries: TaskGroup;
   readonly #loops: TaskGroup;
   readonly #running = new Map<string, Running>();
-  readonly #failures = new Map<Sink, Problem>();
+  readonly #failures = new Map<Discovery, Problem>();
   #cutSourceCount = 0;
 
   constructor(config: JobConfig, deps: JobDeps) {
     this.config = config;
     this.#deps = { ...deps, job: config, get: deps.connect(config.entry, config.baseDir) };
-    const onFailure = (task: string, error: unknown): void =>
-      deps.logger.error("background task failed", { job: config.name, task, error });
-    this.#discoveries = new TaskGroup(onFailure);
-    this.#loops = new TaskGroup(onFailure);
+    this.#discoveries = new TaskGroup(this.#onFailure);
+    this.#loops = new TaskGroup(this.#onFailure);
     setMaxListeners(0, this.#discoveries.signal);
   }
 
   start(): void {
     for (const discovery of discoveriesOf(this.config, this.#deps))
-      this.#discoveries.spawn("discovery", (stop) => discovery(this.#newSink(), stop));
+      this.#discoveries.spawn("discovery", (stop) => this.#discover(discovery, stop));
   }
 
   /** Yields the targets that this replica is responsible for. */
@@ -66,7 +64,7 @@ export class Job implements AsyncDisposable {
   get problems(): Problem[] {
     const tooMany: Problem = {
       reason: "too_many_targets",
-      message: `some targets are not scraped, because there are more than ${this.#deps.targetRoom.max}`,
+      message: `some targets are not scraped, because there are more than ${this.#deps.targetRoom.capacity}`,
       remedy: "raise -scrape.max-targets, or drop targets with relabel_configs",
     };
     return [...this.#failures.values(), ...(this.#cutSourceCount > 0 ? [tooMany] : [])];
@@ -82,33 +80,68 @@ export class Job implements AsyncDisposable {
     await this.#loops.stop();
   }
 
-  #newSink(): Sink {
+  readonly #onFailure = (task: string, error: unknown): void =>
+    this.#deps.logger.error("background task failed", { job: this.config.name, task, error });
+
+  /**
+   * Runs a discovery, and restarts it once there is room for targets that were left out.
+   * Remembering those instead would take the memory that the limit is meant to bound.
+   */
+  async #discover(discovery: Discovery, stop: AbortSignal): Promise<never> {
     const sources = new Map<string, Source>();
-    const sink: Sink = {
-      set: (source, candidates) => this.#replace(sources, source, candidates),
-      keepOnly: async (kept) => {
-        for (const source of sources.keys()) if (!kept.has(source)) await this.#replace(sources, source, []);
-      },
-      report: (problem) => this.#report(sink, problem),
-    };
-    return sink;
+    for (;;) {
+      const run = { tasks: new TaskGroup(this.#onFailure), isCut: false, hasReported: false };
+      const sink: Sink = {
+        set: async (source, candidates) => {
+          await this.#replace(sources, source, candidates);
+          if (sources.get(source)?.isCut) run.isCut = true;
+        },
+        keepOnly: async (kept) => {
+          for (const source of sources.keys()) if (!kept.has(source)) await sink.set(source, []);
+        },
+        report: (problem) => {
+          run.hasReported = true;
+          this.#report(discovery, problem);
+        },
+      };
+      run.tasks.spawn("discovery", (restart) => discovery(sink, restart));
+      try {
+        // A slow list might never get to its end if we did not wait for its report.
+        do await this.#deps.clock.sleep(this.config.intervalMs, stop);
+        while (!(run.hasReported && run.isCut && this.#hasRoom));
+      } finally {
+        await run.tasks.stop();
+      }
+    }
+  }
+
+  get #hasRoom(): boolean {
+    return this.#deps.targetRoom.fits(this.config.tenant, 1);
   }
 
   /** Adds the new targets before it removes the old ones, so that those in both keep running. */
   async #replace(sources: Map<string, Source>, name: string, candidates: Iterable<Candidate>): Promise<void> {
     const turns = new Turns(this.#deps.clock);
+    const old = sources.get(name);
     const keys: string[] = [];
+    // These targets don't fit yet, but may get the places of old ones.
+    const successors = new Map<string, Target>();
     let isCut = false;
     for (const candidate of candidates) {
       for (const target of targetsOf(candidate, this.config)) {
         if (this.#acquire(target)) keys.push(target.key);
-        else isCut = true;
+        else if (successors.size < (old?.keys.length ?? 0)) successors.set(target.key, target);
+        else isCut ||= !successors.has(target.key);
       }
       await turns.pass();
     }
-    const old = sources.get(name);
     for (const key of old?.keys ?? []) {
       if (--this.#running.get(key)!.sourceCount === 0) this.#remove(key);
+      await turns.pass();
+    }
+    for (const target of successors.values()) {
+      if (this.#acquire(target)) keys.push(target.key);
+      else isCut = true;
       await turns.pass();
     }
     if (isCut && this.#cutSourceCount === 0)
@@ -119,11 +152,10 @@ export class Job implements AsyncDisposable {
   }
 
   #acquire(target: Target): boolean {
-    const { targetRoom } = this.#deps;
     const known = this.#running.get(target.key);
     if (known) return ++known.sourceCount > 0;
-    if (targetRoom.used >= targetRoom.max) return false;
-    targetRoom.used++;
+    if (!this.#hasRoom) return false;
+    this.#deps.targetRoom.add(this.config.tenant, 1);
     const [loop, stop] = [new TargetLoop(target, this.#deps), new AbortController()];
     this.#running.set(target.key, { loop, stop, sourceCount: 1 });
     this.#loops.spawn("target", () =>
@@ -137,17 +169,17 @@ export class Job implements AsyncDisposable {
   #remove(key: string): void {
     this.#running.get(key)?.stop.abort();
     this.#running.delete(key);
-    this.#deps.targetRoom.used--;
+    this.#deps.targetRoom.add(this.config.tenant, -1);
   }
 
-  #report(sink: Sink, problem: Problem | undefined): void {
-    if (problem === undefined) return void this.#failures.delete(sink);
+  #report(discovery: Discovery, problem: Problem | undefined): void {
+    if (problem === undefined) return void this.#failures.delete(discovery);
     const { name } = this.config;
     const { message, remedy } = problem;
     this.#deps.metrics.discoveryFailures.inc({ scrape_job: name });
-    if (message !== this.#failures.get(sink)?.message)
+    if (message !== this.#failures.get(discovery)?.message)
       this.#deps.logger.warn("cannot find targets", { job: name, problem: message, remedy });
-    this.#failures.set(sink, problem);
+    this.#failures.set(discovery, problem);
   }
 }
 
@@ -158,7 +190,7 @@ function discoveriesOf({ entry, baseDir }: JobConfig, deps: JobDeps): Discovery[
     candidatesOf: entry.pod_annotations ? annotatedCandidates : podCandidates,
   };
   return [
-    (sink) => sink.set("static", candidatesOf(entry.static_configs)),
+    (sink) => sink.set("static", candidatesOf(entry.static_configs)).then(() => sink.report(undefined)),
     ...entry.file_sd_configs.map((config) => fileDiscovery(config, baseDir, deps.clock)),
     ...entry.dns_sd_configs.map((config) => dnsDiscovery(config, deps.resolver, deps.clock)),
     ...entry.kubernetes_sd_configs.flatMap((config) => kubernetesDiscoveries(config, kubernetes)),

@@ -19,12 +19,15 @@ export class Checker {
   readonly #deps: CheckerDeps;
   readonly #api: MonitorApi;
   readonly #claims: CheckClaims;
-  /** The tenants whose last turn left work undone. */
-  readonly #backlogged = new Set<string>();
+  /** When each tenant's last turn that left no work undone began, on the monotonic clock. */
+  readonly #settledMs = new Map<string, number>();
+  /** A tenant that is new to us has work to do if it has sent profiles since this time. */
+  readonly #startMs: number;
 
   constructor(settings: MonitorSettings, deps: CheckerDeps) {
     this.#intervalMs = settings.changeCheckIntervalMs;
     this.#deps = deps;
+    this.#startMs = deps.clock.monotonicMs();
     this.#api = new MonitorApi(settings, deps);
     this.#claims = new CheckClaims(this.#intervalMs, deps);
   }
@@ -43,20 +46,20 @@ export class Checker {
       const [tenant] = queue;
       if (tenant === undefined) continue;
       queue.delete(tenant);
-      if (await this.#takeTurn(tenant, stop)) {
-        queue.add(tenant);
-        this.#backlogged.add(tenant);
-      } else this.#backlogged.delete(tenant);
+      if (await this.#takeTurn(tenant, stop)) queue.add(tenant);
     }
   }
 
   /** Returns whether the tenant needs another turn in this round. */
   async #takeTurn(tenant: string, stop: AbortSignal): Promise<boolean> {
     const { clock, onChecked } = this.#deps;
-    if (!(await this.#api.attempt({ tenant }, (signal) => this.#isOurs(tenant, signal), stop))) return false;
+    const isOurs = await this.#api.attempt({ tenant }, (signal) => this.#isOurs(tenant, signal), stop);
     const startMs = clock.monotonicMs();
+    if (isOurs === false) this.#settledMs.set(tenant, startMs);
+    if (!isOurs) return false;
     const refresh = (signal: AbortSignal) => this.#api.refreshFindings(tenant, signal);
     const counts = await this.#api.attempt({ tenant }, refresh, stop);
+    if (counts?.pendingChecks === 0 && counts.failedChecks === 0) this.#settledMs.set(tenant, startMs);
     // Findings can change even if no check was due, as when a rollback ends a regression.
     if (counts) onChecked(tenant);
     await clock.sleep(Math.min(PAUSE_FACTOR * (clock.monotonicMs() - startMs), this.#intervalMs), stop);
@@ -66,8 +69,9 @@ export class Checker {
 
   /** A tenant with nothing to check is not claimed, so an idle server leaves the bucket alone. */
   async #isOurs(tenant: string, signal: AbortSignal): Promise<boolean> {
+    const idleMs = await this.#api.idleMs(tenant, signal);
     const isActive =
-      this.#backlogged.has(tenant) || (await this.#api.idleMs(tenant, signal)) <= this.#intervalMs;
+      idleMs <= this.#deps.clock.monotonicMs() - (this.#settledMs.get(tenant) ?? this.#startMs);
     return isActive && this.#claims.claim(tenant, signal);
   }
 }

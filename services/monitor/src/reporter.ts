@@ -19,6 +19,8 @@ interface Reading {
   readonly findings: readonly ServiceFinding[];
   /** When the findings were last known to be current, on the monotonic clock. */
   readonly confirmedMs: number;
+  /** Whether they were read after the checks of the tenant's last profile had ended. */
+  isFinal: boolean;
 }
 
 const MAX_SERIES_PER_TENANT = 100;
@@ -106,12 +108,12 @@ export class Reporter {
   async #readAll(tenants: readonly string[], stop: AbortSignal): Promise<Report["findings"]> {
     const current = new Set<string>();
     for (const tenant of tenants) {
-      const isOutdated = this.#outdated.delete(tenant);
+      const last = this.#readings.get(tenant);
+      if (this.#outdated.delete(tenant) && last) last.isFinal = false;
       this.#reading = tenant;
-      const read = (signal: AbortSignal) => this.#read(tenant, { isOutdated }, signal);
-      const findings = await this.#api.attempt({ tenant }, read, stop);
-      if (findings === undefined || this.#reading !== tenant) continue;
-      this.#readings.set(tenant, { findings, confirmedMs: this.#deps.clock.monotonicMs() });
+      const reading = await this.#api.attempt({ tenant }, (signal) => this.#read(tenant, signal), stop);
+      if (reading === undefined || this.#reading !== tenant) continue;
+      this.#readings.set(tenant, { ...reading, confirmedMs: this.#deps.clock.monotonicMs() });
       current.add(tenant);
     }
     // A deletion may have removed a reading while later tenants were read.
@@ -119,18 +121,14 @@ export class Reporter {
     return new Map(readings.map(([tenant, { findings }]) => [tenant, findings]));
   }
 
-  async #read(
-    tenant: string,
-    { isOutdated }: { isOutdated: boolean },
-    signal: AbortSignal,
-  ): Promise<readonly ServiceFinding[]> {
+  async #read(tenant: string, signal: AbortSignal): Promise<Omit<Reading, "confirmedMs">> {
     const idleMs = await this.#api.idleMs(tenant, signal);
-    if (idleMs > Math.max(GRACE_MS, 2 * this.#intervalMs)) return [];
-    // Checks end one interval after the last profile. After one more, we have read their results,
-    // and need not ask the bucket again.
+    if (idleMs > Math.max(GRACE_MS, 2 * this.#intervalMs)) return { findings: [], isFinal: false };
+    // Checks end one interval after the last profile. Once we have read their results, we need
+    // not ask the bucket again.
     const last = this.#readings.get(tenant);
-    if (last && !isOutdated && idleMs > 2 * this.#intervalMs) return last.findings;
-    return this.#api.lastingFindings(tenant, signal);
+    if (last?.isFinal && idleMs > 2 * this.#intervalMs) return last;
+    return { findings: await this.#api.lastingFindings(tenant, signal), isFinal: idleMs > this.#intervalMs };
   }
 
   #export(): void {

@@ -195,6 +195,22 @@ describe("alerts", () => {
     expect(cluster.firingServices()).toEqual(["cart", "search"]);
   });
 
+  it.each([
+    { name: "still sends profiles", newestMs: undefined },
+    { name: "has stopped sending profiles", newestMs: START_MS },
+  ])("catch up after an outage of the queries if the tenant $name", async ({ newestMs }) => {
+    await using cluster = new AlertingCluster();
+    const tenant = cluster.add("acme", { newestMs, findings: [slower("cart")] });
+    cluster.start({ alerts: ALERTS });
+    cluster.start({ alerts: ALERTS });
+    await cluster.clock.advance(MINUTE_MS);
+    Object.assign(tenant, { isDown: true, dueChecks: 1, findings: [slower("mail")] });
+    await cluster.clock.advance(4 * INTERVAL_MS);
+    tenant.isDown = false;
+    await cluster.clock.advance(2 * INTERVAL_MS);
+    expect([cluster.firingServices(), tenant.dueChecks]).toEqual([["mail"], 0]);
+  });
+
   it("and resolutions that could not be sent are counted, and sent at the next check", async () => {
     await using cluster = setUp();
     const monitor = cluster.start({ alerts: ALERTS });

@@ -225,7 +225,6 @@ function ownFlags(dir: string, ports: { http: number; rpc: number }): string[] {
     `-server.http-listen-port=${ports.http}`,
     `-server.grpc-listen-port=${ports.rpc}`,
     `-storage.filesystem.dir=${join(dir, "bucket")}`,
-    `-metastore.data-dir=${join(dir, "metastore", "data")}`,
     `-metastore.raft.dir=${join(dir, "metastore", "raft")}`,
     `-metastore.raft.snapshots-dir=${join(dir, "metastore", "snapshots")}`,
     "-metastore.min-ready-duration=0s",

@@ -56,7 +56,7 @@ const IGNORED: readonly CompatRule[] = [
   {
     reason: "because connections are handled differently",
     flags: [
-      "server.{grpc.*,throughput.*,cluster-validation.*,log-*,trace-*}",
+      "server.{grpc.*,grpc-max-send-msg-size-bytes,throughput.*,cluster-validation.*,log-*,trace-*}",
       "server.{http,grpc}-{listen-network,conn-limit}",
       "server.{grpc-listen-address,grpc-collect-max-streams-by-conn,create-new-traces,http-read-header-timeout}",
       "server.http-log-closed-connections-without-response-enabled",
@@ -64,6 +64,7 @@ const IGNORED: readonly CompatRule[] = [
       "*.grpc-client-config.*",
       "{metastore,segment-writer,query-backend}.{grpc-max-recv-msg-size,grpc-compression,connect-timeout,backoff-*}",
       "runtime-config.http-client-*",
+      "write-path.compression",
     ],
     yaml: [
       "server.{grpc_server_*,grpc_collect_*,grpc_listen_*,http_listen_network,http_listen_conn_limit}",
@@ -72,6 +73,7 @@ const IGNORED: readonly CompatRule[] = [
       "server.report_grpc_codes_in_instrumentation_label_enabled",
       "*.grpc_client_config",
       "runtime_config.http_client_*",
+      "limits.write_path_compression",
     ],
   },
   {
@@ -80,19 +82,32 @@ const IGNORED: readonly CompatRule[] = [
       "metastore.index.{shard-cache-size,block-write-cache-size,block-read-cache-size}",
       "metastore.raft.{wal-cache-entries,log-index-check-interval,read-index-max-distance}",
       "metastore.raft.{transport-conn-pool-size,exit-on-log-store-timeout}",
-      "metastore.snapshot-compact-on-restore",
+      "metastore.{data-dir,snapshot-compact-on-restore}",
     ],
     yaml: [
       "metastore.index.{shard_cache_size,block_write_cache_size,block_read_cache_size}",
       "metastore.raft.{wal_cache_entries,log_index_check_interval,read_index_max_distance}",
       "metastore.raft.{transport_conn_pool_size,exit_on_log_store_timeout}",
-      "metastore.snapshot_compact_on_restore",
+      "metastore.{data_dir,snapshot_compact_on_restore}",
     ],
   },
   {
     reason: "because compaction jobs contain the metadata of their blocks, which are read dataset by dataset",
     flags: ["compaction-worker.{small-object-size-bytes,metadata-source,metadata-fetch-timeout}"],
     yaml: ["compaction_worker.{small_object_size_bytes,metadata_source,metadata_fetch_timeout}"],
+  },
+  {
+    reason: "because queries are planned, merged and analyzed in only one way",
+    flags: [
+      "query-frontend.query-planner-strategy",
+      "querier.{sanitize-on-merge,query-tree-enabled,query-analysis-enabled,query-analysis-series-enabled}",
+      "symbolizer.symbol-ref-trees-enabled",
+    ],
+    yaml: [
+      "frontend.query_planner_strategy",
+      "limits.query_{sanitize_on_merge,tree_enabled,analysis_enabled,analysis_series_enabled}",
+      "limits.symbolizer.symbol_ref_trees_enabled",
+    ],
   },
   {
     reason: "because the feature is not available yet",
@@ -163,11 +178,6 @@ const IGNORED: readonly CompatRule[] = [
     reason: "because a profile that is pushed twice is always recognized by its content",
     flags: ["validation.profile-id-deterministic"],
     yaml: ["limits.profile_id_deterministic"],
-  },
-  {
-    reason: "because queries are planned in only one way",
-    flags: ["query-frontend.query-planner-strategy"],
-    yaml: ["frontend.query_planner_strategy"],
   },
   {
     reason: "because there are no usage reports and no banner",

@@ -13,13 +13,8 @@ export type QueryLimits = Pick<
   | "maxFlamegraphNodesMax"
   | "maxFlamegraphNodesOnSelectMergeProfile"
   | "maxAsyncQueryConcurrency"
-  | "querySanitizeOnMerge"
-  | "queryTreeEnabled"
-  | "queryAnalysisEnabled"
-  | "queryAnalysisSeriesEnabled"
   | "includeStrippedProfiles"
   | "symbolizerEnabled"
-  | "symbolizerSymbolRefTreesEnabled"
   | "symbolizerMaxUnresolvedLocations"
 >;
 
@@ -29,11 +24,10 @@ export type QueryLimits = Pick<
  * the largest. Features that add cost or expose more data are enabled only if every tenant has them
  * enabled.
  *
- * @param tenants - the limits of each tenant, ordered by tenant ID. The list must not be empty.
+ * @param tenants - the limits of each tenant. The list must not be empty.
  */
 export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits {
-  const [first] = tenants;
-  invariant(first !== undefined, "cannot combine limits without at least one tenant");
+  invariant(tenants.length > 0, "cannot combine limits without at least one tenant");
   return {
     maxQueryLookbackMs: smallestPositive(tenants.map((limits) => limits.maxQueryLookbackMs)),
     maxQueryLengthMs: smallestPositive(tenants.map((limits) => limits.maxQueryLengthMs)),
@@ -45,13 +39,8 @@ export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits
     // For this limit, 0 means "no async queries" rather than "unlimited", so we use `Math.min`
     // instead of `smallestPositive`.
     maxAsyncQueryConcurrency: Math.min(...tenants.map((limits) => limits.maxAsyncQueryConcurrency)),
-    querySanitizeOnMerge: first.querySanitizeOnMerge,
-    queryTreeEnabled: tenants.some((limits) => limits.queryTreeEnabled),
-    queryAnalysisEnabled: tenants.every((limits) => limits.queryAnalysisEnabled),
-    queryAnalysisSeriesEnabled: tenants.every((limits) => limits.queryAnalysisSeriesEnabled),
     includeStrippedProfiles: tenants.every((limits) => limits.includeStrippedProfiles),
     symbolizerEnabled: tenants.every((limits) => limits.symbolizerEnabled),
-    symbolizerSymbolRefTreesEnabled: tenants.every((limits) => limits.symbolizerSymbolRefTreesEnabled),
     symbolizerMaxUnresolvedLocations: largestOrUnlimited(
       tenants.map((limits) => limits.symbolizerMaxUnresolvedLocations),
     ),

@@ -251,13 +251,6 @@ const placement = {
     default: "5s",
     doc: "Timeout for a segment writer to store a request.",
   }),
-  writePathCompression: setting.choice({
-    flag: "write-path.compression",
-    yaml: "limits.write_path_compression",
-    oneOf: ["none", "gzip"],
-    default: "none",
-    doc: "Accepted for compatibility (none or gzip), and has no effect: segment writers receive columns, which they read without decompression.",
-  }),
   asyncIngest: setting.bool({
     flag: "async-ingest",
     yaml: "limits.async_ingest",
@@ -388,30 +381,6 @@ const querying = {
     default: false,
     doc: "Apply the node limits to pprof responses, too.",
   }),
-  querySanitizeOnMerge: setting.bool({
-    flag: "querier.sanitize-on-merge",
-    yaml: "limits.query_sanitize_on_merge",
-    default: true,
-    doc: "Accepted for compatibility, and has no effect: profiles are checked when they arrive, not when they are merged.",
-  }),
-  queryTreeEnabled: setting.bool({
-    flag: "querier.query-tree-enabled",
-    yaml: "limits.query_tree_enabled",
-    default: false,
-    doc: "Accepted for compatibility, and has no effect: there is only one way to answer SelectMergeProfile.",
-  }),
-  queryAnalysisEnabled: setting.bool({
-    flag: "querier.query-analysis-enabled",
-    yaml: "limits.query_analysis_enabled",
-    default: true,
-    doc: "Accepted for compatibility, and has no effect: AnalyzeQuery is always answered.",
-  }),
-  queryAnalysisSeriesEnabled: setting.bool({
-    flag: "querier.query-analysis-series-enabled",
-    yaml: "limits.query_analysis_series_enabled",
-    default: false,
-    doc: "Accepted for compatibility, and has no effect: AnalyzeQuery always counts series.",
-  }),
   maxAsyncQueryConcurrency: setting.int({
     flag: "query-frontend.max-async-query-concurrency",
     yaml: "limits.max_async_query_concurrency",
@@ -438,12 +407,6 @@ const querying = {
     yamlAliases: ["limits.symbolizer.maxsymbolsizebytes"],
     default: 0,
     doc: "Size of the largest debug file that is indexed. 0: no limit besides -debug-info.max-upload-size.",
-  }),
-  symbolizerSymbolRefTreesEnabled: setting.bool({
-    flag: "symbolizer.symbol-ref-trees-enabled",
-    yaml: "limits.symbolizer.symbol_ref_trees_enabled",
-    default: false,
-    doc: "Accepted for compatibility, and has no effect: Hearth always names frames before it truncates a tree.",
   }),
   symbolizerMaxUnresolvedLocations: setting.int({
     flag: "symbolizer.max-unresolved-locations",

@@ -73,6 +73,19 @@ describe("RuntimeLimits", () => {
     ]);
   });
 
+  it.each([
+    "write_path_compression: gzip",
+    "query_sanitize_on_merge: false",
+    "query_tree_enabled: true",
+    "query_analysis_enabled: false",
+    "query_analysis_series_enabled: true",
+    "symbolizer: { symbol_ref_trees_enabled: true }",
+  ])("applies the overrides beside the ignored %s", async (ignored) => {
+    const fixture = new Fixture({ a: `overrides: { acme: { ${ignored}, ingestion_rate_mb: 1 } }` });
+    await fixture.limits.start();
+    expect([fixture.rateOf("acme"), fixture.events.length]).toEqual([1, 1]);
+  });
+
   it("applies changes of the file", async () => {
     const fixture = new Fixture({
       a: "overrides: { acme: { ingestion_rate_mb: 1 }, gone: { ingestion_rate_mb: 1 } }",

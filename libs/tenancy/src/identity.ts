@@ -33,16 +33,6 @@ export function covers({ tenants }: Grant, tenant: string): boolean {
   return tenants === "all" || tenants.has(tenant);
 }
 
-/** Returns the tenants in which an identity has any role, sorted. */
-export function grantedTenants({ grants }: Pick<Identity, "grants">): readonly string[] | "all" {
-  const ids = new Set<string>();
-  for (const { tenants } of grants) {
-    if (tenants === "all") return "all";
-    for (const id of tenants) ids.add(id);
-  }
-  return [...ids].sort();
-}
-
 /** Names an identity in logs and records, such as `token:grafana` or `user:ann@example.com`. */
 export function identityName({ type, name }: Pick<Identity, "type" | "name">): string {
   if (type === "anonymous") return type;

@@ -3,7 +3,6 @@ export {
   CLUSTER_ROLES,
   type CredentialsProblem,
   type Grant,
-  grantedTenants,
   type Identity,
   identityName,
   type RequiredRole,

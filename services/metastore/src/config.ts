@@ -8,11 +8,6 @@ export type MetastoreSettings = SettingsOf<typeof metastoreSettings>;
 export const metastoreSettings = defineSettings(
   "Metastore",
   {
-    dataDir: setting.string({
-      flag: "metastore.data-dir",
-      default: "./data/v2/metastore/data",
-      doc: "Accepted for compatibility, and has no effect: the metastore keeps its state in memory, and restores it from snapshot and log.",
-    }),
     minReadyDurationMs: setting.durationMs({
       flag: "metastore.min-ready-duration",
       default: "15s",

@@ -57,14 +57,6 @@ export const serverSettings = defineSettings("Server", {
     max: MAX_MESSAGE_BYTES,
     doc: "Maximum size of a message from another part, after decompression. It applies to clients only if -distributor.ingestion-body-limit-mb is 0.",
   }),
-  maxSentMessageBytes: setting.sizeBytes({
-    flag: "server.grpc-max-send-msg-size-bytes",
-    yaml: "server.grpc_server_max_send_msg_size",
-    default: 104_857_600,
-    min: 1,
-    max: MAX_MESSAGE_BYTES,
-    doc: "Accepted for compatibility, and has no effect: -query-frontend.max-response-size limits responses.",
-  }),
   maxRequestMemoryBytes: setting.sizeBytes({
     flag: "server.max-request-memory",
     default: 536_870_912,
@@ -87,12 +79,6 @@ export const serverSettings = defineSettings("Server", {
     default: 100,
     min: 1,
     doc: "Maximum number of concurrent requests on one HTTP/2 connection.",
-  }),
-  minTimeBetweenPingsMs: setting.durationMs({
-    flag: "server.grpc.keepalive.min-time-between-pings",
-    yaml: "server.grpc_server_min_time_between_pings",
-    default: "1s",
-    doc: "Accepted for compatibility, and has no effect: clients may send HTTP/2 pings at any interval.",
   }),
   pathPrefix: setting.pathPrefix({
     flag: "server.path-prefix",

@@ -6,13 +6,20 @@ interface Sleeper {
 }
 
 /**
- * A fake clock that moves only when the test calls `advance`. Pending sleeps finish in the order of
+ * A fake clock that moves only when the test advances it. Pending sleeps finish in the order of
  * their deadlines.
  */
 export class ManualClock implements Clock {
   #elapsedMs = 0;
-  readonly #startUnixMs = Date.UTC(2026, 0, 1);
+  readonly #startUnixMs: number;
   readonly #sleepers = new Set<Sleeper>();
+  readonly #sleepListeners = new Set<(ms: number) => void>();
+  /** The duration of every sleep so far. */
+  readonly slept: number[] = [];
+
+  constructor(startUnixMs = Date.UTC(2026, 0, 1)) {
+    this.#startUnixMs = startUnixMs;
+  }
 
   nowMs(): number {
     return this.#startUnixMs + this.#elapsedMs;
@@ -30,7 +37,30 @@ export class ManualClock implements Clock {
     return this.#sleepers.size;
   }
 
+  /** The time that remains of each pending sleep. */
+  get sleepersMs(): number[] {
+    return Array.from(this.#sleepers, ({ wakesAtMs }) => wakesAtMs - this.#elapsedMs);
+  }
+
+  /** Waits for the next sleep whose duration satisfies `matches`, and returns that duration. */
+  nextSleepMs(matches: (ms: number) => boolean): Promise<number> {
+    return new Promise((resolve) => {
+      const listener = (ms: number): void => {
+        if (!matches(ms)) return;
+        this.#sleepListeners.delete(listener);
+        resolve(ms);
+      };
+      this.#sleepListeners.add(listener);
+    });
+  }
+
+  /** Resolves once at least one sleep is pending. */
+  async whenSleeping(): Promise<void> {
+    while (this.#sleepers.size === 0) await this.nextSleepMs(() => true);
+  }
+
   sleep(ms: number, signal?: AbortSignal): Promise<void> {
+    this.slept.push(ms);
     if (signal?.aborted) return Promise.reject(signal.reason);
     return new Promise((resolve, reject) => {
       const stop = (): void => {
@@ -45,6 +75,7 @@ export class ManualClock implements Clock {
       const sleeper = { wakesAtMs: this.#elapsedMs + Math.max(0, ms), wake };
       this.#sleepers.add(sleeper);
       signal?.addEventListener("abort", stop, { once: true });
+      for (const listener of this.#sleepListeners) listener(ms);
     });
   }
 
@@ -61,6 +92,12 @@ export class ManualClock implements Clock {
       await settled();
     }
     this.#elapsedMs = untilMs;
+  }
+
+  /** Advances the clock in one step. The tasks that wake resume only after this call returns. */
+  jump(ms: number): void {
+    this.#elapsedMs += ms;
+    for (const { wakesAtMs, wake } of this.#sleepers) if (wakesAtMs <= this.#elapsedMs) wake();
   }
 
   #next(untilMs: number): Sleeper | undefined {

@@ -1,8 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { ThrottledError } from "@hearth/errors";
+import { ManualClock } from "@hearth/testing";
 import { ActiveItems } from "../src/admit/active-items.ts";
-import { ManualClock } from "./support/fakes.ts";
+import { NOW_MS } from "./support/fakes.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -10,7 +11,7 @@ function limitError(problem: string): ThrottledError {
   return new ThrottledError({ reason: "series_limit", problem, setting: "" }, { retryAfterMs: 1 });
 }
 
-function activeItems(clock = new ManualClock()): ActiveItems {
+function activeItems(clock = new ManualClock(NOW_MS)): ActiveItems {
   const tooMany = (counts: object) => limitError(JSON.stringify(counts));
   return new ActiveItems({ clock, tooMany });
 }
@@ -61,11 +62,11 @@ describe("ActiveItems", () => {
     });
     fc.assert(
       fc.property(fc.array(anyProfile), fc.integer({ min: 1, max: 5 }), (profiles, limit) => {
-        const clock = new ManualClock();
+        const clock = new ManualClock(NOW_MS);
         const active = activeItems(clock);
         const seenMs = new Map<string, number>();
         for (const { series, waitMs } of profiles) {
-          clock.advance(waitMs);
+          clock.jump(waitMs);
           const nowMs = clock.monotonicMs();
           const known = (isKnown: (ageMs: number) => boolean): string[] =>
             [...seenMs.keys()].filter((each) => isKnown(nowMs - seenMs.get(each)!));

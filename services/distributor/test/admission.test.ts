@@ -6,37 +6,37 @@ import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
 import { Code } from "@hearth/errors";
 import { MAX_PROFILE_TYPES_BYTES } from "@hearth/profile";
-import { buildPprof } from "@hearth/testing";
+import { buildPprof, ManualClock } from "@hearth/testing";
 
 import { RateLimiter } from "../src/admit/rate-limiter.ts";
 import { estimateDecompressedBytes } from "../src/prepare/estimate-size.ts";
-import { cpuSketch, ManualClock, NOW_MS, pushedCpu, signal, testBench } from "./support/fakes.ts";
+import { cpuSketch, NOW_MS, pushedCpu, signal, testBench } from "./support/fakes.ts";
 
 const MIB = 2 ** 20;
 const rate = { ingestionRateMb: 4, ingestionBurstSizeMb: 2, maxProfileSizeBytes: MIB };
 
 describe("RateLimiter", () => {
   it("admits a burst, then as much as the rate allows", () => {
-    const clock = new ManualClock();
+    const clock = new ManualClock(NOW_MS);
     const limiter = new RateLimiter({ clock });
     limiter.take("acme", 2 * MIB, rate);
     expect(() => limiter.take("acme", MIB, rate)).toThrow("push rate limit");
-    clock.advance(250);
+    clock.jump(250);
     limiter.take("acme", MIB, rate);
     expect(() => limiter.take("acme", 1, rate)).toThrow("push rate limit");
   });
 
   it("never saves more than one burst, however long the tenant is idle", () => {
-    const clock = new ManualClock();
+    const clock = new ManualClock(NOW_MS);
     const limiter = new RateLimiter({ clock });
     limiter.take("acme", MIB, rate);
-    clock.advance(3_600_000);
+    clock.jump(3_600_000);
     limiter.take("acme", 2 * MIB, rate);
     expect(() => limiter.take("acme", 1, rate)).toThrow("push rate limit");
   });
 
   it("takes no tokens for a refused request, nor from other tenants", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock() });
+    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
     expect(() => limiter.take("acme", 3 * MIB, rate)).toThrow("push rate limit");
     limiter.check("acme", 2 * MIB, rate);
     limiter.take("acme", 2 * MIB, rate);
@@ -44,7 +44,7 @@ describe("RateLimiter", () => {
   });
 
   it("reports the limit, its value, the tenant, how to raise it, and when to retry", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock() });
+    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
     limiter.take("acme", 2 * MIB, rate);
     const attempt = (): void => limiter.take("acme", MIB, rate);
     expect(attempt).toThrow(
@@ -56,29 +56,29 @@ describe("RateLimiter", () => {
   });
 
   it("names the burst size if a request could never be admitted", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock() });
+    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
     expect(() => limiter.take("acme", 3 * MIB, rate)).toThrow(
       "while adding 3.000 MiB; send smaller requests, or raise -distributor.ingestion-burst-size-mb",
     );
   });
 
   it("admits the largest allowed profile even if the burst is smaller", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock() });
+    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
     limiter.take("acme", 4 * MIB, { ...rate, maxProfileSizeBytes: 4 * MIB });
   });
 
   it("remembers a slow tenant's use while thousands of faster ones arrive", () => {
-    const clock = new ManualClock();
+    const clock = new ManualClock(NOW_MS);
     const limiter = new RateLimiter({ clock });
     const slow = { ...rate, ingestionRateMb: 0.1 };
     limiter.take("slow", 2 * MIB, slow);
-    clock.advance(2_000);
+    clock.jump(2_000);
     for (let other = 0; other <= 10_000; other++) limiter.take(`fast-${other}`, 1, rate);
     expect(() => limiter.take("slow", MIB, slow)).toThrow("push rate limit");
   });
 
   it("has no limit if the rate is 0", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock() });
+    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
     limiter.take("acme", 1e12, { ...rate, ingestionRateMb: 0 });
   });
 });
@@ -183,7 +183,7 @@ describe("the rate charged for a profile", () => {
   });
 
   it("admits the largest profile with the longest profile types", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock() });
+    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
     const small = { ...rate, ingestionBurstSizeMb: 0 };
     expect(() => limiter.take("acme", MIB, small, 2 * MAX_PROFILE_TYPES_BYTES)).toThrow(
       "adding 1.500 MiB, including 0.500 MiB for names of services and profile types, which count eight times",
@@ -223,7 +223,7 @@ describe("a reached quota", () => {
     await push();
     await push();
     await expect(push()).rejects.toMatchObject({ code: Code.ResourceExhausted });
-    bench.clock.advance(60_000);
+    bench.clock.jump(60_000);
     await push();
     expect(bench.writer.requests).toHaveLength(3);
   });
@@ -272,7 +272,7 @@ describe("the limit of active series", () => {
   it("admits new series once old ones are inactive", async () => {
     const bench = testBench({ limits: { ...limits, rejectOlderThanMs: 0 } });
     await bench.distributor.push("acme", [pushedCpu("a"), pushedCpu("b")], signal);
-    bench.clock.advance(20 * 60_000);
+    bench.clock.jump(20 * 60_000);
     expect(await bench.distributor.push("acme", [pushedCpu("c")], signal)).toEqual([undefined]);
   });
 

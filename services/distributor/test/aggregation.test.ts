@@ -71,7 +71,7 @@ describe("profiles of one series", () => {
     await turns();
     expect(totals(bench)).toEqual([1n]);
     expect(bench.clock.sleepersMs).toEqual([PERIOD_MS]);
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     expect(await Promise.all(waiting.map(({ done }) => done))).toEqual([[undefined], [undefined]]);
     expect(totals(bench)).toEqual([1n, 110n]);
     const merged = bench.writer.columns[1]!;
@@ -86,7 +86,7 @@ describe("profiles of one series", () => {
     bench.writer.answer = () => stored.promise.then(() => create(PushResponseSchema));
     const waiting = push(bench, nth(1));
     await turns();
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     await turns();
     expect(bench.writer.requests).toHaveLength(2);
     expect(waiting.isDone()).toBe(false);
@@ -110,7 +110,7 @@ describe("profiles of one series", () => {
   ])("are not aggregated if they $name", async ({ second, waitMs }) => {
     const bench = benchOf();
     await push(bench, nth(0)).done;
-    bench.clock.advance(waitMs);
+    bench.clock.jump(waitMs);
     expect(await push(bench, second).done).toEqual([undefined]);
     expect(bench.writer.requests).toHaveLength(2);
   });
@@ -124,7 +124,7 @@ describe("profiles of one series", () => {
     await push(bench, withSession(0)).done;
     const waiting = [1, 2].map((n) => push(bench, withSession(n)).done);
     await turns();
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     await Promise.all(waiting);
     expect(totals(bench)).toEqual([1n, 110n]);
     expect(bench.writer.columns[1]!.series[0]!.labels.map(({ name }) => name)).not.toContain(
@@ -143,14 +143,14 @@ describe("profiles of one series", () => {
         const bench = benchOf({ limits: { rejectNewerThanMs: 0, rejectOlderThanMs: 0 } });
         const pushes = [];
         for (const [n, { service, value, waitMs }] of arrivals.entries()) {
-          bench.clock.advance(waitMs);
+          bench.clock.jump(waitMs);
           const samples = [{ stack: ["work"], values: [value] }];
           pushes.push(
             push(bench, nth(n % 10, service, { samples, timeNanos: WINDOW_NANOS + BigInt(n) })).done,
           );
           await turns();
         }
-        bench.clock.advance(PERIOD_MS);
+        bench.clock.jump(PERIOD_MS);
         expect((await Promise.all(pushes)).flat()).toEqual(arrivals.map(() => undefined));
         const pushed = arrivals.reduce((sum, { value }) => sum + value, 0n);
         expect(totals(bench).reduce((sum, total) => sum + total, 0n)).toBe(pushed);
@@ -171,7 +171,7 @@ describe("an aggregated profile that is pushed again", () => {
     await expect(first.done).rejects.toThrow("client disconnected");
     const waiting = [nth(1), nth(0)].map((profile) => push(bench, profile).done);
     await turns();
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     await Promise.all(waiting);
     expect(await push(bench, nth(1)).done).toEqual([undefined]);
     expect(totals(bench)).toEqual([1n, 10n]);
@@ -182,7 +182,7 @@ describe("an aggregated profile that is pushed again", () => {
     await push(bench, nth(0)).done;
     const waiting = [nth(1), nth(1)].map((profile) => push(bench, profile).done);
     await turns();
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     await Promise.all(waiting);
     expect(totals(bench)).toEqual([1n, 20n]);
   });
@@ -193,12 +193,12 @@ describe("an aggregated profile that is pushed again", () => {
     const failing = push(bench, nth(1)).done;
     await turns();
     bench.writer.fail(new UnavailableError("no"));
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     expect(await failing).toMatchObject([{ code: Code.Unavailable }]);
     bench.writer.answer = () => create(PushResponseSchema);
     const again = push(bench, nth(1)).done;
     await turns();
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     expect(await again).toEqual([undefined]);
   });
 
@@ -227,7 +227,7 @@ describe("aggregation", () => {
     const waiting = [nth(1), nth(2)].map((profile) => push(bench, profile).done);
     await turns();
     bench.writer.fail(new UnavailableError("no"));
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     expect((await Promise.all(waiting)).flat()).toMatchObject([
       { code: Code.Unavailable },
       { code: Code.Unavailable },
@@ -247,7 +247,7 @@ describe("aggregation", () => {
     await push(bench, nth(0)).done;
     const waiting = push(bench, nth(1));
     await turns();
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     expect(await waiting.done).toEqual([undefined]);
     expect(totals(bench)).toEqual([1n, 10n]);
   });
@@ -260,7 +260,7 @@ describe("aggregation", () => {
     await turns();
     client.abort(new CanceledError("client disconnected"));
     await expect(waiting[0]).rejects.toThrow("client disconnected");
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     expect(await waiting[1]).toEqual([undefined]);
     expect(totals(bench)).toEqual([1n, 110n]);
   });
@@ -281,7 +281,7 @@ describe("aggregation", () => {
     expect(await push(bench, nth(1)).done).toEqual([undefined]);
     expect(totals(bench)).toEqual([1n]);
     bench.writer.fail(new UnavailableError("no"));
-    bench.clock.advance(PERIOD_MS);
+    bench.clock.jump(PERIOD_MS);
     await bench.aggregator[Symbol.asyncDispose]();
     expect(bench.events).toMatchObject([
       {

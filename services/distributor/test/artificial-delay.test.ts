@@ -9,14 +9,15 @@ import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import type { FastifyInstance, LightMyRequestResponse } from "fastify";
+import { ManualClock } from "@hearth/testing";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";
 import { testApp, appForTenant } from "./support/app.ts";
 import {
   defaultTenantLimits,
-  FakeWriter,
   fakeRouter,
-  ManualClock,
+  FakeWriter,
+  NOW_MS,
   pushedCpu,
   signal,
   testBench,
@@ -64,7 +65,7 @@ describe("the artificial delay", () => {
     const sleeping = bench.clock.nextSleepMs(isNearTarget);
     const response = send(await testApp(bench));
     const delayMs = await sleeping;
-    bench.clock.advance(delayMs);
+    bench.clock.jump(delayMs);
     const { statusCode, headers } = await response;
     expect(statusCode).toBe(200);
     expect(headers["server-timing"]).toBe(`artificial_delay;dur=${delayMs}`);
@@ -97,13 +98,13 @@ describe("the artificial delay", () => {
     const app = await testApp(bench);
     const { answer } = bench.writer;
     bench.writer.answer = (request, aborts) => {
-      bench.clock.advance(8000);
+      bench.clock.jump(8000);
       return answer(request, aborts);
     };
     const sleeping = bench.clock.nextSleepMs((ms) => isNearTarget(ms + 8000));
     const response = ingest(app);
     const delayMs = await sleeping;
-    bench.clock.advance(delayMs);
+    bench.clock.jump(delayMs);
     expect((await response).statusCode).toBe(200);
   });
 
@@ -123,7 +124,7 @@ describe("the artificial delay", () => {
 
 describe("the distributor with an artificial delay", () => {
   const start = (): { service: DistributorService; clock: ManualClock } => {
-    const clock = new ManualClock();
+    const clock = new ManualClock(NOW_MS);
     const service = new DistributorService(
       { ...defaultsOf(distributorSettings), ...settings, workerThreads: 1, maxGroupWaitMs: 0 },
       {
@@ -153,7 +154,7 @@ describe("the distributor with an artificial delay", () => {
       { onHeader: header.resolve },
     );
     const delayMs = await sleeping;
-    clock.advance(delayMs);
+    clock.jump(delayMs);
     await response;
     expect((await header.promise).get("server-timing")).toBe(`artificial_delay;dur=${delayMs}`);
   });

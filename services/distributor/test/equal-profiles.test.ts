@@ -46,7 +46,7 @@ class Senders {
 
   async #take(sender: string, action: string): Promise<void> {
     if (action === "sends") return this.#send(sender);
-    if (action === "waits a minute") return this.bench.clock.advance(60_000);
+    if (action === "waits a minute") return this.bench.clock.jump(60_000);
     const { client, stored, done } = this.#sent.get(sender)!;
     const acts: Record<string, () => void> = {
       "is answered": () => stored!.resolve(create(PushResponseSchema)),

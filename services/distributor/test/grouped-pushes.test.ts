@@ -32,10 +32,10 @@ function push(bench: TestBench, profiles: readonly PushedProfile[], client = sig
 /** Sends the pushes a millisecond apart, and returns their answers after the flush. */
 function pushAll(bench: TestBench, pushes: readonly (readonly PushedProfile[])[]): Promise<unknown[]> {
   const answers = pushes.map((profiles) => {
-    bench.clock.advance(1);
+    bench.clock.jump(1);
     return push(bench, profiles);
   });
-  bench.clock.advance(FLUSH_AT_MS);
+  bench.clock.jump(FLUSH_AT_MS);
   return Promise.all(answers);
 }
 
@@ -125,7 +125,7 @@ describe("pushes that share a group", () => {
     });
     const clients = [new AbortController(), new AbortController()];
     const answers = clients.map((client) => push(bench, [pushedCpu("a")], client.signal));
-    bench.clock.advance(FLUSH_AT_MS);
+    bench.clock.jump(FLUSH_AT_MS);
     const task = await started.promise;
     const areAborted = clients.map((client) => {
       client.abort(new CanceledError("the client disconnected"));

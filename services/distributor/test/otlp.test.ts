@@ -378,7 +378,7 @@ describe("OTLP as an RPC", () => {
     const header = Promise.withResolvers<Headers>();
     const response = clientOf(bench).export(exportOf([cpuProfile]), { onHeader: header.resolve });
     const delayMs = await sleeping;
-    bench.clock.advance(delayMs);
+    bench.clock.jump(delayMs);
     await response;
     expect((await header.promise).get("server-timing")).toBe(`artificial_delay;dur=${delayMs}`);
   });

@@ -247,7 +247,7 @@ describe("a failure of a segment writer", () => {
     const firstAttempt = bench.clock.nextSleepMs((ms) => ms < 10_000);
     const pushed = pushAll(bench, [pushedCpu("api")]);
     expect(await firstAttempt).toBe(5_000);
-    bench.clock.advance(5_000);
+    bench.clock.jump(5_000);
     await pushed;
     expect(writers[1]!.services).toEqual(["api"]);
   });

@@ -152,7 +152,7 @@ describe("two requests that are in flight at the same time", () => {
       bench.writer.answer = () => (arrived.resolve(), stored.promise);
       sent.push(send(bench, request));
       await arrived.promise;
-      bench.clock.advance(1000);
+      bench.clock.jump(1000);
     }
     stored.resolve(create(PushResponseSchema));
     await Promise.all(sent);
@@ -200,7 +200,7 @@ describe("a recording", () => {
     expect(await send(bench, {})).toMatchObject({ statusCode: 200 });
     expect(await send(bench, { body: FOLDED.repeat(9000) })).toMatchObject({ statusCode: 200 });
     expect(await send(bench, {})).toMatchObject({ statusCode: 429, headers: { "retry-after": "10" } });
-    bench.clock.advance(10_000);
+    bench.clock.jump(10_000);
     expect(await send(bench, {})).toMatchObject({ statusCode: 200 });
   });
 

@@ -13,13 +13,13 @@ import { PusherService } from "@hearth/proto/push/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { buildProfileColumns, sketchRows } from "@hearth/testing";
+import { buildProfileColumns, ManualClock, sketchRows } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";
 import { PoolPreparer } from "../src/prepare/worker/preparer.ts";
 import { appForTenant } from "./support/app.ts";
-import { FakeWriter, fakeRouter, ManualClock, NOW_MS, pushedCpu, signal } from "./support/fakes.ts";
+import { FakeWriter, fakeRouter, NOW_MS, pushedCpu, signal } from "./support/fakes.ts";
 
 describe("DistributorService", () => {
   let service: DistributorService;
@@ -32,7 +32,7 @@ describe("DistributorService", () => {
       {
         router: fakeRouter([writer]),
         limits: fixedLimits(defaultsOf(limitsSettings)),
-        clock: new ManualClock(),
+        clock: new ManualClock(NOW_MS),
         random: seededRandom(7),
         registry: new MetricRegistry(),
       },

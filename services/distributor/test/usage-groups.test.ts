@@ -241,7 +241,7 @@ describe("a usage group above its quota", () => {
     await push(bench, [pushedCpu("db")]);
     await push(bench, both);
     await expect(push(bench, both)).rejects.toMatchObject({ code: Code.ResourceExhausted });
-    bench.clock.advance(60_000);
+    bench.clock.jump(60_000);
     await push(bench, both);
     expect(bench.writer.services).toEqual(["api", "api", "db", "api", "api", "api", "api"]);
   });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { entrySizeBytes, type LogEntry } from "@hearth/raft";
+import { ManualClock } from "@hearth/testing";
 import type { FrameMessage } from "../../src/transport/frame-message.ts";
 import { ForeignEnvelopeError } from "../../src/transport/envelope.ts";
 import { Lane, type LaneDeps, type LaneSettings } from "../../src/transport/lane.ts";
 import { decodeFrame } from "../../src/transport/wire-messages.ts";
-import { ManualClock } from "./support/manual-clock.ts";
 import { Recorded, RecordingObserver } from "./support/recorded.ts";
 import { append, chained, chainOf, commands, from, heartbeat, start, to } from "./support/samples.ts";
 
@@ -131,7 +131,7 @@ describe("a lane", () => {
       (await callOf(calls, failures)).fail();
       await clock.whenSleeping();
       expect(signals.all).toHaveLength(failures);
-      clock.advance(2_000);
+      clock.jump(2_000);
     }
     expect(clock.slept).toEqual([25, 50, 100, 200, 400, 800, 1_000, 1_000]);
     lane.send(heartbeat(9));
@@ -153,7 +153,7 @@ describe("a lane", () => {
     lane.send(heartbeat(2));
     lane.send(heartbeat(3));
     expect(calls.all).toHaveLength(1);
-    clock.advance(50);
+    clock.jump(50);
     expect((await callOf(calls, 2)).messages).toEqual([heartbeat(2), heartbeat(3)]);
   });
 

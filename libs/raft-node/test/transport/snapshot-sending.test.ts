@@ -7,7 +7,7 @@ import { type SnapshotResponse, SnapshotReceiver } from "../../src/transport/sna
 import { sendSnapshotChunks, type OutgoingSnapshot } from "../../src/transport/snapshot-sending.ts";
 import { defaultRaftTransportSettings } from "../../src/transport/transport-settings.ts";
 import { stillClock } from "../support/simulated-node.ts";
-import { HastyClock } from "./support/manual-clock.ts";
+import { HastyClock } from "./support/hasty-clock.ts";
 import { listen, wrapped, type ListeningNode } from "./support/listening-node.ts";
 import { MemoryDirectory } from "./support/memory-directory.ts";
 import { sender } from "./support/sending-node.ts";

@@ -2,9 +2,9 @@ import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
 import { serverTls, type TlsPaths } from "@hearth/server";
+import { ManualClock } from "@hearth/testing";
 import { readPeerTls } from "../../src/transport/transport-tls.ts";
 import { listen } from "./support/listening-node.ts";
-import { ManualClock } from "./support/manual-clock.ts";
 import { heartbeat } from "./support/samples.ts";
 import { sender } from "./support/sending-node.ts";
 

@@ -46,7 +46,7 @@ export async function observe(
     const sleep = server.clock.nextSleepMs((ms) => Math.abs(ms - WAIT_MS) <= WAIT_MS / 10);
     const sleepMs = await Promise.race([sleep, answer.then(() => 0)]);
     if (sleepMs > 0) waits++;
-    server.clock.advance(sleepMs);
+    server.clock.jump(sleepMs);
     const error = protocol.errorOf(await answer);
     if (error) errors.push(error.info?.reason.toLowerCase() ?? error.message);
   }

@@ -10,7 +10,7 @@ import {
 import { seededRandom, type Clock } from "@hearth/runtime";
 import { MetricRegistry, type LogEvent } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
-import { buildPprof, type PprofSketch } from "@hearth/testing";
+import { buildPprof, ManualClock, type PprofSketch } from "@hearth/testing";
 
 import { distributorSettings, type DistributorSettings } from "../../src/config.ts";
 import { Aggregator } from "../../src/deliver/aggregation/aggregator.ts";
@@ -31,59 +31,6 @@ export const NOW_MS = 1_772_445_600_000;
 export const NOW_NANOS = BigInt(NOW_MS) * 1_000_000n;
 
 export const { signal } = new AbortController();
-
-/**
- * A fake clock that is advanced manually by the test. A `sleep` call ends when its deadline is
- * reached or its signal is aborted.
- */
-export class ManualClock implements Clock {
-  #elapsedMs = 0;
-  #sleepers: { readonly untilMs: number; readonly wake: () => void }[] = [];
-  readonly #sleepListeners = new Set<(ms: number) => void>();
-
-  advance(ms: number): void {
-    this.#elapsedMs += ms;
-    const due = this.#sleepers.filter(({ untilMs }) => untilMs <= this.#elapsedMs);
-    this.#sleepers = this.#sleepers.filter((sleeper) => !due.includes(sleeper));
-    for (const { wake } of due) wake();
-  }
-
-  /**
-   * Waits for the next `sleep` call whose duration satisfies `matches`, and returns that duration.
-   */
-  nextSleepMs(matches: (ms: number) => boolean): Promise<number> {
-    return new Promise((resolve) => {
-      const listener = (ms: number): void => {
-        if (!matches(ms)) return;
-        this.#sleepListeners.delete(listener);
-        resolve(ms);
-      };
-      this.#sleepListeners.add(listener);
-    });
-  }
-
-  /** The time remaining for each pending `sleep` call. */
-  get sleepersMs(): number[] {
-    return this.#sleepers.map(({ untilMs }) => untilMs - this.#elapsedMs);
-  }
-
-  nowMs = (): number => NOW_MS + this.#elapsedMs;
-  nowNanos = (): bigint => NOW_NANOS + BigInt(this.#elapsedMs) * 1_000_000n;
-  monotonicMs = (): number => this.#elapsedMs;
-
-  sleep = (ms: number, abort?: AbortSignal): Promise<void> =>
-    new Promise((resolve, reject) => {
-      const sleeper = { untilMs: this.#elapsedMs + ms, wake: resolve };
-      const giveUp = (): void => {
-        this.#sleepers = this.#sleepers.filter((other) => other !== sleeper);
-        reject(abort?.reason as Error);
-      };
-      if (abort?.aborted) return giveUp();
-      abort?.addEventListener("abort", giveUp, { once: true });
-      this.#sleepers.push(sleeper);
-      for (const listener of this.#sleepListeners) listener(ms);
-    });
-}
 
 export type WriterRequest = MessageInitShape<typeof PushRequestSchema>;
 type Answer = (request: WriterRequest, signal: AbortSignal) => Promise<PushResponse> | PushResponse;
@@ -174,7 +121,7 @@ export interface TestBench {
  * writers.
  */
 export function testBench(setup: Setup = {}): TestBench {
-  const clock = new ManualClock();
+  const clock = new ManualClock(NOW_MS);
   const registry = new MetricRegistry();
   const metrics = distributorMetrics(registry);
   const { logger, events } = memoryLogger();

@@ -15,10 +15,11 @@ import { seededRandom } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
+import { ManualClock } from "@hearth/testing";
 
 import { ArrivalCollector } from "../../src/arrivals/arrival-collector.ts";
 import { DistributorService, distributorSettings } from "../../src/index.ts";
-import { defaultTenantLimits, FakeWriter, fakeRouter, ManualClock } from "./fakes.ts";
+import { defaultTenantLimits, fakeRouter, FakeWriter, NOW_MS } from "./fakes.ts";
 
 export const PUSH = "/push.v1.PusherService/Push";
 export const EXPORT = "/opentelemetry.proto.collector.profiles.v1development.ProfilesService/Export";
@@ -58,7 +59,7 @@ export interface TestServer {
 
 /** Creates a server that runs for all tests of the calling file. */
 export function testServer(): TestServer {
-  const clock = new ManualClock();
+  const clock = new ManualClock(NOW_MS);
   const registry = new MetricRegistry();
   const tenants = new Map<string, { limits: TenantLimits; writer: FakeWriter }>();
   let ended = Promise.withResolvers<void>();

@@ -8,10 +8,10 @@ import {
   type ObjectOperation,
 } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
+import { ManualClock } from "@hearth/testing";
 import { SnapshotBackup, type BackupObserver } from "../../../src/recovery/backup/snapshot-backup.ts";
 import type { SnapshotStore } from "@hearth/raft-node";
 import {
-  ManualClock,
   FaultyDirectory,
   ListMachine,
   snapshotHeader,
@@ -28,7 +28,7 @@ let disk: FaultyDirectory;
 let snapshots: SnapshotStore;
 let reported: string[];
 beforeEach(() => {
-  clock = new ManualClock();
+  clock = new ManualClock(0);
   bucket = new MemoryObjectStore({ clock });
   disk = new FaultyDirectory(seededRandom(1));
   snapshots = storeIn(disk.open());
@@ -58,7 +58,7 @@ async function takeSnapshot(
   index: number,
   options: { term?: number; commands?: string[] } = {},
 ): Promise<void> {
-  clock.advance(1_000);
+  clock.jump(1_000);
   const machine = new ListMachine();
   machine.applied = options.commands ?? [`state ${index}`];
   await writeSnapshotTo(snapshots, snapshotHeader({ index, ...options }), machine.capture());

@@ -2,16 +2,12 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import {
-  analyzeProfile,
-  CallTreeBuilder,
-  type AnalysisOptions,
-  type WeightedCallTree,
-} from "@hearth/analysis";
+import { analyzeProfile, type AnalysisOptions, type WeightedCallTree } from "@hearth/analysis";
 import { readFile } from "@hearth/formats/local-file";
 import { writeStacks } from "@hearth/formats/output/stacks";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
+import { CallTreeBuilder } from "@hearth/analysis/testing";
 
 import { releasePair, timePairs } from "../src/compare/pairs.ts";
 import { profilecliCommand } from "../src/export/commands.ts";

@@ -65,4 +65,4 @@ export {
   measureUsage,
 } from "./usage/usage.ts";
 export { VERSION_LABELS } from "./usage/version-labels.ts";
-export { CallTreeBuilder, nodeTotals, type WeightedCallTree } from "./weighted-call-tree.ts";
+export { nodeTotals, type WeightedCallTree } from "./weighted-call-tree.ts";

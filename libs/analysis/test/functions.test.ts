@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { analyzeProfile, type WeightedCallTree, CallTreeBuilder, parseFunctionName } from "../src/index.ts";
+import { analyzeProfile, type WeightedCallTree, parseFunctionName } from "../src/index.ts";
+import { CallTreeBuilder } from "./call-tree-builder.ts";
 
 function treeOf(stacks: Readonly<Record<string, number>>): WeightedCallTree {
   const builder = new CallTreeBuilder();

@@ -2,13 +2,13 @@ import { describe, expect, it } from "@jest/globals";
 
 import {
   analyzeProfile,
-  CallTreeBuilder,
   codePrefixesOf,
   identifyWeightedTree,
   parseFunctionName,
   type ProfileAnalysis,
   type WeightedCallTree,
 } from "../src/index.ts";
+import { CallTreeBuilder } from "./call-tree-builder.ts";
 
 type Stacks = Readonly<Record<string, number>>;
 

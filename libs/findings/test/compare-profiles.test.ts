@@ -1,5 +1,6 @@
-import { CallTreeBuilder, type WeightedCallTree } from "@hearth/analysis";
+import { type WeightedCallTree } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
+import { CallTreeBuilder } from "@hearth/analysis/testing";
 
 import { compareProfiles } from "../src/index.ts";
 

@@ -1,5 +1,6 @@
 // Runs in the browser, and times the layout and painting of generated flame graphs.
-import { analyzeProfile, CallTreeBuilder } from "@hearth/analysis";
+import { analyzeProfile } from "@hearth/analysis";
+import { CallTreeBuilder } from "@hearth/analysis/testing";
 
 import { LIGHT } from "../../../ui/src/flame/colors.ts";
 import { frameTree, ROOT, type FrameTree } from "../../../ui/src/flame/frame-tree.ts";

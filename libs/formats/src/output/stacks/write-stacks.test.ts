@@ -1,7 +1,7 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import { CallTreeBuilder } from "@hearth/analysis";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { describe, expect, it } from "@jest/globals";
+import { CallTreeBuilder } from "@hearth/analysis/testing";
 
 import { type StackFormat, writeStacks } from "./write-stacks.ts";
 

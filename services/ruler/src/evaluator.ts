@@ -82,7 +82,14 @@ export class Evaluator {
       );
     }
     const late = await this.#findLateProfiles(task, stop);
-    return { type: "samples", samples, definition: definitionOf(rule), warning: warning ?? late };
+    const isIncomplete = warning !== undefined;
+    return {
+      type: "samples",
+      samples,
+      definition: definitionOf(rule),
+      warning: warning ?? late,
+      isIncomplete,
+    };
   }
 
   /** Repeats the previous window's query, and returns a warning if its total has grown since. */

@@ -30,6 +30,8 @@ const ruleSchema = z.object({
   isPending: z.boolean(),
   /** Describes the query behind `samples`, so that it can be repeated to find late profiles. */
   source: z.object({ definition: z.string(), startMs: z.number(), evaluatedMs: z.number() }).optional(),
+  /** Since this time, all answers to the rule's queries have been incomplete. */
+  incompleteSinceMs: z.number().optional(),
   /** Names the stage at which the last attempt failed, if it did. */
   failure: z.enum(["query", "window", "delivery"]).optional(),
   success: z.object({ endMs: z.number(), seriesCount: z.number() }).optional(),
@@ -53,6 +55,12 @@ export type Progress = z.infer<typeof progressSchema>;
 
 export const NO_PROGRESS: Progress = { revision: "", ruler: "", rules: [], retiredEndMs: 0 };
 
+/**
+ * How long a rule waits for a complete answer. The cause may be permanent, as with a damaged block,
+ * so the rule then records what it gets, with a warning.
+ */
+const INCOMPLETE_WAIT_MS = 10 * 60_000;
+
 export interface Timing {
   readonly nowMs: number;
   readonly intervalMs: number;
@@ -72,6 +80,8 @@ export type Evaluation =
       readonly samples: Sample[];
       readonly definition: string;
       readonly warning: string | undefined;
+      /** Whether the query has warned about its answer, for example because it left out a block. */
+      readonly isIncomplete: boolean;
     }
   /** The window can never be recorded. */
   | { readonly type: "invalid"; readonly problem: string }
@@ -151,11 +161,19 @@ export function afterEvaluation(
     if (evaluation.type === "failed") return { ...rule, failure: "query", error };
     return { ...rule, endMs, samples: [], source: undefined, failure: "window", error };
   }
-  const { samples, definition, warning } = evaluation;
+  const { samples, definition, warning, isIncomplete } = evaluation;
+  const incompleteSinceMs = isIncomplete ? (rule.incompleteSinceMs ?? nowMs) : undefined;
+  // A sample cannot be corrected later. Still, the window must not grow too old while it waits.
+  const hasTime = endMs >= oldestEndMs({ ...timing, nowMs: nowMs + 2 * timing.intervalMs });
+  if (incompleteSinceMs !== undefined && nowMs - incompleteSinceMs < INCOMPLETE_WAIT_MS && hasTime) {
+    const error = { text: `waiting for a complete answer: ${warning}`, timeMs: nowMs };
+    return { ...rule, incompleteSinceMs, failure: "query", error };
+  }
   const evaluated = {
     ...rule,
     endMs,
     samples,
+    incompleteSinceMs,
     source: { definition, startMs, evaluatedMs: nowMs },
     warning: warning === undefined ? rule.warning : { text: warning, timeMs: nowMs },
   };

@@ -61,7 +61,7 @@ export class Round {
   readonly #deps: RoundDeps;
   readonly #stop: AbortSignal;
   readonly #endMs: number;
-  /** The rules whose query has failed in this round. They wait for the next one. */
+  /** The rules that could not advance in this round. They wait for the next one. */
   readonly #failed = new Set<string>();
   #isReceiverDown = false;
 
@@ -136,7 +136,7 @@ export class Round {
       });
       results.set(result.id, result);
       freeBytes = maxBytes - sizeOfSamples(result.samples);
-      if (evaluation.type === "failed") this.#failed.add(result.id);
+      if (result.endMs === previous.endMs) this.#failed.add(result.id);
       if (evaluation.type === "invalid") invalidCount++;
       if (this.#isOver) break;
     }

@@ -33,7 +33,12 @@ export interface Profile {
 }
 
 /** A fault of a query or of a remote write request. `status` replaces the receiver's answer. */
-export type CallFault = Fault & { readonly status?: number; readonly isProvisional?: boolean };
+export type CallFault = Fault & {
+  readonly status?: number;
+  readonly isProvisional?: boolean;
+  /** The answer has this warning, and only half of each total. */
+  readonly warning?: string;
+};
 
 export interface Ruler extends AsyncDisposable {
   /** Returns the value of one series, such as `missed_windows_total{reason="refused"}`. */
@@ -180,11 +185,12 @@ export class Cluster implements AsyncDisposable {
 
   #publicApi({ tenants }: Caller) {
     const analysis = implement(AnalysisService, {
-      getGroupTotals: async (request, { signal }) => {
-        const { delayMs, error, isProvisional = false } = this.faults.query(request);
+      getGroupTotals: async (request, { signal, responseHeader }) => {
+        const { delayMs, error, warning, isProvisional = false } = this.faults.query(request);
         this.calls.push(`query ${tenants.join()}`);
         if (delayMs) await this.clock.sleep(delayMs, signal);
         if (error) throw error;
+        if (warning) responseHeader.set("x-hearth-warning", warning);
         const found = this.profiles.filter(
           ({ tenant, timeMs }) =>
             tenants.includes(tenant) && timeMs >= request.start && timeMs < request.end && !isProvisional,
@@ -193,7 +199,7 @@ export class Cluster implements AsyncDisposable {
         const groups = [...Map.groupBy(found, (profile) => valuesOf(profile).join("\0")).values()].map(
           (group) => ({
             labelValues: valuesOf(group[0]!),
-            total: group.reduce((sum, { value }) => sum + value, 0),
+            total: group.reduce((sum, { value }) => sum + value, 0) / (warning ? 2 : 1),
           }),
         );
         const { maxGroups } = request;

@@ -189,6 +189,31 @@ describe("after a failure in the second window", () => {
   });
 });
 
+describe("if queries leave out a block", () => {
+  it.each([
+    { name: "briefly, each window is recorded in full", minutes: 4, catchUp: 55, partialCount: 0 },
+    { name: "for long, the rest is recorded with a warning", minutes: 13, catchUp: 55, partialCount: 13 },
+    { name: "no window waits until it is too old", minutes: 4, catchUp: 5, partialCount: 2 },
+  ])("$name", async ({ minutes, catchUp, partialCount }) => {
+    await using cluster = await clusterWithRule();
+    cluster.start({ maxCatchUpMs: catchUp * MINUTE_MS });
+    await cluster.runFor(3);
+    cluster.faults.query = () => ({ warning: "a block is missing" });
+    await cluster.runFor(minutes);
+    const [during] = await cluster.statuses("acme");
+    expect(during?.[partialCount > 0 ? "warning" : "lastError"]).toContain("a block is missing");
+    cluster.faults.query = () => ({});
+    await cluster.runFor(1);
+    const values = cluster.receiver.points("").map(({ value }) => value);
+    expect(values).toEqual(
+      Array(minutes + 2)
+        .fill(60)
+        .fill(30, 1, 1 + partialCount),
+    );
+    expect(await cluster.statuses("acme")).toMatchObject([{ state: "ok" }]);
+  });
+});
+
 describe("a rule does not hold up the others", () => {
   const pods = (count: number, length: number): string[] =>
     Array.from({ length: count }, (_, index) => String(index).padEnd(length, "x"));

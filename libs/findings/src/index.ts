@@ -30,7 +30,7 @@ export {
   type Comparison,
   type Normalization,
 } from "./regressions/compare-profiles.ts";
-export type { Estimate, Finding, FindingCause, Verdict } from "./regressions/finding.ts";
+export type { Estimate, Finding, FindingCause } from "./regressions/finding.ts";
 export {
   compareCells,
   MIN_SIDE_MS,

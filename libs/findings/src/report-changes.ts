@@ -17,17 +17,12 @@ import { fleetTrend, MIN_FLEET_SIZE } from "./changes/fleet-trend.ts";
 import { findLastingChanges } from "./changes/lasting-changes.ts";
 import { findVersions } from "./changes/releases.ts";
 import { CheckBook } from "./checks/check-book.ts";
-import {
-  type CheckRecord,
-  type DueCheck,
-  isRegression,
-  type Regression,
-  type Subject,
-} from "./checks/check.ts";
+import type { CheckRecord, DueCheck, Regression, Subject } from "./checks/check.ts";
 import { reviewService } from "./checks/review-service.ts";
 import type { ScanIntervals } from "./checks/scans.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
 import { timelineOf, without } from "./changes/timeline.ts";
+import { isRegression } from "./verdicts.ts";
 
 export interface ChangeOptions extends ScanIntervals {
   /**

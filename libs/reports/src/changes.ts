@@ -1,4 +1,5 @@
 import type { Finding } from "@hearth/findings";
+import { isCodeChange } from "@hearth/findings/verdicts";
 import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/wording/events";
 import { splitSelector } from "@hearth/wording/filters";
 import { formatEstimate } from "@hearth/wording/numbers";
@@ -56,7 +57,7 @@ export async function reportChanges(
   const events = all.slice(0, limit);
   const blocks = events.map((event) => {
     const { headline = "", text: rest, ...block } = eventParagraph(event, range);
-    const cause = toneOf(event.finding) === "quiet" ? undefined : event.finding?.causes[0];
+    const cause = isCodeChange(event.finding) ? event.finding?.causes[0] : undefined;
     const where = cause && location(cause) ? text` See ${location(cause)}.` : "";
     return { ...block, headline: text`${value(event.serviceName)}: ${headline}`, text: [rest, where] };
   });

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { judgeFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/findings";
+import { isRegression } from "@hearth/findings/verdicts";
 import { formatEstimate, formatShare } from "@hearth/wording/numbers";
 import { typeNoun } from "@hearth/wording/profile-types";
 
@@ -200,8 +201,7 @@ async function checkTraffic(
 ): Promise<CheckReport> {
   const { comparison, blocks, link, data } = await reportServerComparison(sources, MAX_CALLS);
   const { a, b, finding, unchangedShare, sameWorkChange } = comparison;
-  const isSlower =
-    (finding?.verdict === "slower" || finding?.verdict === "leak") && finding.change > maxIncrease;
+  const isSlower = finding && isRegression(finding) && finding.change > maxIncrease;
   const rise = b.total / b.profileCount / (a.total / a.profileCount) - 1;
   const unexplained = sources.a.type.isGauge ? rise : (1 + rise) / (1 + sameWorkChange) - 1;
   const gaps = [...sources.b.gaps];

@@ -1,7 +1,7 @@
 import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
+import { isRegression } from "@hearth/findings/verdicts";
 import { isEquivalentType, profileType, type ProfileType } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
-import { isRegression } from "@hearth/wording/verdicts";
 
 import { paragraph, type Block } from "./report.ts";
 import { times, type Server } from "./server.ts";

@@ -1,3 +1,4 @@
+import { isCodeChange } from "@hearth/findings/verdicts";
 import { describeEvent } from "@hearth/wording/events";
 import { formatChange, plural } from "@hearth/wording/numbers";
 import { typeParam } from "@hearth/wording/profile-types";
@@ -83,7 +84,7 @@ function summarize(event: TypedEvent, nowMs: number): Text {
   const { headline, time } = describeEvent(event, typeOf(event), nowMs);
   const when = time.replace(/^./u, (first) => first.toLowerCase());
   if (event.type === "spike") return `${headline} ${when}`;
-  if (toneOf(finding) === "quiet") return `${formatChange(totalChange)} ${when}, ${verdictLabel(finding)}`;
+  if (!isCodeChange(finding)) return `${formatChange(totalChange)} ${when}, ${verdictLabel(finding)}`;
   const cause = release && !isOver ? text`since ${value(shortVersion(release.version))}` : when;
   return text`${event.type === "leak" ? "memory " : ""}${verdictLabel(finding)} ${cause}`;
 }

@@ -1,4 +1,5 @@
 import type { ChangeEvent, Release, ServiceChanges } from "@hearth/findings";
+import { isCodeChange, isUndecided } from "@hearth/findings/verdicts";
 
 import type { Params } from "./address.ts";
 import { equals, formatFilters, splitSelector } from "./filters.ts";
@@ -6,7 +7,7 @@ import { formatChange } from "./numbers.ts";
 import { typeNoun, type ProfileType } from "./profile-types.ts";
 import type { TimeRange } from "./time-range.ts";
 import { formatRange, formatTime } from "./times.ts";
-import { shortVersion, statementOf, toneOf, type Statement } from "./verdicts.ts";
+import { shortVersion, statementOf, type Statement } from "./verdicts.ts";
 
 export interface EventText extends Statement {
   /** For example "Since 14:30". */
@@ -30,7 +31,7 @@ export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: numb
   const time = event.isOver
     ? `From ${formatRange({ fromMs: timeMs, toMs: after.endMs }, nowMs)}, now over`
     : `Since ${formatTime(timeMs, nowMs)}`;
-  if (finding && (toneOf(finding) !== "quiet" || finding.verdict === "uniform"))
+  if (finding && (isCodeChange(finding) || finding.verdict === "uniform"))
     return { ...statementOf(finding), time };
   const headline = `${formatChange(totalChange)} ${typeNoun(type)} ${type.isGauge ? "per instance" : "in total"}`;
   return { headline, detail: finding?.summary ?? "", time };
@@ -38,9 +39,10 @@ export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: numb
 
 /** Says what is known about a release that came with an event, but is not blamed for it. */
 export function describeCoincidence({ finding, coincidingRelease }: ChangeEvent): string {
-  if (!coincidingRelease || toneOf(finding) !== "quiet") return "";
-  const isOpen = !finding || finding.verdict === "too_early" || finding.verdict === "unclear";
-  const verdict = isOpen ? "it is not known whether it is responsible" : "nothing points to it as the cause";
+  if (!coincidingRelease || isCodeChange(finding)) return "";
+  const verdict = isUndecided(finding)
+    ? "it is not known whether it is responsible"
+    : "nothing points to it as the cause";
   return `${shortVersion(coincidingRelease.version)} arrived at about the same time, but ${verdict}.`;
 }
 

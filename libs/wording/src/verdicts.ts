@@ -1,4 +1,5 @@
-import type { Finding, FindingCause, Verdict } from "@hearth/findings";
+import type { Finding, FindingCause } from "@hearth/findings";
+import { isCodeChange, meaningOf } from "@hearth/findings/verdicts";
 
 import { formatEstimate } from "./numbers.ts";
 
@@ -11,32 +12,18 @@ export interface Statement {
   readonly detail: string;
 }
 
-const VERDICTS: Record<Verdict, readonly [label: string, tone: Tone]> = {
-  slower: ["slower", "more"],
-  leak: ["leak", "more"],
-  faster: ["faster", "less"],
-  unchanged: ["unchanged", "quiet"],
-  uniform: ["probably load", "quiet"],
-  mix: ["other traffic", "quiet"],
-  moved: ["cost moved", "quiet"],
-  unclear: ["cannot tell", "quiet"],
-  too_early: ["too early", "quiet"],
-};
+const TONES = { worse: "more", better: "less", same: "quiet", unknown: "quiet" } as const;
 
 /** Only verdicts about the code have a color. A change in traffic stays gray. */
 export function toneOf(finding: Finding | undefined): Tone {
-  return finding ? VERDICTS[finding.verdict][1] : "quiet";
-}
-
-export function isRegression(finding: Finding | undefined): boolean {
-  return toneOf(finding) === "more";
+  return TONES[meaningOf(finding).code];
 }
 
 /** Returns a verdict in a few words, such as "slower, +28%", where the summary would not fit. */
 export function verdictLabel(finding: Finding | undefined): string {
   if (!finding) return "not checked yet";
-  const [label, tone] = VERDICTS[finding.verdict];
-  return tone === "quiet" ? label : `${label}, ${formatEstimate(finding.change)}`;
+  const { label } = meaningOf(finding);
+  return isCodeChange(finding) ? `${label}, ${formatEstimate(finding.change)}` : label;
 }
 
 /** Splits the server's summary after its first sentence. */

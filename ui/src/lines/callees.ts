@@ -1,7 +1,7 @@
 import type { ChangeEvent, FindingCause } from "@hearth/findings";
+import { isRegression } from "@hearth/findings/verdicts";
 import type { VersionLines } from "@hearth/proto/hearth/v1";
 import type { Json } from "@hearth/wording/json";
-import { isRegression } from "@hearth/wording/verdicts";
 
 import type { LineCost } from "./listing.ts";
 

@@ -1,4 +1,5 @@
 import type { ChangeEvent, Release } from "@hearth/findings";
+import { isCodeChange } from "@hearth/findings/verdicts";
 import type { Params } from "@hearth/wording/address";
 import {
   describeCoincidence,
@@ -48,7 +49,7 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
   const { finding, release } = event;
   const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
   const tone = toneOf(finding);
-  const cause = tone === "quiet" ? undefined : finding?.causes[0];
+  const cause = isCodeChange(finding) ? finding?.causes[0] : undefined;
   return (
     <Notice
       {...props}

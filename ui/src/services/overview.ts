@@ -1,7 +1,7 @@
 import type { ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
+import { isRegression } from "@hearth/findings/verdicts";
 import { compareNames, languageOf } from "@hearth/wording/names";
 import { sortTypeIds } from "@hearth/wording/profile-types";
-import { isRegression } from "@hearth/wording/verdicts";
 
 import type { Leak } from "../changes/use-changes.ts";
 

@@ -1,5 +1,6 @@
 import { NO_PROFILES } from "@hearth/analysis";
 import type { ChangeEvent, Release } from "@hearth/findings";
+import { isCodeChange } from "@hearth/findings/verdicts";
 import {
   describeCoincidence,
   describeEvent,
@@ -168,7 +169,7 @@ function EventSummary({
 }: SummaryProps & { readonly event: ChangeEvent }): VNode {
   const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
   const tone = toneOf(event.finding);
-  const cause = tone === "quiet" ? undefined : event.finding?.causes[0];
+  const cause = isCodeChange(event.finding) ? event.finding?.causes[0] : undefined;
   // A leak's size is in its second sentence.
   const note = event.type === "leak" ? detail : describeCoincidence(event);
   const link = linkTo("compare", { service, type: typeParam(typeId), ...sidesOfEvent(event, range) });

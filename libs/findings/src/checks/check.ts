@@ -89,10 +89,6 @@ export interface DueCheck extends Subject {
   readonly priority: number;
 }
 
-export function isRegression(finding: Finding | undefined): boolean {
-  return finding?.verdict === "slower" || finding?.verdict === "leak";
-}
-
 export function findingOf({ finding, a, b }: FinishedComparison): CheckedFinding {
   const selection = ({ labelSelector, start, end }: Side): ComparedSelection => ({
     labelSelector,

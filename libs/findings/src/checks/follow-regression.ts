@@ -5,8 +5,9 @@
 import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
 import type { Finding } from "../regressions/finding.ts";
 import type { Run } from "../changes/releases.ts";
+import { isRegression, isUndecided } from "../verdicts.ts";
 import type { CheckBook } from "./check-book.ts";
-import { type FinishedComparison, isRegression, lengthOf, type Side } from "./check.ts";
+import { type FinishedComparison, lengthOf, type Side } from "./check.ts";
 import { fullLengthMs, measuredMsOf, sideFrom } from "./plan-comparisons.ts";
 import { HOUR_MS, sideOf } from "./service-history.ts";
 
@@ -129,7 +130,7 @@ function neededMs({ finding, b }: FinishedComparison): number {
 }
 
 function persists(original: Finding, now: Finding, own: Finding | undefined): boolean {
-  if (now.verdict === "unclear" || now.verdict === "too_early") return true;
+  if (isUndecided(now)) return true;
   if (!isRegression(now) && now.verdict !== "mix") return false;
   const names = new Set(original.causes.map(({ functionName }) => functionName));
   if (now.causes.some(({ functionName }) => names.has(functionName))) return true;

@@ -8,15 +8,9 @@ import { mean } from "@hearth/analysis/statistics";
 import { MIN_SIDE_MS, tooEarly } from "../regressions/compare-cells.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
 import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
+import { isCodeChange, isRegression } from "../verdicts.ts";
 import type { CheckBook, ComparisonPlan } from "./check-book.ts";
-import {
-  type Cut,
-  findingOf,
-  type FinishedComparison,
-  isRegression,
-  lengthOf,
-  type Regression,
-} from "./check.ts";
+import { type Cut, findingOf, type FinishedComparison, lengthOf, type Regression } from "./check.ts";
 import { endOfRegression } from "./follow-regression.ts";
 import { planRelease, planStep, type Step, type TooEarly } from "./plan-comparisons.ts";
 import { planScans, type ScanIntervals } from "./scans.ts";
@@ -156,7 +150,7 @@ function stepSuspects(
     beforeEndMs > history.grid.startMs && afterStartMs < history.endMs;
   const kept = book.records
     .filter((record) => "finding" in record)
-    .filter(({ type, finding }) => type === "step" && (isRegression(finding) || finding.verdict === "faster"))
+    .filter(({ type, finding }) => type === "step" && isCodeChange(finding))
     .map(({ timeMs, a, b }) => ({
       timeMs,
       ...(lengthOf(a) < MIN_SIDE_MS && { beforeStartMs: a.start }),

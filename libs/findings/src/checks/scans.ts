@@ -8,8 +8,9 @@ import type { CellProfile } from "@hearth/analysis";
 import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
 import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
 import type { Run } from "../changes/releases.ts";
+import { isRegression } from "../verdicts.ts";
 import { type CheckBook, END_TOLERANCE_MS } from "./check-book.ts";
-import { type Cut, isRegression, lengthOf, type Scan } from "./check.ts";
+import { type Cut, lengthOf, type Scan } from "./check.ts";
 import { fullLengthMs } from "./plan-comparisons.ts";
 import { HOUR_MS, MINUTE_MS, sideOf } from "./service-history.ts";
 

@@ -1,13 +1,4 @@
-export type Verdict =
-  | "slower"
-  | "leak"
-  | "faster"
-  | "unchanged"
-  | "uniform"
-  | "mix"
-  | "moved"
-  | "unclear"
-  | "too_early";
+import type { Verdict } from "../verdicts.ts";
 
 /** A change as a fraction of the old total, with its 95% interval. */
 export interface Estimate {

@@ -1,6 +1,6 @@
 import { largest } from "@hearth/analysis/statistics";
 
-import type { Verdict } from "./finding.ts";
+import type { Verdict } from "../verdicts.ts";
 import type { Measurement } from "./measure.ts";
 import { findOffsets, neighborsOf } from "./moved-cost.ts";
 import { findBusierPath } from "./traffic-mix.ts";

@@ -1,6 +1,7 @@
 import type { Cell, CellProfile } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
+import { meaningOf } from "../verdicts.ts";
 import { attribute, type Attribution } from "./attribution.ts";
 import { type Column, mapSides, type SideLayout, type Sides, totalOf } from "./cell-table.ts";
 import { compareCells, type FindingOptions, leakVerdict, NOTHING_MEASURED } from "./compare-cells.ts";
@@ -49,7 +50,7 @@ export function findLastingChange(
   const levels = mapSides(sides, (cells) => totalOf(cells) / bucketCountOf(cells));
   const totalChange = levels.b / levels.a - 1;
   const finding = compareCells({ ...sides, tree: profile.tree, isGauge: false }, { ...options, totalChange });
-  if (!["slower", "faster", "mix"].includes(finding.verdict)) return undefined;
+  if (!meaningOf(finding).isLocalChange) return undefined;
   return { timeMs: (beforeEndMs + afterStartMs) / 2, beforeEndMs, afterStartMs, finding };
 }
 

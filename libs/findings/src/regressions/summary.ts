@@ -59,6 +59,8 @@ export function summarize(finding: Omit<Finding, "summary">, subject: Subject, o
       `code. That is usually ${traffic} traffic, but may be ${machines} machines.`
     );
   }
+  // `tooEarly` has its own sentence. Any other new verdict fails to compile here.
+  verdict satisfies "unchanged" | "too_early";
   return (
     `No function clearly changed. Less than ${percent(finding.smallestVisibleChange)} in a small function, ` +
     `or ${percent(finding.smallestVisibleChangeInLargest)} in the largest, would not show.`

@@ -1,6 +1,7 @@
-import { isClassicLabelName, parseSelector } from "@hearth/labels";
+import { meaningOf, VERDICTS } from "@hearth/findings/verdicts";
 import type { ComparedSelection, Finding, ServiceFinding } from "@hearth/proto/hearth/v1";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
+import { splitSelector } from "@hearth/wording/filters";
 
 import { extraLabels, urlBelow, type AlertSettings } from "../config.ts";
 
@@ -12,23 +13,21 @@ export interface Alert {
   readonly generatorURL: string;
 }
 
-export const ALERT_NAMES = { slower: "SlowerRelease", leak: "MemoryLeak" } as const;
+export const ALERT_NAMES = Object.values(VERDICTS).flatMap(({ alert }) => alert?.name ?? []);
 
 type Settings = Pick<AlertSettings, "externalUrl" | "labels">;
 
-/**
- * Returns the alert for a finding. A service that became slower without a release gets none,
- * because there is nothing to roll back, and a change in its requests is the likelier cause.
- */
+/** Returns the alert for a finding, if its verdict calls for one. */
 export function alertFor(tenant: string, found: ServiceFinding, settings: Settings): Alert | undefined {
   const { serviceName, profileTypeId, release, finding, timeMs } = found;
-  if (finding?.verdict !== "leak" && !(finding?.verdict === "slower" && release)) return undefined;
+  const { alert } = meaningOf(finding);
+  if (!finding || !alert || (alert.needsRelease && !release)) return undefined;
   const [cause] = finding.causes;
   const hasInterval = finding.changeLow < finding.changeHigh;
   return {
     labels: withoutEmpty({
       ...extraLabels(settings),
-      alertname: ALERT_NAMES[finding.verdict === "leak" ? "leak" : "slower"],
+      alertname: alert.name,
       tenant,
       service_name: serviceName,
       profile_type: profileTypeId,
@@ -79,13 +78,8 @@ function sideParams(
   side: "a" | "b",
   { labelSelector, start, end }: ComparedSelection,
 ): Record<string, string> {
-  const filters = parseSelector(labelSelector)
-    .filter(({ name }) => name !== "service_name")
-    .map(
-      ({ name, operator, value }) =>
-        (isClassicLabelName(name) ? name : JSON.stringify(name)) + operator + JSON.stringify(value),
-    );
-  return { [side]: filters.join(","), [`${side}from`]: String(start), [`${side}to`]: String(end) };
+  const { filters } = splitSelector(labelSelector);
+  return { [side]: filters, [`${side}from`]: String(start), [`${side}to`]: String(end) };
 }
 
 function percent(fraction: number): string {

@@ -90,7 +90,7 @@ export class Alertmanager {
   /** Learns which of this cluster's alerts are firing. Those of other clusters link elsewhere. */
   async #adopt(stop: AbortSignal): Promise<void> {
     const url = this.#apiUrl();
-    url.searchParams.set("filter", `alertname=~"${Object.values(ALERT_NAMES).join("|")}"`);
+    url.searchParams.set("filter", `alertname=~"${ALERT_NAMES.join("|")}"`);
     const labels = Object.entries(extraLabels(this.#settings));
     try {
       const text = await this.#deps.client.send({ method: "GET", url }, stop);

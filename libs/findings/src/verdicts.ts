@@ -1,0 +1,62 @@
+/*
+ * Every verdict, and all that follows from it. Checks, alerts, the command and the UI ask this table
+ * instead of keeping lists of verdicts. A new verdict needs a row here and a sentence in
+ * `regressions/summary.ts`, and does not compile without either.
+ */
+
+interface Meaning {
+  /** Names the verdict where its summary would not fit. */
+  readonly label: string;
+  /** How the code has changed. It is `same` if the traffic explains a change in cost. */
+  readonly code: "worse" | "better" | "same" | "unknown";
+  /** Whether some functions cost more or less than before, in proportion to the others. */
+  readonly isLocalChange: boolean;
+  readonly alert: { readonly name: string; readonly needsRelease: boolean } | null;
+}
+
+export const VERDICTS = {
+  slower: {
+    label: "slower",
+    code: "worse",
+    isLocalChange: true,
+    // Without a release, there is nothing to roll back, and other requests are the likelier cause.
+    alert: { name: "SlowerRelease", needsRelease: true },
+  },
+  leak: {
+    label: "leak",
+    code: "worse",
+    isLocalChange: true,
+    alert: { name: "MemoryLeak", needsRelease: false },
+  },
+  faster: { label: "faster", code: "better", isLocalChange: true, alert: null },
+  unchanged: { label: "unchanged", code: "same", isLocalChange: false, alert: null },
+  uniform: { label: "probably load", code: "same", isLocalChange: false, alert: null },
+  mix: { label: "other traffic", code: "same", isLocalChange: true, alert: null },
+  moved: { label: "cost moved", code: "same", isLocalChange: false, alert: null },
+  unclear: { label: "cannot tell", code: "unknown", isLocalChange: false, alert: null },
+  too_early: { label: "too early", code: "unknown", isLocalChange: false, alert: null },
+} as const satisfies Record<string, Meaning>;
+
+export type Verdict = keyof typeof VERDICTS;
+
+/** A finding, or undefined before the first check. The API has verdicts as plain strings. */
+type Judged = { readonly verdict: string } | undefined;
+
+/** Looks up a finding's verdict. A missing one, or one from a newer server, means "cannot tell". */
+export function meaningOf(finding: Judged): Meaning {
+  const isKnown = finding !== undefined && Object.hasOwn(VERDICTS, finding.verdict);
+  return VERDICTS[isKnown ? (finding.verdict as Verdict) : "unclear"];
+}
+
+export function isRegression(finding: Judged): boolean {
+  return meaningOf(finding).code === "worse";
+}
+
+/** Returns whether the code got better or worse. Only then is it to be named as a cause. */
+export function isCodeChange(finding: Judged): boolean {
+  return isRegression(finding) || meaningOf(finding).code === "better";
+}
+
+export function isUndecided(finding: Judged): boolean {
+  return meaningOf(finding).code === "unknown";
+}

@@ -1,10 +1,19 @@
+import { listOf, usageOf } from "./entry-points.mjs";
+
 /**
  * The suites that `npm test` leaves out, or runs only in a short version.
  *
  * A suite is either a program (`file`), or the Jest tests that match a pattern (`tests`). `tools`
- * names the programs that `npm run tools -- SUITE` installs for it.
+ * names the programs that `npm run tools -- SUITE` installs for it. With `usesBundle`, its servers
+ * run the bundle that we ship.
  */
 export const SUITES = {
+  integration: {
+    about: "Runs the tests that start processes, or take too long for npm test.",
+    needs: "bash, curl and git",
+    tests: "*.integration.test.ts",
+    usesBundle: true,
+  },
   ui: {
     about: "Drives the UI in a browser, and compares screenshots.",
     needs: "Chromium",
@@ -55,7 +64,7 @@ export const SUITES = {
     tests: "test/workflows.suite.ts",
   },
   slow: {
-    about: "Runs the tests that take too long for npm test: overload, recovery and recorded releases.",
+    about: "Runs the longest tests: overload, recovery and recorded releases.",
     tests: "*.slow.ts",
   },
   gate: {
@@ -126,3 +135,14 @@ export const SUITES = {
     file: "libs/elf/test/run-mutations.ts",
   },
 };
+
+/** Returns the help of a suite, or undefined if it is a program that prints its own. */
+export function helpOfSuite(name) {
+  const suite = SUITES[name];
+  if (suite.file !== undefined) return usageOf(suite.file);
+  return `Usage: npm run suite -- ${name} [part of a file name] [-t "part of a test name"]
+
+${listOf({ [name]: suite })}
+
+All arguments are passed to Jest.`;
+}

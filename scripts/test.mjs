@@ -1,45 +1,53 @@
 /**
- * Runs the checks, cheap ones first, and stops at the first that fails: generated code, types,
- * lint, format, then the tests. Arguments are passed on to Jest.
+ * Checks generated code, types, lint and format, and then runs the quick tests. Run it before each
+ * commit. Arguments are passed on to Jest.
  *
  *   npm test -- [part of a path] [-t "part of a test name"]
  *
- * The last line counts the tests. `npm run suite` lists the longer suites.
+ * Given a path, it also runs the integration tests there. `npm run suite` lists the longer suites.
  */
-import { spawnSync } from "node:child_process";
-import { join } from "node:path";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 
-import { JEST } from "./entry-points.mjs";
+import { JEST, runNode } from "./entry-points.mjs";
+import { useServerBundle } from "./server-bundle.mjs";
 
-// The tests start hundreds of processes and threads. A shared compile cache saves each of them from
-// compiling the same sources again.
-process.env["NODE_COMPILE_CACHE"] = join(import.meta.dirname, "..", "node_modules", ".cache", "hearth");
+const CHECKS = {
+  "generated code": ["node", "scripts/generate.mjs", "--check"],
+  types: ["node", "scripts/types.mjs"],
+  lint: ["oxlint", "--type-aware", "--deny-warnings"],
+  format: ["oxfmt", "--check"],
+};
 
-// Those servers start much faster from the bundle that the container image uses.
-process.env["SERVER_BUNDLE"] = join(import.meta.dirname, "..", "dist", "start.js");
+const THE_REST = `
+To run the rest:
+  npm run suite -- integration   the tests that start processes or take longer
+  npm run suite                  lists all other suites
+  .ci/run                        everything that a pull request must pass`;
 
-const steps = [
-  { name: "generated code is fresh", command: "node", args: ["scripts/generate.mjs", "--check"] },
-  { name: "types", command: "node", args: ["scripts/types.mjs"] },
-  { name: "lint", command: "oxlint", args: ["--type-aware", "--deny-warnings"] },
-  { name: "format", command: "oxfmt", args: ["--check"] },
-  { name: "bundle", command: "node", args: ["deploy/image/bundle.mjs"] },
-  // Warm up the compile cache. We cannot rely on the tests to fill it, because Node only writes the
-  // cache on a normal exit, and many tests kill the processes that they start.
-  { name: "compile cache", command: "node", args: ["dist/start.js", "-version"] },
-  { name: "tests", command: "node", args: [...JEST, ...process.argv.slice(2)] },
-];
+process.exitCode = await main(process.argv.slice(2));
 
-for (const { name, command, args } of steps) {
-  const startMs = performance.now();
-  process.stderr.write(`\n── ${name}\n`);
-  const { status } = spawnSync(command, args, { stdio: "inherit", shell: process.platform === "win32" });
-  if (status !== 0) {
-    process.stderr.write(`\n${name}: failed\n`);
-    if (name !== "tests") process.stdout.write("0 passed, 1 failed, 0 skipped\n");
-    process.exit(status ?? 1);
+async function main(args) {
+  console.log(`Checking ${Object.keys(CHECKS).join(", ")} ...`);
+  const checks = Object.entries(CHECKS).map(([name, command]) => check(name, command));
+  const failures = (await Promise.all([...checks, useServerBundle()])).filter((isOk) => !isOk);
+  if (failures.length > 0) {
+    console.log(`\n0 passed, ${failures.length} failed, 0 skipped`);
+    return 1;
   }
-  // Jest's summary must be the last line of the output, so we do not print a duration after the
-  // test step.
-  if (name !== "tests") process.stderr.write(`   ${((performance.now() - startMs) / 1000).toFixed(1)} s\n`);
+  const hasPath = args.length > 0 && !args[0].startsWith("-");
+  const onlyQuick = hasPath ? [] : [String.raw`--testPathIgnorePatterns=/node_modules/|\.integration\.`];
+  const status = runNode([...JEST, ...args, ...onlyQuick]);
+  if (status === 0) console.log(THE_REST);
+  return status;
+}
+
+/** Returns whether a check passes. Checks run side by side, so its output is held until it ends. */
+async function check(name, [program, ...args]) {
+  const child = spawn(program, args, { shell: process.platform === "win32" });
+  const output = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => output.push(chunk));
+  const [status] = await once(child, "close");
+  console.log(status === 0 ? `${name}: ok` : `${name}: failed\n${Buffer.concat(output).toString()}`);
+  return status === 0;
 }

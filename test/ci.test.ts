@@ -30,22 +30,22 @@ function runCi(step: string, does: string): { status: number | null; lastLine: s
 
 describe(".ci/run", () => {
   it("adds up the tests of all steps", () => {
-    expect(runCi("test", "report 7 0 0")).toEqual({ status: 0, lastLine: "37 passed, 0 failed, 0 skipped" });
+    expect(runCi("test", "report 7 0 0")).toEqual({ status: 0, lastLine: "77 passed, 0 failed, 0 skipped" });
   });
 
   it.each([
-    ["a tool cannot be installed", "run tools", "exit 1", "40 passed, 1 failed, 0 skipped"],
-    ["a check before the tests fails", "test", "exit 1", "30 passed, 1 failed, 0 skipped"],
-    ["tests fail", "test", "report 7 2 0; exit 1", "37 passed, 2 failed, 0 skipped"],
-    ["tests are skipped", "test", "report 7 0 3", "37 passed, 1 failed, 3 skipped"],
-    ["a suite runs no tests", "run suite -- alerts", "true", "30 passed, 1 failed, 0 skipped"],
+    ["a tool cannot be installed", "run tools", "exit 1", "80 passed, 1 failed, 0 skipped"],
+    ["a check before the tests fails", "test", "exit 1", "70 passed, 1 failed, 0 skipped"],
+    ["tests fail", "test", "report 7 2 0; exit 1", "77 passed, 2 failed, 0 skipped"],
+    ["tests are skipped", "test", "report 7 0 3", "77 passed, 1 failed, 3 skipped"],
+    ["a suite runs no tests", "run suite -- alerts", "true", "70 passed, 1 failed, 0 skipped"],
     [
       "a suite crashes afterwards",
       "run suite -- ui",
       "report 7 0 0; exit 1",
-      "37 passed, 1 failed, 0 skipped",
+      "77 passed, 1 failed, 0 skipped",
     ],
-    ["it is stopped", "run suite -- ui", "kill $PPID", "10 passed, 1 failed, 0 skipped"],
+    ["it is stopped", "run suite -- ui", "kill $PPID", "20 passed, 1 failed, 0 skipped"],
   ])("fails, and still counts, if %s", (_name, step, does, lastLine) => {
     expect(runCi(step, does)).toEqual({ status: 1, lastLine });
   });

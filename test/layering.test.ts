@@ -9,10 +9,9 @@ import { sourceFacts } from "./layering/source-facts.ts";
 import { readDeclared, readPackages, type Package } from "./layering/workspace.ts";
 
 const root = join(import.meta.dirname, "..");
+const packages = readPackages(root);
 
 describe("the repository", () => {
-  const packages = readPackages(root);
-
   it.each(Object.entries(rules))("%s", (_name, rule) => {
     expect(rule(packages)).toEqual([]);
   });
@@ -26,7 +25,6 @@ describe("the repository", () => {
 });
 
 describe("the documentation", () => {
-  const packages = readPackages(root);
   const read = (path: string): string => readFileSync(join(root, path), "utf8");
   const architecture = read("docs/architecture.md");
 

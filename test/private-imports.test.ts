@@ -41,7 +41,7 @@ const PRIVATE_IMPORTS = [
 const CONNECT_PARTS = /^@connectrpc\/connect\/protocol(?:-[\w-]+)?$/u;
 const CONNECT_PART_USERS = /^libs\/(?:rpc|server)\/|\btest\/|\.test\.ts$/u;
 
-/** Matches text that may be an import from inside a package. Only such files are worth parsing. */
+/** Matches a quoted path into a package. */
 const SUBPATH = /"(?!\.|node:|@hearth\/)(?:@[\w.-]+\/)?[\w.-]+\/[^"\s]+"|node_modules\//u;
 
 it("only the known files import private paths of other people's packages", () => {
@@ -56,7 +56,9 @@ it("only the known files import private paths of other people's packages", () =>
 
 function subpathImports(path: string): string[] {
   const source = readFileSync(join(REPOSITORY_ROOT, path), "utf8");
-  if (!SUBPATH.test(source)) return [];
+  // Parsing is slow, so first look for text that may be such an import.
+  const candidates = Array.from(source.matchAll(/\b(?:from|import)[\s(]+("[^"]+")/gu), ([, text]) => text!);
+  if (!candidates.some((text) => SUBPATH.test(text) && !PUBLIC_SUBPATHS.has(text.slice(1, -1)))) return [];
   const { imports } = sourceFacts(source, { tsx: path.endsWith(".tsx") });
   return imports.filter((imported) => SUBPATH.test(`"${imported}"`));
 }

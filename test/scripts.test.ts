@@ -16,6 +16,14 @@ const NAMES: Record<string, readonly string[]> = {
   generate: listedBy("generate"),
 };
 
+// These tables are plain JavaScript, which has no types.
+const { helpOfSuite } = await import(join(ROOT, "scripts", "suites.mjs"));
+const { helpOfBenchmark } = await import(join(ROOT, "scripts", "benchmarks.mjs"));
+const HELP: Record<string, (name: string) => string | undefined> = {
+  suite: helpOfSuite,
+  bench: helpOfBenchmark,
+};
+
 describe("--help", () => {
   it.each(Object.keys(scripts).filter((name) => name !== "prestart"))("is answered by %s", (name) => {
     expect(run(name, "--help")).toMatchObject({
@@ -25,16 +33,29 @@ describe("--help", () => {
     });
   });
 
-  it.each(["suite", "bench"].flatMap((script) => NAMES[script]!.map((name) => [script, name])))(
-    "is answered by %s %s",
-    (script, name) => {
-      expect(run(script, `${name} --help`)).toEqual({
-        status: 0,
-        stdout: expect.stringContaining(`npm run ${script} -- ${name}`),
-        stderr: "",
-      });
-    },
+  const names = Object.keys(HELP).flatMap((script) =>
+    NAMES[script]!.map((name): [string, string] => [script, name]),
   );
+  const printsItsOwn = ([script, name]: [string, string]): boolean => HELP[script]!(name) === undefined;
+
+  it.each(names.filter((each) => !printsItsOwn(each)))("is known for %s %s", (script, name) => {
+    expect(HELP[script]!(name)).toContain(`npm run ${script} -- ${name}`);
+  });
+
+  // The scripts print all known texts in the same way, so one of each kind is enough.
+  it.each([
+    ...names.filter(printsItsOwn),
+    ["suite", "slow"],
+    ["suite", "fuzz"],
+    ["bench", "raft"],
+    ["bench", "tree"],
+  ])("is answered by %s %s", (script, name) => {
+    expect(run(script, `${name} --help`)).toEqual({
+      status: 0,
+      stdout: expect.stringContaining(`npm run ${script} -- ${name}`),
+      stderr: "",
+    });
+  });
 });
 
 describe("a script that takes a name", () => {

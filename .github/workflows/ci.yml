@@ -12,7 +12,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -25,18 +25,3 @@ jobs:
           name: screenshots
           path: test/ui/screenshots
           if-no-files-found: ignore
-
-  suite:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        suite: [chart, package]
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - uses: ./.github/actions/setup
-      - run: npm run tools -- ${{ matrix.suite }}
-      - run: npm run suite -- ${{ matrix.suite }}

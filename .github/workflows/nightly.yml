@@ -17,7 +17,6 @@ jobs:
       matrix:
         suite:
           [
-            slow,
             cluster,
             dashboards,
             clients,

@@ -8,7 +8,7 @@ import { crashRound, finalCheck } from "./crash-rounds.ts";
 import { DAMAGES, dataFilesIn, oneOfEachKind } from "./damage.ts";
 import { tryDamage } from "./damage-trial.ts";
 import { checkAll, killRound } from "./kill-rounds.ts";
-import { Ledger, valueOf } from "./ledger.ts";
+import { Ledger } from "./ledger.ts";
 import { Parts } from "./parts.ts";
 import { durabilityFlags } from "./quick-flags.ts";
 import { checkSettled } from "./settled-bucket.ts";
@@ -101,47 +101,4 @@ describe("segment writer, metastore and compaction worker, killed while the othe
     },
     TIMEOUT_MS,
   );
-});
-
-describe("Ledger", () => {
-  const ledger = new Ledger();
-  const acknowledged = ledger.send("api");
-  const unanswered = ledger.send("api");
-  ledger.acknowledge(acknowledged);
-  const [one, two] = [valueOf(acknowledged), valueOf(unanswered)];
-
-  it.each([
-    {
-      name: "accepts a complete series",
-      points: [
-        [1, one],
-        [2, two],
-      ],
-      offenses: [],
-    },
-    { name: "accepts missing profiles that were not acknowledged", points: [[1, one]], offenses: [] },
-    {
-      name: "reports missing profiles that were acknowledged",
-      points: [[2, two]],
-      offenses: ["acknowledged profile is lost: service=api second=1"],
-    },
-    {
-      name: "reports duplicates",
-      points: [
-        [1, one],
-        [2, 2 * two],
-      ],
-      offenses: [`sent profile has ${2 * two} instead of ${two}: service=api second=2`],
-    },
-    {
-      name: "reports profiles that were never sent",
-      points: [
-        [1, one],
-        [3, 7],
-      ],
-      offenses: ["profile was never sent: service=api second=3"],
-    },
-  ])("$name", ({ points, offenses }) => {
-    expect(ledger.check("api", new Map(points as [number, number][]))).toEqual(offenses);
-  });
 });

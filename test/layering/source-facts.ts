@@ -64,8 +64,12 @@ interface Node {
 
 function visit(value: unknown, see: (node: Node) => void): void {
   if (typeof value !== "object" || value === null) return;
-  if (!Array.isArray(value)) see(value as Node);
-  for (const child of Object.values(value)) visit(child, see);
+  if (Array.isArray(value)) {
+    for (const child of value) visit(child, see);
+    return;
+  }
+  see(value as Node);
+  for (const field in value) if (field !== "span") visit((value as Node)[field], see);
 }
 
 function importedFrom(node: Node): string | undefined {

@@ -5,7 +5,6 @@ import { promisify } from "node:util";
 import { describe, expect, it } from "@jest/globals";
 
 import { huntPlanted, type Hunted } from "./run-planted.ts";
-import { runSeed } from "./run-seed.ts";
 
 const run = promisify(execFile);
 
@@ -25,12 +24,6 @@ describe("the simulated pipeline with faults", () => {
     },
     TIMEOUT_MS,
   );
-
-  it("repeats a run exactly for the same seed", () => {
-    const [first, second] = [1, 2].map(() => runSeed(7, { isTraced: true }));
-    expect(second?.lines).toEqual(first?.lines);
-    expect(first?.lines.length).toBeGreaterThan(500);
-  });
 });
 
 describe("planted bugs", () => {

@@ -14,5 +14,8 @@ export default class Environment extends TestEnvironment {
   async setup() {
     await super.setup();
     runInContext(`const { ${BUILT_INS} } = globalThis;`, this.getVmContext());
+    // Fastify searches `require.cache` for the name of every plugin that has none. Jest's imitation
+    // of that cache is so slow that the search takes longer than the rest of a server's start.
+    runInContext('Function.prototype[Symbol.for("fastify.display-name")] = "plugin";', this.getVmContext());
   }
 }

@@ -211,7 +211,7 @@ async function readyStatus(url: string): Promise<number | undefined> {
 }
 
 /**
- * `npm test` and the browser tests build a fresh bundle and set `SERVER_BUNDLE`. Other commands
+ * `npm test` and some suites build a fresh bundle and set `SERVER_BUNDLE`. Other commands
  * start as `npm start` does, which first checks whether the sources have changed.
  */
 function entryPoint(clone: string | undefined): string {

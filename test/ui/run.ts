@@ -45,7 +45,7 @@ async function runTests(args: readonly string[]): Promise<number> {
       "--experimental-vm-modules",
       "--no-warnings",
       "node_modules/jest/bin/jest.js",
-      "--testMatch=**/test/ui/*.{ui,test}.ts",
+      "--testMatch=**/test/ui/*.ui.ts",
       "--verbose=true",
       ...args.filter((arg) => arg !== "--update"),
     ],

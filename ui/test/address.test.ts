@@ -1,3 +1,4 @@
+import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import { formatAddress, parseAddress } from "@hearth/wording/address";
 import { addFilter, equals, formatFilters, parseFilters } from "@hearth/wording/filters";
@@ -17,7 +18,7 @@ import { parseWindow } from "../src/service/window.ts";
 const HOUR_MS = 3_600_000;
 const NOW_MS = new Date(2026, 1, 10, 19).getTime();
 const LIMITS = { maxQueryLengthMs: 24 * HOUR_MS, maxQueryLookbackMs: 168 * HOUR_MS };
-const anyText = fc.oneof(fc.string({ minLength: 1 }), fc.string({ minLength: 1, unit: "binary" }));
+const anyText = fc.oneof(fc.string({ minLength: 1 }), fc.string({ minLength: 1, unit: anyCodePoint }));
 
 describe("URLs", () => {
   it("preserve any value, and omit empty ones", () => {

@@ -1,3 +1,4 @@
+import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -5,7 +6,7 @@ import { ByteReader, ByteWriter } from "./bytes.ts";
 
 describe("ByteWriter and ByteReader", () => {
   it("preserve all integers below 2^53 and all strings", () => {
-    const item = fc.oneof(fc.maxSafeNat(), fc.string({ unit: "binary" }));
+    const item = fc.oneof(fc.maxSafeNat(), fc.string({ unit: anyCodePoint }));
     fc.assert(
       fc.property(fc.array(item), (items) => {
         const out = new ByteWriter(1);

@@ -1,3 +1,4 @@
+import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import {
@@ -14,7 +15,7 @@ import {
 } from "./index.ts";
 
 const label = (name: string, value: string): Label => ({ name, value });
-const anyText = fc.string({ unit: "binary", maxLength: 8 });
+const anyText = fc.string({ unit: anyCodePoint, maxLength: 8 });
 const anyLabels = fc.array(fc.record({ name: anyText, value: anyText }), { maxLength: 8 });
 
 describe("compareBytes", () => {

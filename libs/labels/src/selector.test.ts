@@ -1,3 +1,4 @@
+import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import {
@@ -128,7 +129,7 @@ describe("parseSelector", () => {
 
   it("parses any quoted names and values", () => {
     const operator = fc.constantFrom<MatchOperator>("=", "!=");
-    const text = fc.string({ unit: "binary" });
+    const text = fc.string({ unit: anyCodePoint });
     fc.assert(
       fc.property(fc.array(fc.record({ name: text, operator, value: text })), (conditions) => {
         const read = parseSelector(`{${conditions.map(quoted).join(",")}}`);

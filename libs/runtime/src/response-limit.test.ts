@@ -1,3 +1,4 @@
+import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -6,7 +7,7 @@ import { ResponseLimit } from "./response-limit.ts";
 describe("ResponseLimit", () => {
   it("never overestimates JSON, so it refuses nothing that fits", () => {
     fc.assert(
-      fc.property(fc.jsonValue({ stringUnit: "binary" }), (value) => {
+      fc.property(fc.jsonValue({ stringUnit: anyCodePoint }), (value) => {
         expect(ResponseLimit.NONE.checkValue(value, "json")).toBeLessThanOrEqual(
           Buffer.byteLength(JSON.stringify(value)),
         );

@@ -1,3 +1,4 @@
+import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { formatLogLine } from "./log-line.ts";
@@ -95,7 +96,7 @@ describe("formatLogLine in JSON", () => {
 
   it("writes a single line of valid JSON for any text", () => {
     fc.assert(
-      fc.property(fc.string({ unit: "binary" }), fc.string({ unit: "binary" }), (key, value) => {
+      fc.property(fc.string({ unit: anyCodePoint }), fc.string({ unit: anyCodePoint }), (key, value) => {
         const text = line("json", { [key]: value }, value);
         expect(text).not.toMatch(/[\n\r\u007f-\u009f\u2028\u2029]/u);
         expect(JSON.parse(text)).toMatchObject({ msg: value });

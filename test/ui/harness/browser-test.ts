@@ -1,7 +1,8 @@
+// oxlint-disable jest/no-export, jest/valid-title -- this file declares tests for its callers
 import { afterAll, expect, it } from "@jest/globals";
 import type { Browser } from "playwright-core";
 
-import { CHROMIUM_MISSING, findChromium, launchChromium } from "./chromium.ts";
+import { launchChromium } from "./chromium.ts";
 import { screenshotPath } from "./screenshots.ts";
 import { UiDriver } from "./ui-driver.ts";
 
@@ -13,10 +14,7 @@ afterAll(async () => (await browser)?.close());
 
 /** Declares a test that also fails if a page reports an error or contacts a third party. */
 export function browserTest(name: string, run: (ui: UiDriver) => Promise<void>): void {
-  const hasChromium = findChromium() !== undefined;
-  if (!hasChromium) process.stderr.write(`Skipped the browser test "${name}": ${CHROMIUM_MISSING}\n`);
-  const declare = hasChromium ? it : it.skip;
-  declare(name, () => runTest(name, run), TEST_TIMEOUT_MS);
+  it(name, () => runTest(name, run), TEST_TIMEOUT_MS);
 }
 
 async function runTest(name: string, run: (ui: UiDriver) => Promise<void>): Promise<void> {

@@ -1,5 +1,6 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
+import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -38,7 +39,7 @@ describe("LabelSetTable", () => {
 describe("label sets on the wire", () => {
   it("are the bytes of the generated code, and are read back", () => {
     fc.assert(
-      fc.property(anySets(fc.string({ unit: "binary", maxLength: 200, size: "max" })), (sets) => {
+      fc.property(anySets(fc.string({ unit: anyCodePoint, maxLength: 200, size: "max" })), (sets) => {
         const message = create(SeriesResponseSchema, { labelsSet: sets.map((labels) => ({ labels })) });
         const bytes = encodeLabelSets(sets, 2, () => {});
         expect(Buffer.from(bytes).equals(toBinary(SeriesResponseSchema, message))).toBe(true);

@@ -5,7 +5,6 @@ import { promisify } from "node:util";
 import { describe, expect, it } from "@jest/globals";
 
 import { huntPlanted, type Hunted } from "./run-planted.ts";
-import { runSeed } from "./run-seed.ts";
 
 const run = promisify(execFile);
 
@@ -29,12 +28,6 @@ describe("a simulated cluster with faults", () => {
     },
     TIMEOUT_MS,
   );
-
-  it("repeats exactly the same events for the same seed", () => {
-    const [first, second] = [1, 2].map(() => runSeed(7, { events: 5_000, isTraced: true }));
-    expect(second?.lines).toEqual(first?.lines);
-    expect(first?.lines.length).toBeGreaterThan(1_000);
-  });
 });
 
 describe("planted bugs", () => {

@@ -51,12 +51,13 @@ export async function observe(
     if (error) errors.push(error.info?.reason.toLowerCase() ?? error.message);
   }
   const arrivals = await tenant.arrivals();
-  const groups = await labelValues(server, tenant, "usage_group_received_decompressed_total", "usage_group");
+  const metrics = (await server.registry.expose()).body.split("\n");
+  const groups = labelValues(metrics, tenant, "usage_group_received_decompressed_total", "usage_group");
   return {
     stored: isWriterDown ? [] : storedSamples(tenant),
     errors,
     lost: arrivals.map(({ reason }) => reason).filter((reason) => reason !== ""),
-    discarded: await labelValues(server, tenant, "discarded_samples_total", "reason"),
+    discarded: labelValues(metrics, tenant, "discarded_samples_total", "reason"),
     warnings: arrivals.flatMap(({ warnings }) =>
       warnings.map((text) => /\((.*)\)$/u.exec(text)?.[1] ?? text),
     ),
@@ -78,15 +79,13 @@ function storedSamples({ writer }: TestTenant): string[] {
 }
 
 /** Returns the sorted values that a label has in the tenant's series of a metric. */
-async function labelValues(
-  { registry }: TestServer,
+function labelValues(
+  metrics: readonly string[],
   { name }: TestTenant,
   metric: string,
   label: string,
-): Promise<string[]> {
-  const { body } = await registry.expose();
-  return body
-    .split("\n")
+): string[] {
+  return metrics
     .filter((line) => line.startsWith(`pyroscope_${metric}{`) && line.includes(`tenant="${name}"`))
     .map((line) => new RegExp(`${label}="([^"]*)"`, "u").exec(line)![1]!)
     .sort();

@@ -22,7 +22,8 @@ const anySections = fc
   });
 
 function objectOf(sizeBytes: number) {
-  const bytes = Uint8Array.from({ length: sizeBytes }, (_, i) => (i * 2_654_435_761) >>> 24);
+  const bytes = new Uint8Array(sizeBytes);
+  for (let i = 0; i < sizeBytes; i++) bytes[i] = Math.imul(i, 2_654_435_761) >>> 24;
   const requests: Run[] = [];
   return {
     bytes,

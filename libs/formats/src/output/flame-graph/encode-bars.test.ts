@@ -1,6 +1,7 @@
 import { create, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { exactColumnFromBigInts } from "@hearth/columns";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import { ResponseLimit } from "@hearth/runtime";
 import fc from "fast-check";
@@ -24,7 +25,7 @@ const anyValue = fc.oneof(
   ),
 );
 const anyName = fc.oneof(
-  fc.string({ unit: "binary" }),
+  fc.string({ unit: anyCodePoint }),
   fc.constantFrom("total", 'a "quoted" \\ name', "tab\tand\u0001", "日本語", ""),
 );
 const anyRow = fc.array(anyValue, { minLength: 1, maxLength: 8 });

@@ -1,22 +1,13 @@
-// The only browser test in `npm test`. It visits every view, using nothing but the keyboard.
+// Visits every view, using nothing but the keyboard.
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
 
-import { pushProfiles } from "../../demo/push.ts";
-import { HOUR_MS, Shop } from "../../demo/shop/shop.ts";
-import {
-  accessibilityFindings,
-  browserTest,
-  eventually,
-  NOW_UNIX_MS,
-  settle,
-  type UiDriver,
-} from "./harness/index.ts";
+import { accessibilityFindings, browserTest, eventually, settle } from "./harness/index.ts";
 
 const MAX_TAB_STOPS = 60;
 
 browserTest("a keyboard user gets from the start page to the slow function", async (ui) => {
-  const page = await ui.open("", { server: await shopServer(ui) });
+  const page = await ui.open("");
   await activate(page, /2\.14\.0 needs/u);
   await expectText(page, /\d\d% more CPU.*for the same work/su);
   await activate(page, /promo\.\(\*Rule\)\.Matches.*regexp\.MustCompile/su);
@@ -34,22 +25,6 @@ browserTest("a keyboard user gets from the start page to the slow function", asy
   await activate(page, /^Server$/u);
   await expectText(page, /Processes/u);
 });
-
-/**
- * Returns the shared shop server if there is one. `npm test` has none, so this function then starts
- * a server, and loads only two services to keep the test fast.
- */
-async function shopServer(ui: UiDriver): Promise<{ url: string }> {
-  if (process.env["SHOP_URL"] !== undefined) return { url: ui.shopUrl };
-  const server = await ui.startServer();
-  const profiles = new Shop(NOW_UNIX_MS)
-    .profilesBetween(NOW_UNIX_MS - 3.25 * HOUR_MS, NOW_UNIX_MS)
-    .filter(
-      ({ service, profiler }) => ["checkout", "search"].includes(service) && profiler === "process_cpu",
-    );
-  await pushProfiles(server.url, profiles);
-  return server;
-}
 
 /** Tabs to the control with the given text, checks that it has a focus ring, and presses Enter. */
 async function activate(page: Page, label: RegExp, key = "Tab"): Promise<void> {

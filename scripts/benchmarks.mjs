@@ -1,0 +1,60 @@
+import { listOf, usageOf } from "./entry-points.mjs";
+
+/** The benchmarks that are programs of their own. */
+export const PROGRAMS = {
+  backlog: {
+    about: "Compacts a backlog of segments while profiles arrive.",
+    needs: "Linux",
+    file: "bench/backlog/run.ts",
+  },
+  cluster: { about: "Compares one process with a cluster of 14.", file: "bench/cluster/run.ts" },
+  findings: {
+    about: "Measures the background checks for regressions against ingest, and the start page.",
+    needs: "Linux",
+    file: "bench/findings/run.ts",
+  },
+  otlp: {
+    about: "Measures a large OTLP export.",
+    needs: "Linux and a running server",
+    file: "bench/otlp/run.ts",
+  },
+  raft: { about: "Measures the metastore's log on one node and on three.", file: "bench/raft/run.ts" },
+  scale: {
+    about: "Runs the load of a very large installation through the planning code.",
+    nodeFlags: ["--expose-gc"],
+    file: "bench/scale/run.ts",
+  },
+  ui: { about: "Measures the UI against its budgets.", needs: "Chromium", file: "test/ui/budgets/run.ts" },
+  upload: { about: "Measures the upload of large files.", needs: "Linux", file: "bench/upload/run.ts" },
+};
+
+/** The micro-benchmarks. Each is a file `bench/NAME.bench.ts`. */
+export const MICRO = {
+  analysis: { about: "Analyzes and compares large call trees." },
+  auth: { about: "Checks a token, in a small file and a large one." },
+  cells: { about: "Sums samples into cells, and ranks the functions of many services." },
+  folded: { about: "Parses folded stacks." },
+  "label-queries": { about: "Lists the values of a label." },
+  labels: { about: "Hashes, sorts and relabels labels." },
+  "merge-blocks": { about: "Merges segments and blocks." },
+  metastore: { about: "Registers blocks and appends to the log, durably." },
+  "object-store": { about: "Writes and reads objects in a folder." },
+  "otlp-convert": { about: "Decodes and converts an OTLP export." },
+  placement: { about: "Chooses shards and segment writers." },
+  pprof: { about: "Encodes and decodes pprof." },
+  prepare: { about: "Prepares a pushed profile for storage." },
+  rollups: { about: "Queries blocks that hold sums." },
+  rpc: { about: "Makes concurrent calls over each transport." },
+  segments: { about: "Builds, merges and queries segments of both formats." },
+  "segment-writer": { about: "Plans a flush and builds a segment." },
+  symbolizer: { about: "Indexes debug files, and names addresses." },
+  telemetry: { about: "Writes log lines and updates metrics." },
+  tiers: { about: "Sums old profiles into tiers." },
+  tree: { about: "Merges, truncates and encodes trees." },
+};
+
+/** Returns the help of a benchmark, or undefined if it is a program that prints its own. */
+export function helpOfBenchmark(name) {
+  if (Object.hasOwn(PROGRAMS, name)) return usageOf(PROGRAMS[name].file);
+  return `Usage: npm run bench -- ${name}\n\n${listOf(name === "micro" ? MICRO : { [name]: MICRO[name] })}\n`;
+}

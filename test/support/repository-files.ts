@@ -4,7 +4,7 @@ import { join } from "node:path";
 export const REPOSITORY_ROOT = join(import.meta.dirname, "..", "..");
 
 /** Tools create these folders, so their contents are not part of the project. */
-const CREATED = /(?:^|\/)(?:\.git|\.venv|node_modules|dist|coverage)$|^data$/u;
+const CREATED = /(?:^|\/)(?:\.cache|\.git|\.venv|node_modules|dist|coverage)$|^data$/u;
 
 /** Lists the project's files, with paths from the root of the repository. */
 export function repositoryFiles(folder = ""): string[] {

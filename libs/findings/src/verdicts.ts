@@ -1,6 +1,6 @@
 /*
- * Every verdict, and all that follows from it. Checks, alerts, the command and the UI ask this table
- * instead of keeping lists of verdicts. A new verdict needs a row here and a sentence in
+ * Every verdict, and all that follows from it. Checks, alerts, the command and the UI ask this
+ * table instead of keeping lists of verdicts. A new verdict needs a row here and a sentence in
  * `regressions/summary.ts`, and does not compile without either.
  */
 

@@ -123,7 +123,8 @@ describe("every kind of a tenant's data, in separate processes,", () => {
 
 /**
  * Returns the top-level folders of the objects that contain `mark` in their key or content. Blocks
- * and the metastore's records are left out; `deletion.test.ts` covers the removal of blocks.
+ * and the metastore's records are left out; `deletion.integration.test.ts` covers the removal of
+ * blocks.
  */
 async function foldersWith(bucket: string, mark: string): Promise<string[]> {
   const folders = new Set<string>();

@@ -41,7 +41,10 @@ export class Checker {
       if (queue.size === 0) await clock.sleep(Math.max(0, nextRoundMs - clock.monotonicMs()), stop);
       if (queue.size === 0 || clock.monotonicMs() >= nextRoundMs) {
         nextRoundMs = clock.monotonicMs() + this.#intervalMs;
-        for (const tenant of (await this.#api.attempt({}, listTenants, stop)) ?? []) queue.add(tenant);
+        const tenants = await this.#api.attempt({}, listTenants, stop);
+        for (const tenant of tenants ?? []) queue.add(tenant);
+        for (const known of this.#settledMs.keys())
+          if (tenants && !queue.has(known)) this.#settledMs.delete(known);
       }
       const [tenant] = queue;
       if (tenant === undefined) continue;

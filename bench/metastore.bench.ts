@@ -3,13 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { createClient, type Client } from "@connectrpc/connect";
-import {
-  type BlockMeta,
-  type DatasetMeta,
-  packBlockMeta,
-  type SectionKind,
-  unpackBlockMeta,
-} from "@hearth/block";
+import { type BlockMeta, type DatasetMeta, packBlockMeta, type SectionKind } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { openLevelStore } from "@hearth/raft-node";
 import type { Labels } from "@hearth/labels";
@@ -77,11 +71,10 @@ export async function register(): Promise<void> {
   const state = new MetastoreState();
   const commands = segments.map((segment, n) =>
     encodeRegistration(
-      { blocks: [{ block: unpackBlockMeta(segment) }], forgottenCount: 0 },
+      { packedBlocks: [segment], forgottenCount: 0 },
       {
         version: STATE_VERSION,
         stampNanos: BigInt(n),
-        requestId: new Uint8Array(),
       },
     ),
   );

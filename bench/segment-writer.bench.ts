@@ -77,7 +77,7 @@ function startWriter(): Client<typeof SegmentWriterRpc> {
   const settings = { ...defaultsOf(segmentWriterSettings), segmentDurationMs: 1, lingerMs: 1 };
   const service = new SegmentWriterService(settings, {
     objectStore: new MemoryObjectStore({ clock: systemClock }),
-    index: { addBlocks: async () => create(AddBlocksResponseSchema, { knowsPackedBlocks: true }) },
+    index: { addBlocks: async () => create(AddBlocksResponseSchema) },
     clock: systemClock,
     random: systemRandom,
     registry: new MetricRegistry(),

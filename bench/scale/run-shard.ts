@@ -33,9 +33,6 @@ export const POLL: Poll = {
   held: [],
   reports: [],
   settings: defaultCompactionSettings,
-  appliesDeletions: true,
-  sumsRows: true,
-  raisesWatermarks: true,
 };
 
 /**

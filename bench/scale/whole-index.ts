@@ -66,15 +66,15 @@ export function applyOneSecond(state: MetastoreState, shards: readonly ShardLoad
     return segments
       .filter(({ datasets }) => datasets.length > 0)
       .map((segment) => ({
-        blocks: [],
         packedBlocks: [packBlockMeta(segment)],
         envelope: envelopeAt(fromMs),
       }));
   });
   const { value: commands, cpuMs: checkMs } = timed(() =>
-    requests.map((request) =>
-      encodeRegistration({ blocks: checkBlocks(request).valid, forgottenCount: 0 }, request.envelope),
-    ),
+    requests.map((request) => {
+      const packedBlocks = checkBlocks(request.packedBlocks).valid.map(({ packed }) => packed);
+      return encodeRegistration({ packedBlocks, forgottenCount: 0 }, request.envelope);
+    }),
   );
   const before = state.index.blockCount;
   const { cpuMs: applyMs } = timed(() => commands.map((command) => state.apply(command)));
@@ -118,7 +118,7 @@ export function runPolls(state: MetastoreState, count: number, nowMs: number) {
 }
 
 function envelopeAt(nowMs: number): CommandEnvelope {
-  return { version: STATE_VERSION, stampNanos: BigInt(nowMs) * 1_000_000n, requestId: new Uint8Array() };
+  return { version: STATE_VERSION, stampNanos: BigInt(nowMs) * 1_000_000n };
 }
 
 /**

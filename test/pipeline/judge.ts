@@ -102,7 +102,7 @@ export class Judge implements LogObserver, BucketObserver {
       if (result.type === "jobs-polled") {
         this.#judgeClaims(jobs, request, result);
         this.#noteJobs(jobs, reports, result, state.lastStampMs);
-        this.#tiers.judgePoll(jobs, request, { state, result });
+        this.#tiers.judgePoll(jobs, { state, result });
       }
       const outputs = reports.flatMap(outputsOf);
       const sources = reports.flatMap(({ claim }) => jobs.get(Number(claim?.job ?? 0n))?.blocks ?? []);

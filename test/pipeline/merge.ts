@@ -21,11 +21,8 @@ export interface MergeCode {
    * The name of the software version. Different versions write different bytes for the same rows.
    */
   readonly maker: string;
-  /**
-   * Creates summed rows and tracks their inputs. This field is undefined if the worker's version
-   * does not support tiers.
-   */
-  readonly sums: SummedRows | undefined;
+  /** Creates summed rows and tracks their inputs. */
+  readonly sums: SummedRows;
 }
 
 /**
@@ -39,7 +36,7 @@ export function mergeObjects(
 ): MergedObjects {
   const { list, upTo, isRewrite } = job.deletions;
   const plan = planMerge(job.sources, isRewrite, job.outputLevel);
-  const tier = sums && tierOfLevel(job.outputLevel);
+  const tier = tierOfLevel(job.outputLevel);
   const deletions = list.map(compileDeletion);
   let repeatedRows = 0;
   let summedRows = 0;
@@ -55,7 +52,7 @@ export function mergeObjects(
     const distinct = [...new Set(left)].toSorted((a, b) => a - b);
     repeatedRows += left.length - distinct.length;
     const isSum = tier !== undefined && tier.resolutionMs > 0;
-    const rows = isSum ? sums!.sumByTime(distinct, tier.resolutionMs) : distinct;
+    const rows = isSum ? sums.sumByTime(distinct, tier.resolutionMs) : distinct;
     summedRows += distinct.length - rows.length;
     const segments = new Set(parts.flatMap(({ segments }) => [...segments]));
     return rows.length === 0 ? [] : [{ tenant, rows, segments }];

@@ -1,4 +1,5 @@
 import type { BlockMeta } from "@hearth/block";
+import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
 import { BLOCKS_PREFIX, blockObjectKey, DEAD_LETTERS_PREFIX, SEGMENTS_PREFIX } from "@hearth/object-store";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { PollJobsRequest, PollJobsResponse } from "@hearth/proto/hearth/metastore/v1";
@@ -10,6 +11,7 @@ import {
   mustBeLookedUp,
   OBJECT_GONE,
   type Registration,
+  type ValidBlock,
 } from "../../services/metastore/src/leader/proposals/block-registry.ts";
 import { isSettled } from "../../services/metastore/src/leader/dead-letters/recover-dead-letters.ts";
 import type { DeletionRequest } from "../../services/metastore/src/deletions/deletion.ts";
@@ -17,7 +19,6 @@ import {
   encodePollJobs,
   encodeRegistration,
   encodeRequestDeletion,
-  type ValidBlock,
 } from "../../services/metastore/src/state/command-codec.ts";
 import type { BlockRefusal } from "../../services/metastore/src/state/command-result.ts";
 import { type MatchingBlock, queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
@@ -82,12 +83,11 @@ export class Metastore {
   /** Registers blocks, simulating the production `BlockRegistry`. */
   *addBlocks(
     node: MetaNode,
-    request: Pick<Registration, "blocks" | "packedBlocks" | "requestId">,
+    request: Pick<Registration, "packedBlocks">,
   ): Steps<Answer<readonly BlockRefusal[]>> {
-    const { valid, refusals } = checkBlocks(request);
+    const { valid, refusals } = checkBlocks(request.packedBlocks);
     for (let left = valid, attempt = 1; left.length > 0; attempt++) {
-      const refused =
-        attempt > LOOKUP_ATTEMPTS ? undefined : yield* this.#attempt(node, left, request.requestId);
+      const refused = attempt > LOOKUP_ATTEMPTS ? undefined : yield* this.#attempt(node, left);
       if (!refused) return UNAVAILABLE;
       const again = new Set(refused.flatMap(({ block, reason }) => (reason === LOOK_AGAIN ? [block] : [])));
       if (again.size > 0) this.#world.seen.note("lookup overtaken by a removal");
@@ -98,11 +98,7 @@ export class Metastore {
   }
 
   /** Returns undefined if the outcome is unknown. */
-  *#attempt(
-    node: MetaNode,
-    valid: readonly ValidBlock[],
-    requestId: Uint8Array,
-  ): Steps<BlockRefusal[] | undefined> {
+  *#attempt(node: MetaNode, valid: readonly ValidBlock[]): Steps<BlockRefusal[] | undefined> {
     const { seen } = this.#world;
     const { state } = node;
     const { watermarks } = state.compaction.tombstones;
@@ -127,7 +123,7 @@ export class Metastore {
     const ids = blocks.map(({ block }) => block.id);
     yield* this.#stall(node, ids);
     const proposed = yield* this.#log.propose(node, { type: "blocks", ids }, (envelope) =>
-      encodeRegistration({ blocks, forgottenCount }, { ...envelope, requestId }),
+      encodeRegistration({ packedBlocks: blocks.map(({ packed }) => packed), forgottenCount }, envelope),
     );
     if (proposed.type !== "applied") return undefined;
     if (proposed.result.type !== "blocks-added")
@@ -142,8 +138,7 @@ export class Metastore {
   *#stall({ state }: MetaNode, ids: readonly string[]): Steps<void> {
     const { isRough, queue, streams, swarm } = this.#world;
     const isRepeated = ids.some((id) => state.compaction.tombstones.has(id));
-    if (!isRough || !isRepeated || queue.nowMs < swarm.upgradeMs || !streams.net.chance(swarm.stallRate))
-      return;
+    if (!isRough || !isRepeated || !streams.net.chance(swarm.stallRate)) return;
     yield* wait<void>((resume) => queue.after(streams.net.between(0, MAX_STALL_MS), resume));
   }
 
@@ -152,7 +147,7 @@ export class Metastore {
     const { compaction } = this.#world.swarm;
     const about = { type: "poll" as const, request };
     const proposed = yield* this.#log.propose(node, about, (envelope) =>
-      encodePollJobs(request, compaction, { ...envelope, requestId: new Uint8Array() }),
+      encodePollJobs(request, compaction, envelope),
     );
     if (proposed.type !== "applied") return UNAVAILABLE;
     if (proposed.result.type !== "jobs-polled")
@@ -171,7 +166,7 @@ export class Metastore {
    */
   *requestDeletion(node: MetaNode, request: DeletionRequest): Steps<Answer<number | undefined>> {
     const proposed = yield* this.#log.propose(node, { type: "deletion" }, (envelope) =>
-      encodeRequestDeletion(request, { ...envelope, requestId: new Uint8Array() }),
+      encodeRequestDeletion(request, envelope),
     );
     if (proposed.type !== "applied") return UNAVAILABLE;
     const { result } = proposed;
@@ -231,9 +226,7 @@ export class Metastore {
     }
     if (letters.length === 0) return true;
     const answer = yield* this.addBlocks(node, {
-      blocks: letters.map(({ block }) => block),
-      packedBlocks: [],
-      requestId: new Uint8Array(),
+      packedBlocks: letters.map(({ block }) => packBlockMeta(blockMetaFromWire(block))),
     });
     if (answer.type === "unavailable") return false;
     const reasons = new Map(answer.value.map(({ block, reason }) => [block, reason]));

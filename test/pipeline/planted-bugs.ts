@@ -29,29 +29,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "const beforeMs = nowMs;",
   ),
   bug(
-    "old blocks registered without a lookup",
-    "services/metastore/src/leader/proposals/block-registry.ts",
-    "const TRUSTED_AGE_MS = 60 * 60 * 1_000;",
-    "const TRUSTED_AGE_MS = 600 * 60 * 1_000;",
-  ),
-  {
-    name: "age for lookups by the node's clock only",
-    edits: [
-      {
-        file: "services/metastore/src/leader/proposals/block-registry.ts",
-        find: "Math.max(wallMs, state.lastStampMs)",
-        replace: "wallMs",
-      },
-      // Watermarks make up for this bug, and it needs clocks that are hours apart.
-      {
-        file: "test/pipeline/swarm.ts",
-        find: "    stallRate: dice.pick([0, 0.8]),\n",
-        replace:
-          "    ...{ upgradeMs: 1_000 * HOUR, nodes: 3, nodeSkewMs: 6 * HOUR, lateAnswerRate: 0.4, stallRate: 0 },\n",
-      },
-    ],
-  },
-  bug(
     "tombstones with future ids forgotten",
     `${BLOCK_INDEX}/tombstones.ts`,
     "      if (ulidTimeMs(tombstone.id) > beforeMs) continue;\n",
@@ -136,7 +113,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "tombstones marked as removed after a failed removal",
     `${COMPACTION}/compaction.ts`,
     "for (const id of job.blocks) this.tombstones.release(id);",
-    "for (const id of job.blocks) this.tombstones.noteRemoved(id, { nowMs: 1, raisesWatermarks: false });",
+    "for (const id of job.blocks) this.tombstones.noteRemoved(id, 1);",
   ),
   bug(
     "tombstones stay taken after a failed removal",
@@ -289,12 +266,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
     "return refusal === undefined || refusal === OBJECT_GONE || refusal === GIVEN_UP;",
     "return refusal === undefined;",
-  ),
-  bug(
-    "sums assigned to a worker that cannot sum",
-    `${COMPACTION}/job-scheduler.ts`,
-    "if (sumsRows) holdWaiting(isTierJob);",
-    "holdWaiting(isTierJob);",
   ),
   bug(
     "block summed twice into the same tier",

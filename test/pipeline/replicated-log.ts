@@ -1,11 +1,7 @@
 import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 
 import type { CommandResult } from "../../services/metastore/src/state/command-result.ts";
-import {
-  SCALE_VERSION,
-  STATE_VERSION,
-  type CommandEnvelope,
-} from "../../services/metastore/src/state/command-codec.ts";
+import { STATE_VERSION, type CommandEnvelope } from "../../services/metastore/src/state/command-codec.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { MetaNode } from "./node.ts";
@@ -48,8 +44,6 @@ export interface LogObserver {
 }
 
 const DIGEST_EVERY = 8;
-/** How long a new leader takes to learn the versions of its members. */
-const ASKING_MS = 10 * 60_000;
 const NANOS_PER_MS = 1_000_000n;
 
 /**
@@ -64,7 +58,6 @@ export class ReplicatedLog {
   readonly #world: World;
   readonly #observer: LogObserver;
   #committed = 0;
-  #electedMs = 0;
   /** The number of entries applied by the node that is furthest ahead. */
   #firstApplied = 0;
   /** The current log time, which is the latest timestamp of any entry applied so far. */
@@ -89,11 +82,7 @@ export class ReplicatedLog {
   }
 
   /** Proposes a command and waits until the node has applied it. */
-  *propose(
-    node: MetaNode,
-    about: About,
-    encode: (envelope: Pick<CommandEnvelope, "version" | "stampNanos">) => Uint8Array,
-  ): Steps<Proposed> {
+  *propose(node: MetaNode, about: About, encode: (envelope: CommandEnvelope) => Uint8Array): Steps<Proposed> {
     return yield* wait<Proposed>((resume) => {
       const { queue } = this.#world;
       if (this.leader !== node || !node.canLead) {
@@ -101,7 +90,7 @@ export class ReplicatedLog {
         return;
       }
       const stampNanos = node.leaderClock.stamp(node.state.lastStampNanos);
-      const command = encode({ version: this.#versionFor(about), stampNanos });
+      const command = encode({ version: STATE_VERSION, stampNanos });
       if (stampNanos - node.clock.nowNanos() > 60_000n * NANOS_PER_MS)
         this.#world.seen.note("log ran ahead of the leader's clock");
       this.entries.push({ command, about, stampMs: Number(stampNanos / NANOS_PER_MS), digest: undefined });
@@ -166,16 +155,6 @@ export class ReplicatedLog {
     });
   }
 
-  /**
-   * After the upgrade, a new leader still writes its oldest version until all members have
-   * responded. In that version it can register blocks, but workers cannot poll.
-   */
-  #versionFor({ type }: About): number {
-    const { queue, swarm } = this.#world;
-    const isNewLeader = type === "blocks" && queue.nowMs < this.#electedMs + ASKING_MS;
-    return queue.nowMs < swarm.upgradeMs || isNewLeader ? SCALE_VERSION - 1 : STATE_VERSION;
-  }
-
   #elect(next: () => MetaNode | undefined): void {
     if (this.leader) return;
     const leader = next();
@@ -185,7 +164,6 @@ export class ReplicatedLog {
     }
     this.#world.trace(() => `${leader.name} leads, with its clock ahead by ${leader.clock.aheadMs} ms`);
     this.leader = leader;
-    this.#electedMs = this.#world.queue.nowMs;
     this.#commit(this.entries.length);
   }
 

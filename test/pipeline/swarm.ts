@@ -33,15 +33,11 @@ export interface Swarm {
    * error that does not say which segment is at fault.
    */
   readonly poisonRate: number;
-  /** The fraction of workers that run a version from before tier jobs were introduced. */
-  readonly oldCodeRate: number;
   /**
    * The fraction of workers that simulate a newer Hearth release. These workers encode the same
    * rows differently from the other workers.
    */
   readonly newCodeRate: number;
-  /** When the last metastore node is upgraded. Until then, commands have the version before. */
-  readonly upgradeMs: number;
   /**
    * The probability that the answer to a registration comes too late, so that the writer leaves a
    * dead letter for a block that is registered.
@@ -120,11 +116,9 @@ export const RATES = [
   "lateRate",
   "oldRate",
   "sumsDeletedRate",
-  "oldCodeRate",
   "repeatRate",
   "poisonRate",
   "newCodeRate",
-  "upgradeMs",
   "lateAnswerRate",
   "stallRate",
   "rpcLossRate",
@@ -150,7 +144,6 @@ export function drawSwarm(seed: number): Swarm {
   const calm = { ...swarm, compaction: { ...swarm.compaction, loneAgeMs } };
   return {
     ...(dice.chance(0.4) ? calm : withTiers(calm, dice)),
-    upgradeMs: dice.pick([0, 0, 0, dice.between(0, swarm.hours * HOUR), 1_000 * HOUR]),
     lateAnswerRate: dice.pick([0, 0.1, 0.4]),
     stallRate: dice.pick([0, 0.8]),
   };
@@ -171,7 +164,6 @@ function withTiers(swarm: Swarm, dice: Dice): Swarm {
     startMs: Math.round((24 - dice.between(1, 9)) * HOUR),
     oldRate: dice.between(0.1, 0.5),
     sumsDeletedRate: dice.chance(0.4) ? 0 : 0.6,
-    oldCodeRate: dice.chance(0.5) ? 0 : dice.between(0, 0.5),
     tiers: {
       planIntervalMs: Math.round(dice.between(2, 20) * MINUTE),
       settleMs: Math.round(dice.between(0, 20) * MINUTE),
@@ -208,8 +200,6 @@ function drawRun(dice: Dice): Swarm {
     startMs: 0,
     oldRate: 0,
     sumsDeletedRate: 0,
-    oldCodeRate: 0,
-    upgradeMs: 0,
     lateAnswerRate: 0,
     stallRate: 0,
     tiers: NO_TIERS,

@@ -102,7 +102,7 @@ export class Sweeper {
       const notes = { objects: batch, sweepStartMs, isLast, graceMs, includesOld };
       const about = { type: "orphans" as const, ids: batch.map(({ id }) => id) };
       const proposed = yield* this.#log.propose(node, about, (envelope) =>
-        encodeNoteOrphans(notes, { ...envelope, requestId: new Uint8Array() }),
+        encodeNoteOrphans(notes, envelope),
       );
       if (proposed.type !== "applied") return;
     }

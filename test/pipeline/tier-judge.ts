@@ -1,5 +1,4 @@
 import { tierOfLevel, type BlockMeta } from "@hearth/block";
-import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import { ulidTimeMs } from "@hearth/runtime";
 
 import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-settings.ts";
@@ -77,13 +76,11 @@ export class TierJudge {
   }
 
   /**
-   * Checks the jobs that a poll assigned to a worker. A tier job may only go to a worker that
-   * supports tiers. If a merge job has just one source block, that block must be at least
-   * `loneAgeMs` old.
+   * Checks the jobs that a poll assigned to a worker. If a merge job has just one source block,
+   * that block must be at least `loneAgeMs` old.
    */
   judgePoll(
     before: ReadonlyMap<number, Job>,
-    { worker, sumsRows }: Pick<PollJobsRequest, "worker" | "sumsRows">,
     { state, result }: { state: MetastoreState; result: PollResult },
   ): void {
     const { seen } = this.#world;
@@ -92,8 +89,6 @@ export class TierJudge {
     for (const { job: number } of result.assigned) {
       const job = state.compaction.jobs.get(number);
       if (job?.type !== "compaction") continue;
-      if (job.outputLevel > 0 && !sumsRows)
-        throw new Violation("P11", `${worker} cannot sum, but got the job ${number}`);
       if (!before.has(number)) this.#judgeLone(job, state);
     }
   }

@@ -39,9 +39,7 @@ export class TierPlanner {
       // Occasionally propose a plan even though its jobs already exist. This mimics a new leader
       // that has not yet applied its predecessor's plan.
       if (!plan || (isDone && !streams.tiers.chance(0.2))) continue;
-      yield* this.#log.propose(node, { type: "tiers" }, (envelope) =>
-        encodePlanTiers(plan, { ...envelope, requestId: new Uint8Array() }),
-      );
+      yield* this.#log.propose(node, { type: "tiers" }, (envelope) => encodePlanTiers(plan, envelope));
     }
   }
 }

@@ -52,7 +52,6 @@ export class Worker {
    * writes.
    */
   #maker = "";
-  #isOld = false;
   #held!: HeldJobs;
   #history = noPolls;
   #rest = noRest;
@@ -76,14 +75,6 @@ export class Worker {
     });
   }
 
-  /**
-   * Whether this worker supports tier jobs. Workers on the old version do not, but they are treated
-   * as upgraded once fault injection ends.
-   */
-  get #sumsRows(): boolean {
-    return !this.#isOld || !this.#world.isRough;
-  }
-
   /** The name that the worker reports to the metastore. It changes on every restart. */
   get #name(): string {
     return `${this.machine.name}-${this.#lives}`;
@@ -94,7 +85,6 @@ export class Worker {
     // Pick a random version on each start, to simulate the mix of versions during a rolling
     // upgrade.
     this.#maker = streams.workers.chance(swarm.newCodeRate) ? "next" : "";
-    this.#isOld = streams.tiers.chance(swarm.oldCodeRate);
     this.#lives++;
     this.#held = noJobs({ maxJobs: swarm.workerJobs, maxSourceBytes: MAX_SOURCE_BYTES });
     this.#history = noPolls;
@@ -165,11 +155,11 @@ export class Worker {
     const sentMs = queue.nowMs;
     const poll = planPoll(this.#held, sentMs < this.#rest.untilMs);
     this.#hasNews = false;
-    const request = { ...encodePoll(this.#name, poll), sumsRows: this.#sumsRows };
+    const request = encodePoll(this.#name, poll);
     const response = yield* this.#metastore.call((node) => this.#metastore.pollJobs(node, request));
     const endedMs = queue.nowMs;
     if (response.type === "unavailable") {
-      this.#history = stepFailed(this.#history, { endedMs, isUnimplemented: false });
+      this.#history = stepFailed(this.#history, endedMs);
       return;
     }
     const answer = decodeAnswer(response.value);
@@ -191,7 +181,7 @@ export class Worker {
   }
 
   #start(job: Job): void {
-    const code = { maker: this.#maker, sums: this.#sumsRows ? this.#world.sums : undefined };
+    const code = { maker: this.#maker, sums: this.#world.sums };
     const deps = { bucket: this.#bucket, world: this.#world, code };
     this.#world.trace(() => `${this.#name}: starts ${job.type} ${job.claim.job}/${job.claim.token}`);
     const running: RunningJob = {

@@ -166,8 +166,7 @@ export class Writer {
   *#register({ meta }: BlockObject): Steps<"registered" | "refused" | "unknown"> {
     const { metastore, world } = this.#deps;
     const { queue, swarm } = world;
-    const requestId = Uint8Array.from({ length: 16 }, () => this.#dice.integer(0, 255));
-    const request = { blocks: [], packedBlocks: [packBlockMeta(meta)], requestId };
+    const request = { packedBlocks: [packBlockMeta(meta)] };
     const untilMs = queue.nowMs + swarm.registerTimeoutMs;
     do {
       const answer = yield* metastore.call((node) => metastore.addBlocks(node, request));

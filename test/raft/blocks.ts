@@ -1,5 +1,4 @@
-import { blockMetaToWire } from "@hearth/block";
-import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
+import { packBlockMeta } from "@hearth/block";
 
 /** The start time of every test block. All blocks cover the same one-second range. */
 export const START_MS = 1_767_225_600_000;
@@ -8,13 +7,13 @@ export const START_MS = 1_767_225_600_000;
  * Returns the metadata for a segment with one small dataset. No object is written to the bucket,
  * because these tests never read the segment.
  */
-export function blockMeta(id: string, tenant: string): BlockMeta {
+export function blockMeta(id: string, tenant: string): Uint8Array {
   const times = { minTimeMs: START_MS, maxTimeMs: START_MS + 1_000 };
   const labels = [
     { name: "__profile_type__", value: "process_cpu:cpu:nanoseconds:cpu:nanoseconds" },
     { name: "service_name", value: "shop" },
   ];
-  return blockMetaToWire({
+  return packBlockMeta({
     formatVersion: 1,
     id,
     tenant: "",

@@ -29,7 +29,6 @@ const SINGLE_NODE_READ_TIMEOUT_MS = 2_000;
 const MAX_WRITE_PAUSE_MS = 50;
 const MAX_READ_PAUSE_MS = 250;
 const PROGRESS_WITHIN_MS = 60_000;
-const REQUEST_ID_BYTES = 16;
 
 /**
  * Generates block IDs from the current time. If an ID is more than an hour old, the metastore
@@ -149,10 +148,7 @@ export class Load implements AsyncDisposable {
 
   async #write({ index }: MetastoreClients): Promise<void> {
     const block = ulids.next();
-    const request = {
-      blocks: [blockMeta(block, this.#tenant)],
-      requestId: systemRandom.fill(new Uint8Array(REQUEST_ID_BYTES)),
-    };
+    const request = { packedBlocks: [blockMeta(block, this.#tenant)] };
     const startMs = systemClock.monotonicMs();
     const answer = await this.#attempt("write", startMs, () =>
       index.addBlocks(request, { timeoutMs: OPERATION_TIMEOUT_MS }),

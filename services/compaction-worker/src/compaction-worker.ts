@@ -4,7 +4,6 @@
  * class carries out those decisions, sending one poll at a time and keeping an abort signal for
  * each running job.
  */
-import { Code, DomainError } from "@hearth/errors";
 import type { PollJobsRequest, PollJobsResponse } from "@hearth/proto/hearth/metastore/v1";
 import { Sleeper, TaskGroup, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -227,15 +226,10 @@ export class CompactionWorker implements AsyncDisposable {
 
   /** Records a failed poll. Only the first failure of an outage is logged. */
   #noteFailure(error: unknown): void {
-    const isUnimplemented = error instanceof DomainError && error.code === Code.Unimplemented;
     if (this.#history.failureCount === 0 && !this.#abandon.signal.aborted) {
-      const message = isUnimplemented
-        ? "the metastore does not support compaction jobs; polling once a minute"
-        : "polling for jobs failed; retrying";
-      this.#deps.logger.warn(message, { error });
+      this.#deps.logger.warn("polling for jobs failed; retrying", { error });
     }
-    const endedMs = this.#deps.clock.monotonicMs();
-    this.#history = stepFailed(this.#history, { endedMs, isUnimplemented });
+    this.#history = stepFailed(this.#history, this.#deps.clock.monotonicMs());
   }
 
   #follow({ held, start, stop, settled }: Change): void {

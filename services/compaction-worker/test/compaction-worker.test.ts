@@ -1,6 +1,6 @@
 /** Tests a worker's behaviors one at a time, using a fake bucket and a fake metastore. */
 import { describe, expect, it } from "@jest/globals";
-import { UnavailableError, UnimplementedError } from "@hearth/errors";
+import { UnavailableError } from "@hearth/errors";
 import { blockObjectKey } from "@hearth/object-store";
 import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import { settled } from "@hearth/testing";
@@ -192,16 +192,6 @@ describe("polls", () => {
     await using _ = harness.runWorker();
     await harness.clock.advance(40_000);
     expect(seen).toEqual({ running: 1, stopped: 0 });
-  });
-
-  it("are rare, and logged once, when the metastore does not support jobs", async () => {
-    const harness = makeHarness({ pollFault: () => ({ error: new UnimplementedError("not implemented") }) });
-    await using _ = harness.runWorker();
-    await harness.clock.advance(600_000);
-    expect(harness.metastore.requests.length).toBeLessThan(25);
-    expect(harness.events.map(({ message }) => message)).toEqual([
-      "the metastore does not support compaction jobs; polling once a minute",
-    ]);
   });
 
   it("time out", async () => {

@@ -1,7 +1,6 @@
 /** Creates the components of a metastore node that use the replicated log, and its RPC services. */
 import { createClient } from "@connectrpc/connect";
 import type { InternalToken } from "@hearth/auth";
-import { Code, DomainError } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
 import type { AdaptivePlacement } from "@hearth/placement";
 import { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
@@ -125,7 +124,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const shared = { log, stateMachine, clock, commandVersion, metrics };
   const reader = new StateReader(shared);
   const expectOwner = (signal: AbortSignal): Promise<void> | undefined => ownership.expect(signal);
-  const proposer = new CommandProposer({ ...shared, expectLeader, expectOwner }, settings);
+  const proposer = new CommandProposer({ ...shared, expectOwner }, settings);
   const ownership = new BucketOwnership(
     { ...node, proposer, reader, state, isLeader, expectLeader },
     settings,
@@ -220,18 +219,12 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
 
 async function askLeader(node: OpenNode, leader: string, signal: AbortSignal): Promise<CatchUpProgress> {
   await using transport = node.connectPeer(nameOf(leader));
-  try {
-    const options = { signal, timeoutMs: ASK_LEADER_MS };
-    const { hasDeletions, completeUntilMs } = await createClient(IndexService, transport).getCatchUp(
-      {},
-      options,
-    );
-    return { hasDeletions, completeUntilMs: Number(completeUntilMs) };
-  } catch (error) {
-    if (!(error instanceof DomainError) || error.code !== Code.Unimplemented) throw error;
-    // A leader of an older version never catches up, so there is nothing to wait for.
-    return { hasDeletions: true, completeUntilMs: node.clock.nowMs() };
-  }
+  const options = { signal, timeoutMs: ASK_LEADER_MS };
+  const { hasDeletions, completeUntilMs } = await createClient(IndexService, transport).getCatchUp(
+    {},
+    options,
+  );
+  return { hasDeletions, completeUntilMs: Number(completeUntilMs) };
 }
 
 async function expediteAt(node: OpenNode, leader: string, signal: AbortSignal): Promise<void> {
@@ -242,7 +235,7 @@ async function expediteAt(node: OpenNode, leader: string, signal: AbortSignal): 
       { signal, timeoutMs: ASK_LEADER_MS },
     );
   } catch (error) {
-    // The leader may have changed, or run an older version. A later query will try again.
+    // The leader may have changed. A later query will try again.
     node.logger.debug("could not ask the leader to expedite segments", { error });
   }
 }

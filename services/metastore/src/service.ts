@@ -35,7 +35,7 @@ import { BackupSchedule } from "./recovery/backup/backup-schedule.ts";
 import { importAtStart } from "./recovery/backup/import-at-start.ts";
 import { SnapshotBackup } from "./recovery/backup/snapshot-backup.ts";
 import { SNAPSHOT_BYTES, SnapshotTaker } from "./snapshot-taker.ts";
-import { OLDEST_COMMAND_VERSION, STATE_VERSION } from "./state/command-codec.ts";
+import { STATE_VERSIONS } from "./state/command-codec.ts";
 import type { CommandResult } from "./state/command-result.ts";
 import { MetastoreStateMachine, SuccessorStateMachine } from "./state/metastore-state-machine.ts";
 
@@ -331,7 +331,7 @@ export class MetastoreService implements AsyncDisposable {
         internalToken,
         observer: observeLog(observing),
         transportObserver: this.#raftMetrics.transportObserver,
-        versions: { oldest: OLDEST_COMMAND_VERSION, newest: STATE_VERSION },
+        versions: STATE_VERSIONS,
         services: () => this.#services,
         onVerdict: (report) => reportVerdict(report, observing),
         onFailure: (name, error) => onFatal(`task ${name} failed: ${String(error)}`, error),

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { blockMetaFromWire, encodeBlockMeta, packBlockMeta } from "@hearth/block";
+import { blockMetaFromWire, encodeBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { deadLetterKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
@@ -28,7 +28,7 @@ import {
   MEMORY,
   START_MS,
   ulidAt,
-  wireBlock,
+  packedBlock,
 } from "./support/blocks.ts";
 
 const random = seededRandom(1);
@@ -84,11 +84,9 @@ describe("a single metastore node", () => {
     expect(metastore.readinessProblem()).toBeUndefined();
     const index = createClient(IndexService, transportOf(metastore));
     const added = await index.addBlocks({
-      blocks: [wireBlock(first)],
-      packedBlocks: [packBlockMeta(block(second))],
-      requestId: new Uint8Array(16),
+      packedBlocks: [packedBlock(first), packedBlock(second)],
     });
-    expect(added).toMatchObject({ refusals: [], knowsPackedBlocks: true });
+    expect(added).toMatchObject({ refusals: [], blockFormat: 3 });
     const { blocks } = await index.getBlocks({ ids });
     expect(blocks.map(blockMetaFromWire)).toEqual([block(first), block(second)]);
   });
@@ -106,7 +104,7 @@ describe("a single metastore node", () => {
     const registry = new MetricRegistry();
     await using metastore = await startMetastore({}, registry);
     const transport = transportOf(metastore);
-    await createClient(IndexService, transport).addBlocks({ blocks: [wireBlock(first)] });
+    await createClient(IndexService, transport).addBlocks({ packedBlocks: [packedBlock(first)] });
     const held = [{ job: 1n, token: 1n }];
     await createClient(CompactionService, transport).pollJobs({ worker: "w", held });
     const { body: text } = await registry.expose();
@@ -119,7 +117,7 @@ describe("a single metastore node", () => {
     await using metastore = await startMetastore();
     const transport = transportOf(metastore);
     const admin = createClient(CompactionAdminService, transport);
-    await createClient(IndexService, transport).addBlocks({ blocks: [wireBlock(first)] });
+    await createClient(IndexService, transport).addBlocks({ packedBlocks: [packedBlock(first)] });
     expect(await admin.getCompactionReport({})).toMatchObject({
       levels: [{ level: 0, blockCount: 1, waitingBlockCount: 1, oldestWaitingMs: 0n }],
       jobCount: 0,
@@ -131,11 +129,18 @@ describe("a single metastore node", () => {
     await expect(admin.releaseBlocks({ blocks: ["no-id"] })).rejects.toThrow("blocks: not a block id: no-id");
   });
 
+  it("does not acknowledge a registration in which it finds no blocks", async () => {
+    await using metastore = await startMetastore();
+    await expect(createClient(IndexService, transportOf(metastore)).addBlocks({})).rejects.toThrow(
+      "packed_blocks must not be empty",
+    );
+  });
+
   it("names refused blocks, and registers the others", async () => {
     await using metastore = await startMetastore();
     const index = createClient(IndexService, transportOf(metastore));
-    const blocks = [wireBlock(first), wireBlock("not-a-ulid"), wireBlock(second, { shard: 0 })];
-    const { refusals } = await index.addBlocks({ blocks });
+    const packedBlocks = [packedBlock(first), packedBlock("not-a-ulid"), packedBlock(second, { shard: 0 })];
+    const { refusals } = await index.addBlocks({ packedBlocks });
     expect(refusals.map(({ block, reason }) => ({ block, reason }))).toEqual([
       { block: "not-a-ulid", reason: "the id is not a ulid" },
       { block: second, reason: "the shard is out of range" },
@@ -151,7 +156,9 @@ describe("a single metastore node", () => {
       dataset({ tenant: "other", offset: 800 }),
     ];
     const transport = transportOf(metastore);
-    await createClient(IndexService, transport).addBlocks({ blocks: [wireBlock(first, { datasets })] });
+    await createClient(IndexService, transport).addBlocks({
+      packedBlocks: [packedBlock(first, { datasets })],
+    });
     const query = createClient(MetadataQueryService, transport);
     const matchers = [{ name: "__profile_type__", value: "memory.*", type: MatchType.REGEX }];
     const { blocks } = await query.queryMetadata({ tenants: ["acme"], ...everything, matchers });
@@ -174,7 +181,9 @@ describe("a single metastore node", () => {
     await using metastore = await startMetastore();
     const transport = transportOf(metastore);
     const datasets = [dataset(), dataset({ tenant: "other", offset: 400, sizeBytes: 800 })];
-    await createClient(IndexService, transport).addBlocks({ blocks: [wireBlock(first, { datasets })] });
+    await createClient(IndexService, transport).addBlocks({
+      packedBlocks: [packedBlock(first, { datasets })],
+    });
     const tenants = createClient(TenantService, transport);
     expect((await tenants.getTenants({})).tenants).toEqual(["acme", "other"]);
     expect(await tenants.getTenant({ tenant: "other" })).toMatchObject({
@@ -193,7 +202,9 @@ describe("a single metastore node", () => {
   it("has the same state after a restart", async () => {
     {
       await using metastore = await startMetastore();
-      await createClient(IndexService, transportOf(metastore)).addBlocks({ blocks: [wireBlock(first)] });
+      await createClient(IndexService, transportOf(metastore)).addBlocks({
+        packedBlocks: [packedBlock(first)],
+      });
     }
     await using again = await startMetastore();
     const { blocks } = await createClient(IndexService, transportOf(again)).getBlocks({ ids: [first] });
@@ -205,7 +216,7 @@ describe("a single metastore node", () => {
     await using metastore = await startMetastore({ serverId: "another" });
     expect(metastore.readinessProblem()).toContain("IDENTITY_DIFFERS");
     const index = createClient(IndexService, transportOf(metastore));
-    await expect(index.addBlocks({ blocks: [wireBlock(first)] })).rejects.toThrow("IDENTITY_DIFFERS");
+    await expect(index.addBlocks({ packedBlocks: [packedBlock(first)] })).rejects.toThrow("IDENTITY_DIFFERS");
   });
 
   it("registers the blocks of dead letters, and removes the letters", async () => {
@@ -228,11 +239,12 @@ describe("a single metastore node", () => {
   it("looks up old blocks in the bucket, unless the caller has just read their objects", async () => {
     await using metastore = await startMetastore();
     const index = createClient(IndexService, transportOf(metastore));
-    const blocks = [wireBlock(ulidAt(START_MS - 2 * 3_600_000, random))];
-    expect((await index.addBlocks({ blocks })).refusals).toMatchObject([
+    const old = ulidAt(START_MS - 2 * 3_600_000, random);
+    const packedBlocks = [packedBlock(old)];
+    expect((await index.addBlocks({ packedBlocks })).refusals).toMatchObject([
       { reason: expect.stringMatching(/^the object does not exist/u) },
     ]);
-    expect((await index.addBlocks({ blocks, objectsWereRead: true })).refusals).toEqual([]);
-    expect((await index.getBlocks({ ids: blocks.map(({ id }) => id) })).blocks).toHaveLength(1);
+    expect((await index.addBlocks({ packedBlocks, objectsWereRead: true })).refusals).toEqual([]);
+    expect((await index.getBlocks({ ids: [old] })).blocks).toHaveLength(1);
   });
 });

@@ -147,18 +147,6 @@ describe("AnalysisService", () => {
     await expect(setUp().client.listProfiles({ ...hoursAgo(1, 0), ...fields })).rejects.toThrow(message);
   });
 
-  it("refuses the answer of an older backend only if that would ignore a filter", async () => {
-    const { client, backend } = setUp();
-    backend.knowsFilters = false;
-    const request = { profileTypeId, ...hoursAgo(1, 0) };
-    const inSpan = { ...request, labelSelector: `{span_id="${"1".repeat(16)}"}` };
-    await expect(client.getLabelTotals(request)).resolves.toBeDefined();
-    await expect(client.getLabelTotals(inSpan)).rejects.toThrow("upgrade the query backends");
-    await expect(client.getFunctionHistory({ ...request, functionNames: ["f"] })).rejects.toThrow(
-      "upgrade the query backends",
-    );
-  });
-
   it("refuses call pairs that repeat long names too often", () => {
     const names = (prefix: string) =>
       Array.from({ length: 20 }, (_, n) => `${prefix}${n}`.padEnd(60_000, "x"));

@@ -108,7 +108,6 @@ export class FakeBackend implements BackendClient {
   readonly requests: InvokeRequest[] = [];
   /** Datasets that the backend reports as unreadable. */
   omissions: MessageInitShape<typeof OmissionSchema>[] = [];
-  knowsFilters = true;
   answer: (request: InvokeRequest, signal: AbortSignal) => Report | Promise<Report> = () => ({
     case: undefined,
   });
@@ -120,7 +119,6 @@ export class FakeBackend implements BackendClient {
       reports: [{ report }],
       usage: { fetchedBytes: 10n },
       omissions: this.omissions,
-      knowsFilters: this.knowsFilters,
     });
     return fromBinary(InvokeResponseSchema, toBinary(InvokeResponseSchema, response));
   }

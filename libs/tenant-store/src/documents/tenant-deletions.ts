@@ -4,7 +4,6 @@
  * is dropped instead: its owner registers here, and is told about each deletion.
  */
 import { deletesTenant, deletionInForceFromWire, type DeletionInForce } from "@hearth/block/deletions";
-import { UnimplementedError } from "@hearth/errors";
 import type { GetDeletionsInForceResponse } from "@hearth/proto/hearth/metastore/v1";
 import { deadline, nextRound, type Clock } from "@hearth/runtime";
 
@@ -47,12 +46,12 @@ export class TenantDeletions {
 
   /** Returns the time before which everything of the tenant is deleted, or 0. */
   async tenantDeletedMs(tenant: string, signal: AbortSignal): Promise<number> {
-    return Number((await this.#fetch({ tenants: [tenant] }, signal)).tenantDeletedMs);
+    return Number((await this.#deps.fetch({ tenants: [tenant] }, signal)).tenantDeletedMs);
   }
 
   /** Returns a number that only the numbers of future deletions exceed. */
   async lastNumber(tenants: readonly string[], signal: AbortSignal): Promise<number> {
-    return Number((await this.#fetch({ tenants: [...tenants] }, signal)).lastNumber);
+    return Number((await this.#deps.fetch({ tenants: [...tenants] }, signal)).lastNumber);
   }
 
   /** Yields the deletions of `tenants` whose number exceeds `number`, oldest first. */
@@ -61,7 +60,10 @@ export class TenantDeletions {
     tenants: readonly string[],
     signal: AbortSignal,
   ): AsyncGenerator<DeletionInForce> {
-    const { deletions } = await this.#fetch({ tenants: [...tenants], afterNumber: BigInt(number) }, signal);
+    const { deletions } = await this.#deps.fetch(
+      { tenants: [...tenants], afterNumber: BigInt(number) },
+      signal,
+    );
     for (const wire of deletions) {
       // Compiling and applying a selector takes time, and there may be thousands of them.
       await nextRound();
@@ -99,16 +101,6 @@ export class TenantDeletions {
     for (;;) {
       await this.#deps.clock.sleep(POLL_INTERVAL_MS, stop);
       await this.catchUp(stop);
-    }
-  }
-
-  async #fetch(...call: Parameters<TenantDeletionsDeps["fetch"]>): Promise<Response> {
-    try {
-      return await this.#deps.fetch(...call);
-    } catch (error) {
-      // During an upgrade, the metastore may still run a version without this call.
-      if (error instanceof UnimplementedError) return { lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] };
-      throw error;
     }
   }
 }

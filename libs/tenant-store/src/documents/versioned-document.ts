@@ -194,7 +194,7 @@ export function isDeletedVersion(
   { text, modifiedUnixMs }: { readonly text: string; readonly modifiedUnixMs: number },
   tenantDeletedMs: number,
 ): boolean {
-  // Versions in the older format, and damaged ones, are judged by the time when they were written.
+  // Damaged versions are judged by the time when they were written.
   const knownMs = /^\{"tenantDeletedMs":(\d+),/u.exec(text)?.[1] ?? modifiedUnixMs;
   return Number(knownMs) < tenantDeletedMs;
 }

@@ -14,11 +14,8 @@ const timing = { firstPollMs: 700, intervalMs: 5000 };
 const quiet = { hasNews: false, holdsLeases: false, jitter: 0 };
 const answered = stepAnswered(noPolls, { sentMs: 1000, endedMs: 1200, leaseMs: 15_000 });
 
-function failedTimes(count: number, isUnimplemented = false): PollHistory {
-  return Array.from({ length: count }).reduce<PollHistory>(
-    (history) => stepFailed(history, { endedMs: 2000, isUnimplemented }),
-    answered,
-  );
+function failedTimes(count: number): PollHistory {
+  return Array.from({ length: count }).reduce<PollHistory>((history) => stepFailed(history, 2000), answered);
 }
 
 describe("the next poll", () => {
@@ -72,12 +69,6 @@ describe("the next poll", () => {
       history: failedTimes(50),
       now: { ...quiet, holdsLeases: true, jitter: 1 },
       want: 7000,
-    },
-    {
-      name: "comes much later when the metastore does not implement the method",
-      history: failedTimes(1, true),
-      now: { ...quiet, hasNews: true },
-      want: 32_000,
     },
   ])("$name", ({ history, now, want }) => {
     expect(nextPollMs(history, timing, now)).toBe(want);

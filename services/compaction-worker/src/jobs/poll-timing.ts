@@ -20,11 +20,6 @@ export interface PollHistory {
   readonly endedMs: number | undefined;
   /** The number of consecutive failed polls. */
   readonly failureCount: number;
-  /**
-   * True if the last poll failed with `unimplemented`, which means that the metastore runs an older
-   * version than this worker.
-   */
-  readonly isUnimplemented: boolean;
   /** The lease duration given in the metastore's last response. */
   readonly leaseMs: number;
 }
@@ -35,13 +30,11 @@ export interface PollHistory {
  */
 export const MIN_PAUSE_MS = 100;
 const BACKOFF = { minBackoffMs: 250, maxBackoffMs: 10_000 };
-const UNIMPLEMENTED_BACKOFF_MS = 60_000;
 
 export const noPolls: PollHistory = {
   renewedMs: undefined,
   endedMs: undefined,
   failureCount: 0,
-  isUnimplemented: false,
   leaseMs: Infinity,
 };
 
@@ -51,15 +44,12 @@ export function stepAnswered(
   poll: { readonly sentMs: number; readonly endedMs: number; readonly leaseMs: number },
 ): PollHistory {
   const { sentMs, endedMs, leaseMs } = poll;
-  return { ...history, renewedMs: sentMs, endedMs, leaseMs, failureCount: 0, isUnimplemented: false };
+  return { ...history, renewedMs: sentMs, endedMs, leaseMs, failureCount: 0 };
 }
 
 /** Records a poll that failed or timed out. We assume that such a poll did not renew the leases. */
-export function stepFailed(
-  history: PollHistory,
-  poll: { readonly endedMs: number; readonly isUnimplemented: boolean },
-): PollHistory {
-  return { ...history, ...poll, failureCount: history.failureCount + 1 };
+export function stepFailed(history: PollHistory, endedMs: number): PollHistory {
+  return { ...history, endedMs, failureCount: history.failureCount + 1 };
 }
 
 /**
@@ -81,7 +71,7 @@ export function nextPollMs(
   if (endedMs === undefined) return timing.firstPollMs;
   const renewalMs = now.holdsLeases ? history.leaseMs / 3 : Infinity;
   if (failureCount > 0) {
-    const pauseMs = history.isUnimplemented ? UNIMPLEMENTED_BACKOFF_MS : backoffMs(BACKOFF, failureCount - 1);
+    const pauseMs = backoffMs(BACKOFF, failureCount - 1);
     return endedMs + Math.min(pauseMs, renewalMs) * (0.5 + now.jitter / 2);
   }
   const soonestMs = endedMs + MIN_PAUSE_MS;

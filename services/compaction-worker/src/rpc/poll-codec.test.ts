@@ -36,11 +36,6 @@ describe("encodePoll", () => {
     });
   });
 
-  it("announces that the worker can sum rows", () => {
-    const poll = { jobCapacity: 2, byteCapacity: 300, held: [], reports: [] };
-    expect(encodePoll("worker-1", poll).sumsRows).toBe(true);
-  });
-
   it.each<{ outcome: JobOutcome; want: object }>([
     {
       outcome: {
@@ -104,7 +99,6 @@ it("encodePoll includes the deletions that were applied to an output", () => {
   const outcome = { type: "compacted", outputs, ...dropped } as const;
   const poll = { jobCapacity: 0, byteCapacity: 0, held: [], reports: [{ claim, outcome }] };
   expect(encodePoll("worker-1", poll)).toMatchObject({
-    appliesDeletions: true,
     reports: [{ outcome: { value: { outputs: [{ origin: { sources: [], deletionsApplied: 9n } }] } } }],
   });
 });

@@ -28,8 +28,6 @@ export function encodePoll(worker: string, poll: Poll): PollJobsRequest {
     byteCapacity: BigInt(poll.byteCapacity),
     held: poll.held.map(encodeClaim),
     reports: poll.reports.map(encodeReport),
-    appliesDeletions: true,
-    sumsRows: true,
   });
 }
 

@@ -18,13 +18,6 @@ export interface TombstonesCapture {
   all(): Iterable<Tombstone>;
 }
 
-/** The poll that changes the tombstones. */
-export interface PollTime {
-  readonly nowMs: number;
-  /** False for commands from before there were watermarks. */
-  readonly raisesWatermarks: boolean;
-}
-
 /**
  * Tracks the blocks that have left the index, so that their objects are removed, and a late
  * registration cannot bring them back. Once an object is removed, a watermark takes the place of
@@ -171,25 +164,25 @@ export class Tombstones {
    * exceptions. A late registration of an orphan must be told that its data is lost. And an ID from
    * the future would raise the watermark so high that all new blocks had to be looked up.
    */
-  noteRemoved(id: string, { nowMs, raisesWatermarks }: PollTime): void {
+  noteRemoved(id: string, nowMs: number): void {
     const tombstone = this.#present.get(id);
     if (!tombstone) return;
     this.#digest.subtract(hashTombstone(this.#hash, tombstone));
     this.#present.delete(id);
-    const isKept = !raisesWatermarks || tombstone.isOrphan || ulidTimeMs(id) > nowMs;
+    const isKept = tombstone.isOrphan || ulidTimeMs(id) > nowMs;
     if (isKept) this.restore({ ...tombstone, removedMs: nowMs, isTaken: false });
     else this.watermarks.raise(tombstone);
   }
 
   /** Forgets the tombstones that {@link noteRemoved} has kept for {@link REMEMBERED_MS}. */
-  forgetRemoved({ nowMs, raisesWatermarks }: PollTime): void {
+  forgetRemoved(nowMs: number): void {
     const beforeMs = nowMs - REMEMBERED_MS;
     for (const tombstone of this.#removed.values()) {
       if (tombstone.removedMs! > beforeMs) break;
       if (ulidTimeMs(tombstone.id) > beforeMs) continue;
       this.#digest.subtract(hashTombstone(this.#hash, tombstone));
       this.#removed.delete(tombstone.id);
-      if (raisesWatermarks) this.watermarks.raise(tombstone);
+      this.watermarks.raise(tombstone);
     }
   }
 

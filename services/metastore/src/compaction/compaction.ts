@@ -107,7 +107,7 @@ export class Compaction {
     }
     const revoked = this.#renew(poll, nowMs);
     this.#expireLeases(nowMs);
-    this.tombstones.forgetRemoved({ nowMs, raisesWatermarks: poll.raisesWatermarks });
+    this.tombstones.forgetRemoved(nowMs);
     this.#removeBlocks(coveredBlocks(this.#deletions.touched), nowMs);
     const keepMs = poll.settings.deletionKeepMs;
     const deletionsDone = this.#deletions.advance(this.tombstones, { nowMs, keepMs });
@@ -249,11 +249,7 @@ export class Compaction {
    *
    * @returns the reason for refusing the report, or undefined if it was accepted.
    */
-  #settle(
-    { worker, settings, raisesWatermarks }: Poll,
-    { claim, outcome }: JobReport,
-    nowMs: number,
-  ): string | undefined {
+  #settle({ worker, settings }: Poll, { claim, outcome }: JobReport, nowMs: number): string | undefined {
     const job = this.#heldJob(claim, worker);
     // If the outputs have already been registered, the worker is resending its report because our
     // first response was lost. Treat that as success.
@@ -269,7 +265,7 @@ export class Compaction {
         return undefined;
       case "removed":
         if (job.type !== "removal") return "the job does not remove objects";
-        for (const id of job.blocks) this.tombstones.noteRemoved(id, { nowMs, raisesWatermarks });
+        for (const id of job.blocks) this.tombstones.noteRemoved(id, nowMs);
         this.#complete(job);
         return undefined;
       case "compacted": {

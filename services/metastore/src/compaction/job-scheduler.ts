@@ -43,14 +43,9 @@ export class JobScheduler {
   /**
    * Returns whether a poll from an idle worker would have any effect beyond advancing the log time.
    */
-  hasWork(
-    { worker, sumsRows }: Pick<Poll, "worker" | "sumsRows">,
-    settings: CompactionSettings,
-    nowMs: number,
-  ): boolean {
+  hasWork(worker: string, settings: CompactionSettings, nowMs: number): boolean {
     for (const job of this.#state.jobs.all()) {
-      if (job.worker === worker || (job.worker !== "" && job.leaseEndsMs < nowMs)) return true;
-      if (job.worker === "" && (sumsRows || !isTierJob(job))) return true;
+      if (job.worker === worker || job.worker === "" || job.leaseEndsMs < nowMs) return true;
     }
     return (
       this.#state.tombstones.hasDue(nowMs - settings.tombstoneDelayMs) ||
@@ -73,7 +68,7 @@ export class JobScheduler {
 
   /**
    * Creates the jobs that gather or sum blocks from past days into tiers. The jobs stay unassigned
-   * until a worker that supports tiers polls for work.
+   * until a worker polls for work.
    */
   planTiers(plan: TierPlan): TiersPlanned {
     const { notes, jobs } = this.#state;
@@ -87,21 +82,19 @@ export class JobScheduler {
    * first, followed by new merges, rewrites, object removals, and finally tier jobs.
    */
   assignJobs(poll: Poll, nowMs: number): void {
-    const { worker, settings, appliesDeletions, sumsRows } = poll;
+    const { worker, settings } = poll;
     const room = { jobs: poll.jobCapacity, bytes: poll.byteCapacity, isEmpty: poll.held.length === 0 };
     const hold = (job: Job): void => {
       const token = ++this.lastNumber;
       this.#state.counts.note("assigned", levelOf(job));
       this.#state.counts.note(job.token === 0 ? "added" : "reassigned", levelOf(job));
       const held = { ...job, token, worker, leaseEndsMs: nowMs + settings.leaseMs };
-      const deletionsUpTo = appliesDeletions ? this.#state.deletions.table.lastNumber : 0;
+      const deletionsUpTo = this.#state.deletions.table.lastNumber;
       this.#state.jobs.set(held.type === "compaction" ? { ...held, deletionsUpTo } : held);
     };
-    const canDo = (blocks: readonly string[]): boolean =>
-      appliesDeletions || !blocks.some((id) => this.#state.deletions.touched.has(id));
     const holdWaiting = (isWanted: (job: Job) => boolean): void => {
       for (const job of this.#state.jobs.all()) {
-        if (job.worker !== "" || !isWanted(job) || !canDo(job.blocks)) continue;
+        if (job.worker !== "" || !isWanted(job)) continue;
         if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
       }
     };
@@ -111,20 +104,20 @@ export class JobScheduler {
     for (let isNew = true; isNew && room.jobs > 0;) {
       isNew = false;
       for (const ready of this.readyJobs(settings, nowMs)) {
-        if (!canDo(ready.blocks.map(({ id }) => id)) || !tryReserve(room, ready.sizeBytes)) continue;
+        if (!tryReserve(room, ready.sizeBytes)) continue;
         hold(this.#beginCompaction(ready));
         isNew = true;
         if (room.jobs === 0) break;
       }
     }
-    const rewrites = appliesDeletions && room.jobs > 0 ? dueRewrites(this.#rewriteView(settings, nowMs)) : [];
+    const rewrites = room.jobs > 0 ? dueRewrites(this.#rewriteView(settings, nowMs)) : [];
     for (const block of rewrites) if (tryReserve(room, block.sizeBytes)) hold(this.#beginRewrite(block));
     if (room.jobs > 0) {
       const removal = this.#beginRemoval(settings, nowMs);
       if (removal && tryReserve(room, 0)) hold(removal);
     }
     // Tier jobs are not urgent, so they are assigned last.
-    if (sumsRows) holdWaiting(isTierJob);
+    holdWaiting(isTierJob);
   }
 
   #beginCompaction(ready: ReadyJob | DueTierJob): CompactionJob {

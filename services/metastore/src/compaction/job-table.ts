@@ -116,22 +116,16 @@ export function isTierJob(job: Job): boolean {
   return job.type === "compaction" && job.outputLevel > 0;
 }
 
-/**
- * The names under which job types are hashed into the state digest. These names must never change,
- * because nodes that run different versions compare their digests.
- */
-const HASHED_TYPE = { compaction: "compaction", removal: "deletion" } as const;
-
 /** Hashes a job for the state digest. */
 export function hashJob(hash: ElementHash, job: Job): HashWords {
   hash.begin(ELEMENT.job).integer(job.number).integer(job.token).text(job.worker).integer(job.leaseEndsMs);
-  hash.integer(job.failures).text(HASHED_TYPE[job.type]);
+  hash.integer(job.failures).text(job.type);
   if (job.type === "compaction") {
     hash.text(job.tenant).integer(job.shard).integer(job.level).integer(job.sizeBytes);
-    hash.word(job.isRewrite ? 1 : 0).integer(job.deletionsUpTo);
-    // Leave out `outputLevel` when it is 0, so that non-tier jobs hash the same as they did in
-    // older versions.
-    if (job.outputLevel > 0) hash.integer(job.outputLevel);
+    hash
+      .word(job.isRewrite ? 1 : 0)
+      .integer(job.deletionsUpTo)
+      .integer(job.outputLevel);
   }
   for (const id of job.blocks) hash.text(id);
   return hash.end();

@@ -26,10 +26,7 @@ const MAX_COUNT = 100_000;
  *
  * @returns the poll, or an error message if the command is invalid.
  */
-export function pollFromWire({
-  request,
-  settings,
-}: PollJobsCommand): Omit<Poll, "raisesWatermarks"> | string {
+export function pollFromWire({ request, settings }: PollJobsCommand): Poll | string {
   if (!request || !settings) return "the poll is incomplete";
   if (request.worker === "" || request.worker.length > MAX_NAME_LENGTH)
     return "the worker's name is empty or too long";
@@ -48,8 +45,6 @@ export function pollFromWire({
     held: held.filter((claim) => claim !== undefined),
     reports: reports.filter((report) => report !== undefined),
     settings: plan,
-    appliesDeletions: request.appliesDeletions,
-    sumsRows: request.sumsRows,
   };
 }
 
@@ -80,8 +75,6 @@ function settingsFromWire(wire: WireSettings): CompactionSettings | undefined {
     maxFailures: wire.maxFailures,
     tombstoneDelayMs: Number(wire.tombstoneDelayMs),
     removalBatch: wire.deletionBatch,
-    // A leader running an older version of Hearth does not send the next three settings, so they
-    // decode as 0.
     rewriteDelayMs: Number(wire.rewriteDelayMs),
     deletionKeepMs: Number(wire.deletionKeepMs),
     loneAgeMs: Number(wire.loneAgeMs),

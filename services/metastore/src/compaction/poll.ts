@@ -16,18 +16,6 @@ export interface Poll {
   readonly held: readonly JobClaim[];
   readonly reports: readonly JobReport[];
   readonly settings: CompactionSettings;
-  /**
-   * Whether the worker supports dropping deleted rows. If it does not, it is never assigned a job
-   * whose source blocks contain deleted rows.
-   */
-  readonly appliesDeletions: boolean;
-  /**
-   * Whether the worker supports summing rows over time. If it does not, it is never assigned a tier
-   * job.
-   */
-  readonly sumsRows: boolean;
-  /** Whether watermarks replace the tombstones of removed objects, as in all but old commands. */
-  readonly raisesWatermarks: boolean;
 }
 
 export interface JobReport {

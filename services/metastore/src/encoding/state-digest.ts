@@ -1,7 +1,7 @@
 /**
  * An incrementally maintained digest of the metastore's state.
  *
- * Each element of the state, such as a block row, a string or a cached command result, has a hash,
+ * Each element of the state, such as a block row, a string or a compaction job, has a hash,
  * and the digest is the sum of those hashes. Adding an element adds its hash, and removing the
  * element subtracts it. As a result, the cost of an update is proportional to the size of the
  * change, and the digest depends only on the current elements, not on their history.
@@ -131,7 +131,6 @@ export class DigestSum implements HashWords {
 /** The type tags that are mixed into each element's hash. */
 export const ELEMENT = {
   stamp: 1,
-  result: 2,
   partition: 3,
   string: 4,
   labelSet: 5,

@@ -1,5 +1,5 @@
 import { SAFE_FORMAT_VERSION } from "@hearth/block";
-import { SCALE_VERSION } from "../state/command-codec.ts";
+import { STATE_VERSION } from "../state/command-codec.ts";
 
 /** What the processes that look at blocks are known to support. */
 export interface FormatSupport {
@@ -17,6 +17,6 @@ export function writableBlockFormat(
   { maxBlockFormat }: { readonly maxBlockFormat: number },
   { commandVersion, readers }: FormatSupport,
 ): number {
-  if (maxBlockFormat === SAFE_FORMAT_VERSION || commandVersion < SCALE_VERSION) return SAFE_FORMAT_VERSION;
+  if (maxBlockFormat === SAFE_FORMAT_VERSION || commandVersion < STATE_VERSION) return SAFE_FORMAT_VERSION;
   return Math.min(maxBlockFormat, readers ?? 0);
 }

@@ -9,7 +9,7 @@ import type { CompactionJob, JobClaim } from "../compaction/job-table.ts";
 import type { PollResult } from "../compaction/poll.ts";
 import { claimFromWire } from "../compaction/poll-codec.ts";
 import type { Tombstone } from "../block-index/tombstone-records.ts";
-import { COMPACTION_VERSION, encodePollJobs, settingsInVersion } from "../state/command-codec.ts";
+import { encodePollJobs } from "../state/command-codec.ts";
 import type { CommandResult } from "../state/command-result.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { MetastoreStateMachine } from "../state/metastore-state-machine.ts";
@@ -101,11 +101,6 @@ export class JobBroker {
   async poll(request: PollJobsRequest, signal: AbortSignal): Promise<WorkOrder> {
     const { proposer, metrics, ownership } = this.#deps;
     if (request.worker === "") throw new InvalidArgumentError("worker must not be empty");
-    if (!proposer.supports(COMPACTION_VERSION)) {
-      throw new UnavailableError(
-        "compaction is suspended while a metastore node runs an older version: upgrade all nodes",
-      );
-    }
     if (ownership.isForeign) return { ...revokeAll(request), leaseMs: this.#settings.leaseMs };
     if (this.#isPaused) {
       if (request.held.length + request.reports.length === 0)
@@ -114,7 +109,7 @@ export class JobBroker {
     }
     if (this.#isIdle(request)) return { ...NOTHING, leaseMs: this.#settings.leaseMs };
     const result = await proposer.propose(
-      (envelope) => encodePollJobs(request, this.#settings, { ...envelope, requestId: new Uint8Array() }),
+      (envelope) => encodePollJobs(request, this.#settings, envelope),
       signal,
     );
     invariant(result.type === "jobs-polled", `unexpected result of a poll: type=${result.type}`);
@@ -143,14 +138,13 @@ export class JobBroker {
    * the Raft log. We still write at least one poll to the log every {@link MAX_SILENCE_MS}, because
    * log time advances only when entries are written.
    */
-  #isIdle({ worker, held, reports, sumsRows }: PollJobsRequest): boolean {
-    const { log, clock, proposer, stateMachine } = this.#deps;
+  #isIdle({ worker, held, reports }: PollJobsRequest): boolean {
+    const { log, clock, stateMachine } = this.#deps;
     if (held.length > 0 || reports.length > 0 || log.status().role !== "leader") return false;
     const { compaction, lastStampMs } = stateMachine.state;
     const nowMs = clock.nowMs();
     if (nowMs - lastStampMs >= MAX_SILENCE_MS) return false;
-    const settings = settingsInVersion(this.#settings, proposer.commandVersion);
-    return !compaction.scheduler.hasWork({ worker, sumsRows }, settings, nowMs);
+    return !compaction.scheduler.hasWork(worker, this.#settings, nowMs);
   }
 }
 

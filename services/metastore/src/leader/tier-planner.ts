@@ -3,13 +3,13 @@ import { invariant } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
-import { encodePlanTiers, TIERS_VERSION } from "../state/command-codec.ts";
+import { encodePlanTiers } from "../state/command-codec.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import { DAY_MS, dueTierJobs, type TiersPlanned } from "../compaction/due-tier-jobs.ts";
 import type { GatherRule, TierAges, TierCutoff } from "../compaction/tier-plan.ts";
 
 export interface TierDeps {
-  readonly proposer: Pick<CommandProposer, "commandVersion" | "propose">;
+  readonly proposer: Pick<CommandProposer, "propose">;
   /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
   readonly tierAgesMsOf: TierAges;
@@ -95,7 +95,6 @@ export function gatherRuleOf(
  */
 export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<TiersPlanned> {
   const { proposer, state, tierAgesMsOf, gatherDatasetBytes } = deps;
-  if (proposer.commandVersion < TIERS_VERSION) return NOTHING;
   const { index, compaction, lastStampMs: nowMs } = state();
   const times = { nowMs, settleMs: TIER_SETTLE_MS };
   const cutoffs = tierCutoffsOf(index.tenants(), { ...times, tierAgesMsOf });
@@ -105,10 +104,7 @@ export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<Ti
   const plan = { cutoffs, ...PLAN_LIMITS, maxBytes, ...(gather && { gather }) };
   const { due, isComplete } = dueTierJobs({ index, jobs: compaction.jobs, notes: compaction.notes }, plan);
   if (due.length === 0) return { jobCount: 0, isComplete };
-  const result = await proposer.propose(
-    (envelope) => encodePlanTiers(plan, { ...envelope, requestId: new Uint8Array() }),
-    signal,
-  );
+  const result = await proposer.propose((envelope) => encodePlanTiers(plan, envelope), signal);
   invariant(result.type === "tiers-planned", `unexpected result of planning tiers: type=${result.type}`);
   const { jobCount } = result;
   return { jobCount, isComplete: result.isComplete };

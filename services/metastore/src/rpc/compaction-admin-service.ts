@@ -1,5 +1,5 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
-import { FailedPreconditionError, InvalidArgumentError, invariant } from "@hearth/errors";
+import { InvalidArgumentError, invariant } from "@hearth/errors";
 import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
 import {
   CompactionAdminService,
@@ -28,7 +28,7 @@ import {
 } from "../state/compaction-report.ts";
 import type { Job } from "../compaction/job-table.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
-import { encodeReleaseBlocks, GIVE_UP_VERSION, RELEASE_VERSION } from "../state/command-codec.ts";
+import { encodeReleaseBlocks } from "../state/command-codec.ts";
 import type { StateReader } from "../state-reader.ts";
 
 export interface CompactionAdminDeps {
@@ -104,13 +104,8 @@ async function releaseBlocks(
   if (givesUp && ids.length === 0) {
     throw new InvalidArgumentError("blocks: name the blocks to give up, since their data will be deleted");
   }
-  if (!proposer.supports(givesUp ? GIVE_UP_VERSION : RELEASE_VERSION)) {
-    throw new FailedPreconditionError(
-      "blocks cannot be released or given up while a metastore node runs an older version: upgrade all of them",
-    );
-  }
   const result = await proposer.propose(
-    (envelope) => encodeReleaseBlocks(ids, { ...envelope, requestId: new Uint8Array() }, { givesUp }),
+    (envelope) => encodeReleaseBlocks(ids, envelope, { givesUp }),
     signal,
   );
   invariant(result.type === "blocks-released", `unexpected result of releasing: type=${result.type}`);

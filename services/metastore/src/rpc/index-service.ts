@@ -63,19 +63,17 @@ async function addBlocks(
   request: AddBlocksRequest,
   signal: AbortSignal,
 ): Promise<AddBlocksResponse> {
+  // Blocks in an encoding that we don't know would otherwise be acknowledged, but not registered.
+  if (request.packedBlocks.length === 0) throw new InvalidArgumentError("packed_blocks must not be empty");
   const { lossProblem } = ownership;
   // If `lossProblem` is set, anything written to the bucket right now would be lost, for example
   // because the disk is not mounted. We refuse each block rather than failing the whole call. If
   // the call failed, the segment writer would store a dead letter in the same bucket and report
   // success to the client.
   const refusals = lossProblem
-    ? idsOf(request).map((block) => ({ block, reason: lossProblem }))
+    ? request.packedBlocks.map((packed) => ({ block: packedBlockId(packed), reason: lossProblem }))
     : await registry.register(request, signal);
-  return create(AddBlocksResponseSchema, { refusals: [...refusals], knowsPackedBlocks: true });
-}
-
-function idsOf({ blocks, packedBlocks }: AddBlocksRequest): string[] {
-  return [...blocks.map(({ id }) => id), ...packedBlocks.map(packedBlockId)];
+  return create(AddBlocksResponseSchema, { refusals: [...refusals] });
 }
 
 async function getBlocks(

@@ -21,7 +21,7 @@ export type CommandResult =
   /** The command is invalid; nothing was changed. */
   | { readonly type: "rejected"; readonly reason: string }
   /**
-   * The command requires a newer state machine version than this node supports. Nothing was
+   * The command has a state machine version that this node does not support. Nothing was
    * changed, and this node must not apply any later command.
    */
   | { readonly type: "unsupported"; readonly version: number };

@@ -1,4 +1,5 @@
-import { STATE_VERSION } from "./command-codec.ts";
+import { UnsupportedVersionError } from "@hearth/errors";
+import { STATE_VERSIONS } from "./command-codec.ts";
 import type { CommandResult } from "./command-result.ts";
 import { MetastoreState } from "./metastore-state.ts";
 import { encodeState, StateDecoder } from "./snapshot-codec.ts";
@@ -43,8 +44,8 @@ export class MetastoreStateMachine implements StateMachine<CommandResult> {
       this.#lastCommand = COMMAND_NAMES[result.type];
       return { type: "applied", result };
     }
-    const reason = `the log has commands of a newer version: have=${STATE_VERSION} need=${result.version}`;
-    return { type: "unsupported", reason };
+    const { message } = new UnsupportedVersionError("a command in the log", result.version, STATE_VERSIONS);
+    return { type: "unsupported", reason: message };
   }
 
   digest(): string {

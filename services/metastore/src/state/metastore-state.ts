@@ -2,7 +2,6 @@ import { assertNever } from "@hearth/errors";
 import { Compaction, type CompactionCapture } from "../compaction/compaction.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
 import { applyClaim, hashClaim, INHERITED_CLAIM, isClaim, NO_CLAIM, type OwnerClaim } from "./owner-claim.ts";
-import { AppliedResults, type AppliedResult, type RememberedResult } from "./applied-results.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import type { CheckedBlock } from "../block-index/check-wire-block.ts";
@@ -17,7 +16,6 @@ import { DigestSum, ELEMENT, ElementHash } from "../encoding/state-digest.ts";
  */
 export interface StateCapture {
   readonly lastStampNanos: bigint;
-  readonly results: readonly AppliedResult[];
   /** The partitions of the index, sorted by partition number. */
   readonly partitions: readonly (readonly [number: number, partition: PartitionCapture])[];
   readonly compaction: CompactionCapture;
@@ -33,7 +31,6 @@ export interface StateParts {
    */
   readonly compaction: Compaction;
   readonly deletions: Deletions;
-  readonly results: AppliedResults;
   readonly lastStampNanos: bigint;
   /** This metastore's claim to the bucket. Defaults to {@link NO_CLAIM}. */
   readonly ownerClaim?: OwnerClaim;
@@ -41,11 +38,11 @@ export interface StateParts {
 
 /**
  * The reason for refusing a block whose object may have been removed after the leader looked for
- * it. This message is part of the replicated state, so changing it needs a new `STATE_VERSION`.
+ * it.
  */
 export const LOOK_AGAIN = "its object may have been removed meanwhile";
 
-const NONE_REFUSED: RememberedResult = { type: "blocks-added", refusals: [] };
+const NONE_REFUSED: CommandResult = { type: "blocks-added", refusals: [] };
 const NANOS_PER_MS = 1_000_000n;
 
 /**
@@ -58,7 +55,6 @@ export class MetastoreState {
   readonly index: BlockIndex;
   readonly compaction: Compaction;
   readonly deletions: Deletions;
-  readonly #results: AppliedResults;
   /** The highest timestamp of any command applied so far. */
   #lastStampNanos: bigint;
   #ownerClaim: OwnerClaim;
@@ -67,7 +63,6 @@ export class MetastoreState {
     this.index = from.index;
     this.compaction = from.compaction;
     this.deletions = from.deletions;
-    this.#results = from.results;
     this.#lastStampNanos = from.lastStampNanos;
     this.#ownerClaim = from.ownerClaim ?? NO_CLAIM;
   }
@@ -90,16 +85,10 @@ export class MetastoreState {
     const command = decodeCommand(bytes);
     if (command.type === "unsupported") return command;
     if (command.type === "invalid") return { type: "rejected", reason: command.reason };
-    const { requestId, bodyCrc } = command;
-    const known = this.#results.find(requestId, bodyCrc);
-    if (known) return known;
     this.#advanceTime(command.stampNanos);
     switch (command.type) {
-      case "add-blocks": {
-        const result = this.#addBlocks(command.blocks, command.forgottenCount);
-        if (requestId !== "") this.#results.remember({ requestId, bodyCrc, result });
-        return result;
-      }
+      case "add-blocks":
+        return this.#addBlocks(command.blocks, command.forgottenCount);
       case "poll-jobs":
         return { type: "jobs-polled", ...this.compaction.poll(command.poll, this.lastStampMs) };
       case "expire-blocks": {
@@ -152,7 +141,6 @@ export class MetastoreState {
     for (const [number, { digest, vocabulary }] of this.index.partitions()) {
       sum.add(hash.begin(ELEMENT.partition).integer(number).words(digest).words(vocabulary.digest).end());
     }
-    sum.add(hash.begin(ELEMENT.result).words(this.#results.digest).end());
     sum.add(hash.begin(ELEMENT.stamp).text(String(this.#lastStampNanos)).end());
     this.compaction.addToDigest(sum);
     this.deletions.addToDigest(sum, hash);
@@ -163,7 +151,6 @@ export class MetastoreState {
   capture(): StateCapture {
     return {
       lastStampNanos: this.#lastStampNanos,
-      results: this.#results.all(),
       partitions: this.index.partitions().map(([number, partition]) => [number, partition.capture()]),
       compaction: this.compaction.capture(),
       deletions: this.deletions.capture(),
@@ -171,7 +158,7 @@ export class MetastoreState {
     };
   }
 
-  #addBlocks(blocks: readonly CheckedBlock<NewBlock>[], forgottenCount: number): RememberedResult {
+  #addBlocks(blocks: readonly CheckedBlock<NewBlock>[], forgottenCount: number): CommandResult {
     const refusals: BlockRefusal[] = [];
     for (const checked of blocks) {
       const id = checked.type === "valid" ? checked.block.id : checked.id;
@@ -202,5 +189,5 @@ function emptyParts(): StateParts {
   const index = new BlockIndex();
   const deletions = new Deletions(index);
   const compaction = new Compaction(index, deletions);
-  return { index, compaction, deletions, results: new AppliedResults(), lastStampNanos: 0n };
+  return { index, compaction, deletions, lastStampNanos: 0n };
 }

@@ -1,4 +1,4 @@
-import { DataLossError } from "@hearth/errors";
+import { DataLossError, UnsupportedVersionError } from "@hearth/errors";
 import {
   decodeJob,
   decodeNote,
@@ -15,7 +15,6 @@ import type { WatchCapture } from "../compaction/orphans/orphan-watch.ts";
 import { decodeDeletion, encodeDeletion } from "../deletions/deletion-codec.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
 import { decodeClaim, encodeClaim, isClaim, type OwnerClaim } from "./owner-claim.ts";
-import { AppliedResults, type AppliedResult, type RememberedResult } from "./applied-results.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import { MetastoreState, type StateCapture } from "./metastore-state.ts";
@@ -27,7 +26,8 @@ import { Partition, type PartitionCapture } from "../block-index/partition.ts";
  * deterministic, so nodes can compare their states by hashing the frames.
  */
 
-const FORMAT = 1;
+/** The version of this encoding. Neither its numbers nor the codes of frames are ever reused. */
+const FORMAT = 2;
 /**
  * The target size of a frame. A frame can exceed it by up to one item, because the size is checked
  * only after an item has been written.
@@ -36,7 +36,6 @@ const FRAME_BYTES = 128 * 1024;
 
 const FRAME = {
   head: 1,
-  results: 2,
   partition: 3,
   strings: 4,
   labelSets: 5,
@@ -66,11 +65,8 @@ const FRAME = {
   deletions: 17,
   /** Holds the metastore's claim to the bucket. This frame is omitted if there is no claim. */
   ownerClaim: 18,
-  /** There are none before command version 7, so older nodes can read snapshots until then. */
   watermarks: 19,
 } as const;
-
-const RESULT = { blocksAdded: 1, rejected: 2 } as const;
 
 /**
  * Encodes a captured state as snapshot frames. Frames are produced lazily, and each has its own
@@ -90,7 +86,6 @@ export function* encodeState(capture: StateCapture): Generator<Uint8Array, void,
  * their original order.
  */
 export class StateDecoder {
-  readonly #results = new AppliedResults();
   readonly #index = new BlockIndex();
   readonly #deletions = new Deletions(this.#index);
   readonly #compaction = new Compaction(this.#index, this.#deletions);
@@ -104,6 +99,7 @@ export class StateDecoder {
    * Decodes the next frame.
    *
    * @throws {DataLossError} if the frame is malformed or out of order.
+   * @throws {UnsupportedVersionError} if the snapshot has another format.
    */
   add(frame: Uint8Array): void {
     const bytes = new ByteReader(frame);
@@ -126,7 +122,6 @@ export class StateDecoder {
       index: this.#index,
       compaction: this.#compaction,
       deletions: this.#deletions,
-      results: this.#results,
       lastStampNanos: this.#lastStampNanos,
       ...(this.#ownerClaim && { ownerClaim: this.#ownerClaim }),
     });
@@ -136,9 +131,6 @@ export class StateDecoder {
     switch (type) {
       case FRAME.head:
         this.#head(bytes);
-        return;
-      case FRAME.results:
-        this.#results.remember(decodeResult(bytes));
         return;
       case FRAME.partition:
         this.#partition = new Partition();
@@ -193,7 +185,8 @@ export class StateDecoder {
 
   #head(bytes: ByteReader): void {
     const format = bytes.integer();
-    if (format !== FORMAT) throw new DataLossError(`unknown format of the state: format=${format}`);
+    if (format !== FORMAT)
+      throw new UnsupportedVersionError("the snapshot", format, { oldest: FORMAT, newest: FORMAT });
     this.#lastStampNanos = stampOf(bytes.bytes(8));
   }
 
@@ -208,7 +201,6 @@ function* contentFrames(capture: StateCapture): Generator<Uint8Array> {
     out.integer(FORMAT);
     out.bytes(stampBytes(head.lastStampNanos));
   });
-  yield* frames(FRAME.results, capture.results, encodeResult);
   for (const [number, partition] of capture.partitions) yield* encodePartition(number, partition);
   yield* encodeCompaction(capture.compaction);
   yield* encodeOrphans(capture.compaction.orphans);
@@ -306,37 +298,6 @@ function decodeNumbers(bytes: ByteReader): number[] {
   const numbers: number[] = [];
   for (let left = bytes.integer(); left > 0; left--) numbers.push(bytes.integer());
   return numbers;
-}
-
-function encodeResult({ requestId, bodyCrc, result }: AppliedResult, out: ByteWriter): void {
-  out.string(requestId);
-  out.uint32(bodyCrc);
-  if (result.type === "rejected") {
-    out.integer(RESULT.rejected);
-    out.string(result.reason);
-  } else if (result.type === "blocks-added") {
-    out.integer(RESULT.blocksAdded);
-    out.integer(result.refusals.length);
-    for (const refusal of result.refusals) {
-      out.string(refusal.block);
-      out.string(refusal.reason);
-    }
-  }
-}
-
-function decodeResult(bytes: ByteReader): AppliedResult {
-  return { requestId: bytes.string(), bodyCrc: bytes.uint32(), result: decodeCommandResult(bytes) };
-}
-
-function decodeCommandResult(bytes: ByteReader): RememberedResult {
-  const type = bytes.integer();
-  if (type === RESULT.rejected) return { type: "rejected", reason: bytes.string() };
-  if (type !== RESULT.blocksAdded) throw new DataLossError(`unknown result: type=${type}`);
-  const refusals = [];
-  for (let left = bytes.integer(); left > 0; left--) {
-    refusals.push({ block: bytes.string(), reason: bytes.string() });
-  }
-  return { type: "blocks-added", refusals };
 }
 
 function stampBytes(stampNanos: bigint): Uint8Array {

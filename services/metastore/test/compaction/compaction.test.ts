@@ -13,16 +13,10 @@ import {
 } from "../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../support/compaction-invariants.ts";
 import type { PollResult } from "../../src/compaction/poll.ts";
-import {
-  encodeAddBlocks,
-  encodePollJobs,
-  encodeReleaseBlocks,
-  SCALE_VERSION,
-  STATE_VERSION,
-} from "../../src/state/command-codec.ts";
+import { STATE_VERSION, encodePollJobs, encodeReleaseBlocks } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
-import { block, START_MS, ulidAt } from "../support/blocks.ts";
+import { block, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";
 import { slowDigest } from "../support/slow-digest.ts";
 
@@ -40,15 +34,9 @@ const random = seededRandom(7);
 class Bench {
   state = new MetastoreState();
   nowMs = START_MS;
-  version = STATE_VERSION;
 
   register(blocks: readonly BlockMeta[]): void {
-    this.state.apply(
-      encodeAddBlocks(
-        blocks.map((one) => blockMetaToWire(one)),
-        this.#envelope(),
-      ),
-    );
+    this.state.apply(encodeAddBlocks(blocks, this.#envelope()));
   }
 
   segments(count: number): BlockMeta[] {
@@ -124,7 +112,7 @@ class Bench {
 
   #envelope() {
     const stampNanos = BigInt(this.nowMs) * 1_000_000n;
-    return { version: this.version, stampNanos, requestId: new Uint8Array() };
+    return { version: STATE_VERSION, stampNanos };
   }
 }
 
@@ -376,26 +364,6 @@ describe("a tombstone", () => {
     expect(bench.state.compaction.tombstones.count).toBe(0);
     bench.register(sources);
     expect(bench.live).toEqual(live);
-  });
-
-  it("is remembered for two hours after the removal, if the commands are of an older version", () => {
-    const { bench, sources } = compactedBench();
-    bench.version = SCALE_VERSION - 1;
-    const { live } = bench;
-    const comesBack = (): boolean => {
-      bench.register(sources);
-      return bench.live.length > live.length;
-    };
-    expect(comesBack()).toBe(false);
-    bench.nowMs += settings.tombstoneDelayMs;
-    bench.report(bench.poll().assigned[0]!, deleted);
-    expect(comesBack()).toBe(false);
-    bench.nowMs += 119 * MINUTE_MS;
-    bench.poll();
-    expect(comesBack()).toBe(false);
-    bench.nowMs += 2 * MINUTE_MS;
-    bench.poll();
-    expect(bench.state.compaction.tombstones.capture()).toMatchObject({ count: 0, watermarks: [] });
   });
 });
 

@@ -105,9 +105,6 @@ describe("an expired block", () => {
           ...defaultCompactionSettings,
           levels: defaultCompactionSettings.levels.map((level) => ({ ...level, maxBlocks: 20 })),
         },
-        appliesDeletions: true,
-        sumsRows: true,
-        raisesWatermarks: true,
       },
       at(10),
     );

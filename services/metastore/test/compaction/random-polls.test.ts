@@ -11,15 +11,10 @@ import { seededRandom, type Random } from "@hearth/runtime";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../support/compaction-invariants.ts";
 import type { JobClaim } from "../../src/compaction/job-table.ts";
-import {
-  encodeAddBlocks,
-  encodeNoteOrphans,
-  encodePollJobs,
-  STATE_VERSION,
-} from "../../src/state/command-codec.ts";
+import { STATE_VERSION, encodeNoteOrphans, encodePollJobs } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
-import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
+import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
 import { mergedBlocks, rowsOf } from "../support/merged-blocks.ts";
 import { slowDigest } from "../support/slow-digest.ts";
 
@@ -72,12 +67,7 @@ class Run {
     const blocks = Array.from({ length: 1 + Math.floor(this.random.next() * 6) }, () => this.#segment());
     // Some segments are registered twice.
     const sent = this.random.next() < 0.3 ? [...blocks, ...blocks] : blocks;
-    this.state.apply(
-      encodeAddBlocks(
-        sent.map((one) => blockMetaToWire(one)),
-        this.#envelope(),
-      ),
-    );
+    this.state.apply(encodeAddBlocks(sent, this.#envelope()));
     for (const { datasets } of blocks) this.rows += rowsOf(datasets);
   }
 
@@ -178,7 +168,7 @@ class Run {
 
   #envelope() {
     const stampNanos = BigInt(this.nowMs) * 1_000_000n;
-    return { version: STATE_VERSION, stampNanos, requestId: new Uint8Array() };
+    return { version: STATE_VERSION, stampNanos };
   }
 
   #pick<T>(from: readonly T[]): T {

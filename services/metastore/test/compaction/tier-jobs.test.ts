@@ -1,22 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
 import type { BlockMeta } from "@hearth/block";
-import {
-  JobReportSchema,
-  PlanTiersCommandSchema,
-  PollJobsRequestSchema,
-} from "@hearth/proto/hearth/metastore/v1";
+import { PlanTiersCommandSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
-import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
-import { pollFromWire, settingsToWire } from "../../src/compaction/poll-codec.ts";
 import type { CompactionJob } from "../../src/compaction/job-table.ts";
-import {
-  decodeCommand,
-  encodePlanTiers,
-  encodePollJobs,
-  STATE_VERSION,
-  TIERS_VERSION,
-} from "../../src/state/command-codec.ts";
+import { decodeCommand, encodePlanTiers, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { workOrderOf } from "../../src/leader/job-broker.ts";
 import { orderToWire } from "../../src/rpc/compaction-service.ts";
@@ -69,10 +57,9 @@ describe("a tier job", () => {
   const sources = [ofLevel(3), ofLevel(3)];
   const ids = sources.map(({ id }) => id);
 
-  it("waits for a worker that can sum, and names the level", () => {
+  it("names the level", () => {
     const run = planned(...sources);
-    expect(run.poll().assigned).toEqual([]);
-    const result = run.poll({ sumsRows: true });
+    const result = run.poll();
     expect(result.assigned).toHaveLength(1);
     const { compactions } = orderToWire(workOrderOf(result, run.state, 1_000));
     expect(compactions.map(({ level, outputLevel }) => [level, outputLevel])).toEqual([[3, 5]]);
@@ -80,7 +67,7 @@ describe("a tier job", () => {
 
   it("replaces its sources with a block of the tier, which is only summed again for a coarser one", () => {
     const run = planned(...sources);
-    const [claim] = run.poll({ sumsRows: true }).assigned;
+    const [claim] = run.poll().assigned;
     const { outputs, summedRows } = summed(run, claim!.job);
     expect(run.finish(claim!, outputs, {}, summedRows).refusals).toEqual([]);
     expect(live(run)).toEqual([[outputs[0]!.id, 5]]);
@@ -93,13 +80,13 @@ describe("a tier job", () => {
     const [one, two] = [ofLevel(2), ofLevel(2)];
     run.register(one, two);
     run.nowMs = START_MS + DAY_MS;
-    const [first] = run.poll({ sumsRows: true, jobCapacity: 1 }).assigned;
+    const [first] = run.poll({ jobCapacity: 1 }).assigned;
     expect(jobOf(run, first!.job)).toMatchObject({ level: 2, outputLevel: 0 });
   });
 
   it("survives a restart, and is part of the digest", () => {
     const run = planned(...sources);
-    run.poll({ sumsRows: true });
+    run.poll();
     const { state } = run;
     run.restart();
     expect([...run.state.compaction.jobs.all()]).toEqual([...state.compaction.jobs.all()]);
@@ -112,12 +99,12 @@ describe("a tier job", () => {
 
   it("is dissolved when it fails too often; the next plan gives each source its own job", () => {
     const run = planned(...sources);
-    for (let n = 0; n < run.settings.maxFailures; n++) run.fail(run.poll({ sumsRows: true }).assigned[0]!);
+    for (let n = 0; n < run.settings.maxFailures; n++) run.fail(run.poll().assigned[0]!);
     expect(run.state.compaction.jobs.count).toBe(0);
-    expect(run.poll({ sumsRows: true }).assigned).toEqual([]);
+    expect(run.poll().assigned).toEqual([]);
     expect(run.planTiers(DAY_END_MS)).toMatchObject({ jobCount: 2 });
     for (let n = 0; n < run.settings.maxFailures; n++) {
-      const claims = run.poll({ sumsRows: true }).assigned;
+      const claims = run.poll().assigned;
       run.fail(claims.find(({ job }) => jobOf(run, job).blocks[0] === ids[0])!);
     }
     expect(run.state.compaction.notes.isQuarantined(ids[0]!)).toBe(true);
@@ -134,13 +121,13 @@ describe("a tier job", () => {
 
   it("is repeated if a deletion was requested meanwhile, because rows cannot be removed from a sum", () => {
     const run = planned(...sources);
-    const [claim] = run.poll({ sumsRows: true }).assigned;
+    const [claim] = run.poll().assigned;
     const { outputs, summedRows } = summed(run, claim!.job);
     const number = run.delete({ matchers: [{ name: "pod", operator: "=", value: "a" }] });
     const { refusals } = run.finish(claim!, outputs, {}, summedRows);
     expect(refusals).toEqual([{ claim, reason: expect.stringMatching(/deleted meanwhile/u) }]);
     expect(live(run).map(([, level]) => level)).toEqual([3, 3]);
-    const [again] = run.poll({ sumsRows: true }).assigned;
+    const [again] = run.poll().assigned;
     expect(again!.job).toBe(claim!.job);
     expect(jobOf(run, again!.job)).toMatchObject({ deletionsUpTo: number, failures: 0 });
   });
@@ -149,14 +136,14 @@ describe("a tier job", () => {
     const pod = { matchers: [{ name: "pod", operator: "=" as const, value: "a" }] };
     const run = planned(...sources);
     const number = run.delete(pod);
-    const [claim] = run.poll({ sumsRows: true }).assigned;
+    const [claim] = run.poll().assigned;
     expect(jobOf(run, claim!.job).deletionsUpTo).toBe(number);
     const { outputs, summedRows } = summed(run, claim!.job);
     expect(run.finish(claim!, outputs, { acme: 2 }, summedRows - 2).refusals).toEqual([]);
     run.delete(pod);
     run.nowMs += run.settings.rewriteDelayMs;
     const rewrite = run
-      .poll({ sumsRows: true })
+      .poll()
       .assigned.find(({ job }) => run.state.compaction.jobs.get(job)?.type === "compaction");
     expect(jobOf(run, rewrite!.job)).toMatchObject({ level: 5, isRewrite: true, outputLevel: 0 });
     const rewritten = {
@@ -198,55 +185,12 @@ describe("a lone block", () => {
   });
 });
 
-describe("commands of a version without tiers", () => {
-  const envelope = (version: number) => ({
-    version,
-    stampNanos: BigInt(START_MS + 3 * DAY_MS) * 1_000_000n,
-    requestId: new Uint8Array(),
-  });
-
-  it("ignore lone blocks and sums, even if the worker supports them", () => {
-    const claim = { job: 1n, token: 2n };
-    const reports = [
-      create(JobReportSchema, { claim, outcome: { case: "compacted", value: { summedRows: 5n } } }),
-    ];
-    const request = create(PollJobsRequestSchema, { worker: "w", sumsRows: true, reports });
-    const read = (version: number) => {
-      const command = decodeCommand(encodePollJobs(request, defaultCompactionSettings, envelope(version)));
-      if (command.type !== "poll-jobs") throw new Error(command.type);
-      const { poll } = command;
-      const [outcome] = poll.reports.map((report) => report.outcome);
-      const summedRows = outcome?.type === "compacted" ? outcome.summedRows : undefined;
-      return { sumsRows: poll.sumsRows, loneAgeMs: poll.settings.loneAgeMs, summedRows };
-    };
-    expect(read(TIERS_VERSION)).toEqual({ sumsRows: true, loneAgeMs: DAY_MS, summedRows: 5 });
-    expect(read(TIERS_VERSION - 1)).toEqual({ sumsRows: false, loneAgeMs: 0, summedRows: 0 });
-  });
-
-  it("cannot plan tier jobs", () => {
-    const plan = { cutoffs: [], maxJobs: 1, maxBlocks: 1, maxBytes: 1 };
-    expect(() => encodePlanTiers(plan, envelope(TIERS_VERSION - 1))).toThrow(/newer command version/u);
-  });
-
-  it("accept polls from a leader that does not support merging lone blocks", () => {
-    const settings = settingsToWire({ ...defaultCompactionSettings, loneAgeMs: 0 });
-    const request = create(PollJobsRequestSchema, { worker: "w" });
-    expect(
-      pollFromWire({ $typeName: "hearth.metastore.v1.PollJobsCommand", request, settings }),
-    ).toMatchObject({
-      settings: { loneAgeMs: 0 },
-    });
-  });
-});
-
 describe("a tier plan in the log", () => {
   const cutoff = { tenant: "acme", level: 5, beforeMs: DAY_END_MS };
   const plan: TierPlan = { cutoffs: [cutoff], maxJobs: 1, maxBlocks: 2, maxBytes: 3 };
 
   it("survives a round trip", () => {
-    const command = decodeCommand(
-      encodePlanTiers(plan, { version: STATE_VERSION, stampNanos: 0n, requestId: new Uint8Array() }),
-    );
+    const command = decodeCommand(encodePlanTiers(plan, { version: STATE_VERSION, stampNanos: 0n }));
     expect(command).toMatchObject({ type: "plan-tiers", plan });
   });
 
@@ -258,10 +202,7 @@ describe("a tier plan in the log", () => {
   ])("has no effect with %s", (_, fields, reason) => {
     const state = new MetastoreState();
     const stampNanos = 1n;
-    const command = encodePlanTiers(
-      { ...plan, ...fields },
-      { version: STATE_VERSION, stampNanos, requestId: new Uint8Array() },
-    );
+    const command = encodePlanTiers({ ...plan, ...fields }, { version: STATE_VERSION, stampNanos });
     expect(state.apply(command)).toEqual({ type: "rejected", reason: expect.stringMatching(reason) });
   });
 

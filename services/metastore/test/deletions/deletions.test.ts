@@ -230,15 +230,6 @@ describe("blocks with deleted rows", () => {
     expect(run.state.index.blockCount).toBe(0);
   });
 
-  it("are not assigned to workers that do not support deletions", () => {
-    const run = new DeletingState();
-    run.register(...Array.from({ length: 20 }, () => segment(from(0, 10))));
-    run.delete({ endMs: minute(5) });
-    run.nowMs += run.settings.rewriteDelayMs;
-    expect(run.poll({ appliesDeletions: false }).assigned).toEqual([]);
-    expect(run.poll().assigned).toHaveLength(1);
-  });
-
   it("remain affected if they were written by a job that did not know the deletion", () => {
     const run = new DeletingState();
     const sources = Array.from({ length: 20 }, () => segment(from(0, 10)));

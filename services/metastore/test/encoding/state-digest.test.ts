@@ -2,15 +2,11 @@ import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 
-import { Compaction } from "../../src/compaction/compaction.ts";
-import { AppliedResults, REMEMBERED_RESULTS } from "../../src/state/applied-results.ts";
-import { Deletions } from "../../src/deletions/deletions.ts";
-import { BlockIndex } from "../../src/block-index/block-index.ts";
-import { encodeAddBlocks, STATE_VERSION } from "../../src/state/command-codec.ts";
+import { STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { DigestSum, ElementHash } from "../../src/encoding/state-digest.ts";
-import { dataset, MEMORY, labelsOf, START_MS, ulidAt, wireBlock } from "../support/blocks.ts";
+import { dataset, MEMORY, labelsOf, START_MS, ulidAt, block, encodeAddBlocks } from "../support/blocks.ts";
 import { randomCommand } from "../support/fuzz-commands.ts";
 import { slowDigest } from "../support/slow-digest.ts";
 
@@ -27,15 +23,13 @@ function restored(state: MetastoreState): MetastoreState {
 interface Command {
   readonly id?: string;
   readonly block?: Partial<BlockMeta>;
-  readonly request?: number;
   readonly stampNanos?: bigint;
 }
 
 function stateAfter(...commands: readonly Command[]): MetastoreState {
   const state = new MetastoreState();
-  for (const { id = first, block, request, stampNanos = NANOS } of commands) {
-    const requestId = request === undefined ? new Uint8Array() : new Uint8Array(16).fill(request);
-    state.apply(encodeAddBlocks([wireBlock(id, block)], { version: 1, stampNanos, requestId }));
+  for (const { id = first, block: fields, stampNanos = NANOS } of commands) {
+    state.apply(encodeAddBlocks([block(id, fields)], { version: STATE_VERSION, stampNanos }));
   }
   return state;
 }
@@ -58,51 +52,35 @@ describe("the digest of a state", () => {
     }
   });
 
-  it("no longer includes forgotten results", () => {
-    const results = new AppliedResults();
-    for (let n = 0; n < REMEMBERED_RESULTS + 5; n++) {
-      results.remember({ requestId: String(n), bodyCrc: n, result: { type: "blocks-added", refusals: [] } });
-    }
-    const index = new BlockIndex();
-    const deletions = new Deletions(index);
-    const compaction = new Compaction(index, deletions);
-    const state = new MetastoreState({ index, compaction, deletions, results, lastStampNanos: 1n });
-    expect(state.digest()).toBe(slowDigest(state));
-    expect(state.digest()).toBe(restored(state).digest());
-  });
-
   it("does not change if a command has no effect", () => {
-    const once = stateAfter({ request: 1 });
-    const twice = stateAfter({ request: 1 }, { request: 1, stampNanos: NANOS + 5n });
+    const once = stateAfter({});
+    const twice = stateAfter({}, {});
     expect(twice.digest()).toBe(once.digest());
   });
 
-  const base: Command = { request: 1 };
   it.each<{ name: string; other: readonly Command[] }>([
     { name: "a missing block", other: [] },
-    { name: "an additional block", other: [base, { id: second }] },
-    { name: "a different block id", other: [{ ...base, id: second }] },
-    { name: "a different size", other: [{ ...base, block: { sizeBytes: 10_001 } }] },
-    { name: "a different tenant", other: [{ ...base, block: { datasets: [dataset({ tenant: "other" })] } }] },
+    { name: "an additional block", other: [{}, { id: second }] },
+    { name: "a different block id", other: [{ id: second }] },
+    { name: "a different size", other: [{ block: { sizeBytes: 10_001 } }] },
+    { name: "a different tenant", other: [{ block: { datasets: [dataset({ tenant: "other" })] } }] },
     {
       name: "a different label set",
-      other: [{ ...base, block: { datasets: [dataset({ labelSets: [labelsOf("shop", MEMORY)] })] } }],
+      other: [{ block: { datasets: [dataset({ labelSets: [labelsOf("shop", MEMORY)] })] } }],
     },
-    { name: "a different request id", other: [{ request: 2 }] },
-    { name: "no remembered result", other: [{}] },
-    { name: "a different remembered refusal", other: [{ ...base, block: { shard: 0 } }] },
-    { name: "a later stamp", other: [{ ...base, stampNanos: NANOS + 1n }] },
-    { name: "a later registration", other: [{ ...base, stampNanos: NANOS + 1_000_000n }] },
+    { name: "a refused block", other: [{ block: { shard: 0 } }] },
+    { name: "a later stamp", other: [{ stampNanos: NANOS + 1n }] },
+    { name: "a later registration", other: [{ stampNanos: NANOS + 1_000_000n }] },
   ])("differs for $name", ({ other }) => {
-    expect(stateAfter(...other).digest()).not.toBe(stateAfter(base).digest());
+    expect(stateAfter(...other).digest()).not.toBe(stateAfter({}).digest());
   });
 
   // Nodes that run the same state version compare their digests, so the digest must stay stable. If
   // your change alters the value below, increment `STATE_VERSION`.
   it("is the same in all programs of one version", () => {
-    const state = stateAfter({ request: 1 }, { id: second, request: 2, block: { shard: 0 } });
+    const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
-      version: 7,
+      version: 8,
       digest: "529563657fb12b71",
     });
   });

@@ -15,7 +15,7 @@ import {
 import { inProcessTransport } from "@hearth/rpc";
 import { seededRandom, systemClock } from "@hearth/runtime";
 
-import { START_MS, ulidAt, wireBlock } from "../support/blocks.ts";
+import { START_MS, ulidAt, packedBlock } from "../support/blocks.ts";
 import {
   blocksOf,
   newBucket,
@@ -52,18 +52,16 @@ class Registering {
   async #run(): Promise<void> {
     for (let number = 0; !this.#isStopped; number++) {
       const id = ulidAt(START_MS + number, this.#random);
-      const requestId = this.#random.fill(new Uint8Array(16));
-      while (!(await this.#register(id, requestId))) await systemClock.sleep(POLL_MS);
+      while (!(await this.#register(id))) await systemClock.sleep(POLL_MS);
       this.acknowledged.push(id);
     }
   }
 
-  async #register(id: string, requestId: Uint8Array): Promise<boolean> {
+  async #register(id: string): Promise<boolean> {
     for (const { metastore } of this.#members) {
       try {
         await createClient(IndexService, inProcessTransport(metastore.services, [])).addBlocks({
-          blocks: [wireBlock(id)],
-          requestId,
+          packedBlocks: [packedBlock(id)],
         });
         return true;
       } catch (error) {

@@ -10,7 +10,7 @@ import { inProcessTransport } from "@hearth/rpc";
 import { seededRandom, systemClock } from "@hearth/runtime";
 
 import { recoverMetastore } from "../../src/index.ts";
-import { START_MS, ulidAt, wireBlock } from "../support/blocks.ts";
+import { START_MS, ulidAt, packedBlock } from "../support/blocks.ts";
 import {
   blocksOf,
   hasOwner,
@@ -71,7 +71,7 @@ async function register({ metastore }: GroupMember, count: number): Promise<stri
   const index = createClient(IndexService, inProcessTransport(metastore.services, []));
   const ids = Array.from({ length: count }, (_, at) => ulidAt(START_MS + at, random));
   for (const id of ids) {
-    const { refusals } = await index.addBlocks({ blocks: [wireBlock(id)] });
+    const { refusals } = await index.addBlocks({ packedBlocks: [packedBlock(id)] });
     expect(refusals).toEqual([]);
   }
   return ids;

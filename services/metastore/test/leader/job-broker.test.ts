@@ -1,17 +1,16 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire } from "@hearth/block";
 import { PollJobsRequestSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { CommandProposer } from "../../src/leader/proposals/command-proposer.ts";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
-import { encodeAddBlocks, STATE_VERSION, TIERS_VERSION } from "../../src/state/command-codec.ts";
+import { STATE_VERSION } from "../../src/state/command-codec.ts";
 import { JobBroker } from "../../src/leader/job-broker.ts";
 import { MetastoreStateMachine } from "../../src/state/metastore-state-machine.ts";
 import { metastoreMetrics } from "../../src/metrics/metrics.ts";
 import type { LogRole } from "@hearth/raft-node";
-import { block, clockOfBlocks, START_MS, ulidAt } from "../support/blocks.ts";
+import { block, clockOfBlocks, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(5);
@@ -20,7 +19,6 @@ const random = seededRandom(5);
 class Fixture {
   readonly stateMachine = new MetastoreStateMachine();
   nowMs = START_MS;
-  version = STATE_VERSION;
   role: LogRole = "leader";
   entryCount = 0;
   hasBlocks = true;
@@ -50,7 +48,7 @@ class Fixture {
         nowMs: () => this.nowMs,
         nowNanos: () => BigInt(this.nowMs) * 1_000_000n,
       },
-      commandVersion: () => this.version,
+      commandVersion: () => STATE_VERSION,
       metrics: metastoreMetrics(new MetricRegistry()),
     };
     const proposer = new CommandProposer(deps, { applyTimeoutMs: 1_000 });
@@ -70,21 +68,15 @@ class Fixture {
   register(count: number): void {
     const blocks = Array.from({ length: count }, () => block(ulidAt(this.nowMs, random)));
     const stampNanos = BigInt(this.nowMs) * 1_000_000n;
-    const envelope = { version: 1, stampNanos, requestId: new Uint8Array() };
-    this.stateMachine.apply(
-      encodeAddBlocks(
-        blocks.map((one) => blockMetaToWire(one)),
-        envelope,
-      ),
-    );
+    const envelope = { version: STATE_VERSION, stampNanos };
+    this.stateMachine.apply(encodeAddBlocks(blocks, envelope));
   }
 
-  poll(worker = "w1", fields: { sumsRows?: boolean } = {}) {
+  poll(worker = "w1") {
     const request = create(PollJobsRequestSchema, {
       worker,
       jobCapacity: 2,
       byteCapacity: 1n << 40n,
-      ...fields,
     });
     return this.broker.poll(request, signal);
   }
@@ -161,24 +153,19 @@ describe("a poll for jobs", () => {
     expect((await fixture.poll("w2")).compactions.length).toBe(1);
   });
 
-  it("is not logged for tier jobs if the worker cannot sum", async () => {
+  it("is logged when a tier job waits", async () => {
     const fixture = new Fixture();
     const { compaction } = fixture.stateMachine.state;
     compaction.addBlock(block(ulidAt(START_MS, random), { level: 3, tenant: "acme" }), START_MS);
     const cutoffs = [{ tenant: "acme", level: 5, beforeMs: START_MS + 48 * 3_600_000 }];
     compaction.scheduler.planTiers({ cutoffs, maxJobs: 1, maxBlocks: 1, maxBytes: 1 });
-    expect((await fixture.poll()).compactions).toEqual([]);
-    expect(fixture.entryCount).toBe(0);
-    expect((await fixture.poll("w2", { sumsRows: true })).compactions.length).toBe(1);
+    expect((await fixture.poll()).compactions.length).toBe(1);
   });
 
-  it("considers lone blocks once all nodes support them", async () => {
+  it("considers lone blocks", async () => {
     const fixture = new Fixture();
     fixture.register(1);
     fixture.nowMs += defaultCompactionSettings.loneAgeMs;
-    fixture.version = TIERS_VERSION - 1;
-    expect((await fixture.poll()).compactions).toEqual([]);
-    fixture.version = TIERS_VERSION;
     expect((await fixture.poll()).compactions.length).toBe(1);
   });
 
@@ -211,12 +198,6 @@ describe("a poll for jobs", () => {
     expect((await fixture.poll()).removals).toEqual([]);
     fixture.ownership.isConfirmed = true;
     expect((await fixture.poll()).removals).toMatchObject([{ objects: [{ shard: 1 }] }]);
-  });
-
-  it("is refused while a node could not apply it", async () => {
-    const fixture = new Fixture();
-    fixture.version = 1;
-    await expect(fixture.poll()).rejects.toThrow(/upgrade all nodes/u);
   });
 
   it("is refused without a worker", async () => {

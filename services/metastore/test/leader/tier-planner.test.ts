@@ -1,12 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { blockMetaToWire } from "@hearth/block";
-import { encodeAddBlocks, STATE_VERSION, TIERS_VERSION } from "../../src/state/command-codec.ts";
+import { STATE_VERSION } from "../../src/state/command-codec.ts";
 import type { CommandResult } from "../../src/state/command-result.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { gatherRuleOf, planTiers, tierCutoffsOf, TIER_SETTLE_MS } from "../../src/leader/tier-planner.ts";
 import type { TierAges } from "../../src/compaction/tier-plan.ts";
-import { block, START_MS, ulidAt } from "../support/blocks.ts";
+import { block, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const LIMITS = { maxDatasetBytes: 1_000, maxBlockBytes: 2_000, minBlocks: 4 };
@@ -57,29 +56,24 @@ describe("the days to gather", () => {
 });
 
 describe("the tier planner", () => {
-  function bench({ version = STATE_VERSION, days = 3, age = DAY_MS, gatherDatasetBytes = 0 } = {}) {
+  function bench({ days = 3, age = DAY_MS, gatherDatasetBytes = 0 } = {}) {
     const state = new MetastoreState();
     const stampNanos = BigInt(START_MS + days * DAY_MS) * 1_000_000n;
     const random = seededRandom(4);
     const blocks = [1, 2].map((shard) =>
       block(ulidAt(START_MS, random), { tenant: "acme", level: 3, shard }),
     );
-    state.apply(
-      encodeAddBlocks(
-        blocks.map((one) => blockMetaToWire(one)),
-        { version: STATE_VERSION, stampNanos, requestId: new Uint8Array() },
-      ),
-    );
+    state.apply(encodeAddBlocks(blocks, { version: STATE_VERSION, stampNanos }));
     let proposals = 0;
     const propose = async (encode: (envelope: { version: number; stampNanos: bigint }) => Uint8Array) => {
       proposals++;
-      return state.apply(encode({ version, stampNanos })) as Exclude<
+      return state.apply(encode({ version: STATE_VERSION, stampNanos })) as Exclude<
         CommandResult,
         { type: "rejected" | "unsupported" }
       >;
     };
     const deps = {
-      proposer: { commandVersion: version, propose },
+      proposer: { propose },
       state: () => state,
       tierAgesMsOf: () => ({ "5m": age }),
       gatherDatasetBytes,
@@ -98,7 +92,6 @@ describe("the tier planner", () => {
     ["no tenant uses tiers", { age: 0 }],
     ["no data is old enough", { days: 1 }],
     ["there are too few blocks to gather", { age: 0, gatherDatasetBytes: 1_000 }],
-    ["a node runs a version that could not apply it", { version: TIERS_VERSION - 1 }],
   ])("proposes nothing while %s", async (_, sketch) => {
     const { plan, proposals } = bench(sketch);
     expect(await plan()).toEqual({ jobCount: 0, isComplete: true });

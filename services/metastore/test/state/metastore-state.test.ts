@@ -1,25 +1,21 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
-import type { DatasetMeta } from "@hearth/block";
+import type { BlockMeta, DatasetMeta } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
-import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { PollJobsRequestSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
-import { REMEMBERED_RESULTS } from "../../src/state/applied-results.ts";
 import {
   decodeCommand,
-  encodeAddBlocks,
+  STATE_VERSION,
   encodePollJobs,
   MAX_COMMAND_BYTES,
-  OLDEST_COMMAND_VERSION,
-  OPTIONAL_SECTIONS_VERSION,
-  STATE_VERSION,
+  STATE_VERSIONS,
 } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { hashOfState } from "../support/hash-of-state.ts";
-import { dataset, START_MS, ulidAt, wireBlock } from "../support/blocks.ts";
+import { block, dataset, START_MS, ulidAt, wireBlock, encodeAddBlocks } from "../support/blocks.ts";
 import { fuzzCommands, randomCommand } from "../support/fuzz-commands.ts";
 
 const random = seededRandom(1);
@@ -27,12 +23,8 @@ const ids = Array.from({ length: 8 }, (_, i) => ulidAt(START_MS + i * 3_600_000,
 const [first = "", second = ""] = ids;
 const NANOS = BigInt(START_MS) * 1_000_000n;
 
-function command(
-  blocks: WireBlockMeta[],
-  fields: { stampNanos?: bigint; request?: number } = {},
-): Uint8Array {
-  const requestId = fields.request === undefined ? new Uint8Array() : new Uint8Array(16).fill(fields.request);
-  const envelope = { version: STATE_VERSION, stampNanos: fields.stampNanos ?? NANOS, requestId };
+function command(blocks: BlockMeta[], fields: { stampNanos?: bigint } = {}): Uint8Array {
+  const envelope = { version: STATE_VERSION, stampNanos: fields.stampNanos ?? NANOS };
   return encodeAddBlocks(blocks, envelope);
 }
 
@@ -47,7 +39,7 @@ function restored(state: MetastoreState): MetastoreState {
 describe("applying a command", () => {
   it("registers valid blocks and names the refused ones", () => {
     const state = new MetastoreState();
-    const result = state.apply(command([wireBlock(first), wireBlock(second, { shard: 0 })]));
+    const result = state.apply(command([block(first), block(second, { shard: 0 })]));
     expect(result).toEqual({
       type: "blocks-added",
       refusals: [{ block: second, reason: "the shard is out of range" }],
@@ -65,11 +57,15 @@ describe("applying a command", () => {
     { name: "random bytes", bytes: Uint8Array.of(0xff, 0xff), want: { type: "rejected" } },
     {
       name: "a command without a body",
-      bytes: Uint8Array.of(8, 1),
+      bytes: Uint8Array.of(8, STATE_VERSION),
       want: { reason: "the command has no body" },
     },
-    { name: "a short request id", bytes: Uint8Array.of(8, 1, 26, 1, 7), want: { type: "rejected" } },
     { name: "too many bytes", bytes: new Uint8Array(MAX_COMMAND_BYTES + 1), want: { type: "rejected" } },
+    {
+      name: "an older version",
+      bytes: Uint8Array.of(8, STATE_VERSIONS.oldest - 1),
+      want: { type: "unsupported" },
+    },
     { name: "a newer version", bytes: Uint8Array.of(8, STATE_VERSION + 1), want: { type: "unsupported" } },
   ])("has no effect for $name", ({ bytes, want }) => {
     const state = new MetastoreState();
@@ -78,48 +74,18 @@ describe("applying a command", () => {
     expect(hashOf(state)).toBe(before);
   });
 
-  it("repeats the result for a known request id", () => {
+  it("has no effect on registered blocks", () => {
     const state = new MetastoreState();
-    const bytes = command([wireBlock(first), wireBlock("bad")], { request: 1 });
-    const result = state.apply(bytes);
+    state.apply(command([block(first)]));
     const before = hashOf(state);
-    expect(
-      state.apply(command([wireBlock(first), wireBlock("bad")], { request: 1, stampNanos: NANOS * 2n })),
-    ).toEqual(result);
+    state.apply(command([block(first, { sizeBytes: 99_999 })]));
     expect(hashOf(state)).toBe(before);
-  });
-
-  it("treats a known request id with a different body as another command", () => {
-    const state = new MetastoreState();
-    state.apply(command([wireBlock(first)], { request: 1 }));
-    state.apply(command([wireBlock(second)], { request: 1 }));
-    expect(state.index.get(second)?.id).toBe(second);
-  });
-
-  it("has no effect on registered blocks, whatever the request id", () => {
-    const state = new MetastoreState();
-    state.apply(command([wireBlock(first)]));
-    const before = hashOf(state);
-    state.apply(command([wireBlock(first, { sizeBytes: 99_999 })]));
-    expect(hashOf(state)).toBe(before);
-  });
-
-  it("forgets the oldest result first", () => {
-    const state = new MetastoreState();
-    const requestId = (n: number): Uint8Array => new Uint8Array(new Uint32Array([n, 1, 1, 1]).buffer);
-    for (let n = 0; n <= REMEMBERED_RESULTS; n++) {
-      const envelope = { version: STATE_VERSION, stampNanos: 1n, requestId: requestId(n) };
-      state.apply(encodeAddBlocks([], envelope));
-    }
-    const { results } = state.capture();
-    expect(results.length).toBe(REMEMBERED_RESULTS);
-    expect(results[0]?.requestId.charCodeAt(0)).toBe(1);
   });
 
   it("never moves the time back", () => {
     const state = new MetastoreState();
-    state.apply(command([wireBlock(first)], { stampNanos: NANOS + 5_000_000n }));
-    state.apply(command([wireBlock(second)], { stampNanos: NANOS }));
+    state.apply(command([block(first)], { stampNanos: NANOS + 5_000_000n }));
+    state.apply(command([block(second)], { stampNanos: NANOS }));
     expect(state.lastStampNanos).toBe(NANOS + 5_000_000n);
     expect(state.index.tenantStats("acme")?.lastIngestMs).toBe(START_MS + 5);
   });
@@ -133,13 +99,13 @@ describe("applying a command", () => {
 });
 
 describe("a command", () => {
-  it.each([OLDEST_COMMAND_VERSION, STATE_VERSION])("can be written in version %i", (version) => {
-    const bytes = encodeAddBlocks([], { version, stampNanos: 1n, requestId: new Uint8Array() });
+  it.each([STATE_VERSIONS.oldest, STATE_VERSION])("can be written in version %i", (version) => {
+    const bytes = encodeAddBlocks([], { version, stampNanos: 1n });
     expect(new MetastoreState().apply(bytes).type).toBe("blocks-added");
   });
 
-  it.each([OLDEST_COMMAND_VERSION - 1, STATE_VERSION + 1])("cannot be written in version %i", (version) => {
-    const envelope = { version, stampNanos: 1n, requestId: new Uint8Array() };
+  it.each([STATE_VERSIONS.oldest - 1, STATE_VERSION + 1])("cannot be written in version %i", (version) => {
+    const envelope = { version, stampNanos: 1n };
     expect(() => encodeAddBlocks([], envelope)).toThrow(/unknown command version/u);
   });
 });
@@ -155,40 +121,32 @@ describe("a block with optional sections", () => {
   } as const;
   const plain = dataset();
   const rolledUp = dataset({ sections: [...plain.sections, rollup] });
-  const stateWith = (datasets: readonly DatasetMeta[], version: number): MetastoreState => {
+  const stateWith = (datasets: readonly DatasetMeta[]): MetastoreState => {
     const state = new MetastoreState();
-    const envelope = { version, stampNanos: NANOS, requestId: new Uint8Array() };
-    state.apply(encodeAddBlocks([wireBlock(first, { datasets })], envelope));
+    const envelope = { version: STATE_VERSION, stampNanos: NANOS };
+    state.apply(encodeAddBlocks([block(first, { datasets })], envelope));
     return state;
   };
 
   it("keeps them", () => {
-    const state = restored(stateWith([rolledUp], OPTIONAL_SECTIONS_VERSION));
+    const state = restored(stateWith([rolledUp]));
     expect(state.index.get(first)?.datasets).toEqual([rolledUp]);
   });
 
-  it("loses them in commands of a version that does not support them", () => {
-    const version = OPTIONAL_SECTIONS_VERSION - 1;
-    expect(stateWith([rolledUp], version).digest()).toBe(stateWith([plain], version).digest());
-  });
-
-  it("also loses them as the output of a job", () => {
-    const pollOf = (datasets: readonly DatasetMeta[], version: number): unknown => {
+  it("also keeps them as the output of a job", () => {
+    const pollOf = (datasets: readonly DatasetMeta[]): unknown => {
       const outputs = [wireBlock(second, { tenant: "acme", level: 2, datasets })];
       const outcome = { case: "compacted" as const, value: { outputs, repeatedRows: 0n } };
       const request = create(PollJobsRequestSchema, {
         worker: "w",
         reports: [{ claim: { job: 1n, token: 1n }, outcome }],
       });
-      const envelope = { version, stampNanos: NANOS, requestId: new Uint8Array() };
+      const envelope = { version: STATE_VERSION, stampNanos: NANOS };
       return decodeCommand(encodePollJobs(request, defaultCompactionSettings, envelope));
     };
-    const older = OPTIONAL_SECTIONS_VERSION - 1;
-    expect(pollOf([rolledUp], older)).toMatchObject({ poll: (pollOf([plain], older) as PollCommand).poll });
-    expect(JSON.stringify(pollOf([rolledUp], OPTIONAL_SECTIONS_VERSION), bigintAsText)).toContain('"rollup"');
+    expect(JSON.stringify(pollOf([rolledUp]), bigintAsText)).toContain('"rollup"');
   });
 
-  type PollCommand = Extract<ReturnType<typeof decodeCommand>, { type: "poll-jobs" }>;
   const bigintAsText = (_: string, value: unknown): unknown =>
     typeof value === "bigint" ? value.toString() : value;
 });
@@ -210,17 +168,17 @@ describe("a snapshot of the state", () => {
 
   it("contains the state at the time of the capture, whatever happens later", () => {
     const state = new MetastoreState();
-    state.apply(command([wireBlock(first)]));
+    state.apply(command([block(first)]));
     const capture = state.capture();
     const before = hashOfState(capture);
-    for (const id of ids) state.apply(command([wireBlock(id, { createdBy: id })]));
+    for (const id of ids) state.apply(command([block(id, { createdBy: id })]));
     expect(hashOfState(capture)).toBe(before);
   });
 
   it("differs if a block differs", () => {
     const states = [100, 200].map((sizeBytes) => {
       const state = new MetastoreState();
-      state.apply(command([wireBlock(first, { sizeBytes: 10_000 + sizeBytes })]));
+      state.apply(command([block(first, { sizeBytes: 10_000 + sizeBytes })]));
       return hashOf(state);
     });
     expect(states[0]).not.toBe(states[1]);
@@ -228,7 +186,7 @@ describe("a snapshot of the state", () => {
 
   it("is incomplete if a frame is missing", () => {
     const state = new MetastoreState();
-    state.apply(command([wireBlock(first)], { request: 3 }));
+    state.apply(command([block(first)]));
     const frames = [...encodeState(state.capture())];
     for (const missing of frames.keys()) {
       const decode = (): MetastoreState => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { encodeClaimBucket, OWNER_VERSION } from "../../src/state/command-codec.ts";
+import { encodeClaimBucket, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { INHERITED_CLAIM, NO_CLAIM, type OwnerClaim } from "../../src/state/owner-claim.ts";
@@ -7,7 +7,7 @@ import { slowDigest } from "../support/slow-digest.ts";
 
 const first: OwnerClaim = { ownerId: "1".repeat(32), takesOver: false };
 const second: OwnerClaim = { ownerId: "2".repeat(32), takesOver: false };
-const envelope = { version: OWNER_VERSION, stampNanos: 1n, requestId: new Uint8Array() };
+const envelope = { version: STATE_VERSION, stampNanos: 1n };
 
 function stateAfter(...claims: readonly OwnerClaim[]): MetastoreState {
   const state = new MetastoreState();

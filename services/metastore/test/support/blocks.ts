@@ -1,7 +1,8 @@
-import { blockMetaToWire, type BlockMeta, type DatasetMeta } from "@hearth/block";
+import { blockMetaToWire, type BlockMeta, type DatasetMeta, packBlockMeta } from "@hearth/block";
 import type { Labels } from "@hearth/labels";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { systemClock, UlidFactory, type Clock, type Random } from "@hearth/runtime";
+import { encodeRegistration, type CommandEnvelope } from "../../src/state/command-codec.ts";
 
 /**
  * The base time for test data, 2026-01-01T00:00:00Z. It falls exactly on the start of an index
@@ -85,4 +86,14 @@ export function block(id: string, fields: Partial<BlockMeta> = {}): BlockMeta {
 
 export function wireBlock(id: string, fields: Partial<BlockMeta> = {}): WireBlockMeta {
   return blockMetaToWire(block(id, fields));
+}
+
+/** Like {@link block}, in the form in which writers register it. */
+export function packedBlock(id: string, fields: Partial<BlockMeta> = {}): Uint8Array {
+  return packBlockMeta(block(id, fields));
+}
+
+/** Encodes the command with which a leader registers new blocks. */
+export function encodeAddBlocks(blocks: readonly BlockMeta[], envelope: CommandEnvelope): Uint8Array {
+  return encodeRegistration({ packedBlocks: blocks.map(packBlockMeta), forgottenCount: 0 }, envelope);
 }

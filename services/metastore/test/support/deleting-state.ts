@@ -1,6 +1,6 @@
 import { atOnce } from "@hearth/runtime";
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire, type BlockMeta } from "@hearth/block";
+import { blockMetaToWire, type BlockMeta, packBlockMeta } from "@hearth/block";
 import {
   JobReportSchema,
   PollJobsRequestSchema,
@@ -51,7 +51,7 @@ export class DeletingState {
   register(...blocks: readonly BlockMeta[]): void {
     const { forgottenCount } = this.state.compaction.tombstones.watermarks;
     this.#apply(
-      encodeRegistration({ blocks: blocks.map((one) => ({ block: one })), forgottenCount }, this.#envelope()),
+      encodeRegistration({ packedBlocks: blocks.map(packBlockMeta), forgottenCount }, this.#envelope()),
     );
   }
 
@@ -75,7 +75,6 @@ export class DeletingState {
       worker: "w",
       jobCapacity: 100,
       byteCapacity: 1_000_000_000_000n,
-      appliesDeletions: true,
       ...sketch,
     });
     const result = this.#apply(encodePollJobs(request, this.settings, this.#envelope()));
@@ -209,7 +208,6 @@ export class DeletingState {
     return {
       version: STATE_VERSION,
       stampNanos: BigInt(this.nowMs) * 1_000_000n,
-      requestId: new Uint8Array(),
     };
   }
 }

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
-import { encodeRegistration, STATE_VERSION, type ValidBlock } from "../../src/state/command-codec.ts";
+import { packBlockMeta } from "@hearth/block";
+import { encodeRegistration, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { hashOfState } from "./hash-of-state.ts";
 import { seededRandom, type Random } from "@hearth/runtime";
@@ -40,15 +41,12 @@ export function fuzzCommands(options: { seed: number; count: number }): FuzzOutc
 
 /**
  * Creates a valid command that registers up to three blocks. Block IDs come from a small pool, so
- * some blocks may already be registered. About half of the commands have a request ID, and about
- * half are packed.
+ * some blocks may already be registered.
  */
 export function randomCommand(random: Random): Uint8Array {
-  const blocks = Array.from({ length: Math.floor(random.next() * 4) }, () => randomBlock(random));
-  const requestId = random.next() < 0.5 ? new Uint8Array(16).fill(random.next() * 20) : new Uint8Array();
+  const packedBlocks = Array.from({ length: Math.floor(random.next() * 4) }, () => randomBlock(random));
   const stampNanos = BigInt(START_MS + Math.floor(random.next() * 1e9)) * 1_000_000n;
-  const version = random.next() < 0.5 ? 1 : STATE_VERSION;
-  return encodeRegistration({ blocks, forgottenCount: 0 }, { version, stampNanos, requestId });
+  return encodeRegistration({ packedBlocks, forgottenCount: 0 }, { version: STATE_VERSION, stampNanos });
 }
 
 function checkRepeat(state: MetastoreState, command: Uint8Array, seed: number): void {
@@ -80,7 +78,7 @@ function randomBytes(random: Random, length: number): Uint8Array {
   return bytes;
 }
 
-function randomBlock(random: Random): ValidBlock {
+function randomBlock(random: Random): Uint8Array {
   const createdMs = START_MS + Math.floor(random.next() * 5) * 10_000_000;
   const id = ulidAt(createdMs, seededRandom(Math.floor(random.next() * 50)));
   const service = `service-${Math.floor(random.next() * 3)}`;
@@ -93,5 +91,5 @@ function randomBlock(random: Random): ValidBlock {
     tenant: isOwn ? tenant : "",
     datasets: [dataset({ tenant, service, labelSets })],
   });
-  return { block: meta };
+  return packBlockMeta(meta);
 }

@@ -1,12 +1,12 @@
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire } from "@hearth/block";
+import { packBlockMeta } from "@hearth/block";
 import {
   AddBlocksResponseSchema,
   type AddBlocksRequest,
   type AddBlocksResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import type { Random } from "@hearth/runtime";
-import { encodeAddBlocks } from "../../src/state/command-codec.ts";
+import { encodeRegistration, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { blockObject, type BlockObject } from "./block-objects.ts";
 import { CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "./blocks.ts";
@@ -48,14 +48,17 @@ export class RegisteringState {
     const { error, replyIsLost } = this.failure(this.calls.length);
     this.calls.push(request);
     if (error && !replyIsLost) throw error;
-    const result = this.add(request.blocks, request.requestId);
+    const result = this.add(request.packedBlocks);
     if (error) throw error;
     return create(AddBlocksResponseSchema, { refusals: [...result] });
   }
 
-  add(blocks: AddBlocksRequest["blocks"], requestId: Uint8Array) {
+  add(packedBlocks: Uint8Array[]) {
     const result = this.state.apply(
-      encodeAddBlocks(blocks, { version: 1, stampNanos: ++this.#stamp, requestId }),
+      encodeRegistration(
+        { packedBlocks, forgottenCount: 0 },
+        { version: STATE_VERSION, stampNanos: ++this.#stamp },
+      ),
     );
     if (result.type !== "blocks-added") throw new Error(`unexpected result: ${result.type}`);
     return result.refusals;
@@ -68,6 +71,6 @@ export class RegisteringState {
  */
 export function registeredByWriters(objects: readonly BlockObject[]): MetastoreState {
   const index = new RegisteringState();
-  for (const { meta } of objects.toReversed()) index.add([blockMetaToWire(meta)], new Uint8Array());
+  for (const { meta } of objects.toReversed()) index.add([packBlockMeta(meta)]);
   return index.state;
 }

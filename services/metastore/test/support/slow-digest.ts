@@ -6,7 +6,6 @@ import { hashWatermark } from "../../src/block-index/watermarks.ts";
 import { hashCandidate } from "../../src/compaction/orphans/orphan-watch.ts";
 import { hashDeletion } from "../../src/deletions/deletion.ts";
 import { hashClaim, isClaim } from "../../src/state/owner-claim.ts";
-import { RESULT, type AppliedResult } from "../../src/state/applied-results.ts";
 import type { MetastoreState, StateCapture } from "../../src/state/metastore-state.ts";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../../src/encoding/state-digest.ts";
 
@@ -15,7 +14,7 @@ import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../../src/encod
  * every element from scratch, and adds up the hashes.
  */
 export function slowDigest(state: MetastoreState): string {
-  const { partitions, results, lastStampNanos, compaction, deletions, ownerClaim } = state.capture();
+  const { partitions, lastStampNanos, compaction, deletions, ownerClaim } = state.capture();
   const top = partitions.map(([number, partition]) =>
     element(ELEMENT.partition)
       .integer(number)
@@ -23,13 +22,9 @@ export function slowDigest(state: MetastoreState): string {
       .words(sumOf(wordsOf(partition)))
       .end(),
   );
-  const remembered = element(ELEMENT.result)
-    .words(sumOf(results.map(hashOf)))
-    .end();
   const stamp = element(ELEMENT.stamp).text(String(lastStampNanos)).end();
   return sumOf([
     ...top,
-    remembered,
     stamp,
     ...compactionOf(compaction),
     ...deletionsOf(deletions),
@@ -101,15 +96,6 @@ function wordsOf({ partition, vocabulary }: Capture): HashWords[] {
     ...labelSets.map(numbered(ELEMENT.labelSet)),
     ...kinds.map(numbered(ELEMENT.kind)),
   ];
-}
-
-function hashOf({ requestId, bodyCrc, result }: AppliedResult): HashWords {
-  const hash = element(ELEMENT.result).text(requestId).word(bodyCrc).word(RESULT[result.type]);
-  if (result.type === "rejected") hash.text(result.reason);
-  if (result.type === "blocks-added") {
-    for (const { block, reason } of result.refusals) hash.text(block).text(reason);
-  }
-  return hash.end();
 }
 
 function element(type: number): ElementHash {

@@ -92,7 +92,6 @@ export function leafResponseToWire(
       sampleCount: BigInt(usage.sampleCount),
     },
     omissions: [...omissions],
-    knowsFilters: true,
   });
 }
 

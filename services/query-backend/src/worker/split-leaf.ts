@@ -93,7 +93,6 @@ export function joinResponses(
       sampleCount: sumOf("sampleCount"),
     },
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
-    knowsFilters: true,
     warnings: parts.flatMap(({ response }) => response.warnings),
     naming: joinNamingUsage(parts.map(({ response }) => response.naming)),
   });

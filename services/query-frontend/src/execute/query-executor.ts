@@ -1,5 +1,4 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { FailedPreconditionError } from "@hearth/errors";
 import type { SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import {
@@ -38,7 +37,6 @@ import type { QueryRange } from "../request/time-range.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
-import { needsFilters } from "./needs-filters.ts";
 import type { PartialResults } from "./partial-results.ts";
 import { leafDeletions, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
@@ -290,11 +288,6 @@ export class QueryExecutor {
       const responses = await Promise.all(
         plan.leaves.map(async (leaf) => {
           const response = await slots.run(() => readLeaf(leaf), stop.signal);
-          if (!response.knowsFilters && needsFilters({ query })) {
-            throw new FailedPreconditionError(
-              "a query backend is too old for this query: upgrade the query backends before the query frontends",
-            );
-          }
           const sizeBytes = sizeOf(response.reports);
           limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
           held.add(sizeBytes);

@@ -54,24 +54,13 @@ describe("BlockRegistrar", () => {
     expect(groups()).toEqual([["0"], ["1", "2"], ["3"], ["4"]]);
   });
 
-  it("retries with the same request ID until the metastore is available", async () => {
+  it("retries until the metastore is available", async () => {
     const error = new UnavailableError("no leader");
     const { registrar, clock, index } = harness([{ error }, { replyIsLost: error }, {}]);
     const registered = registrar.register(...block("a"));
     await clock.advance(1000);
     await registered;
-    const ids = index.calls.map(({ requestId }) => Buffer.from(requestId).toString("hex"));
-    expect(ids).toHaveLength(3);
-    expect(new Set(ids).size).toBe(1);
-    await registrar.register(...block("b"));
-    expect(Buffer.from(index.calls[3]?.requestId ?? []).toString("hex")).not.toBe(ids[0]);
-  });
-
-  it("sends the blocks again as messages if the metastore is too old for packed ones", async () => {
-    const { registrar, index } = harness([{ isOld: true }, { isOld: true, refusal: "unknown format" }]);
-    const results = await Promise.allSettled(["a", "b"].map((id) => registrar.register(...block(id))));
-    expect(results).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
-    expect([...index.registered]).toEqual(["b"]);
+    expect(index.calls.map(blockIdsOf)).toEqual([["a"], ["a"], ["a"]]);
   });
 
   it("does not retry permanent errors", async () => {

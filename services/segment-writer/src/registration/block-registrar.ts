@@ -5,7 +5,7 @@
  * waiting for a batch to fill.
  */
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire, SAFE_FORMAT_VERSION, unpackBlockMeta } from "@hearth/block";
+import { SAFE_FORMAT_VERSION } from "@hearth/block";
 import { isRetryable, UnavailableError } from "@hearth/errors";
 import {
   AddBlocksRequestSchema,
@@ -133,24 +133,9 @@ export class BlockRegistrar {
     }
   }
 
-  async #addBlocks(packedBlocks: Uint8Array[]): Promise<AddBlocksResponse> {
-    const response = await this.#send({ packedBlocks });
-    if (response.knowsPackedBlocks) return response;
-    // The metastore is older than this writer, and has registered nothing.
-    return this.#send({ blocks: packedBlocks.map((packed) => blockMetaToWire(unpackBlockMeta(packed))) });
-  }
-
-  /**
-   * Sends the blocks to the metastore, retrying on transient errors. Every attempt uses the same
-   * request ID, so the metastore adds the blocks only once.
-   */
-  #send(
-    blocks: Pick<AddBlocksRequest, "blocks"> | Pick<AddBlocksRequest, "packedBlocks">,
-  ): Promise<AddBlocksResponse> {
-    const requestId = new Uint8Array(16);
-    // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- not an array
-    this.#deps.random.fill(requestId);
-    const request = create(AddBlocksRequestSchema, { ...blocks, requestId });
+  /** Sends the blocks to the metastore, retrying on transient errors. Repeating is harmless. */
+  #addBlocks(packedBlocks: Uint8Array[]): Promise<AddBlocksResponse> {
+    const request = create(AddBlocksRequestSchema, { packedBlocks });
     const limit = { ms: this.#settings.metadataUpdateTimeoutMs, what: "block registration" };
     return withTimeLimit(limit, this.#deps.clock, (signal) =>
       retry(() => this.#deps.index.addBlocks(request, signal), RETRIES, this.#deps, signal),

@@ -83,8 +83,8 @@ export function packedMetaOf(id: string, sizeBytes = 0): Uint8Array {
   return packBlockMeta({ ...place, formatVersion: 1, minTimeMs: 0, maxTimeMs: 0, datasets: [] });
 }
 
-export function blockIdsOf({ blocks, packedBlocks }: AddBlocksRequest): string[] {
-  return [...blocks, ...packedBlocks.map(unpackBlockMeta)].map(({ id }) => id);
+export function blockIdsOf({ packedBlocks }: AddBlocksRequest): string[] {
+  return packedBlocks.map((packed) => unpackBlockMeta(packed).id);
 }
 
 /** The faults to inject into a single metastore call. */
@@ -94,8 +94,6 @@ export interface IndexFault {
   readonly replyIsLost?: Error;
   /** If set, the metastore rejects the first block in the request and gives this reason. */
   readonly refusal?: string;
-  /** If set, the call is answered by a metastore that doesn't know packed blocks. */
-  readonly isOld?: boolean;
   /** The block format that the metastore allows in its response. */
   readonly blockFormat?: number;
 }
@@ -116,12 +114,12 @@ export class FakeIndex implements BlockIndex {
     const fault = this.#plan(this.calls.push(request) - 1);
     if (fault.delayMs !== undefined) await this.#clock.sleep(fault.delayMs, signal);
     if (fault.error) throw fault.error;
-    const ids = blockIdsOf(fault.isOld ? { ...request, packedBlocks: [] } : request);
+    const ids = blockIdsOf(request);
     const refused = fault.refusal === undefined ? undefined : ids[0];
     for (const id of ids) if (id !== refused) this.registered.add(id);
     if (fault.replyIsLost) throw fault.replyIsLost;
     const refusals = refused === undefined ? [] : [{ block: refused, reason: fault.refusal ?? "" }];
-    const { isOld, blockFormat = 0 } = fault;
-    return create(AddBlocksResponseSchema, { refusals, blockFormat, knowsPackedBlocks: !isOld });
+    const { blockFormat = 0 } = fault;
+    return create(AddBlocksResponseSchema, { refusals, blockFormat });
   }
 }

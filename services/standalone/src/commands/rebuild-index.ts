@@ -126,7 +126,7 @@ async function expectBucket(path: string): Promise<void> {
 
 /**
  * How long we give the bucket's previous owner to notice the change of ownership. It did not answer
- * the roll call, but it may run an older version. Until it notices, it keeps accepting new blocks,
+ * the roll call, but it may have been frozen. Until it notices, it keeps accepting new blocks,
  * which the rebuild would miss if it listed the bucket too early.
  */
 const OWNER_CHANGE_MS = 5_000;

@@ -1,5 +1,5 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import { blockMetaToWire } from "@hearth/block";
+import type { BlockMeta } from "@hearth/block";
 import { assertNever, UnavailableError } from "@hearth/errors";
 import {
   blockKeyOfLetter,
@@ -8,7 +8,7 @@ import {
   type ObjectInfo,
   type ObjectStore,
 } from "@hearth/object-store";
-import { BlockMetaSchema, type BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
+import { BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import type { Clock, Random } from "@hearth/runtime";
 import { checkWireBlock } from "../../block-index/check-wire-block.ts";
 import { readBlock } from "../../bucket/read-block.ts";
@@ -21,7 +21,7 @@ export interface LetterReaderDeps {
 
 export type LetterOutcome =
   /** The block can be registered. */
-  | { readonly type: "read"; readonly block: WireBlockMeta }
+  | { readonly type: "read"; readonly block: BlockMeta }
   /** Another node has already removed the dead letter. */
   | { readonly type: "gone" }
   /** Neither the dead letter nor the block's object contains valid metadata. */
@@ -64,7 +64,9 @@ function decodeLetter(bytes: Uint8Array, letter: LetterKey): Read {
   }
   if (block.id !== letter.id) return { type: "refused", reason: "its metadata belongs to another block" };
   const checked = checkWireBlock(block);
-  return checked.type === "valid" ? { type: "read", block } : { type: "refused", reason: checked.reason };
+  return checked.type === "valid"
+    ? { type: "read", block: checked.block }
+    : { type: "refused", reason: checked.reason };
 }
 
 async function readCarriedMeta(deps: LetterReaderDeps, key: string, signal: AbortSignal): Promise<Read> {
@@ -78,7 +80,7 @@ async function readCarriedMeta(deps: LetterReaderDeps, key: string, signal: Abor
   const outcome = await readBlock(deps, { key, sizeBytes: info.sizeBytes }, signal);
   switch (outcome.type) {
     case "read":
-      return { type: "read", block: blockMetaToWire(outcome.meta) };
+      return { type: "read", block: outcome.meta };
     case "gone":
       return NOT_THERE;
     case "refused": {

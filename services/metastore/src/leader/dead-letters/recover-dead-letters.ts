@@ -1,4 +1,4 @@
-import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
+import { type BlockMeta, packBlockMeta } from "@hearth/block";
 import {
   DEAD_LETTERS_PREFIX,
   ObjectNotFoundError,
@@ -32,7 +32,7 @@ interface Letter {
 }
 
 interface ReadableLetter extends Letter {
-  readonly block: WireBlockMeta;
+  readonly block: BlockMeta;
 }
 
 /**
@@ -71,11 +71,10 @@ async function registerLetters(
   letters: readonly ReadableLetter[],
   signal: AbortSignal,
 ): Promise<void> {
-  const blocks = letters.map(({ block }) => block);
+  const packedBlocks = letters.map(({ block }) => packBlockMeta(block));
   let refusals;
   try {
-    const registration = { blocks, packedBlocks: [], requestId: new Uint8Array(), objectsWereRead: false };
-    refusals = await deps.registry.register(registration, signal);
+    refusals = await deps.registry.register({ packedBlocks, objectsWereRead: false }, signal);
   } catch (error) {
     deps.metrics.deadLetters.inc({ status: "error" }, letters.length);
     throw error;

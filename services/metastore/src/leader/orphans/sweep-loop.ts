@@ -63,7 +63,6 @@ function report(
   { orphanMaxShare }: SweepLoopSettings,
   { clock, logger, metrics }: SweepLoopDeps,
 ): void {
-  if (outcome.type === "too-early") return;
   metrics.orphanSweeps.inc({ outcome: outcome.type });
   if (outcome.type === "refused") {
     const { objectCount, unknownCount } = outcome;

@@ -8,7 +8,7 @@ import {
 import { type Clock, mapAhead, type Random } from "@hearth/runtime";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
 import type { BlockPlace } from "../../block-index/block-place.ts";
-import { encodeNoteOrphans, ORPHANS_VERSION } from "../../state/command-codec.ts";
+import { encodeNoteOrphans } from "../../state/command-codec.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey } from "../../bucket/judge-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
@@ -20,7 +20,7 @@ import { MAX_CANDIDATES } from "../../compaction/orphans/orphan-watch.ts";
 
 export interface SweepDeps {
   readonly objectStore: Pick<ObjectStore, "list" | "getRange">;
-  readonly proposer: Pick<CommandProposer, "commandVersion" | "propose">;
+  readonly proposer: Pick<CommandProposer, "propose">;
   readonly reader: Pick<StateReader, "read">;
   /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
@@ -46,12 +46,7 @@ export type SweepOutcome =
   /**
    * The sweep found suspiciously many unregistered objects, so it recorded none of them as orphans.
    */
-  | { readonly type: "refused"; readonly objectCount: number; readonly unknownCount: number }
-  /**
-   * The sweep was skipped because some nodes run a version that cannot apply the `NoteOrphans`
-   * command.
-   */
-  | { readonly type: "too-early" };
+  | { readonly type: "refused"; readonly objectCount: number; readonly unknownCount: number };
 
 /** An object that is not in the index, along with the fields parsed from its key. */
 interface Unknown extends BlockPlace {
@@ -80,7 +75,6 @@ export async function sweepOrphans(
   settings: SweepSettings,
   signal: AbortSignal,
 ): Promise<SweepOutcome> {
-  if (deps.proposer.commandVersion < ORPHANS_VERSION) return { type: "too-early" };
   const sweepStartMs = await deps.reader.read(signal, (state) => state.lastStampMs);
   const { found, objectCount, beyond } = await listUnknown(deps, signal);
   await dropLetters(deps, found, signal);
@@ -181,10 +175,7 @@ async function note(
     const batch = objects.slice(start, start + BATCH);
     const isLast = start + BATCH >= objects.length;
     const notes = { objects: batch, sweepStartMs, isLast, graceMs, includesOld };
-    const result = await proposer.propose(
-      (envelope) => encodeNoteOrphans(notes, { ...envelope, requestId: new Uint8Array() }),
-      signal,
-    );
+    const result = await proposer.propose((envelope) => encodeNoteOrphans(notes, envelope), signal);
     invariant(result.type === "orphans-noted", `unexpected result of noting orphans: type=${result.type}`);
     sum.noted += result.noted;
     sum.removed += result.removed;

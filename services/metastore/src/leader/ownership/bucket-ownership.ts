@@ -10,7 +10,7 @@ import { METASTORE_OWNER_KEY, ObjectExistsError, type ObjectStore } from "@heart
 import { Semaphore, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
-import { encodeClaimBucket, OWNER_VERSION } from "../../state/command-codec.ts";
+import { encodeClaimBucket } from "../../state/command-codec.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import type { StateReader } from "../../state-reader.ts";
@@ -22,7 +22,7 @@ import { answerRollCall, RollCall } from "./roll-call.ts";
 
 export interface BucketOwnershipDeps {
   readonly objectStore: Pick<ObjectStore, "checkAccess" | "delete" | "get" | "head" | "list" | "put">;
-  readonly proposer: Pick<CommandProposer, "commandVersion" | "proposeClaim">;
+  readonly proposer: Pick<CommandProposer, "proposeClaim">;
   readonly reader: Pick<StateReader, "read">;
   /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
@@ -168,11 +168,6 @@ export class BucketOwnership {
     if (this.#verdict.type === "unknown" || this.#verdict.type === "owner")
       throw new UnavailableError(this.problem ?? "the bucket does not respond");
     this.#deps.expectLeader();
-    if (this.#deps.proposer.commandVersion < OWNER_VERSION) {
-      throw new UnavailableError(
-        "not all metastore nodes are known to support bucket ownership: start and upgrade all nodes",
-      );
-    }
     // Ask before the claim is committed. Otherwise, a refused takeover would stay pending, and
     // would succeed the next time that the owner restarts.
     await this.#expectSilentOwner(signal);
@@ -282,11 +277,9 @@ export class BucketOwnership {
   async #carryOut(plan: OwnershipPlan, found: FoundOwner, signal: AbortSignal): Promise<Verdict | undefined> {
     if (plan.type === "keep") return { type: "owner" };
     if (plan.type === "refuse") return { type: "foreign", reason: plan.reason, isLost: plan.isLost === true };
-    const { isLeader, proposer } = this.#deps;
-    if (!isLeader() || proposer.commandVersion < OWNER_VERSION) {
-      // Only the leader can claim the bucket, and only once all nodes support bucket ownership.
-      // Until then, we act as the owner if the bucket has no owner record or the record is already
-      // ours.
+    if (!this.#deps.isLeader()) {
+      // Only the leader can claim the bucket. Until it has, we act as the owner if the bucket has
+      // no owner record or the record is already ours.
       return found.type === "absent" || plan.type === "settle"
         ? { type: "owner" }
         : { type: "unknown", reason: "the leader of the metastore is taking the bucket over" };
@@ -324,7 +317,7 @@ export class BucketOwnership {
     const ownerId =
       state().ownerClaim.ownerId || Buffer.from(random.fill(new Uint8Array(16))).toString("hex");
     const result = await proposer.proposeClaim(
-      (envelope) => encodeClaimBucket({ ownerId, takesOver }, { ...envelope, requestId: new Uint8Array() }),
+      (envelope) => encodeClaimBucket({ ownerId, takesOver }, envelope),
       signal,
     );
     invariant(

@@ -31,7 +31,7 @@ export type OwnershipPlan =
  *
  * The owner record may be missing, or may have been damaged by a power failure or a full disk. In
  * that case, a metastore may claim the bucket only if the blocks stored there match its index. As a
- * result, an installation that predates owner records keeps its bucket, but a metastore that has
+ * result, a metastore that has lost the record keeps its bucket, but one that has
  * lost its index is locked out. An empty bucket can be claimed by any metastore whose index is also
  * empty, and the first claim wins.
  *

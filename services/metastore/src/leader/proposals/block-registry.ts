@@ -1,11 +1,10 @@
-import { InvalidArgumentError, invariant, UnavailableError } from "@hearth/errors";
+import { invariant, UnavailableError } from "@hearth/errors";
 import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
-import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { type BlockMeta, unpackBlockMeta } from "@hearth/block";
 import { Semaphore, ulidTimeMs, type Clock } from "@hearth/runtime";
 import type { CommandProposer } from "./command-proposer.ts";
-import { checkPackedBlock, checkWireBlock, type CheckedBlock } from "../../block-index/check-wire-block.ts";
-import { encodeRegistration, REQUEST_ID_BYTES, type ValidBlock } from "../../state/command-codec.ts";
+import { checkPackedBlock } from "../../block-index/check-wire-block.ts";
+import { encodeRegistration } from "../../state/command-codec.ts";
 import type { BlockRefusal } from "../../state/command-result.ts";
 import { LOOK_AGAIN, type MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
@@ -26,8 +25,8 @@ export const OBJECT_GONE = "the object does not exist: it was compacted and remo
 
 /**
  * Before registering a block older than this, we check that its object still exists. Watermarks
- * don't cover the tombstones that older versions have forgotten, or that were lost together with an
- * index. A block's age is derived from its ID. See docs/compaction.md.
+ * don't cover the tombstones that were lost together with an index. A block's age is derived from
+ * its ID. See docs/compaction.md.
  */
 const TRUSTED_AGE_MS = 60 * 60 * 1_000;
 const LOOKUPS = 16;
@@ -49,20 +48,20 @@ export function mustBeLookedUp(
 }
 
 export interface Registration {
-  readonly blocks: readonly WireBlockMeta[];
-  /** More blocks, as packed metadata. */
+  /** The blocks, as packed metadata. */
   readonly packedBlocks: readonly Uint8Array[];
-  /**
-   * An optional ID that stays the same across retries of a request. It must be either empty or
-   * {@link REQUEST_ID_BYTES} bytes long.
-   */
-  readonly requestId: Uint8Array;
   /**
    * Whether the caller has read the blocks' objects within the last few minutes. If so, we do not
    * look up an object just because it is old. This is safe because any object that was removed in
    * the meantime would have a tombstone or be below a watermark.
    */
   readonly objectsWereRead: boolean;
+}
+
+/** A block that the leader has checked. */
+export interface ValidBlock {
+  readonly block: BlockMeta;
+  readonly packed: Uint8Array;
 }
 
 /** Validates blocks and registers them through the replicated log. */
@@ -78,15 +77,11 @@ export class BlockRegistry {
    *
    * @returns the blocks that were refused, each with a reason. All other blocks have been durably
    *   registered.
-   * @throws {InvalidArgumentError} if the request is too large or its ID has the wrong length.
+   * @throws {InvalidArgumentError} if the request is too large.
    * @throws {UnavailableError} if the blocks may not have been registered. The caller should retry.
    */
   async register(registration: Registration, signal: AbortSignal): Promise<readonly BlockRefusal[]> {
-    const { requestId } = registration;
-    if (requestId.length !== 0 && requestId.length !== REQUEST_ID_BYTES) {
-      throw new InvalidArgumentError(`the request id must be 16 bytes long: length=${requestId.length}`);
-    }
-    const { valid, refusals } = checkBlocks(registration);
+    const { valid, refusals } = checkBlocks(registration.packedBlocks);
     for (let left = valid, attempt = 1; left.length > 0; attempt++) {
       if (attempt > LOOKUP_ATTEMPTS)
         throw new UnavailableError(
@@ -104,7 +99,7 @@ export class BlockRegistry {
 
   async #attempt(
     valid: readonly ValidBlock[],
-    { requestId, objectsWereRead }: Registration,
+    { objectsWereRead }: Registration,
     signal: AbortSignal,
   ): Promise<BlockRefusal[]> {
     const state = this.#deps.state();
@@ -118,8 +113,9 @@ export class BlockRegistry {
     const refusals = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
     const blocks = valid.filter(({ block }) => !gone.has(block.id));
     if (blocks.length === 0) return refusals;
+    const packedBlocks = blocks.map(({ packed }) => packed);
     const result = await this.#deps.proposer.propose(
-      (envelope) => encodeRegistration({ blocks, forgottenCount }, { ...envelope, requestId }),
+      (envelope) => encodeRegistration({ packedBlocks, forgottenCount }, envelope),
       signal,
     );
     invariant(result.type === "blocks-added", `unexpected result of registering: type=${result.type}`);
@@ -145,17 +141,16 @@ export class BlockRegistry {
 }
 
 /** Sorts the blocks of a registration into the valid and the refused ones. */
-export function checkBlocks({ blocks, packedBlocks }: Pick<Registration, "blocks" | "packedBlocks">): {
+export function checkBlocks(packedBlocks: readonly Uint8Array[]): {
   valid: ValidBlock[];
   refusals: BlockRefusal[];
 } {
   const valid: ValidBlock[] = [];
   const refusals: BlockRefusal[] = [];
-  const sort = (checked: CheckedBlock, packed?: Uint8Array): void => {
-    if (checked.type === "valid") valid.push({ block: checked.block, ...(packed && { packed }) });
+  for (const packed of packedBlocks) {
+    const checked = checkPackedBlock(packed, unpackBlockMeta);
+    if (checked.type === "valid") valid.push({ block: checked.block, packed });
     else refusals.push({ block: checked.id, reason: checked.reason });
-  };
-  for (const wire of blocks) sort(checkWireBlock(wire));
-  for (const packed of packedBlocks) sort(checkPackedBlock(packed, unpackBlockMeta), packed);
+  }
   return { valid, refusals };
 }

@@ -13,11 +13,6 @@ export interface CommandProposerDeps {
   readonly clock: Clock;
   /** Returns the version to encode commands in. */
   readonly commandVersion: () => number;
-  /**
-   * Throws a `NotLeaderError` if this node is not the leader. If the callback is omitted, the node
-   * is assumed to be the leader.
-   */
-  readonly expectLeader?: () => void;
   readonly metrics: MetastoreMetrics;
   /**
    * Checks that this metastore owns the bucket; see `BucketOwnership.expect`. If the callback is
@@ -26,7 +21,7 @@ export interface CommandProposerDeps {
   readonly expectOwner?: (signal: AbortSignal) => Promise<void> | undefined;
 }
 
-type EncodeCommand = (envelope: Pick<CommandEnvelope, "version" | "stampNanos">) => Uint8Array;
+type EncodeCommand = (envelope: CommandEnvelope) => Uint8Array;
 type AppliedCommand = Exclude<CommandResult, { type: "rejected" | "unsupported" }>;
 
 /**
@@ -42,22 +37,6 @@ export class CommandProposer {
     this.#deps = deps;
     this.#leaderClock = new LeaderClock(deps.clock, () => deps.metrics.clampedStamps.inc());
     this.#applyTimeoutMs = settings.applyTimeoutMs;
-  }
-
-  get commandVersion(): number {
-    return this.#deps.commandVersion();
-  }
-
-  /**
-   * Returns whether all nodes can apply commands of the given version.
-   *
-   * @throws {NotLeaderError} if the result would be false and this node is a follower. A follower
-   *   cannot be sure of that result, because it does not know its peers' versions.
-   */
-  supports(version: number): boolean {
-    if (this.commandVersion >= version) return true;
-    this.#deps.expectLeader?.();
-    return false;
   }
 
   /**
@@ -87,7 +66,7 @@ export class CommandProposer {
     // There must be no `await` between taking the timestamp and proposing the command. Otherwise
     // commands could enter the log out of timestamp order.
     const stampNanos = this.#leaderClock.stamp(stateMachine.state.lastStampNanos);
-    const command = encode({ version: this.commandVersion, stampNanos });
+    const command = encode({ version: this.#deps.commandVersion(), stampNanos });
     if (command.length > MAX_COMMAND_BYTES) {
       throw new InvalidArgumentError(
         `the command is too large: size_bytes=${command.length} limit_bytes=${MAX_COMMAND_BYTES}`,

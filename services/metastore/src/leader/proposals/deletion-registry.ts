@@ -1,11 +1,4 @@
-import {
-  DataLossError,
-  FailedPreconditionError,
-  InvalidArgumentError,
-  invariant,
-  ResourceExhaustedError,
-  UnavailableError,
-} from "@hearth/errors";
+import { DataLossError, InvalidArgumentError, invariant, ResourceExhaustedError } from "@hearth/errors";
 import { createMatchers, MatchingLimit } from "@hearth/labels";
 import { deletionRecordKey, type ObjectStore } from "@hearth/object-store";
 import type { Logger } from "@hearth/telemetry";
@@ -15,11 +8,7 @@ import {
   readDeletionRecord,
   writeDeletionRecord,
 } from "../../bucket/deletion-records.ts";
-import {
-  DELETION_VERSION,
-  encodeRequestDeletion,
-  RESTORED_DELETION_VERSION,
-} from "../../state/command-codec.ts";
+import { encodeRequestDeletion } from "../../state/command-codec.ts";
 import type { MetastoreStateMachine } from "../../state/metastore-state-machine.ts";
 import type { Reader } from "../../state-reader.ts";
 import { requestRefusal, type Deletion, type DeletionRequest } from "../../deletions/deletion.ts";
@@ -57,21 +46,14 @@ export class DeletionRegistry {
    *
    * @throws {InvalidArgumentError} if the request is invalid.
    * @throws {ResourceExhaustedError} if the tenant has too many deletions in force.
-   * @throws {FailedPreconditionError} if any metastore node runs a version that does not support
-   *   deletions.
    * @throws {UnavailableError} if the request may not have been applied. The caller should retry
    *   with the same request ID.
    */
   async request(request: DeletionRequest, signal: AbortSignal): Promise<Deletion> {
-    const { proposer, stateMachine, logger, reader, expectLeader } = this.#deps;
+    const { stateMachine, logger, reader, expectLeader } = this.#deps;
     checkRequest(request);
     expectLeader();
     await reader.read(signal, () => undefined);
-    if (!proposer.supports(DELETION_VERSION)) {
-      throw new FailedPreconditionError(
-        "deletion is suspended while a metastore node runs an older version: upgrade all nodes",
-      );
-    }
     const patterns = patternsProblem(request, stateMachine.state.deletions.table.ofTenant(request.tenant));
     if (patterns !== undefined) throw new ResourceExhaustedError(patterns);
     // While the bucket is down, each retry without a request ID would add another deletion. We
@@ -90,17 +72,12 @@ export class DeletionRegistry {
    * @throws if the bucket or the log fails. The call can be repeated.
    */
   async restore(signal: AbortSignal): Promise<void> {
-    const { logger, objectStore, proposer, stateMachine } = this.#deps;
+    const { logger, objectStore, stateMachine } = this.#deps;
     const numbers = await listDeletionRecords(objectStore, signal);
     this.#recorded.clear();
     for (const number of numbers) this.#recorded.add(number);
     for (const number of numbers) {
       if (stateMachine.state.deletions.table.get(number)) continue;
-      if (!proposer.supports(RESTORED_DELETION_VERSION)) {
-        throw new UnavailableError(
-          "not all metastore nodes are known to support restoring deletions: start and upgrade all nodes",
-        );
-      }
       try {
         const deletion = await this.#propose(await readDeletionRecord(objectStore, number, signal), signal);
         logger.info("a deletion was restored from its record in the bucket", auditOf(deletion));
@@ -112,7 +89,7 @@ export class DeletionRegistry {
   }
 
   /**
-   * Records the deletions that have no record yet, such as those of an older version, and removes
+   * Records the deletions that have no record yet, because writing it has failed, and removes
    * the records of those that have ended. This sends no request if there is nothing to do.
    */
   async updateRecords(signal: AbortSignal): Promise<void> {
@@ -136,10 +113,7 @@ export class DeletionRegistry {
 
   async #propose(request: DeletionRequest, signal: AbortSignal): Promise<Deletion> {
     const { proposer, stateMachine } = this.#deps;
-    const result = await proposer.propose(
-      (envelope) => encodeRequestDeletion(request, { ...envelope, requestId: new Uint8Array() }),
-      signal,
-    );
+    const result = await proposer.propose((envelope) => encodeRequestDeletion(request, envelope), signal);
     if (result.type === "deletion-refused") throw new ResourceExhaustedError(result.reason);
     invariant(
       result.type === "deletion-requested",

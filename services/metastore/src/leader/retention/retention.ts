@@ -3,7 +3,7 @@ import type { ObjectStore } from "@hearth/object-store";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
-import { COMPACTION_VERSION, encodeExpireBlocks } from "../../state/command-codec.ts";
+import { encodeExpireBlocks } from "../../state/command-codec.ts";
 import type { MetastoreStateMachine } from "../../state/metastore-state-machine.ts";
 import { readCutoffs, writeCutoffs } from "./cutoff-record.ts";
 import { advanceCutoffs, type SteadyCutoffs } from "./steady-cutoffs.ts";
@@ -68,14 +68,12 @@ export class Retention {
    */
   async expireBlocks(signal: AbortSignal): Promise<number> {
     const { proposer } = this.#deps;
-    if (proposer.commandVersion < COMPACTION_VERSION) return 0;
     const cutoffs = await this.#cutoffs(signal);
     if (cutoffs.size === 0) return 0;
     let total = 0;
     for (;;) {
       const result = await proposer.propose(
-        (envelope) =>
-          encodeExpireBlocks({ cutoffs, maxBlocks: BATCH }, { ...envelope, requestId: new Uint8Array() }),
+        (envelope) => encodeExpireBlocks({ cutoffs, maxBlocks: BATCH }, envelope),
         signal,
       );
       invariant(result.type === "blocks-expired", `unexpected result of expiring: type=${result.type}`);

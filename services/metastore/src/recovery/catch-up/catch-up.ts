@@ -93,7 +93,7 @@ export class CatchUp {
    * Reads the mark. Call this after the node's files have been opened.
    *
    * @param stateMs - the time of the state in those files. It stands in for the mark if the state
-   *   was imported, or was written by an older version.
+   *   was imported, or the mark was lost.
    */
   async start(stateMs: number, stop: AbortSignal): Promise<void> {
     const markMs = await this.#deps.mark.read();

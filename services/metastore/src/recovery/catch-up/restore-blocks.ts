@@ -6,8 +6,6 @@ import { parseBlockKey, type Refusal } from "../../bucket/judge-object.ts";
 import { listBlockObjects, type ListedObject } from "../../bucket/list-blocks.ts";
 import { readBlock, type ReadBlock } from "../../bucket/read-block.ts";
 import { isThere } from "../../leader/ownership/bucket-content.ts";
-import type { CommandProposer } from "../../leader/proposals/command-proposer.ts";
-import { GIVE_UP_VERSION } from "../../state/command-codec.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { BlockRegistration } from "../rebuild/block-registration.ts";
 import { defaultRebuildSettings, rebuildIndex, type RebuildDeps } from "../rebuild/rebuild-index.ts";
@@ -16,7 +14,6 @@ import { judgeRecent, type RecentBlock } from "./judge-recent.ts";
 export interface RestoreBlocksDeps extends Pick<RebuildDeps, "index"> {
   readonly pruning: NonNullable<RebuildDeps["pruning"]>;
   readonly objectStore: Pick<ObjectStore, "getRange" | "head" | "list">;
-  readonly proposer: Pick<CommandProposer, "supports">;
   readonly state: () => MetastoreState;
   readonly clock: Clock;
   readonly random: Random;
@@ -93,12 +90,7 @@ async function register(
 }
 
 async function rebuild(deps: RestoreBlocksDeps, signal: AbortSignal): Promise<void> {
-  const { logger, proposer } = deps;
-  if (!proposer.supports(GIVE_UP_VERSION)) {
-    throw new UnavailableError(
-      "not all metastore nodes are known to support rebuilding the index: start and upgrade all nodes",
-    );
-  }
+  const { logger } = deps;
   logger.warn("the index is older than the bucket, and is being rebuilt; queries carry a warning meanwhile");
   const observer = {
     onRefusal: (refusal: Refusal) => warnOf(refusal, logger),

@@ -1,12 +1,11 @@
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire } from "@hearth/block";
+import { packBlockMeta } from "@hearth/block";
 import {
   AddBlocksRequestSchema,
   type AddBlocksRequest,
   type AddBlocksResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { retry, type Clock, type Random } from "@hearth/runtime";
-import { REQUEST_ID_BYTES } from "../../state/command-codec.ts";
 import { Batcher, type BatchLimits } from "./batcher.ts";
 import { OUTAGE_RETRIES } from "../../bucket/retry-policy.ts";
 import type { ReadBlock } from "../../bucket/read-block.ts";
@@ -70,11 +69,8 @@ export class BlockRegistration {
 
   async #send(batch: readonly ReadBlock[], signal: AbortSignal): Promise<void> {
     const { clock, index, random, onAnswer } = this.#deps;
-    const requestId = new Uint8Array(REQUEST_ID_BYTES);
-    // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- not an array's fill
-    random.fill(requestId);
-    const blocks = batch.map(({ meta }) => blockMetaToWire(meta));
-    const request = create(AddBlocksRequestSchema, { blocks, requestId, objectsWereRead: true });
+    const packedBlocks = batch.map(({ meta }) => packBlockMeta(meta));
+    const request = create(AddBlocksRequestSchema, { packedBlocks, objectsWereRead: true });
     const { refusals } = await retry(
       () => index.addBlocks(request, signal),
       OUTAGE_RETRIES,

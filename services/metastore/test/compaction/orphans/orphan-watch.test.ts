@@ -7,19 +7,12 @@ import { GIVEN_UP } from "../../../src/compaction/compaction.ts";
 import { defaultCompactionSettings } from "../../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../../support/compaction-invariants.ts";
 import type { PollResult } from "../../../src/compaction/poll.ts";
-import {
-  encodeAddBlocks,
-  encodeExpireBlocks,
-  encodeNoteOrphans,
-  encodePollJobs,
-  STATE_VERSION,
-} from "../../../src/state/command-codec.ts";
+import { STATE_VERSION, encodeNoteOrphans, encodePollJobs } from "../../../src/state/command-codec.ts";
 import type { CommandResult } from "../../../src/state/command-result.ts";
 import { MetastoreState } from "../../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../../src/state/snapshot-codec.ts";
-import { hashOfState } from "../../support/hash-of-state.ts";
 import { MAX_CANDIDATES, MAX_STEP_MS } from "../../../src/compaction/orphans/orphan-watch.ts";
-import { block, START_MS, ulidAt } from "../../support/blocks.ts";
+import { block, START_MS, ulidAt, encodeAddBlocks } from "../../support/blocks.ts";
 import { mergedBlocks } from "../../support/merged-blocks.ts";
 import { slowDigest } from "../../support/slow-digest.ts";
 
@@ -65,7 +58,7 @@ class Bench {
   }
 
   register(one: BlockMeta): readonly { reason: string }[] {
-    const result = this.apply(encodeAddBlocks([blockMetaToWire(one)], this.envelope));
+    const result = this.apply(encodeAddBlocks([one], this.envelope));
     return result.type === "blocks-added" ? result.refusals : [];
   }
 
@@ -102,7 +95,7 @@ class Bench {
 
   get envelope() {
     const stampNanos = BigInt(this.nowMs) * 1_000_000n;
-    return { version: STATE_VERSION, stampNanos, requestId: new Uint8Array() };
+    return { version: STATE_VERSION, stampNanos };
   }
 }
 
@@ -323,21 +316,6 @@ describe("the start of the orphan watch", () => {
     expect(bench.candidates).toEqual([]);
     bench.restart();
     expect(bench.state.compaction.orphans.sinceMs).toBe(bench.nowMs);
-  });
-
-  it("does not exist without a sweep: snapshot and digest match those of version 2", () => {
-    const state = new MetastoreState();
-    const dice = seededRandom(1);
-    const stampNanos = BigInt(START_MS) * 1_000_000n;
-    const envelope = { version: 2, stampNanos, requestId: new Uint8Array() };
-    const blocks = [0, 1].map((n) => blockMetaToWire(block(ulidAt(START_MS + n, dice))));
-    state.apply(encodeAddBlocks(blocks, envelope));
-    const cutoffs = new Map([["acme", START_MS + 5_000]]);
-    state.apply(encodeExpireBlocks({ cutoffs, maxBlocks: 1 }, envelope));
-    expect(state.digest()).toBe("a61566d2d23e161b");
-    expect(hashOfState(state.capture())).toBe(
-      "533c7bbafaade835f9933fd494a016a027ac12c062be66d20bda00c08d474ee7",
-    );
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { blockMetaToWire, type BlockMeta } from "@hearth/block";
+import type { BlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import {
   blockObjectKey,
@@ -12,14 +12,14 @@ import { seededRandom, systemRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { CommandProposer } from "../../../src/leader/proposals/command-proposer.ts";
-import { encodeAddBlocks, encodeExpireBlocks, STATE_VERSION } from "../../../src/state/command-codec.ts";
+import { STATE_VERSION, encodeExpireBlocks } from "../../../src/state/command-codec.ts";
 import { MetastoreStateMachine } from "../../../src/state/metastore-state-machine.ts";
 import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
 import { hasTooManyUnknown, judgeOutput } from "../../../src/leader/orphans/judge-sweep.ts";
 import { sweepOrphans } from "../../../src/leader/orphans/sweep-orphans.ts";
 import { sweepUntil } from "../../../src/leader/orphans/sweep-loop.ts";
 import { blockObject, putObjects, type BlockObject } from "../../support/block-objects.ts";
-import { block, dataset, START_MS, ulidAt } from "../../support/blocks.ts";
+import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../../support/blocks.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(5);
@@ -33,7 +33,6 @@ class Fixture {
   readonly registry = new MetricRegistry();
   readonly metrics = metastoreMetrics(this.registry);
   nowMs = START_MS;
-  version = STATE_VERSION;
   commandCount = 0;
   readonly #clock = {
     nowMs: () => this.nowMs,
@@ -66,7 +65,7 @@ class Fixture {
         return outcome.result;
       },
     };
-    const parts = { log: log as never, stateMachine, clock, commandVersion: () => this.version, metrics };
+    const parts = { log: log as never, stateMachine, clock, commandVersion: () => STATE_VERSION, metrics };
     const proposer = new CommandProposer(parts, { applyTimeoutMs: 1_000 });
     const state = () => stateMachine.state;
     const reader = {
@@ -88,7 +87,7 @@ class Fixture {
   }
 
   register(...metas: readonly BlockMeta[]): void {
-    this.apply(encodeAddBlocks(metas.map(blockMetaToWire), this.envelope));
+    this.apply(encodeAddBlocks(metas, this.envelope));
   }
 
   /** Expires all registered blocks. */
@@ -139,7 +138,7 @@ class Fixture {
 
   get envelope() {
     const stampNanos = BigInt(this.nowMs) * 1_000_000n;
-    return { version: STATE_VERSION, stampNanos, requestId: new Uint8Array() };
+    return { version: STATE_VERSION, stampNanos };
   }
 }
 
@@ -253,14 +252,6 @@ describe("a sweep", () => {
     expect(fixture.commandCount - commandCount).toBe(3);
     expect(fixture.candidates).toHaveLength(1_201);
     expect(fixture.candidates).not.toContain(gone.meta.id);
-  });
-
-  it("does not start while a node could not apply the command", async () => {
-    const fixture = new Fixture();
-    fixture.version = 2;
-    await fixture.put(fixture.segment());
-    expect(await fixture.sweep()).toEqual({ type: "too-early" });
-    expect(fixture.commandCount).toBe(0);
   });
 });
 

@@ -24,7 +24,7 @@ import { seededRandom, systemClock, systemRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { MetastoreService, metastoreSettings, type MetastoreSettings } from "../../../src/index.ts";
 import { blockObject, putObjects } from "../../support/block-objects.ts";
-import { clockOfBlocks, START_MS, ulidAt, wireBlock } from "../../support/blocks.ts";
+import { clockOfBlocks, START_MS, ulidAt, packedBlock } from "../../support/blocks.ts";
 import { until } from "../../support/metastore-group.ts";
 
 const random = seededRandom(1);
@@ -85,7 +85,9 @@ function clientsOf(metastore: MetastoreService) {
  */
 async function startKnowing(name: string): Promise<void> {
   await using metastore = await startMetastore(name);
-  await clientsOf(metastore).index.addBlocks({ blocks: objects.map(({ meta }) => wireBlock(meta.id, meta)) });
+  await clientsOf(metastore).index.addBlocks({
+    packedBlocks: objects.map(({ meta }) => packedBlock(meta.id, meta)),
+  });
   await putObjects(bucket, objects);
   await bucket.delete(METASTORE_OWNER_KEY, signal);
 }
@@ -128,7 +130,7 @@ describe("a bucket", () => {
     {
       await using metastore = await startMetastore("a");
       expect(metastore.readinessProblem()).toContain("mount its disk");
-      const { refusals } = await clientsOf(metastore).index.addBlocks({ blocks: [wireBlock("NEW")] });
+      const { refusals } = await clientsOf(metastore).index.addBlocks({ packedBlocks: [packedBlock("NEW")] });
       expect(refusals).toMatchObject([{ block: "NEW", reason: expect.stringContaining("mount its disk") }]);
       expect(await keysOf(bucket)).toEqual([]);
     }
@@ -171,10 +173,12 @@ describe("a bucket", () => {
     await using metastore = await startMetastore("a", { objectStore });
     expect(metastore.readinessProblem()).toContain("the bucket is down");
     const { index } = clientsOf(metastore);
-    await expect(index.addBlocks({ blocks: [wireBlock(ids[0]!)] })).rejects.toThrow("the bucket is down");
+    await expect(index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] })).rejects.toThrow(
+      "the bucket is down",
+    );
     isOut = false;
     await until(async () => metastore.readinessProblem() === undefined);
-    expect(await index.addBlocks({ blocks: [wireBlock(ids[0]!)] })).toMatchObject({ refusals: [] });
+    expect(await index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] })).toMatchObject({ refusals: [] });
   });
 });
 
@@ -202,7 +206,7 @@ describe("a metastore whose bucket belongs to another one", () => {
     });
     const { index, query, deletions, compaction } = clientsOf(second);
     const everything = { tenants: ["acme"], startTimeMs: 0n, endTimeMs: BigInt(2 * START_MS) };
-    await expect(index.addBlocks({ blocks: [wireBlock(ids[0]!)] })).rejects.toThrow(NOT_OWNER);
+    await expect(index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] })).rejects.toThrow(NOT_OWNER);
     await expect(index.getBlocks({ ids })).rejects.toThrow(NOT_OWNER);
     await expect(query.queryMetadata(everything)).rejects.toThrow(NOT_OWNER);
     await expect(deletions.requestDeletion({ tenant: "acme" })).rejects.toThrow(NOT_OWNER);
@@ -247,7 +251,7 @@ describe("a metastore whose bucket belongs to another one", () => {
     expect(await index.takeOverBucket({})).toMatchObject({ wasForeign: false });
     expect(next.readinessProblem()).toBeUndefined();
     await until(async () => former.readinessProblem() !== undefined);
-    await expect(clientsOf(former).index.addBlocks({ blocks: [wireBlock(ids[0]!)] })).rejects.toThrow(
+    await expect(clientsOf(former).index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] })).rejects.toThrow(
       NOT_OWNER,
     );
   });
@@ -256,7 +260,7 @@ describe("a metastore whose bucket belongs to another one", () => {
     const snapshotsImportDir = join(folder, "a", "snapshots");
     {
       await using former = await startMetastore("a", { snapshotThresholdEntries: 1, snapshotIntervalMs: 1 });
-      await clientsOf(former).index.addBlocks({ blocks: [wireBlock(ids[0]!)] });
+      await clientsOf(former).index.addBlocks({ packedBlocks: [packedBlock(ids[0]!)] });
       await until(async () => (former.status()?.snapshotIndex ?? 0) > 2);
     }
     {

@@ -6,9 +6,9 @@ import { seededRandom, systemClock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { BlockRegistry, mustBeLookedUp, OBJECT_GONE } from "../../../src/leader/proposals/block-registry.ts";
 import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
-import { encodeAddBlocks, SCALE_VERSION } from "../../../src/state/command-codec.ts";
+import { STATE_VERSION } from "../../../src/state/command-codec.ts";
 import { MetastoreState } from "../../../src/state/metastore-state.ts";
-import { block, START_MS, ulidAt } from "../../support/blocks.ts";
+import { block, START_MS, ulidAt, encodeAddBlocks } from "../../support/blocks.ts";
 
 const HOUR_MS = 3_600_000;
 const random = seededRandom(1);
@@ -17,9 +17,7 @@ const newer = block(ulidAt(START_MS + 1, random));
 
 function stateAt(logMs: number, forgotten?: BlockMeta): MetastoreState {
   const state = new MetastoreState();
-  state.apply(
-    encodeAddBlocks([], { version: 1, stampNanos: BigInt(logMs) * 1_000_000n, requestId: new Uint8Array() }),
-  );
+  state.apply(encodeAddBlocks([], { version: STATE_VERSION, stampNanos: BigInt(logMs) * 1_000_000n }));
   if (forgotten) state.compaction.tombstones.watermarks.raise(forgotten);
   return state;
 }
@@ -64,7 +62,7 @@ describe("mustBeLookedUp", () => {
   });
 });
 
-describe.each([1, SCALE_VERSION])("a block below its watermark, in a command of version %i", (version) => {
+describe("a block below its watermark", () => {
   /** `raced` means that the object is found, but a tombstone is forgotten right afterwards. */
   type Lookup = "found" | "raced" | "gone";
 
@@ -74,7 +72,9 @@ describe.each([1, SCALE_VERSION])("a block below its watermark, in a command of 
       state: () => state,
       clock: { ...systemClock, nowMs: () => START_MS },
       metrics: metastoreMetrics(new MetricRegistry()),
-      proposer: { propose: async (encode) => state.apply(encode({ version, stampNanos: 1n })) as never },
+      proposer: {
+        propose: async (encode) => state.apply(encode({ version: STATE_VERSION, stampNanos: 1n })) as never,
+      },
       objectStore: {
         async head(key) {
           const lookup = lookups.shift() ?? "raced";
@@ -84,12 +84,7 @@ describe.each([1, SCALE_VERSION])("a block below its watermark, in a command of 
         },
       },
     });
-    const request = {
-      blocks: [],
-      packedBlocks: [packBlockMeta(segment)],
-      requestId: new Uint8Array(16),
-      objectsWereRead: false,
-    };
+    const request = { packedBlocks: [packBlockMeta(segment)], objectsWereRead: false };
     const refusals = await registry.register(request, new AbortController().signal);
     return { reasons: refusals.map(({ reason }) => reason), isRegistered: state.index.has(segment.id) };
   }

@@ -4,7 +4,6 @@ import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { memoryLogger } from "@hearth/telemetry/testing";
 
 import { Retention, type RetentionDeps } from "../../../src/leader/retention/retention.ts";
-import { STATE_VERSION } from "../../../src/state/command-codec.ts";
 import { START_MS } from "../../support/blocks.ts";
 
 const HOUR_MS = 3_600_000;
@@ -47,7 +46,7 @@ class Leader {
     const propose = async () => ({ type: "blocks-expired", blockCount: 0, isComplete: true });
     const deps = {
       stateMachine,
-      proposer: { commandVersion: STATE_VERSION, propose },
+      proposer: { propose },
       objectStore: this.bucket,
       clock: this.#clock,
       logger: this.#logger.logger,

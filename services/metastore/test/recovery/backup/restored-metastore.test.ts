@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { blockMetaFromWire, blockMetaToWire } from "@hearth/block";
+import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { openLevelStore, openDirectory, SnapshotStore } from "@hearth/raft-node";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
@@ -15,11 +15,11 @@ import { memoryLogger } from "@hearth/telemetry/testing";
 import { backupObserver } from "../../../src/recovery/backup/backup-observer.ts";
 import { importAtStart } from "../../../src/recovery/backup/import-at-start.ts";
 import { SnapshotBackup } from "../../../src/recovery/backup/snapshot-backup.ts";
-import { encodeAddBlocks, encodeNoteOrphans, STATE_VERSION } from "../../../src/state/command-codec.ts";
+import { STATE_VERSION, encodeNoteOrphans } from "../../../src/state/command-codec.ts";
 import { MetastoreService, metastoreSettings, type MetastoreSettings } from "../../../src/index.ts";
 import { SuccessorStateMachine, MetastoreStateMachine } from "../../../src/state/metastore-state-machine.ts";
 import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
-import { clockOfBlocks, block, START_MS, ulidAt } from "../../support/blocks.ts";
+import { clockOfBlocks, block, START_MS, ulidAt, encodeAddBlocks } from "../../support/blocks.ts";
 import { snapshotHeader, writeSnapshotTo } from "@hearth/raft-node/testing";
 
 const { signal } = new AbortController();
@@ -45,8 +45,8 @@ async function snapshotsIn(path: string): Promise<SnapshotStore> {
  */
 async function backUp(registry: MetricRegistry): Promise<string> {
   const machine = new MetastoreStateMachine();
-  const envelope = { version: 1, stampNanos: 1n, requestId: new Uint8Array(16) };
-  machine.apply(encodeAddBlocks(blocks.map(blockMetaToWire), envelope));
+  const envelope = { version: STATE_VERSION, stampNanos: 1n };
+  machine.apply(encodeAddBlocks(blocks, envelope));
   const snapshots = await snapshotsIn(join(folder, "original"));
   await writeSnapshotTo(snapshots, snapshotHeader({ index: 30 }), machine.capture());
   const observer = backupObserver({
@@ -105,7 +105,9 @@ async function blocksOf(dir: string) {
   await metastore.start();
   expect(metastore.readinessProblem()).toBeUndefined();
   const index = createClient(IndexService, inProcessTransport(metastore.services, []));
-  const added = await index.addBlocks({ blocks: [blockMetaToWire(block(ulidAt(START_MS + 99, random)))] });
+  const added = await index.addBlocks({
+    packedBlocks: [packBlockMeta(block(ulidAt(START_MS + 99, random)))],
+  });
   expect(added.refusals).toEqual([]);
   return (await index.getBlocks({ ids })).blocks.map(blockMetaFromWire);
 }
@@ -136,7 +138,7 @@ describe("a metastore that starts from a copy of another one", () => {
     const machine = new MetastoreStateMachine();
     const [orphan, other] = blocks as [(typeof blocks)[number], (typeof blocks)[number]];
     const stampNanos = BigInt(START_MS) * 1_000_000n;
-    const envelope = { version: STATE_VERSION, stampNanos, requestId: new Uint8Array() };
+    const envelope = { version: STATE_VERSION, stampNanos };
     const notes = { sweepStartMs: 0, isLast: true, graceMs: 1, includesOld: true };
     machine.apply(encodeNoteOrphans({ ...notes, objects: [orphan, other] }, envelope));
     expect(machine.state.compaction.orphans.count).toBe(2);

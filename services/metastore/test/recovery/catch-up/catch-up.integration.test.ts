@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { blockMetaToWire, encodeBlockMeta } from "@hearth/block";
+import { packBlockMeta, encodeBlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import {
   deadLetterKey,
@@ -86,7 +86,7 @@ const copy = (from: string, to: string) => cp(join(folder, from), join(folder, t
 
 async function store(nodes: readonly Node[], object: BlockObject): Promise<void> {
   await putObjects(bucket, [object]);
-  const add = ({ index }: Node) => index.addBlocks({ blocks: [blockMetaToWire(object.meta)] });
+  const add = ({ index }: Node) => index.addBlocks({ packedBlocks: [packBlockMeta(object.meta)] });
   await until(() => Promise.any(nodes.map(add)).then(Boolean, () => false));
 }
 

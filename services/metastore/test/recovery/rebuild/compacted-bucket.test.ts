@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire, type BlockMeta } from "@hearth/block";
+import { blockMetaToWire, packBlockMeta, type BlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { PollJobsRequestSchema, type JobReport } from "@hearth/proto/hearth/metastore/v1";
@@ -47,7 +47,7 @@ class CompactedBucket {
       const object = await this.#put(
         blockObject(ulidAt(timeMs, this.#random), { shard: 1 + (n % 2), datasets }),
       );
-      this.written.add([blockMetaToWire(object.meta)], new Uint8Array());
+      this.written.add([packBlockMeta(object.meta)]);
     }
   }
 
@@ -121,7 +121,7 @@ class CompactedBucket {
       reports,
     });
     const stampNanos = BigInt(START_MS) * 1_000_000n;
-    const envelope = { version: STATE_VERSION, stampNanos, requestId: new Uint8Array() };
+    const envelope = { version: STATE_VERSION, stampNanos };
     const result = this.written.state.apply(encodePollJobs(request, settings, envelope));
     if (result.type !== "jobs-polled" || result.refusals.length > 0) throw new Error(JSON.stringify(result));
     return result.assigned;

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
-import { blockMetaToWire, type BlockMeta } from "@hearth/block";
+import { packBlockMeta, type BlockMeta, unpackBlockMeta } from "@hearth/block";
 import { InvalidArgumentError, UnavailableError } from "@hearth/errors";
 import {
   FaultyObjectStore,
@@ -78,8 +78,7 @@ describe("a rebuilt index", () => {
     await putObjects(bucket, population(20, seededRandom(1)));
     const index = new RegisteringState();
     await run(index);
-    expect(index.calls.map(({ blocks }) => blocks.length)).toEqual([7, 7, 6]);
-    expect(new Set(index.calls.map(({ requestId }) => Buffer.from(requestId).toString("hex"))).size).toBe(3);
+    expect(index.calls.map(({ packedBlocks }) => packedBlocks.length)).toEqual([7, 7, 6]);
   });
 
   it("is empty for an empty bucket", async () => {
@@ -93,10 +92,7 @@ describe("a rebuilt index", () => {
     const objects = population(30, seededRandom(2));
     await putObjects(bucket, objects);
     const index = new RegisteringState();
-    index.add(
-      objects.slice(10, 20).map(({ meta }) => blockMetaToWire(meta)),
-      new Uint8Array(),
-    );
+    index.add(objects.slice(10, 20).map(({ meta }) => packBlockMeta(meta)));
     await run(index);
     const { summary } = await run(index);
     expect(summary.counts.registered).toBe(30);
@@ -189,8 +185,10 @@ describe("an object without the block that belongs under its key", () => {
     const index = new RegisteringState();
     const refusing: RebuildDeps["index"] = {
       async addBlocks(request) {
-        const blocks = request.blocks.filter(({ id }) => id !== moved.meta.id);
-        await index.addBlocks({ ...request, blocks });
+        const packedBlocks = request.packedBlocks.filter(
+          (packed) => unpackBlockMeta(packed).id !== moved.meta.id,
+        );
+        await index.addBlocks({ ...request, packedBlocks });
         const refusals = [{ block: moved.meta.id, reason: "too new" }];
         return create(AddBlocksResponseSchema, { refusals });
       },

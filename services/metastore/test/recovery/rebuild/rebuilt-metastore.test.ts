@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { blockMetaFromWire, blockMetaToWire } from "@hearth/block";
+import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import {
@@ -99,7 +99,7 @@ describe("a metastore whose index was rebuilt from the bucket", () => {
     await putObjects(bucket, objects);
     const writers = inProcessTransport(written.services, []);
     for (const { meta } of objects.toReversed()) {
-      await createClient(IndexService, writers).addBlocks({ blocks: [blockMetaToWire(meta)] });
+      await createClient(IndexService, writers).addBlocks({ packedBlocks: [packBlockMeta(meta)] });
     }
     const expected = await answersOf(writers, ids);
     await written[Symbol.asyncDispose]();
@@ -135,7 +135,7 @@ describe("a rebuild of an index that is older than the last compaction", () => {
   ).map((meta) => blockObject(meta.id, meta));
   const idsOf = (objects: readonly BlockObject[]): string[] => objects.map(({ meta }) => meta.id);
   const wireOf = (objects: readonly BlockObject[]) => ({
-    blocks: objects.map(({ meta }) => blockMetaToWire(meta)),
+    packedBlocks: objects.map(({ meta }) => packBlockMeta(meta)),
   });
 
   async function outdatedIndex(metastore: MetastoreService) {

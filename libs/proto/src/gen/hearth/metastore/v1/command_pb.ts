@@ -6,8 +6,6 @@
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
-import type { BlockMeta } from "../../block/v1/block_pb.ts";
-import { file_hearth_block_v1_block } from "../../block/v1/block_pb.ts";
 import type { LabelMatcher, PollJobsRequest } from "./metastore_pb.ts";
 import { file_hearth_metastore_v1_metastore } from "./metastore_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
@@ -16,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/command.proto.
  */
 export const file_hearth_metastore_v1_command: GenFile = /*@__PURE__*/
-  fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEi0wQKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxISCgpyZXF1ZXN0X2lkGAMgASgMEjsKCmFkZF9ibG9ja3MYBCABKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLkFkZEJsb2Nrc0NvbW1hbmRIABI5Cglwb2xsX2pvYnMYBSABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzQ29tbWFuZEgAEkEKDWV4cGlyZV9ibG9ja3MYBiABKAsyKC5oZWFydGgubWV0YXN0b3JlLnYxLkV4cGlyZUJsb2Nrc0NvbW1hbmRIABI/Cgxub3RlX29ycGhhbnMYByABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLk5vdGVPcnBoYW5zQ29tbWFuZEgAEkMKDnJlbGVhc2VfYmxvY2tzGAogASgLMikuaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzQ29tbWFuZEgAEkcKEHJlcXVlc3RfZGVsZXRpb24YCCABKAsyKy5oZWFydGgubWV0YXN0b3JlLnYxLlJlcXVlc3REZWxldGlvbkNvbW1hbmRIABI7CgpwbGFuX3RpZXJzGAkgASgLMiUuaGVhcnRoLm1ldGFzdG9yZS52MS5QbGFuVGllcnNDb21tYW5kSAASPwoMY2xhaW1fYnVja2V0GAsgASgLMicuaGVhcnRoLm1ldGFzdG9yZS52MS5DbGFpbUJ1Y2tldENvbW1hbmRIAEIGCgRib2R5Im4KEEFkZEJsb2Nrc0NvbW1hbmQSKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRIVCg1wYWNrZWRfYmxvY2tzGAIgAygMEhcKD2ZvcmdvdHRlbl9jb3VudBgDIAEoBCKDAQoPUG9sbEpvYnNDb21tYW5kEjUKB3JlcXVlc3QYASABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVxdWVzdBI5CghzZXR0aW5ncxgCIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ29tcGFjdGlvblNldHRpbmdzIu8BChJDb21wYWN0aW9uU2V0dGluZ3MSNAoGbGV2ZWxzGAEgAygLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uTGV2ZWwSEAoIbGVhc2VfbXMYAiABKAMSFAoMbWF4X2ZhaWx1cmVzGAMgASgNEhoKEnRvbWJzdG9uZV9kZWxheV9tcxgEIAEoAxIWCg5kZWxldGlvbl9iYXRjaBgFIAEoDRIYChByZXdyaXRlX2RlbGF5X21zGAYgASgDEhgKEGRlbGV0aW9uX2tlZXBfbXMYByABKAMSEwoLbG9uZV9hZ2VfbXMYCCABKAMiTAoPQ29tcGFjdGlvbkxldmVsEhIKCm1heF9ibG9ja3MYASABKA0SEQoJbWF4X2J5dGVzGAIgASgEEhIKCm1heF9hZ2VfbXMYAyABKAMiXQoTRXhwaXJlQmxvY2tzQ29tbWFuZBIyCgdjdXRvZmZzGAEgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRDdXRvZmYSEgoKbWF4X2Jsb2NrcxgCIAEoDSKuAQoQUGxhblRpZXJzQ29tbWFuZBIwCgdjdXRvZmZzGAEgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UaWVyQ3V0b2ZmEhAKCG1heF9qb2JzGAIgASgNEhIKCm1heF9ibG9ja3MYAyABKA0SEQoJbWF4X2J5dGVzGAQgASgEEi8KBmdhdGhlchgFIAEoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2F0aGVyRGF5cyJ5CgpHYXRoZXJEYXlzEhAKCHNpbmNlX21zGAEgASgDEhEKCWJlZm9yZV9tcxgCIAEoAxIZChFtYXhfZGF0YXNldF9ieXRlcxgDIAEoBBIXCg9tYXhfYmxvY2tfYnl0ZXMYBCABKAQSEgoKbWluX2Jsb2NrcxgFIAEoDSI+CgpUaWVyQ3V0b2ZmEg4KBnRlbmFudBgBIAEoCRINCgVsZXZlbBgCIAEoDRIRCgliZWZvcmVfbXMYAyABKAMiNwoUUmVsZWFzZUJsb2Nrc0NvbW1hbmQSDgoGYmxvY2tzGAEgAygJEg8KB2dpdmVfdXAYAiABKAgiMQoMVGVuYW50Q3V0b2ZmEg4KBnRlbmFudBgBIAEoCRIRCgliZWZvcmVfbXMYAiABKAMimgEKEk5vdGVPcnBoYW5zQ29tbWFuZBIzCgdvYmplY3RzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Vbmtub3duT2JqZWN0EhYKDnN3ZWVwX2JlZ2FuX21zGAIgASgDEg8KB2lzX2xhc3QYAyABKAgSEAoIZ3JhY2VfbXMYBCABKAMSFAoMaW5jbHVkZXNfb2xkGAUgASgIIjoKEkNsYWltQnVja2V0Q29tbWFuZBIQCghvd25lcl9pZBgBIAEoCRISCgp0YWtlc19vdmVyGAIgASgIIlEKDVVua25vd25PYmplY3QSDQoFYmxvY2sYASABKAkSDgoGdGVuYW50GAIgASgJEg0KBXNoYXJkGAMgASgNEhIKCnNpemVfYnl0ZXMYBCABKAQikQIKFlJlcXVlc3REZWxldGlvbkNvbW1hbmQSDgoGdGVuYW50GAEgASgJEjMKCG1hdGNoZXJzGAIgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISFQoNc3RhcnRfdGltZV9tcxgDIAEoAxITCgtlbmRfdGltZV9tcxgEIAEoAxIUCgxyZXF1ZXN0ZWRfYnkYBSABKAkSDgoGcmVhc29uGAYgASgJEhIKCnJlcXVlc3RfaWQYByABKAwSFAoMbWF4X2luX2ZvcmNlGAggASgNEhcKD3Jlc3RvcmVkX251bWJlchgUIAEoBBIdChVyZXN0b3JlZF9yZXF1ZXN0ZWRfbXMYFSABKANiBnByb3RvMw", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEixQQKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxI7CgphZGRfYmxvY2tzGAQgASgLMiUuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NDb21tYW5kSAASOQoJcG9sbF9qb2JzGAUgASgLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsSm9ic0NvbW1hbmRIABJBCg1leHBpcmVfYmxvY2tzGAYgASgLMiguaGVhcnRoLm1ldGFzdG9yZS52MS5FeHBpcmVCbG9ja3NDb21tYW5kSAASPwoMbm90ZV9vcnBoYW5zGAcgASgLMicuaGVhcnRoLm1ldGFzdG9yZS52MS5Ob3RlT3JwaGFuc0NvbW1hbmRIABJDCg5yZWxlYXNlX2Jsb2NrcxgKIAEoCzIpLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc0NvbW1hbmRIABJHChByZXF1ZXN0X2RlbGV0aW9uGAggASgLMisuaGVhcnRoLm1ldGFzdG9yZS52MS5SZXF1ZXN0RGVsZXRpb25Db21tYW5kSAASOwoKcGxhbl90aWVycxgJIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGxhblRpZXJzQ29tbWFuZEgAEj8KDGNsYWltX2J1Y2tldBgLIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ2xhaW1CdWNrZXRDb21tYW5kSABCBgoEYm9keUoECAMQBCJIChBBZGRCbG9ja3NDb21tYW5kEhUKDXBhY2tlZF9ibG9ja3MYAiADKAwSFwoPZm9yZ290dGVuX2NvdW50GAMgASgESgQIARACIoMBCg9Qb2xsSm9ic0NvbW1hbmQSNQoHcmVxdWVzdBgBIAEoCzIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbEpvYnNSZXF1ZXN0EjkKCHNldHRpbmdzGAIgASgLMicuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uU2V0dGluZ3Mi7wEKEkNvbXBhY3Rpb25TZXR0aW5ncxI0CgZsZXZlbHMYASADKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLkNvbXBhY3Rpb25MZXZlbBIQCghsZWFzZV9tcxgCIAEoAxIUCgxtYXhfZmFpbHVyZXMYAyABKA0SGgoSdG9tYnN0b25lX2RlbGF5X21zGAQgASgDEhYKDmRlbGV0aW9uX2JhdGNoGAUgASgNEhgKEHJld3JpdGVfZGVsYXlfbXMYBiABKAMSGAoQZGVsZXRpb25fa2VlcF9tcxgHIAEoAxITCgtsb25lX2FnZV9tcxgIIAEoAyJMCg9Db21wYWN0aW9uTGV2ZWwSEgoKbWF4X2Jsb2NrcxgBIAEoDRIRCgltYXhfYnl0ZXMYAiABKAQSEgoKbWF4X2FnZV9tcxgDIAEoAyJdChNFeHBpcmVCbG9ja3NDb21tYW5kEjIKB2N1dG9mZnMYASADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLlRlbmFudEN1dG9mZhISCgptYXhfYmxvY2tzGAIgASgNIq4BChBQbGFuVGllcnNDb21tYW5kEjAKB2N1dG9mZnMYASADKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLlRpZXJDdXRvZmYSEAoIbWF4X2pvYnMYAiABKA0SEgoKbWF4X2Jsb2NrcxgDIAEoDRIRCgltYXhfYnl0ZXMYBCABKAQSLwoGZ2F0aGVyGAUgASgLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5HYXRoZXJEYXlzInkKCkdhdGhlckRheXMSEAoIc2luY2VfbXMYASABKAMSEQoJYmVmb3JlX21zGAIgASgDEhkKEW1heF9kYXRhc2V0X2J5dGVzGAMgASgEEhcKD21heF9ibG9ja19ieXRlcxgEIAEoBBISCgptaW5fYmxvY2tzGAUgASgNIj4KClRpZXJDdXRvZmYSDgoGdGVuYW50GAEgASgJEg0KBWxldmVsGAIgASgNEhEKCWJlZm9yZV9tcxgDIAEoAyI3ChRSZWxlYXNlQmxvY2tzQ29tbWFuZBIOCgZibG9ja3MYASADKAkSDwoHZ2l2ZV91cBgCIAEoCCIxCgxUZW5hbnRDdXRvZmYSDgoGdGVuYW50GAEgASgJEhEKCWJlZm9yZV9tcxgCIAEoAyKaAQoSTm90ZU9ycGhhbnNDb21tYW5kEjMKB29iamVjdHMYASADKAsyIi5oZWFydGgubWV0YXN0b3JlLnYxLlVua25vd25PYmplY3QSFgoOc3dlZXBfYmVnYW5fbXMYAiABKAMSDwoHaXNfbGFzdBgDIAEoCBIQCghncmFjZV9tcxgEIAEoAxIUCgxpbmNsdWRlc19vbGQYBSABKAgiOgoSQ2xhaW1CdWNrZXRDb21tYW5kEhAKCG93bmVyX2lkGAEgASgJEhIKCnRha2VzX292ZXIYAiABKAgiUQoNVW5rbm93bk9iamVjdBINCgVibG9jaxgBIAEoCRIOCgZ0ZW5hbnQYAiABKAkSDQoFc2hhcmQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCKRAgoWUmVxdWVzdERlbGV0aW9uQ29tbWFuZBIOCgZ0ZW5hbnQYASABKAkSMwoIbWF0Y2hlcnMYAiADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchIVCg1zdGFydF90aW1lX21zGAMgASgDEhMKC2VuZF90aW1lX21zGAQgASgDEhQKDHJlcXVlc3RlZF9ieRgFIAEoCRIOCgZyZWFzb24YBiABKAkSEgoKcmVxdWVzdF9pZBgHIAEoDBIUCgxtYXhfaW5fZm9yY2UYCCABKA0SFwoPcmVzdG9yZWRfbnVtYmVyGBQgASgEEh0KFXJlc3RvcmVkX3JlcXVlc3RlZF9tcxgVIAEoA2IGcHJvdG8z", [file_hearth_metastore_v1_metastore]);
 
 /**
  * An entry in the replicated log. Applying a command always has a well-defined result, even if the
@@ -41,14 +39,6 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
   stampNanos: bigint;
 
   /**
-   * A 16-byte ID used to recognize retries. If a block registration with this ID has already been
-   * applied, the earlier result is returned again.
-   *
-   * @generated from field: bytes request_id = 3;
-   */
-  requestId: Uint8Array;
-
-  /**
    * @generated from oneof hearth.metastore.v1.Command.body
    */
   body: {
@@ -59,8 +49,6 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "addBlocks";
   } | {
     /**
-     * The next two commands were added in state machine version 2.
-     *
      * @generated from field: hearth.metastore.v1.PollJobsCommand poll_jobs = 5;
      */
     value: PollJobsCommand;
@@ -73,8 +61,6 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "expireBlocks";
   } | {
     /**
-     * The next three commands were added in state machine version 3.
-     *
      * @generated from field: hearth.metastore.v1.NoteOrphansCommand note_orphans = 7;
      */
     value: NoteOrphansCommand;
@@ -93,16 +79,12 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "requestDeletion";
   } | {
     /**
-     * This command was added in state machine version 4.
-     *
      * @generated from field: hearth.metastore.v1.PlanTiersCommand plan_tiers = 9;
      */
     value: PlanTiersCommand;
     case: "planTiers";
   } | {
     /**
-     * This command was added in state machine version 5.
-     *
      * @generated from field: hearth.metastore.v1.ClaimBucketCommand claim_bucket = 11;
      */
     value: ClaimBucketCommand;
@@ -122,13 +104,7 @@ export const CommandSchema: GenMessage<Command> = /*@__PURE__*/
  */
 export type AddBlocksCommand = Message<"hearth.metastore.v1.AddBlocksCommand"> & {
   /**
-   * @generated from field: repeated hearth.block.v1.BlockMeta blocks = 1;
-   */
-  blocks: BlockMeta[];
-
-  /**
-   * More blocks, as in `AddBlocksRequest.packed_blocks`. This field was added in state machine
-   * version 7.
+   * The blocks, as in `AddBlocksRequest.packed_blocks`.
    *
    * @generated from field: repeated bytes packed_blocks = 2;
    */
@@ -228,7 +204,7 @@ export type CompactionSettings = Message<"hearth.metastore.v1.CompactionSettings
 
   /**
    * The age at which a block is compacted on its own if there are no other blocks to merge it with.
-   * If 0, such a block keeps waiting. This field was added in state machine version 4.
+   * If 0, such a block keeps waiting.
    *
    * @generated from field: int64 lone_age_ms = 8;
    */
@@ -655,9 +631,8 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
   maxInForce: number;
 
   /**
-   * The next two fields were added in state machine version 6. They are set if the deletion was
-   * accepted earlier and is restored from its record in the bucket, so that it keeps its number and
-   * the time of its request.
+   * The next two fields are set if the deletion was accepted earlier and is restored from its
+   * record in the bucket, so that it keeps its number and the time of its request.
    *
    * @generated from field: uint64 restored_number = 20;
    */

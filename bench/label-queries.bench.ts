@@ -120,7 +120,7 @@ function blockMeta(number: number): BlockMeta {
   }));
   return {
     $typeName: "hearth.block.v1.BlockMeta",
-    formatVersion: 1,
+    formatVersion: 3,
     id: `01J2VJQPYDC160REPAD2V${String(number).padStart(5, "0")}`,
     tenant: 0,
     shard: 1 + (number % 4),

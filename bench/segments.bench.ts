@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { buildSegment, MemoryPartSink, mergeBlocks } from "@hearth/block";
-import { readBlockMeta } from "@hearth/block/testing";
+import { buildMergedSegment, readBlockMeta } from "@hearth/block/testing";
 import { Arena } from "@hearth/columns";
 import { bench, group } from "mitata";
 
@@ -21,36 +21,33 @@ const LEAF_SEGMENTS = 64;
 
 const never = new AbortController().signal;
 
-/** Compares segments that are logs (format 3) with segments that have merged symbols (format 2). */
+/** Compares segments that are logs with segments that have merged symbols. */
 export async function register(): Promise<void> {
   const program = programOf(0);
   const batches = Array.from({ length: PROFILES }, () => program.profile(SAMPLES));
   for (const perSegment of [1, 4, 15]) {
     group(`${PROFILES} profiles of one service, ${perSegment} per segment`, () => {
-      for (const format of [2, 3]) registerStages(batches, perSegment, format);
+      for (const kind of ["merged", "log"] as const) registerStages(batches, perSegment, kind);
     });
   }
   await registerSlowBucket();
 }
 
-function registerStages(batches: readonly Uint8Array[], perSegment: number, maxFormatVersion: number): void {
+function registerStages(batches: readonly Uint8Array[], perSegment: number, kind: "merged" | "log"): void {
+  const buildOne = kind === "log" ? buildSegment : buildMergedSegment;
   const arena = new Arena();
   const build = (): Uint8Array[] =>
     Array.from({ length: PROFILES / perSegment }, (_, index) => {
       const own = batches.slice(index * perSegment, (index + 1) * perSegment);
       const datasets = [{ tenant: "anonymous", service: "service-0", batches: own }];
-      return buildSegment(
-        { id: segmentId(index), shard: 1, createdBy: "", datasets, maxFormatVersion },
-        arena,
-      ).bytes;
+      return buildOne({ id: segmentId(index), shard: 1, createdBy: "", datasets }, arena).bytes;
     });
   const segments = build();
   const blocks = segments.map(blockOf);
   const sources = segments.map(sourceOf);
-  bench(`format ${maxFormatVersion}: build`, build);
-  bench(`format ${maxFormatVersion}: merge`, () =>
-    mergeBlocks({ sources, openSink: () => new MemoryPartSink() }, never));
-  bench(`format ${maxFormatVersion}: flame graph`, () => runQuery(TREE, blocks, depsOf(blocks, 0)));
+  bench(`${kind}: build`, build);
+  bench(`${kind}: merge`, () => mergeBlocks({ sources, openSink: () => new MemoryPartSink() }, never));
+  bench(`${kind}: flame graph`, () => runQuery(TREE, blocks, depsOf(blocks, 0)));
 }
 
 async function registerSlowBucket(): Promise<void> {

@@ -1,11 +1,5 @@
-import {
-  buildSegment,
-  decodeBlockMeta,
-  type BlockMeta,
-  type DatasetMeta,
-  SAFE_FORMAT_VERSION,
-  type SectionKind,
-} from "@hearth/block";
+import { buildSegment, type BlockMeta, type DatasetMeta, type SectionKind } from "@hearth/block";
+import { buildMergedSegment, readBlockMeta } from "@hearth/block/testing";
 import { seededRandom, systemClock, UlidFactory } from "@hearth/runtime";
 
 import { Program } from "../program-segments.ts";
@@ -61,22 +55,15 @@ export const WIRE_BYTES_PER_PROFILE = program.profile(540).length;
  */
 const measured = ((): Record<"segment" | "merged", DatasetMeta[]> => {
   const profiles = Array.from({ length: 1_024 }, () => program.profile(540));
-  const build = (count: number, format: { maxFormatVersion?: number }): DatasetMeta => {
+  const build = (count: number, buildOne: typeof buildMergedSegment): DatasetMeta => {
     const datasets = [{ tenant: "tenant", service: "service", batches: profiles.slice(0, count) }];
-    const { meta } = buildSegment({
-      id: "01J2VJQPYDC160REPAD2VN0000",
-      shard: 1,
-      createdBy: "",
-      datasets,
-      ...format,
-    });
-    return decodeBlockMeta(meta).datasets[0]!;
+    const { bytes } = buildOne({ id: "01J2VJQPYDC160REPAD2VN0000", shard: 1, createdBy: "", datasets });
+    return readBlockMeta(bytes).datasets[0]!;
   };
   const counts = Array.from({ length: 11 }, (_, power) => 2 ** power);
   return {
-    segment: counts.map((count) => build(count, {})),
-    // The older format has no logs, which only segments contain.
-    merged: counts.map((count) => build(count, { maxFormatVersion: SAFE_FORMAT_VERSION })),
+    segment: counts.map((count) => build(count, buildSegment)),
+    merged: counts.map((count) => build(count, buildMergedSegment)),
   };
 })();
 
@@ -102,7 +89,7 @@ export function blockOf({ datasets: contents, ...sketch }: BlockSketch): BlockMe
   return {
     ...sketch,
     id,
-    formatVersion: 1,
+    formatVersion: 3,
     createdBy: `writer-${sketch.shard}`,
     sizeBytes: offset + 4_096,
     datasets,

@@ -1,4 +1,4 @@
-import { NEWEST_FORMAT_VERSION } from "@hearth/block";
+import { BLOCK_FORMATS } from "@hearth/block";
 import { systemClock } from "@hearth/runtime";
 
 import type { Part } from "../durability/parts.ts";
@@ -32,7 +32,7 @@ async function waitForNewestFormat(cluster: Cluster): Promise<void> {
     const formats = cluster
       .members("segment-writer")
       .map((writer) => metricOf(writer, "pyroscope_segment_writer_block_format"));
-    return (await Promise.all(formats)).includes(NEWEST_FORMAT_VERSION);
+    return (await Promise.all(formats)).includes(BLOCK_FORMATS.newest);
   };
   await waitUntil(isInUse, {
     what: () => "a segment writer to use the newest block format",

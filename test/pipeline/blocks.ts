@@ -68,7 +68,7 @@ export function metaOf(
   datasets: readonly DatasetMeta[],
 ): BlockMeta {
   return {
-    formatVersion: 1,
+    formatVersion: 3,
     ...place,
     minTimeMs: Math.min(...datasets.map(({ minTimeMs }) => minTimeMs)),
     maxTimeMs: Math.max(...datasets.map(({ maxTimeMs }) => maxTimeMs)),

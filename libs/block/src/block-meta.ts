@@ -5,7 +5,7 @@ import type { Labels } from "@hearth/labels";
  * keeps a copy in its index. See `docs/block-format.md`.
  */
 export interface BlockMeta {
-  /** The oldest version of the block format whose readers can read this block. */
+  /** The version of the block format in which this block was written. */
   readonly formatVersion: number;
   /** The block's ID, which is a ULID. The timestamp in the ULID is the block's creation time. */
   readonly id: string;

@@ -3,7 +3,6 @@ import { heap, type Memory } from "@hearth/columns";
 import { encodeProfileRows, type ProfileColumns, type ProfileRows } from "@hearth/profile";
 import { arrangeSymbols } from "./arrange-symbols.ts";
 import {
-  hasSection,
   OPTIONAL_SECTIONS,
   type BlockMeta,
   type BlockOrigin,
@@ -15,7 +14,7 @@ import { buildCallTree, functionNames, hasUnnamedFrames } from "./dataset-call-t
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { compressSection, type Effort } from "./codec/section-codec.ts";
 import { encodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
-import { LOG_FORMAT_VERSION, NEWEST_FORMAT_VERSION, SAFE_FORMAT_VERSION } from "./format-versions.ts";
+import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets } from "./indexed-labels.ts";
 import type { PartSink } from "./part-sink.ts";
 import { profileEnds } from "./profile-ends.ts";
@@ -93,8 +92,7 @@ export class BlockWriter {
   }
 
   /**
-   * Appends a dataset that holds batches as they are, which only readers of {@link
-   * LOG_FORMAT_VERSION} understand.
+   * Appends a dataset that holds batches as they are.
    *
    * @param batches - valid batches, of which at least one has a row.
    * @param memory - the allocator for temporary data, which can be reused once the call returns.
@@ -152,13 +150,11 @@ export class BlockWriter {
    * includes the encoded metadata itself, so we repeat until the size stops changing.
    */
   #meta(id: string, origin: BlockOrigin | undefined): BlockMeta {
+    const { oldest, newest } = BLOCK_FORMATS;
     const draft: BlockMeta = {
       ...this.#identity,
       id,
-      // A block that uses nothing new stays readable after a rollback.
-      formatVersion: this.#datasets.every((dataset) => hasSection(dataset, "tree"))
-        ? SAFE_FORMAT_VERSION
-        : LOG_FORMAT_VERSION,
+      formatVersion: Math.max(oldest, Math.min(newest, this.#options.maxFormatVersion ?? newest)),
       minTimeMs: this.#datasets.reduce((min, dataset) => Math.min(min, dataset.minTimeMs), Infinity),
       maxTimeMs: this.#datasets.reduce((max, dataset) => Math.max(max, dataset.maxTimeMs), 0),
       sizeBytes: 0,
@@ -191,7 +187,7 @@ interface EncodedSection {
 function* encodeSections(
   columns: ProfileColumns,
   memory: Memory,
-  { rollups, maxFormatVersion = NEWEST_FORMAT_VERSION }: BlockWriterOptions,
+  { rollups }: BlockWriterOptions,
 ): Generator<EncodedSection> {
   yield { kind: "series", raw: encodeSeriesSection(columns.series, memory), compression: "normal" };
   const stored = { rows: columns.rows, sharing: shareSamples(columns.rows, columns.samples, memory) };
@@ -201,8 +197,7 @@ function* encodeSections(
   const functionsOnly = names.interner.view();
   // A name for every address would be larger than the symbols, and may be replaced by a better one
   // later. Readers therefore build the tree of such a dataset themselves.
-  const hasTree = maxFormatVersion < LOG_FORMAT_VERSION || !hasUnnamedFrames(columns.symbols);
-  const tree = hasTree ? buildCallTree(columns.symbols, names, memory) : undefined;
+  const tree = hasUnnamedFrames(columns.symbols) ? undefined : buildCallTree(columns.symbols, names, memory);
   yield { kind: "names", raw: encodeNames(tree?.names ?? functionsOnly, memory), compression: "normal" };
   if (tree) yield { kind: "tree", raw: encodeTree(tree, memory), compression: "normal" };
   const types = rollups ? rollUp(columns, memory) : [];

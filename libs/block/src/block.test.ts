@@ -16,6 +16,7 @@ import {
   MemoryPartSink,
 } from "./index.ts";
 import { readBlockMeta } from "../test/support/read-block-meta.ts";
+import { buildMergedSegment } from "../test/support/merged-segment.ts";
 
 const ID = "01J2VJQPYDC160REPAD2VN88XN";
 const IDENTITY = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };
@@ -174,26 +175,17 @@ describe("buildSegment", () => {
     {
       name: "a few batches",
       count: 15,
-      maxFormatVersion: 3,
       want: { formatVersion: 3, kind: "rows", profileCount: 15 },
     },
     {
       name: "many batches",
       count: 16,
-      maxFormatVersion: 3,
-      want: { formatVersion: 2, kind: "series", profileCount: 1 },
+      want: { formatVersion: 3, kind: "series", profileCount: 1 },
     },
-    {
-      name: "older readers",
-      count: 2,
-      maxFormatVersion: 2,
-      want: { formatVersion: 2, kind: "series", profileCount: 1 },
-    },
-  ])("stores copies of a batch as a log, or merges them: $name", ({ count, maxFormatVersion, want }) => {
+  ])("stores copies of a batch as a log, or merges them: $name", ({ count, want }) => {
     const batches = Array.from({ length: count }, () => batch);
     const { bytes } = buildSegment({
       ...SEGMENT,
-      maxFormatVersion,
       datasets: [{ tenant: "acme", service: "shop", batches }],
     });
     const {
@@ -205,11 +197,17 @@ describe("buildSegment", () => {
     );
   });
 
+  it.each([2, 3, 4])("writes a format that it knows if the metastore allows up to %i", (maxFormatVersion) => {
+    const datasets = [{ tenant: "acme", service: "shop", batches: [batch] }];
+    expect(readBlockMeta(buildSegment({ ...SEGMENT, datasets, maxFormatVersion }).bytes).formatVersion).toBe(
+      3,
+    );
+  });
+
   it("stores the same rows and metadata in a log as in a merged dataset", async () => {
-    const read = async (batches: readonly Uint8Array[], maxFormatVersion: number) => {
-      const { bytes } = buildSegment({
+    const read = async (batches: readonly Uint8Array[], build: typeof buildMergedSegment) => {
+      const { bytes } = build({
         ...SEGMENT,
-        maxFormatVersion,
         datasets: [{ tenant: "acme", service: "shop", batches }],
       });
       const [dataset] = readBlockMeta(bytes).datasets;
@@ -222,7 +220,7 @@ describe("buildSegment", () => {
         fc.array(fc.array(anyRow, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 4 }),
         async (parts) => {
           const batches = parts.map((rows) => encodeProfileColumns(buildProfileColumns(rows)));
-          expect(await read(batches, 3)).toEqual(await read(batches, 2));
+          expect(await read(batches, buildSegment)).toEqual(await read(batches, buildMergedSegment));
         },
       ),
       { numRuns: 50 },
@@ -230,23 +228,18 @@ describe("buildSegment", () => {
   });
 
   it.each([
-    { stack: "main;0x7f01", maxFormatVersion: 3, want: { formatVersion: 3, hasTree: false } },
-    { stack: "main;0x7f01", maxFormatVersion: 2, want: { formatVersion: 2, hasTree: true } },
-    { stack: "main;work", maxFormatVersion: 3, want: { formatVersion: 2, hasTree: true } },
-  ])(
-    "leaves it to readers to name addresses, if they can: $stack, format $maxFormatVersion",
-    ({ stack, maxFormatVersion, want }) => {
-      const encoded = encodeProfileColumns(buildProfileColumns([{ ...row, samples: [[stack, 1n]] }]));
-      const batches = Array.from({ length: 16 }, () => encoded);
-      const { bytes } = buildSegment({
-        ...SEGMENT,
-        maxFormatVersion,
-        datasets: [{ tenant: "acme", service: "shop", batches }],
-      });
-      const { formatVersion, datasets } = readBlockMeta(bytes);
-      expect({ formatVersion, hasTree: hasSection(datasets[0]!, "tree") }).toEqual(want);
-    },
-  );
+    { stack: "main;0x7f01", want: { formatVersion: 3, hasTree: false } },
+    { stack: "main;work", want: { formatVersion: 3, hasTree: true } },
+  ])("leaves it to readers to name addresses: $stack", ({ stack, want }) => {
+    const encoded = encodeProfileColumns(buildProfileColumns([{ ...row, samples: [[stack, 1n]] }]));
+    const batches = Array.from({ length: 16 }, () => encoded);
+    const { bytes } = buildSegment({
+      ...SEGMENT,
+      datasets: [{ tenant: "acme", service: "shop", batches }],
+    });
+    const { formatVersion, datasets } = readBlockMeta(bytes);
+    expect({ formatVersion, hasTree: hasSection(datasets[0]!, "tree") }).toEqual(want);
+  });
 
   it("leaves out a dataset whose profile types are too long for the index", () => {
     const typesOf = (length: number): Uint8Array =>

@@ -5,7 +5,7 @@ import type { BlockMeta } from "./block-meta.ts";
 import { packBlockMeta } from "./codec/packed-meta.ts";
 import { BlockWriter } from "./block-writer.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
-import { LOG_FORMAT_VERSION, NEWEST_FORMAT_VERSION } from "./format-versions.ts";
+import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
 import { MemoryPartSink } from "./part-sink.ts";
 
@@ -54,14 +54,14 @@ export interface BuiltSegment {
  *   elsewhere. The result holds no references into the arena.
  */
 export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): BuiltSegment {
-  const { id, shard, createdBy, maxFormatVersion = NEWEST_FORMAT_VERSION } = input;
+  const { id, shard, createdBy, maxFormatVersion = BLOCK_FORMATS.newest } = input;
   const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "", shard, level: 0, createdBy }, sink, { maxFormatVersion });
   const failures: { dataset: number; message: string }[] = [];
   for (const [index, dataset] of input.datasets.entries()) {
     try {
       arena.reset();
-      addDataset(writer, dataset, { maxFormatVersion, memory: arena });
+      addDataset(writer, dataset, arena);
     } catch (error) {
       failures.push({ dataset: index, message: error instanceof Error ? error.message : String(error) });
     }
@@ -75,7 +75,7 @@ export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): B
 function addDataset(
   writer: BlockWriter,
   { tenant, service, batches: encodedBatches }: SegmentDataset,
-  { maxFormatVersion, memory }: { maxFormatVersion: number; memory: Memory },
+  memory: Memory,
 ): void {
   const batches = encodedBatches
     .map((encoded) => ({ encoded, columns: decodeProfileColumns(encoded) }))
@@ -85,7 +85,6 @@ function addDataset(
   const labelSets = indexedLabelSets({ series: parts.flatMap(({ series }) => series) });
   const problem = segmentNamesProblem({ service, labelSets });
   if (problem !== undefined) throw new InvalidArgumentError(problem);
-  if (maxFormatVersion >= LOG_FORMAT_VERSION && batches.length <= MAX_LOG_BATCHES)
-    writer.addLog({ tenant, service, labelSets }, batches, memory);
+  if (batches.length <= MAX_LOG_BATCHES) writer.addLog({ tenant, service, labelSets }, batches, memory);
   else writer.addDataset(tenant, service, ProfileMerger.merge(parts, memory), memory);
 }

@@ -36,7 +36,7 @@ function readerOf(bytes: Uint8Array): CountingReader {
 }
 
 function fetchFrom(bytes: Uint8Array, maxMetaBytes = MAX_META_BYTES) {
-  return fetchBlockMeta(readerOf(bytes), { sizeBytes: bytes.length, maxMetaBytes }, signal);
+  return fetchBlockMeta(readerOf(bytes), { id: "b", sizeBytes: bytes.length, maxMetaBytes }, signal);
 }
 
 describe("fetchBlockMeta", () => {
@@ -48,7 +48,7 @@ describe("fetchBlockMeta", () => {
     const reader = readerOf(bytes);
     const fetched = await fetchBlockMeta(
       reader,
-      { sizeBytes: bytes.length, maxMetaBytes: MAX_META_BYTES },
+      { id: "b", sizeBytes: bytes.length, maxMetaBytes: MAX_META_BYTES },
       signal,
     );
     expect(fetched.meta).toEqual(meta);

@@ -4,6 +4,7 @@ import type { BlockMeta } from "./block-meta.ts";
 import { decodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { decodeTrailer, TRAILER_SIZE_BYTES, type Trailer } from "./codec/trailer.ts";
 import type { RangeReader } from "./dataset-reader.ts";
+import { expectKnownFormat } from "./format-versions.ts";
 
 /**
  * The number of bytes to fetch from the end of a block in the first request. This is enough for the
@@ -27,10 +28,11 @@ export interface FetchedBlockMeta {
  *   being fetched.
  * @throws {DataLossError} if the object is not a block, has the wrong length, or has a damaged
  *   trailer or damaged metadata.
+ * @throws {UnsupportedVersionError} if the block has a format that this build cannot read.
  */
 export async function fetchBlockMeta(
   reader: RangeReader,
-  object: { readonly sizeBytes: number; readonly maxMetaBytes: number },
+  object: { readonly id: string; readonly sizeBytes: number; readonly maxMetaBytes: number },
   signal: AbortSignal,
 ): Promise<FetchedBlockMeta> {
   const { sizeBytes } = object;
@@ -40,6 +42,7 @@ export async function fetchBlockMeta(
   const tailStart = Math.max(0, sizeBytes - TAIL_BYTES);
   const tail = await reader.read(tailStart, sizeBytes - tailStart, signal);
   const trailer = decodeTrailer(tail.subarray(-TRAILER_SIZE_BYTES));
+  expectKnownFormat({ id: object.id, formatVersion: trailer.formatVersion });
   checkExtent(trailer, object);
   const { metaOffset, metaSizeBytes, metaCrc } = trailer;
   const bytes =

@@ -1,8 +1,18 @@
-/** The versions of the block format. `docs/block-format.md` lists their differences. */
+import { isInRange, UnsupportedVersionError, type VersionRange } from "@hearth/errors";
 
-/** The newest version. This build reads it and all earlier ones. */
-export const NEWEST_FORMAT_VERSION = 3;
-/** The version that a process writes until it has learned that all readers know a newer one. */
-export const SAFE_FORMAT_VERSION = 2;
-/** The first version with logs, and with datasets that leave it to readers to name addresses. */
-export const LOG_FORMAT_VERSION = 3;
+/**
+ * The versions of the block format that this build reads and writes (`docs/block-format.md`). A
+ * process writes the oldest until it has learned that all readers know a newer one. A number is
+ * never reused, and a change of this range needs a new state version of the metastore.
+ */
+export const BLOCK_FORMATS: VersionRange = { oldest: 3, newest: 3 };
+
+/**
+ * Checks a block's format version, before anything else in the block is interpreted.
+ *
+ * @throws {UnsupportedVersionError} if this build cannot read the block.
+ */
+export function expectKnownFormat({ id, formatVersion }: { id: string; formatVersion: number }): void {
+  if (!isInRange(formatVersion, BLOCK_FORMATS))
+    throw new UnsupportedVersionError(`the block ${id}`, formatVersion, BLOCK_FORMATS);
+}

@@ -35,7 +35,7 @@ export {
 } from "./codec/packed-meta.ts";
 export { fetchSections, type RangeReader } from "./dataset-reader.ts";
 export { fetchBlockMeta, type FetchedBlockMeta } from "./fetch-block-meta.ts";
-export { LOG_FORMAT_VERSION, NEWEST_FORMAT_VERSION, SAFE_FORMAT_VERSION } from "./format-versions.ts";
+export { BLOCK_FORMATS, expectKnownFormat } from "./format-versions.ts";
 export { namesProblem } from "./indexed-labels.ts";
 export type {
   MergedBlock,

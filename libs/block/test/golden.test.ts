@@ -9,6 +9,7 @@ import {
   fiveMinuteRows,
   gatheredRows,
   goldenRows,
+  namedRows,
   oneHourRows,
   rolledUpRows,
   sharedRows,
@@ -19,51 +20,29 @@ const folder = join(import.meta.dirname, "golden");
 
 const golden = [
   {
-    file: "segment-v1.bin",
-    level: 0,
-    tenants: ["acme", "other-tenant"],
-    rows: goldenRows,
-    origin: undefined,
-  },
-  {
-    file: "merged-v1.bin",
-    level: 1,
-    tenants: ["acme"],
-    rows: goldenRows,
-    origin: { sources: ["01J2VJ999DDC160REPAD2VN88X", "01J2VJQPYDC160REPAD2VN88XN"], outputCount: 2 },
-  },
-  {
-    file: "rolled-up-v1.bin",
+    file: "large-sums-v3.bin",
     level: 2,
     tenants: ["acme"],
     rows: rolledUpRows,
     origin: { sources: ["01J2VJ001DG3YCFGE2BX4S2VE7", "01J2VJ002DMDG9RJZ26NG5A937"], outputCount: 1 },
   },
-  // In this block, the sample values use the BYTE_STREAM_SPLIT encoding.
+  // In the next three blocks, rows reuse the stack traces and values of earlier rows.
+  { file: "segment-v3.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
   {
-    file: "split-values-v1.bin",
-    level: 1,
-    tenants: ["acme"],
-    rows: goldenRows,
-    origin: { sources: ["01J2VJQPYDC160REPAD2VN88XN"], outputCount: 2 },
-  },
-  // Starting with format version 2, a row can reuse the stack traces and values of an earlier row.
-  { file: "segment-v2.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
-  {
-    file: "merged-v2.bin",
+    file: "merged-v3.bin",
     level: 1,
     tenants: ["acme"],
     rows: sharedRows,
     origin: { sources: ["01J2VJ002DC160REPAD2VN88XN", "01J2VJ003DC160REPAD2VN88XN"], outputCount: 1 },
   },
   {
-    file: "rolled-up-v2.bin",
+    file: "rolled-up-v3.bin",
     level: 2,
     tenants: ["acme"],
     rows: sharedRows,
     origin: { sources: ["01J2VJ001DG169R49V2DS59Q9B", "01J2VJ003D3M7BNZE6T1Y0EDYQ"], outputCount: 1 },
   },
-  // Format version 3 adds logs, and datasets without a tree.
+  { file: "with-tree-v3.bin", level: 0, tenants: ["acme"], rows: namedRows, origin: undefined },
   { file: "log-v3.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
   {
     file: "without-tree-v3.bin",
@@ -74,21 +53,21 @@ const golden = [
   },
   // The remaining files contain one block per tier, built from the rows in `tierSources`.
   {
-    file: "gathered-v2.bin",
+    file: "gathered-v3.bin",
     level: 4,
     tenants: ["acme"],
     rows: gatheredRows,
     origin: { sources: ["01J2VJ002DXE31262PZH8FNBZS"], outputCount: 1 },
   },
   {
-    file: "summed-5m-v2.bin",
+    file: "summed-5m-v3.bin",
     level: 5,
     tenants: ["acme"],
     rows: fiveMinuteRows,
     origin: { sources: ["01J2VJ002DXE31262PZH8FNBZS"], outputCount: 1 },
   },
   {
-    file: "summed-1h-v2.bin",
+    file: "summed-1h-v3.bin",
     level: 6,
     tenants: ["acme"],
     rows: oneHourRows,
@@ -97,8 +76,8 @@ const golden = [
 ];
 
 /**
- * The golden files contain blocks from each version of the format. Never regenerate these files,
- * because they prove that data written by older versions can still be read.
+ * The golden files contain blocks of each supported version of the format. Never regenerate these
+ * files, because they prove that stored data can still be read.
  */
 describe("a stored block", () => {
   it.each(golden)("can still be read: $file", async ({ file, level, tenants, rows: expected, origin }) => {
@@ -114,8 +93,8 @@ describe("a stored block", () => {
     expect(rows).toEqual(Object.fromEntries(tenants.map((tenant) => [tenant, expected[tenant]])));
   });
 
-  it("contains the sums of its rows: rolled-up-v1.bin", async () => {
-    const object = new Uint8Array(readFileSync(join(folder, "rolled-up-v1.bin")));
+  it("contains the sums of its rows: large-sums-v3.bin", async () => {
+    const object = new Uint8Array(readFileSync(join(folder, "large-sums-v3.bin")));
     const [dataset] = readBlockMeta(object).datasets;
     const reader = {
       read: (offset: number, length: number) => Promise.resolve(object.subarray(offset, offset + length)),

@@ -2,7 +2,7 @@ export { metastorePages } from "./metastore-pages.ts";
 export { ConsoleService, type ConsoleDeps } from "./service.ts";
 export { oidcSettings } from "./sign-in/oidc-settings.ts";
 export { openSignIn } from "./sign-in/open-sign-in.ts";
-export type { Member } from "./status/backend-formats.ts";
+export type { Member } from "./status/heartbeats.ts";
 export type { Discovery, KnownProcess } from "./status/cluster-service.ts";
 export type { PartName } from "./status/process-list.ts";
 export { ProcessStatus } from "./status/process-status.ts";

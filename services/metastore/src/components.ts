@@ -17,7 +17,7 @@ import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import type { TierAges } from "./compaction/tier-plan.ts";
 import type { MetastoreSettings } from "./config.ts";
-import { writableBlockFormat } from "./leader/block-format.ts";
+import { writableBlockFormat, type BlockReaders } from "./leader/block-format.ts";
 import { recoverDeadLetters } from "./leader/dead-letters/recover-dead-letters.ts";
 import { JobBroker } from "./leader/job-broker.ts";
 import { BucketOwnership } from "./leader/ownership/bucket-ownership.ts";
@@ -83,11 +83,8 @@ export interface MetastoreServiceDeps {
    * is omitted, the node produces no rules.
    */
   readonly placement?: AdaptivePlacement;
-  /**
-   * Returns the newest block format that all query backends and compaction workers can read, or
-   * undefined if that is not known.
-   */
-  readonly readersBlockFormat?: () => number | undefined;
+  /** Returns the other processes that read blocks, or undefined if there cannot be any. */
+  readonly blockReaders?: () => BlockReaders | undefined;
 }
 
 /** A node opens these resources before it creates its components. */
@@ -168,7 +165,10 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
   const { placement, retentionMsOf, tierAgesMsOf, build = { version: "", revision: "" } } = node;
   const blockFormat = (): number =>
-    writableBlockFormat(settings, { commandVersion: commandVersion(), readers: node.readersBlockFormat?.() });
+    writableBlockFormat({
+      areNodesCurrent: commandVersion() === STATE_VERSION,
+      readers: node.blockReaders?.(),
+    });
   const services: readonly ServiceRegistration[] = [
     indexService({
       registry,

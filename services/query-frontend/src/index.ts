@@ -1,3 +1,4 @@
+export { BackendFormats } from "./backend-formats.ts";
 export { queryFrontendSettings, type QueryFrontendSettings } from "./config.ts";
 export type { BackendClient, MetadataClient } from "./clients.ts";
 export { warmUpQueries } from "./warm-up.ts";

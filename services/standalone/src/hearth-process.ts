@@ -298,8 +298,7 @@ export class HearthProcess implements AsyncDisposable {
       const placement = new AdaptivePlacement(this.#settings.distributor.placementIntervalMs, (tenant) =>
         adaptationLimitsOf(limits.limitsFor(tenant)),
       );
-      const readersBlockFormat = (): number | undefined => status.readersBlockFormat();
-      const deps = { retentionMsOf, tierAgesMsOf, placement, readersBlockFormat };
+      const deps = { retentionMsOf, tierAgesMsOf, placement, blockReaders: () => status.senders() };
       parts.push(await startMetastore(context, deps, this.#fail));
     }
     const writer = context.runs("segment-writer") ? await startSegmentWriter(context) : undefined;

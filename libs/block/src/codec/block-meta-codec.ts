@@ -19,6 +19,7 @@ import {
   type SectionCodec,
   type SectionKind,
 } from "../block-meta.ts";
+import { expectKnownFormat } from "../format-versions.ts";
 
 const KINDS: ReadonlyMap<number, SectionKind> = new Map([
   [WireKind.SERIES, "series"],
@@ -89,8 +90,10 @@ export function blockMetaToWire(meta: BlockMeta): WireBlockMeta {
  * Converts a protobuf message to block metadata.
  *
  * @throws {DataLossError} if a string index or a number is out of range.
+ * @throws {UnsupportedVersionError} if the block has a format that this build cannot read.
  */
 export function blockMetaFromWire(wire: WireBlockMeta): BlockMeta {
+  expectKnownFormat(wire);
   const text = (index: number): string => {
     const string = wire.stringTable[index];
     if (string === undefined)

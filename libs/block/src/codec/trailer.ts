@@ -1,6 +1,5 @@
 import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";
-import { NEWEST_FORMAT_VERSION } from "../format-versions.ts";
 
 /*
  * Every block ends with a trailer of fixed size, little-endian:
@@ -35,7 +34,7 @@ export function encodeTrailer(trailer: Trailer): Uint8Array {
  * Decodes and validates the trailer of a block.
  *
  * @param bytes - the last {@link TRAILER_SIZE_BYTES} bytes of the block.
- * @throws {DataLossError} if the trailer is missing or damaged, or its format version is unknown.
+ * @throws {DataLossError} if the trailer is missing or damaged.
  */
 export function decodeTrailer(bytes: Uint8Array): Trailer {
   if (bytes.length !== TRAILER_SIZE_BYTES || !MAGIC.every((byte, i) => bytes[24 + i] === byte)) {
@@ -44,16 +43,10 @@ export function decodeTrailer(bytes: Uint8Array): Trailer {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (view.getUint32(20, true) !== crc32(bytes.subarray(0, 20)))
     throw new DataLossError("block: trailer is damaged");
-  const formatVersion = view.getUint32(16, true);
-  if (formatVersion < 1 || formatVersion > NEWEST_FORMAT_VERSION) {
-    throw new DataLossError(
-      `block: unknown format version: version=${formatVersion} known=1 to ${NEWEST_FORMAT_VERSION}`,
-    );
-  }
   return {
     metaOffset: Number(view.getBigUint64(0, true)),
     metaSizeBytes: view.getUint32(8, true),
     metaCrc: view.getUint32(12, true),
-    formatVersion,
+    formatVersion: view.getUint32(16, true),
   };
 }

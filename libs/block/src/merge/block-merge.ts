@@ -7,7 +7,7 @@ import type { BlockMeta } from "../block-meta.ts";
 import { BlockWriter } from "../block-writer.ts";
 import { openSections, type RangeReader, type StoredSection } from "../dataset-reader.ts";
 import { decodeDataset } from "../decode-dataset.ts";
-import { NEWEST_FORMAT_VERSION } from "../format-versions.ts";
+import { BLOCK_FORMATS } from "../format-versions.ts";
 import type { PartSink } from "../part-sink.ts";
 import { ConservationLedger } from "./conservation.ts";
 import { deletedRows } from "./deleted-rows.ts";
@@ -158,7 +158,7 @@ export class BlockMerge<Sink extends PartSink> {
     const { sources, openSink, maxReads = DEFAULT_MAX_READS, deletions } = input;
     this.#deletions = (deletions?.list ?? []).map(compileDeletion);
     this.#deletionsApplied = deletions?.upTo ?? 0;
-    this.#maxFormatVersion = input.maxFormatVersion ?? NEWEST_FORMAT_VERSION;
+    this.#maxFormatVersion = input.maxFormatVersion ?? BLOCK_FORMATS.newest;
     this.#plan = plan;
     this.#openSink = openSink;
     this.#signal = signal;

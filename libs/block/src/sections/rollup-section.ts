@@ -148,10 +148,7 @@ function readSums(bytes: Uint8Array, entry: DirectoryEntry): Rollup {
   reader.end();
   const value = { low, high };
   const total = sumOf(value);
-  // `sumOf` caps its result at the largest supported value, but earlier versions of Hearth may have
-  // stored a total above that cap. Apply the same cap to the stored total before comparing the two.
-  const stored = sumOf({ low: Float64Array.of(entry.total.low), high: Float64Array.of(entry.total.high) });
-  if (total.low !== stored.low || total.high !== stored.high)
+  if (total.low !== entry.total.low || total.high !== entry.total.high)
     throw new DataLossError(`block: sums do not add up: section=${SECTION} type=${profileType}`);
   return { profileType, rowCount, stacktrace, value };
 }

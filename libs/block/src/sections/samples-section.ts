@@ -1,8 +1,8 @@
 import { DataLossError } from "@hearth/errors";
 import type { SampleColumns } from "@hearth/profile";
-import { decodeParquet, type ParquetColumns } from "../codec/parquet-reader.ts";
+import { decodeParquet } from "../codec/parquet-reader.ts";
 import { encodeParquet, type ParquetColumn } from "../codec/parquet-writer.ts";
-import { asUint32, float64, idColumns, int32, joinIds } from "../codec/parquet-columns.ts";
+import { float64, idColumns, int32, joinIds } from "../codec/parquet-columns.ts";
 import type { StoredRows } from "./profiles-section.ts";
 import { expandSamples, storedSamples } from "./shared-samples.ts";
 
@@ -46,24 +46,11 @@ export function decodeSamples(
   const ids = (name: string, words: number): Uint8Array | undefined =>
     columns.has(`${name}_0`) ? joinIds(columns, name, words) : undefined;
   const rest = { value, spanId: ids("span_id", 2), traceId: ids("trace_id", 4) };
-  const stacktrace = readStacktraces(columns, stored, rest);
+  const stacktraceDelta = int32(columns, "stacktrace_delta");
+  const stacktrace = expandSamples(stored.rows, { stacktraceDelta, ...rest }, stored.sharing);
   for (let i = 0; i < count; i++) {
     if (stacktrace[i]! >= counts.stacktraces)
       throw new DataLossError(`block: sample refers to an unknown stack trace: section=samples sample=${i}`);
   }
   return { count, stacktrace, ...rest };
-}
-
-/**
- * Returns the stack trace index of every sample. Format version 1 stores the indexes directly.
- * Newer blocks store deltas and share samples between rows, so their samples have to be expanded
- * first.
- */
-function readStacktraces(
-  columns: ParquetColumns,
-  { rows, sharing }: StoredRows,
-  rest: Pick<SampleColumns, "value" | "spanId" | "traceId">,
-): Uint32Array {
-  if (columns.has("stacktrace")) return asUint32(int32(columns, "stacktrace"));
-  return expandSamples(rows, { stacktraceDelta: int32(columns, "stacktrace_delta"), ...rest }, sharing);
 }

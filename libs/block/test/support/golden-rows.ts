@@ -172,3 +172,11 @@ function tierRow(pod: string, seconds: number, id: number, samples: RowSketch["s
     samples,
   };
 }
+
+/** {@link sharedRows} without the samples that have unnamed frames. */
+export const namedRows: Readonly<Record<string, readonly RowSketch[]>> = {
+  acme: sharedRows["acme"]!.map((row) => ({
+    ...row,
+    samples: row.samples.filter(([stack]) => !stack.includes("0x")),
+  })),
+};

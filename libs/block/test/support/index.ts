@@ -1,1 +1,2 @@
+export { buildMergedSegment } from "./merged-segment.ts";
 export { readBlockMeta } from "./read-block-meta.ts";

@@ -70,7 +70,7 @@ function sorted(columns: ProfileColumns): ProfileColumns {
 
 function emptySegment(number: number): StoredBlock {
   const times = { minTimeMs: 0, maxTimeMs: 0 };
-  const meta = { ...SEGMENT, ...times, id: blockId(number), formatVersion: 1, sizeBytes: 0, datasets: [] };
+  const meta = { ...SEGMENT, ...times, id: blockId(number), formatVersion: 3, sizeBytes: 0, datasets: [] };
   return { meta, bytes: new Uint8Array(0) };
 }
 

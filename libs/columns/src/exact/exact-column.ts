@@ -32,8 +32,8 @@ export interface ExactColumn {
 }
 
 /**
- * Returns the value at `index` as a bigint. The result is capped at {@link LARGEST}, because blocks
- * written by earlier versions of Hearth may contain larger values.
+ * Returns the value at `index` as a bigint. The result is capped at {@link LARGEST}, because the
+ * two parts can hold larger values than a response can.
  */
 export function exactToBigInt(column: ExactColumn, index: number): bigint {
   const low = column.low[index]!;

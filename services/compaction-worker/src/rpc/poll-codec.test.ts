@@ -135,7 +135,7 @@ describe("decodeAnswer", () => {
           sources: [output],
           deletions: { list: [deletion], upTo: 9, isRewrite: true },
           outputLevel: 0,
-          maxFormatVersion: 2,
+          maxFormatVersion: 3,
         },
         {
           type: "compaction",
@@ -145,7 +145,7 @@ describe("decodeAnswer", () => {
           sources: [],
           deletions: { list: [], upTo: 0, isRewrite: false },
           outputLevel: 4,
-          maxFormatVersion: 2,
+          maxFormatVersion: 3,
         },
         {
           type: "object removal",
@@ -157,6 +157,15 @@ describe("decodeAnswer", () => {
       revoked: [{ job: 9, token: 2 }],
       refusals: [{ claim: { job: 10, token: 3 }, reason: "too late" }],
       leaseMs: 15_000,
+    });
+  });
+
+  it("does not start a job with a source of a newer format", () => {
+    const sources = [{ ...blockMetaToWire(output), formatVersion: 4 }];
+    const response = create(PollJobsResponseSchema, { compactions: [{ claim: wireClaim, sources }] });
+    expect(decodeAnswer(response)).toMatchObject({
+      jobs: [],
+      unreadable: [{ claim, reason: expect.stringContaining("a newer version") }],
     });
   });
 

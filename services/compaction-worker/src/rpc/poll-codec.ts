@@ -1,5 +1,5 @@
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import { blockMetaFromWire, blockMetaToWire, type BlockMeta, SAFE_FORMAT_VERSION } from "@hearth/block";
+import { blockMetaFromWire, blockMetaToWire, type BlockMeta, BLOCK_FORMATS } from "@hearth/block";
 import { deletionFromWire } from "@hearth/block/deletions";
 import { assertNever, DataLossError, DomainError } from "@hearth/errors";
 import {
@@ -43,7 +43,7 @@ export function reportSizeBytes(report: JobReport): number {
  */
 export function decodeAnswer(response: PollJobsResponse): PollAnswer {
   const unreadable: Unreadable[] = [];
-  const maxFormatVersion = response.blockFormat || SAFE_FORMAT_VERSION;
+  const maxFormatVersion = response.blockFormat || BLOCK_FORMATS.oldest;
   const jobs = [
     ...response.compactions.map((job) =>
       readable(job, (wire) => decodeCompaction(wire, maxFormatVersion), unreadable),

@@ -5,7 +5,7 @@ import type { CompactionJob, JobClaim, ObjectRemovalJob } from "../../src/jobs/j
 /** Builds block metadata for a test. By default, the block has no datasets. */
 export function blockMeta(sketch: Partial<BlockMeta> & { readonly id: string }): BlockMeta {
   return {
-    formatVersion: 1,
+    formatVersion: 3,
     tenant: sketch.level === undefined || sketch.level === 0 ? "" : "acme",
     shard: 1,
     level: 0,

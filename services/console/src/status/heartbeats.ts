@@ -1,6 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { createClient } from "@connectrpc/connect";
-import { SAFE_FORMAT_VERSION } from "@hearth/block/format-versions";
+import { createClient, type Transport } from "@connectrpc/connect";
 import {
   LastHeartbeatSchema,
   ProcessService,
@@ -10,7 +9,6 @@ import {
 import type { Process } from "@hearth/proto/hearth/v1";
 import { untilAborted, type Clock } from "@hearth/runtime";
 import type { ReadinessScope } from "@hearth/server";
-import type { Member } from "./backend-formats.ts";
 
 const INTERVAL_MS = 5000;
 /** A process counts as unreachable when its last heartbeat is older than this. */
@@ -26,6 +24,17 @@ const MAX_SENDERS = 1000;
  * The timeout for the final heartbeat. It is short so that a hung metastore can't delay shutdown.
  */
 const LAST_TIMEOUT_MS = 250;
+
+export interface Member {
+  readonly address: string;
+  readonly transport: Transport;
+}
+
+/** The last heartbeat of each sender, and whether every sender has had time to send one. */
+export interface Senders {
+  readonly heard: readonly Entry[];
+  readonly isComplete: boolean;
+}
 
 interface Entry {
   readonly process: Process;
@@ -65,21 +74,11 @@ export class HeartbeatTable {
     );
   }
 
-  /**
-   * Returns the newest block format that all senders and their query backends can read. A silent
-   * sender counts until it is forgotten, because it may only be cut off.
-   *
-   * @returns undefined if some readers may not have been heard of: shortly after the start, and
-   *   while no query frontend reports on the backends.
-   */
-  blockFormat(): number | undefined {
+  /** Unlike {@link read}, this does not make the senders check their dependencies. */
+  senders(): Senders {
     const nowMs = this.#clock.monotonicMs();
     this.#trim(nowMs);
-    const senders = [...this.#entries.values()].filter(({ isStopping }) => !isStopping);
-    const oldest = Math.min(...senders.map(({ blockFormat }) => blockFormat || SAFE_FORMAT_VERSION));
-    if (oldest === SAFE_FORMAT_VERSION) return oldest;
-    const hasFrontend = senders.some(({ process }) => process.parts.includes("query-frontend"));
-    return hasFrontend && nowMs - this.#startedMs > MAX_SILENCE_MS ? oldest : undefined;
+    return { heard: [...this.#entries.values()], isComplete: nowMs - this.#startedMs > MAX_SILENCE_MS };
   }
 
   #trim(nowMs: number): void {

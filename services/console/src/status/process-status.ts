@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { create } from "@bufbuild/protobuf";
 import type { RefusedSender } from "@hearth/auth";
-import { NEWEST_FORMAT_VERSION } from "@hearth/block/format-versions";
+import { BLOCK_FORMATS } from "@hearth/block/format-versions";
 import { thisBuild } from "@hearth/config";
 import { ProcessService } from "@hearth/proto/hearth/process/v1";
 import { ProcessSchema, ProcessState, type Process } from "@hearth/proto/hearth/v1";
@@ -9,8 +9,7 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { type Clock, type Random, TaskGroup } from "@hearth/runtime";
 import type { Readiness, ReadinessScope } from "@hearth/server";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { BackendFormats, type Member } from "./backend-formats.ts";
-import { HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
+import { HeartbeatTable, sendHeartbeatsUntil, type Member, type Senders } from "./heartbeats.ts";
 import { MetricHistory, type Reading } from "./metric-history.ts";
 import { PARTS, type PartName } from "./process-list.ts";
 
@@ -26,8 +25,8 @@ export interface ProcessStatusDeps {
   readonly isAlone: boolean;
   /** Connects to all metastore nodes. It is called only if this process sends heartbeats. */
   readonly openMetastores: () => Promise<() => readonly Member[]>;
-  /** Connects to the query backends. It is called only if a query frontend here calls them. */
-  readonly openBackends: () => Promise<() => readonly Member[]>;
+  /** Connects to the remote query backends, if any, to ask which block format they read. */
+  readonly openBackends: () => Promise<{ ask(signal: AbortSignal): Promise<number> } | undefined>;
   readonly clock: Clock;
   readonly random: Random;
   readonly registry: MetricRegistry;
@@ -70,17 +69,14 @@ export class ProcessStatus implements AsyncDisposable {
         return { id: this.#id, process, history, heartbeats: this.#heartbeats.read(), refusedSenders };
       },
       heartbeat: (request) => this.#heartbeats.record(request),
-      getBlockFormat: () => ({ blockFormat: NEWEST_FORMAT_VERSION }),
+      getBlockFormat: () => ({ blockFormat: BLOCK_FORMATS.newest }),
     });
     return { ...registration, readMaxBytes: MAX_HEARTBEAT_BYTES };
   }
 
-  /**
-   * Returns the newest block format that all readers of the installation support, or undefined if
-   * that is not known. Only a process that runs a metastore can tell.
-   */
-  readersBlockFormat(): number | undefined {
-    return this.#deps.isAlone ? NEWEST_FORMAT_VERSION : this.#heartbeats.blockFormat();
+  /** Returns the processes that send heartbeats to this one, or undefined if it is alone. */
+  senders(): Senders | undefined {
+    return this.#deps.isAlone ? undefined : this.#heartbeats.senders();
   }
 
   /**
@@ -93,9 +89,8 @@ export class ProcessStatus implements AsyncDisposable {
     this.#tasks.spawn("metric history", (stop) => this.#history.recordUntil(stop));
     if (isAlone || !(runs("compaction-worker") || runs("query-frontend"))) return;
     const metastores = await openMetastores();
-    const callsBackends = runs("query-frontend") && !runs("query-backend");
-    const backends = callsBackends ? new BackendFormats(await openBackends()) : undefined;
-    const blockFormat = async (stop: AbortSignal) => backends?.ask(stop) ?? NEWEST_FORMAT_VERSION;
+    const backends = await openBackends();
+    const blockFormat = async (stop: AbortSignal) => backends?.ask(stop) ?? BLOCK_FORMATS.newest;
     const describe = async (scope: ReadinessScope) => this.#describe(scope, await this.#history.measure());
     this.#tasks.spawn("heartbeats", (stop) =>
       sendHeartbeatsUntil({ metastores, describe, blockFormat, clock }, stop),

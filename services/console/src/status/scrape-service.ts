@@ -5,7 +5,7 @@ import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { onlyTenant } from "@hearth/tenancy";
 
-import type { Member } from "./backend-formats.ts";
+import type { Member } from "./heartbeats.ts";
 
 export interface ScrapeDeps {
   /** Returns the scrapers. It is undefined if this installation does not scrape. */

@@ -1,6 +1,5 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
-import { UnavailableError } from "@hearth/errors";
 import {
   DescribeResponseSchema,
   HeartbeatRequestSchema,
@@ -10,7 +9,6 @@ import { ProcessSchema, ProcessState } from "@hearth/proto/hearth/v1";
 import { implement, inProcessTransport } from "@hearth/rpc";
 import { counter, gauge, histogram, MetricRegistry } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
-import { BackendFormats } from "./backend-formats.ts";
 import { HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
 import { mergeHistories, MetricHistory } from "./metric-history.ts";
 import { listProcesses } from "./process-list.ts";
@@ -94,60 +92,18 @@ describe("heartbeats", () => {
   });
 });
 
-describe("the block format that all readers support", () => {
-  const frontend = (blockFormat: number) => ({
-    process: { name: "frontend", parts: ["query-frontend"] },
-    blockFormat,
-  });
-  const worker = (blockFormat: number) => ({ process: WORKER, blockFormat });
-
+describe("the senders of heartbeats", () => {
   it.each([
-    { name: "all are new", senders: [frontend(3), worker(3)], afterMs: 21_000, want: 3 },
-    { name: "some may not have been heard yet", senders: [frontend(3)], afterMs: 19_000, want: undefined },
-    { name: "no frontend reports on the backends", senders: [worker(3)], afterMs: 21_000, want: undefined },
-    { name: "nobody sends heartbeats", senders: [], afterMs: 21_000, want: undefined },
-    { name: "a backend is old", senders: [frontend(2), worker(3)], afterMs: 21_000, want: 2 },
-    { name: "a worker is old", senders: [frontend(3), worker(0)], afterMs: 0, want: 2 },
-    { name: "an old worker is silent", senders: [frontend(3), worker(0)], afterMs: 200_000, want: 2 },
-    {
-      name: "an old worker has stopped",
-      senders: [frontend(3), { ...worker(0), isStopping: true }],
-      afterMs: 21_000,
-      want: 3,
-    },
-  ])("follows from the heartbeats: $name", async ({ senders, afterMs, want }) => {
+    { afterMs: 19_000, heard: [{ blockFormat: 4 }], isComplete: false },
+    { afterMs: 21_000, heard: [{ blockFormat: 4 }], isComplete: true },
+    { afterMs: 200_000, heard: [{ blockFormat: 4 }], isComplete: true },
+    { afterMs: 300_000, heard: [], isComplete: true },
+  ])("are $heard after $afterMs ms of silence", async ({ afterMs, ...want }) => {
     const clock = new ManualClock();
     const table = new HeartbeatTable(clock);
-    for (const sender of senders) table.record(create(HeartbeatRequestSchema, sender));
+    table.record(create(HeartbeatRequestSchema, { process: WORKER, blockFormat: 4 }));
     await clock.advance(afterMs);
-    expect(table.blockFormat()).toBe(want);
-  });
-
-  const backends = {
-    new: { getBlockFormat: () => ({ blockFormat: 3 }) },
-    newer: { getBlockFormat: () => ({ blockFormat: 4 }) },
-    old: {},
-    down: { getBlockFormat: () => Promise.reject(new UnavailableError("down")) },
-  };
-
-  it.each([
-    { rounds: [["new", "newer"]], want: 3 },
-    { rounds: [["new", "old"]], want: 2 },
-    { rounds: [[]], want: 2 },
-    { rounds: [["new", "down"]], want: 2 },
-    { rounds: [["new"], ["down"]], want: 3 },
-    { rounds: [["new"], ["old"]], want: 2 },
-  ] as const)("is $want if a frontend finds the backends $rounds", async ({ rounds, want }) => {
-    let states: readonly (keyof typeof backends)[] = [];
-    const formats = new BackendFormats(() =>
-      states.map((state, i) => ({
-        address: `backend-${i}`,
-        transport: inProcessTransport([implement(ProcessService, backends[state])], []),
-      })),
-    );
-    let format = 0;
-    for (states of rounds) format = await formats.ask(new AbortController().signal);
-    expect(format).toBe(want);
+    expect(table.senders()).toMatchObject(want);
   });
 });
 

@@ -1,5 +1,6 @@
 import { isUlid } from "@hearth/runtime";
-import { namesProblem, type DatasetMeta, type Section } from "@hearth/block";
+import { namesProblem, type DatasetMeta, type Section, BLOCK_FORMATS } from "@hearth/block";
+import { isInRange } from "@hearth/errors";
 import type { NewBlock } from "./block-record.ts";
 
 /** Sanity limits for the metadata of one block. Valid blocks stay far below them. */
@@ -37,8 +38,8 @@ export function blockRefusal(block: NewBlock): string | undefined {
   if (!isUlid(block.id)) return "the id is not a ulid";
   if (!isCount(block.shard, 0xffff_ffff) || block.shard < 1) return "the shard is out of range";
   if (!isCount(block.level, BLOCK_LIMITS.level)) return "the level is out of range";
-  if (!isCount(block.formatVersion, 0xffff_ffff) || block.formatVersion < 1)
-    return "the format version is missing";
+  if (!isInRange(block.formatVersion, BLOCK_FORMATS))
+    return `the format is not supported: version=${block.formatVersion}`;
   if (!isTimeRange(block)) return "the time range is invalid";
   if (!isCount(block.sizeBytes)) return "the size is out of range";
   if (block.createdBy.length > BLOCK_LIMITS.hostLength) return "the host name is too long";

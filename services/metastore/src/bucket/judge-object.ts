@@ -1,4 +1,4 @@
-import { DataLossError } from "@hearth/errors";
+import { DataLossError, UnsupportedVersionError } from "@hearth/errors";
 import type { BlockMeta } from "@hearth/block";
 import { ObjectUnreadableError, parseObjectKey } from "@hearth/object-store";
 import { blockRefusal } from "../block-index/check-block.ts";
@@ -13,6 +13,8 @@ export type RefusalKind =
   | "misplaced"
   /** The metadata can be decoded but fails validation. */
   | "invalid"
+  /** The block has a format that this build cannot read, so it must be left alone. */
+  | "unsupported"
   /** Reading the object failed. */
   | "unreadable"
   /** The metastore refused the registration. */
@@ -70,10 +72,11 @@ export function metaRefusal(
 
 /**
  * Classifies an error from reading a block. The object is reported as `damaged` if its contents are
- * not a valid block. Any other error is treated as a storage failure and reported as `unreadable`.
+ * not a valid block. An unknown error is treated as a storage failure and reported as `unreadable`.
  */
 export function readRefusal(error: unknown): Omit<Refusal, "key"> {
   const reason = error instanceof Error ? error.message : String(error);
+  if (error instanceof UnsupportedVersionError) return { kind: "unsupported", reason };
   const isDamaged = error instanceof DataLossError && !(error instanceof ObjectUnreadableError);
   return { kind: isDamaged ? "damaged" : "unreadable", reason };
 }

@@ -45,7 +45,7 @@ export async function readBlock(
   const reader = {
     read: (offset: number, length: number) => deps.objectStore.getRange(key, { offset, length }, signal),
   };
-  const object = { sizeBytes, maxMetaBytes: MAX_META_BYTES };
+  const object = { id: key, sizeBytes, maxMetaBytes: MAX_META_BYTES };
   try {
     const fetch = () => fetchBlockMeta(reader, object, signal);
     const { meta, metaSizeBytes } = await retry(fetch, OBJECT_RETRIES, deps, signal);

@@ -1,4 +1,3 @@
-import { NEWEST_FORMAT_VERSION, SAFE_FORMAT_VERSION } from "@hearth/block/format-versions";
 import { formatDuration, parseDuration, setting, type Values } from "@hearth/config";
 import * as z from "zod";
 import { DELETION_LIMITS } from "../deletions/deletion.ts";
@@ -40,13 +39,6 @@ export const compactionFields = {
     })),
     schema: z.array(level).max(defaultCompactionSettings.levels.length),
     doc: "Merge policy for each block level, starting at level 0: maximum number of blocks per job (maxblocks), maximum total size in bytes (maxbytes), and the age at which a smaller job is created (maxage, a duration or nanoseconds). Omitted values keep their defaults.",
-  }),
-  maxBlockFormat: setting.int({
-    flag: "metastore.max-block-format",
-    default: NEWEST_FORMAT_VERSION,
-    min: SAFE_FORMAT_VERSION,
-    max: NEWEST_FORMAT_VERSION,
-    doc: "The newest block format that segment writers and compaction workers may write. They use it once all readers support it. Lower it to keep new blocks readable for an older version of Hearth.",
   }),
   maxJobBytes: setting.sizeBytes({
     flag: "metastore.compaction-max-job-size",

@@ -1,22 +1,39 @@
-import { SAFE_FORMAT_VERSION } from "@hearth/block";
-import { STATE_VERSION } from "../state/command-codec.ts";
+import { BLOCK_FORMATS } from "@hearth/block";
+import type { VersionRange } from "@hearth/errors";
 
-/** What the processes that look at blocks are known to support. */
-export interface FormatSupport {
-  /** The command version that all metastore nodes have confirmed. */
-  readonly commandVersion: number;
-  /** The newest format that all other readers support, or undefined if it is not known. */
-  readonly readers: number | undefined;
+/** The last heartbeat of a compaction worker or a query frontend. */
+export interface BlockReader {
+  readonly process: { readonly parts: readonly string[] };
+  readonly isStopping: boolean;
+  /** The newest format that the process and its query backends can read. */
+  readonly blockFormat: number;
+}
+
+/** What a node knows about the other processes that read blocks. */
+export interface BlockReaders {
+  /** A silent process is included until it is forgotten, because it may only be cut off. */
+  readonly heard: readonly BlockReader[];
+  /** Whether the node has run for long enough to have heard from every process. */
+  readonly isComplete: boolean;
 }
 
 /**
- * Returns the newest block format that segment writers and compaction workers may use. While the
- * readers are not known, the result is 0, and segment writers keep the format that they have.
+ * Returns the newest block format that segment writers and compaction workers may use. While some
+ * readers may be unknown, the result is 0, and segment writers keep the format that they have.
+ *
+ * @param support.areNodesCurrent - whether all metastore nodes have confirmed our state version.
+ * @param support.readers - undefined if this process is the whole installation.
  */
 export function writableBlockFormat(
-  { maxBlockFormat }: { readonly maxBlockFormat: number },
-  { commandVersion, readers }: FormatSupport,
+  { areNodesCurrent, readers }: { areNodesCurrent: boolean; readers: BlockReaders | undefined },
+  { oldest, newest }: VersionRange = BLOCK_FORMATS,
 ): number {
-  if (maxBlockFormat === SAFE_FORMAT_VERSION || commandVersion < STATE_VERSION) return SAFE_FORMAT_VERSION;
-  return Math.min(maxBlockFormat, readers ?? 0);
+  if (!areNodesCurrent) return oldest;
+  if (!readers) return newest;
+  const running = readers.heard.filter(({ isStopping }) => !isStopping);
+  const common = Math.min(newest, ...running.map(({ blockFormat }) => blockFormat));
+  if (common <= oldest) return oldest;
+  // Only query frontends report on the query backends.
+  const hasFrontend = running.some(({ process }) => process.parts.includes("query-frontend"));
+  return hasFrontend && readers.isComplete ? common : 0;
 }

@@ -32,7 +32,10 @@ describe("blockRefusal", () => {
     { block: block(id.toLowerCase()), want: "the id is not a ulid" },
     { block: block(id, { shard: 0 }), want: "the shard is out of range" },
     { block: block(id, { level: 16 }), want: "the level is out of range" },
-    { block: block(id, { formatVersion: 0 }), want: "the format version is missing" },
+    ...[0, 2, 4].map((formatVersion) => ({
+      block: block(id, { formatVersion }),
+      want: `the format is not supported: version=${formatVersion}`,
+    })),
     { block: block(id, { minTimeMs: START_MS + 1_001 }), want: "the time range is invalid" },
     { block: block(id, { minTimeMs: -1 }), want: "the time range is invalid" },
     { block: block(id, { sizeBytes: 2 ** 53 }), want: "the size is out of range" },

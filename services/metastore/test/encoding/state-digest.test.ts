@@ -81,7 +81,7 @@ describe("the digest of a state", () => {
     const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
       version: 8,
-      digest: "529563657fb12b71",
+      digest: "a7088378d21e131d",
     });
   });
 });

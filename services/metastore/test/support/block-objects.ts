@@ -15,7 +15,6 @@ export interface BlockObject {
 
 /** The size of the trailer at the end of a block object. See `docs/block-format.md`. */
 const TRAILER_SIZE_BYTES = 32;
-const FORMAT_VERSION = 1;
 
 const { signal } = new AbortController();
 
@@ -39,7 +38,7 @@ export function objectBytes(meta: BlockMeta): Uint8Array {
   trailer.setBigUint64(0, BigInt(metaOffset), true);
   trailer.setUint32(8, encoded.length, true);
   trailer.setUint32(12, crc32(encoded), true);
-  trailer.setUint32(16, FORMAT_VERSION, true);
+  trailer.setUint32(16, meta.formatVersion, true);
   trailer.setUint32(
     20,
     crc32(bytes.subarray(metaOffset + encoded.length, metaOffset + encoded.length + 20)),

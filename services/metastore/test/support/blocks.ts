@@ -70,7 +70,7 @@ export function dataset(fields: Partial<DatasetMeta> = {}): DatasetMeta {
 export function block(id: string, fields: Partial<BlockMeta> = {}): BlockMeta {
   const datasets = fields.datasets ?? [dataset()];
   return {
-    formatVersion: 1,
+    formatVersion: 3,
     id,
     tenant: "",
     shard: 1,

@@ -33,8 +33,8 @@ const rowOf = (service: string, id: number): RowSketch => ({
   samples: [["main;work", 1n]],
 });
 
-describe("datasets of format 3", () => {
-  it("give the same answers as those of format 2, before and after a merge", async () => {
+describe("logs", () => {
+  it("give the same answers as merged datasets, before and after a merge", async () => {
     const anyScenario = fc.record({
       matchers: anyMatchers,
       range: anyRange,
@@ -61,7 +61,7 @@ describe("datasets of format 3", () => {
         const logs = build(logSegment);
         fc.pre(logs.every(({ meta }) => meta.datasets.every(isLog)));
         expect(await answer(logs)).toEqual(await answer(build(segment)));
-        const merged = [await mergedOnce(logs), await mergedOnce(build(segment), 0, 2)] as const;
+        const merged = [await mergedOnce(logs), await mergedOnce(build(segment))] as const;
         expect(await answer(merged[0])).toEqual(await answer(merged[1]));
       }),
       { numRuns: 25 },

@@ -32,7 +32,7 @@ import {
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { throwIfAborted } from "@hearth/runtime";
 import type { StringColumn, Symbols } from "@hearth/symbols";
-import { hasAddressNames, unnamedBinaries, type FrameNamer, type FrameNaming } from "./frame-naming.ts";
+import { unnamedBinaries, type FrameNamer, type FrameNaming } from "./frame-naming.ts";
 import type { KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
@@ -115,7 +115,8 @@ export class DatasetSource {
   /** Finds the debug information for native frames. Call this before reading any stack traces. */
   async findNaming(signal: AbortSignal): Promise<void> {
     const { tenant } = this.meta;
-    if (!this.#namer?.isEnabled(tenant)) return;
+    // A dataset is stored with a tree only if all of its frames have names.
+    if (!this.#namer?.isEnabled(tenant) || hasSection(this.meta, "tree")) return;
     const key = partKey(this.#block, this.meta, "binaries");
     const load = async (stop: AbortSignal): Promise<Cacheable<string[]>> => {
       const value = await this.#readBuildIds(key, stop);
@@ -127,15 +128,6 @@ export class DatasetSource {
 
   /** Returns the build IDs of the binaries that have unnamed frames, in sorted order. */
   async #readBuildIds(key: string, signal: AbortSignal): Promise<string[]> {
-    if (hasSection(this.meta, "tree")) {
-      const names = await this.#read(
-        key,
-        this.#missing(["names"]),
-        (sections) => this.#namesIn(sections),
-        signal,
-      );
-      if (!hasAddressNames(names)) return [];
-    }
     const all = await this.#read(key, this.#symbolKinds(), (sections) => this.#symbolsIn(sections), signal);
     return [...new Set(all.flatMap((symbols) => [...unnamedBinaries(symbols).values()]))].sort();
   }

@@ -1,6 +1,6 @@
 import { normalizeBuildId } from "@hearth/object-store";
 import { plainBuildId } from "@hearth/profile";
-import { stringAt, unsymbolizedMappings, type StringColumn, type Symbols } from "@hearth/symbols";
+import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 
 /** Finds the debug information for the datasets of one leaf. */
 export interface FrameNamer {
@@ -22,8 +22,6 @@ export interface FrameNaming {
   apply(symbols: Symbols, signal: AbortSignal): Promise<Symbols>;
 }
 
-const ADDRESS_MARK = Buffer.from("!0x");
-
 /** Returns the build ID of each mapping that has unnamed frames, unless the ID is invalid. */
 export function unnamedBinaries(symbols: Symbols): Map<number, string> {
   const buildIds = new Map<number, string>();
@@ -34,9 +32,4 @@ export function unnamedBinaries(symbols: Symbols): Map<number, string> {
     if (buildId !== undefined) buildIds.set(mapping, buildId);
   }
   return buildIds;
-}
-
-/** Blocks of the formats 1 and 2 store a tree with names such as `shop!0x401000`. */
-export function hasAddressNames({ bytes }: StringColumn): boolean {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(ADDRESS_MARK);
 }

@@ -7,7 +7,6 @@ import {
   decodeBlockMeta,
   MemoryPartSink,
   mergeBlocks,
-  NEWEST_FORMAT_VERSION,
   type SectionKind,
 } from "@hearth/block";
 import { encodeProfileColumns, ProfileMerger } from "@hearth/profile";
@@ -44,12 +43,10 @@ export interface StoredBlock {
   readonly bytes: Uint8Array;
 }
 
-/** Builds a segment of format 2 that stores `rows` under the tenant "acme". */
+/** Builds a segment of merged datasets that stores `rows` under the tenant "acme". */
 export function segment(rows: readonly RowSketch[], number: number): StoredBlock {
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "", shard: 1, level: 0, createdBy: "test" }, sink, {
-    maxFormatVersion: 2,
-  });
+  const writer = new BlockWriter({ tenant: "", shard: 1, level: 0, createdBy: "test" }, sink);
   const services = Map.groupBy(rows, ({ labels }) => labels["service_name"]!);
   for (const [service, ofService] of services) {
     const merger = new ProfileMerger();
@@ -91,17 +88,13 @@ export async function mergedTo(level: number, blocks: readonly StoredBlock[]): P
  * @param outputLevel - the level of the tier to produce, or 0 for an ordinary merge to the next
  *   level.
  */
-export async function mergedOnce(
-  blocks: readonly StoredBlock[],
-  outputLevel = 0,
-  maxFormatVersion = NEWEST_FORMAT_VERSION,
-): Promise<StoredBlock[]> {
+export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0): Promise<StoredBlock[]> {
   const sources = blocks.map(({ meta, bytes }) => ({
     meta,
     reader: { read: async (offset: number, length: number) => bytes.slice(offset, offset + length) },
   }));
   const openSink = (): MemoryPartSink => new MemoryPartSink();
-  const { outputs } = await mergeBlocks({ sources, openSink, outputLevel, maxFormatVersion }, never);
+  const { outputs } = await mergeBlocks({ sources, openSink, outputLevel }, never);
   return outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }));
 }
 

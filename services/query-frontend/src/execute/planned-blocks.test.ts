@@ -25,7 +25,7 @@ describe("a planned block", () => {
     ];
     const metas = ["a", "b"].map((id) => ({
       id,
-      formatVersion: 1,
+      formatVersion: 3,
       tenant: "",
       shard: 1,
       level: 0,

@@ -5,7 +5,7 @@
  * waiting for a batch to fill.
  */
 import { create } from "@bufbuild/protobuf";
-import { SAFE_FORMAT_VERSION } from "@hearth/block";
+import { BLOCK_FORMATS } from "@hearth/block";
 import { isRetryable, UnavailableError } from "@hearth/errors";
 import {
   AddBlocksRequestSchema,
@@ -58,7 +58,7 @@ export class BlockRegistrar {
   readonly #deps: { readonly index: BlockIndex; readonly clock: Clock; readonly random: Random };
   #pending: PendingBlock[] = [];
   #isProposing = false;
-  #blockFormat = SAFE_FORMAT_VERSION;
+  #blockFormat = BLOCK_FORMATS.oldest;
 
   constructor(
     settings: { readonly metadataUpdateTimeoutMs: number },

@@ -9,6 +9,7 @@ import {
 } from "@hearth/console";
 import { arrivalsService } from "@hearth/distributor";
 import type { LimitsSource } from "@hearth/limits";
+import { BackendFormats } from "@hearth/query-frontend";
 import type { Readiness, Routes } from "@hearth/server";
 import type { ProcessContext } from "../process-context.ts";
 import { schemas } from "../settings.ts";
@@ -61,6 +62,7 @@ export function processStatus(
   context: ProcessContext,
   readiness: Pick<Readiness, "evaluate">,
 ): ProcessStatus {
+  const callsBackends = runsPart(context, "query-frontend") && !runsPart(context, "query-backend");
   return new ProcessStatus({
     ...context.shared,
     readiness,
@@ -68,7 +70,8 @@ export function processStatus(
     runs: (part) => runsPart(context, part),
     isAlone: context.isAlone,
     openMetastores: () => discoverMetastores(context),
-    openBackends: () => discoverBackends(context),
+    openBackends: async () =>
+      callsBackends ? new BackendFormats(await discoverBackends(context)) : undefined,
     logger: context.logger,
   });
 }

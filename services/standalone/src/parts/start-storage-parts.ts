@@ -22,7 +22,7 @@ export async function startMetastore(
   context: ProcessContext,
   deps: Pick<
     MetastoreServiceDeps,
-    "placement" | "readersBlockFormat" | "retentionMsOf" | "takesOverBucket" | "tierAgesMsOf"
+    "blockReaders" | "placement" | "retentionMsOf" | "takesOverBucket" | "tierAgesMsOf"
   >,
   onFatal: (problem: string, cause?: unknown) => void,
 ): Promise<Part> {

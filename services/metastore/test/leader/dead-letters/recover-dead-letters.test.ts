@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "@jest/globals";
-import { encodeBlockMeta } from "@hearth/block";
+import { encodeBlockMeta, unpackBlockMeta } from "@hearth/block";
 import { deadLetterKey, parseObjectKey, type ObjectStore } from "@hearth/object-store";
 import {
   FaultyObjectStore,
@@ -45,7 +45,8 @@ beforeEach(() => {
 async function recover(refusals: readonly BlockRefusal[] = [], bucket: ObjectStore = objectStore) {
   const registered: string[] = [];
   const registry = {
-    async register({ blocks }: { blocks: readonly { readonly id: string }[] }) {
+    async register({ packedBlocks }: { packedBlocks: readonly Uint8Array[] }) {
+      const blocks = packedBlocks.map(unpackBlockMeta);
       const refused = new Set(refusals.map(({ block }) => block));
       registered.push(...blocks.flatMap(({ id: block }) => (refused.has(block) ? [] : [block])));
       return refusals;

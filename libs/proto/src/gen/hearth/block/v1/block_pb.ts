@@ -24,7 +24,7 @@ export const file_hearth_block_v1_block: GenFile = /*@__PURE__*/
  */
 export type BlockMeta = Message<"hearth.block.v1.BlockMeta"> & {
   /**
-   * The oldest version of the block format whose readers can read this block.
+   * The version of the block format in which this block was written.
    *
    * @generated from field: uint32 format_version = 1;
    */

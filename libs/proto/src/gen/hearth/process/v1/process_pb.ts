@@ -112,8 +112,7 @@ export type HeartbeatRequest = Message<"hearth.process.v1.HeartbeatRequest"> & {
   isStopping: boolean;
 
   /**
-   * The newest block format that the sender and all query backends that it calls can read. A sender
-   * that only knows format 2 leaves this field out.
+   * The newest block format that the sender and all query backends that it calls can read.
    *
    * @generated from field: uint32 block_format = 3;
    */

@@ -1,22 +1,24 @@
 import { createClient, type Transport } from "@connectrpc/connect";
-import { NEWEST_FORMAT_VERSION, SAFE_FORMAT_VERSION } from "@hearth/block/format-versions";
-import { Code, DomainError } from "@hearth/errors";
+import { BLOCK_FORMATS } from "@hearth/block/format-versions";
+import type { VersionRange } from "@hearth/errors";
 import { ProcessService } from "@hearth/proto/hearth/process/v1";
 
 const TIMEOUT_MS = 2000;
 
-export interface Member {
+interface Backend {
   readonly address: string;
   readonly transport: Transport;
 }
 
 /** Finds out which block format the query backends of a frontend can read. */
 export class BackendFormats {
-  readonly #backends: () => readonly Member[];
+  readonly #backends: () => readonly Backend[];
+  readonly #formats: VersionRange;
   /** The last answer from each address. */
   #known = new Map<string, number>();
 
-  constructor(backends: () => readonly Member[]) {
+  constructor(backends: () => readonly Backend[], formats: VersionRange = BLOCK_FORMATS) {
+    this.#formats = formats;
     this.#backends = backends;
   }
 
@@ -30,17 +32,16 @@ export class BackendFormats {
     );
     this.#known = new Map(await Promise.all(asked));
     return this.#known.size === 0
-      ? SAFE_FORMAT_VERSION
-      : Math.min(NEWEST_FORMAT_VERSION, ...this.#known.values());
+      ? this.#formats.oldest
+      : Math.min(this.#formats.newest, ...this.#known.values());
   }
 
-  async #ask({ address, transport }: Member, signal: AbortSignal): Promise<number> {
+  async #ask({ address, transport }: Backend, signal: AbortSignal): Promise<number> {
     try {
       const client = createClient(ProcessService, transport);
       return (await client.getBlockFormat({}, { signal, timeoutMs: TIMEOUT_MS })).blockFormat;
-    } catch (error) {
-      const isOld = error instanceof DomainError && error.code === Code.Unimplemented;
-      return isOld ? SAFE_FORMAT_VERSION : (this.#known.get(address) ?? SAFE_FORMAT_VERSION);
+    } catch {
+      return this.#known.get(address) ?? this.#formats.oldest;
     }
   }
 }

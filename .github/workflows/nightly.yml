@@ -49,8 +49,6 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The suite builds an earlier commit to upgrade from.
-          fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: npm run tools -- kubernetes

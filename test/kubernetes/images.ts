@@ -7,11 +7,6 @@ import { findProgram, runProgram } from "../support/commands.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
-/**
- * The commit that the upgrade test starts from. It is tagged `first-chart`, and is the oldest
- * version from which a cluster can be upgraded.
- */
-const EARLIER_COMMIT = "baade64bca1c1b5b4d83f59ef2cc244d31ba3af2";
 
 export interface Images {
   readonly current: string;
@@ -28,7 +23,8 @@ export async function provideImages(): Promise<Images> {
   return {
     tools: env["TOOLS_IMAGE"] ?? (await buildPrepared("hearth-test-tools", copyTools)),
     current: env["HEARTH_IMAGE"] ?? (await build("hearth", ROOT)),
-    earlier: env["EARLIER_IMAGE"] ?? (await buildPrepared("hearth-earlier", extractEarlierCommit)),
+    // Until there is a release to upgrade from, this is a second build of the same sources.
+    earlier: env["EARLIER_IMAGE"] ?? (await build("hearth-earlier", ROOT)),
   };
 }
 
@@ -66,10 +62,4 @@ function copyTools(folder: string): void {
   cpSync(join(import.meta.dirname, "tools"), folder, { recursive: true });
   // `npm run tools` installs a link, which the option `dereference` mistakes for a folder.
   cpSync(realpathSync(s3Server), join(folder, "versitygw"));
-}
-
-async function extractEarlierCommit(folder: string): Promise<void> {
-  const archive = join(folder, "sources.tar");
-  await runProgram("git", ["-C", ROOT, "archive", "--output", archive, EARLIER_COMMIT]);
-  await runProgram("tar", ["-C", folder, "-xf", archive]);
 }

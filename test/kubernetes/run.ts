@@ -81,8 +81,6 @@ async function testMicroservices(release: Release): Promise<void> {
   const values = {
     "architecture.microservices.enabled": true,
     ...imageValues(images.earlier),
-    // The earlier version does not know this flag, so we tell the chart to leave it out.
-    "pyroscope.extraArgs": { "distributor.address": null },
   };
   await step("install the earlier image", () => release.apply(values));
   await step("helm test", () => release.test());
@@ -104,7 +102,7 @@ async function testMicroservices(release: Release): Promise<void> {
 
 async function upgrade(release: Release): Promise<void> {
   const before = new Set((await release.namespace.pods()).map(({ uid }) => uid));
-  await release.apply({ ...imageValues(images.current), "pyroscope.extraArgs": {} });
+  await release.apply(imageValues(images.current));
   const kept = (await release.namespace.pods()).filter(({ uid }) => before.has(uid));
   assert.equal(kept.length, 0, "the upgrade must replace all pods; do the two images have the same name?");
 }

@@ -20,8 +20,7 @@ pyroscope:
       raft: { snapshot_interval: 30s, snapshot_threshold: 200, trailing_logs: 400 }
     # The recorded conversations have fixed dates.
     limits: { reject_older_than: 0s, reject_newer_than: 0s, max_query_lookback: 0s, max_query_length: 0s }
-# The earlier image has no scraper, and a ClusterRole would outlive the namespace. The scenario
-# `scraping` turns this on.
+# A ClusterRole would outlive the namespace. The scenario `scraping` turns this on.
 alloy: { enabled: false }
 # No controller has to serve these, but the API server validates them.
 auth: { allowOpenIngress: true }

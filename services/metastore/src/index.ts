@@ -18,6 +18,8 @@ export {
   type RebuildCounts,
   type RebuildSummary,
 } from "./recovery/rebuild/progress.ts";
+export { expectReadableBucket } from "./bucket/check-formats.ts";
+export { expectReadableFiles } from "./version-mark.ts";
 export { OUTAGE_RETRIES } from "./bucket/retry-policy.ts";
 export type { Refusal, RefusalKind } from "./bucket/judge-object.ts";
 export { hasPeers } from "@hearth/raft-node";

@@ -11,6 +11,7 @@ import {
 } from "@hearth/raft-node";
 import type { Clock } from "@hearth/runtime";
 import type { MetastoreSettings } from "./config.ts";
+import { markFiles } from "./version-mark.ts";
 
 /** This module derives a node's folders and name from its settings. */
 
@@ -55,11 +56,13 @@ export function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
 /**
  * Opens the LevelDB database that holds a node's log.
  *
+ * @throws {UnsupportedVersionError} if this build cannot read the log.
  * @throws {KvLockedError} if another process has the log open. The error message explains that a
  *   second server needs its own bucket as well as its own Raft folder, because two metastores
  *   cannot share a bucket.
  */
 export async function openLog(raftDir: string): Promise<KvStore> {
+  await markFiles(raftDir);
   try {
     return await openLevelStore(join(raftDir, LOG_FOLDER));
   } catch (error) {

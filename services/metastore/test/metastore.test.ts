@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient, type Transport } from "@connectrpc/connect";
@@ -30,6 +30,7 @@ import {
   ulidAt,
   packedBlock,
 } from "./support/blocks.ts";
+import { STATE_VERSION } from "../src/state/command-codec.ts";
 
 const random = seededRandom(1);
 const ids = Array.from({ length: 4 }, (_, i) => ulidAt(START_MS + i, random));
@@ -134,6 +135,14 @@ describe("a single metastore node", () => {
     await expect(createClient(IndexService, transportOf(metastore)).addBlocks({})).rejects.toThrow(
       "packed_blocks must not be empty",
     );
+  });
+
+  it("replaces a version mark that a crash has left empty", async () => {
+    await (await startMetastore())[Symbol.asyncDispose]();
+    const mark = join(directory, "raft", "state-version");
+    await writeFile(mark, "");
+    await using _ = await startMetastore();
+    expect(await readFile(mark, "utf8")).toBe(`${STATE_VERSION}\n`);
   });
 
   it("names refused blocks, and registers the others", async () => {

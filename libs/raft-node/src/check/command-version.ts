@@ -1,9 +1,6 @@
-/**
- * The range of command versions that this build can write. The build can also apply commands whose
- * version is below this range, because the log may still contain such commands.
- */
+/** The range of command versions that this build can write and apply. */
 export interface CommandVersions {
-  /** The oldest command version that this build can write. */
+  /** The oldest command version that this build can write and apply. */
   readonly oldest: number;
   /** The newest command version that this build can write and apply. */
   readonly newest: number;

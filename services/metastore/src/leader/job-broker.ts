@@ -1,5 +1,5 @@
 import { InvalidArgumentError, invariant, UnavailableError } from "@hearth/errors";
-import type { BlockMeta } from "@hearth/block";
+import { expectKnownFormat, type BlockMeta } from "@hearth/block";
 import type { DataDeletion } from "@hearth/block/deletions";
 import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import type { Clock } from "@hearth/runtime";
@@ -101,6 +101,9 @@ export class JobBroker {
   async poll(request: PollJobsRequest, signal: AbortSignal): Promise<WorkOrder> {
     const { proposer, metrics, ownership } = this.#deps;
     if (request.worker === "") throw new InvalidArgumentError("worker must not be empty");
+    // If the state machine refused these outputs, it would count a failure against their sources.
+    for (const { outcome } of request.reports)
+      if (outcome.case === "compacted") outcome.value.outputs.forEach(expectKnownFormat);
     if (ownership.isForeign) return { ...revokeAll(request), leaseMs: this.#settings.leaseMs };
     if (this.#isPaused) {
       if (request.held.length + request.reports.length === 0)

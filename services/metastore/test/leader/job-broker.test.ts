@@ -200,6 +200,17 @@ describe("a poll for jobs", () => {
     expect((await fixture.poll()).removals).toMatchObject([{ objects: [{ shard: 1 }] }]);
   });
 
+  it.each([2, 4])("is not logged if it reports an output of format %i", async (formatVersion) => {
+    const fixture = new Fixture();
+    const outcome = { case: "compacted" as const, value: { outputs: [{ formatVersion }] } };
+    const request = create(PollJobsRequestSchema, {
+      worker: "w1",
+      reports: [{ claim: { job: 1n, token: 1n }, outcome }],
+    });
+    await expect(fixture.broker.poll(request, signal)).rejects.toThrow("this build cannot read it");
+    expect(fixture.entryCount).toBe(0);
+  });
+
   it("is refused without a worker", async () => {
     await expect(new Fixture().poll("")).rejects.toThrow("worker must not be empty");
   });

@@ -112,8 +112,8 @@ export class SurvivorFiles implements AsyncDisposable {
     const { chain } = positionAt(WITNESS_INDEX);
     const witness = { index: WITNESS_INDEX, chain };
     const hardState: HardState = { identity: survivorIdentity, term: 3, vote: "b:1/0", witness };
-    await (await HardStateFile.create(directory, hardState))[Symbol.asyncDispose]();
     await using log = new LogStore(await openKv());
+    await (await HardStateFile.create(directory, hardState))[Symbol.asyncDispose]();
     await log.writeHead(survivorIdentity, bootstrapPosition(survivorIdentity));
     await log.change({ start: undefined, remove: undefined, entries: survivorEntries });
     const machine = new ListMachine();

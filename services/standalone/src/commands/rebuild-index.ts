@@ -3,6 +3,8 @@ import { createClient, type Transport } from "@connectrpc/connect";
 import { DomainError, FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {
   defaultRebuildSettings,
+  expectReadableBucket,
+  expectReadableFiles,
   hasPeers,
   isRebuilt,
   OUTAGE_RETRIES,
@@ -42,7 +44,8 @@ export interface Terminal {
  * block in the bucket, and closes both again.
  *
  * @returns the summary as JSON.
- * @throws {FailedPreconditionError} if the bucket does not exist or the metastore cannot be used.
+ * @throws {FailedPreconditionError} if the bucket does not exist, the metastore cannot be used, or
+ *   either has data that this build cannot read.
  */
 export async function runRebuild(
   { settings, address, server, removesMissing }: RebuildRequest,
@@ -56,7 +59,11 @@ export async function runRebuild(
   await using _ = context.resources;
   await context.openAuth();
   if (settings.storage.backend === "filesystem") await expectBucket(bucketLocation(settings.storage));
+  if (address === "" && !server) await expectReadableFiles(settings.metastore.raftDir);
   const objectStore = await context.openObjectStore();
+  // The rebuild would notice too, but only after it has taken the bucket from its owner.
+  await expectReadableBucket({ ...context.shared, objectStore }, signal);
+  signal.throwIfAborted();
   const stop = AbortSignal.any([signal, failed.signal]);
   const transport = await connectToOwner(context, { server, address, terminal, onFatal: fail }, stop);
   await using _pause = await pauseCompaction(context, transport, stop);

@@ -1,8 +1,15 @@
 import { thisBuild } from "@hearth/config";
 import { metastoreClients } from "@hearth/rpc/clients";
 import { withDiskErrors } from "@hearth/errors";
-import { metastoreReadinessChecks, MetastoreService, type MetastoreServiceDeps } from "@hearth/metastore";
+import {
+  expectReadableBucket,
+  expectReadableFiles,
+  metastoreReadinessChecks,
+  MetastoreService,
+  type MetastoreServiceDeps,
+} from "@hearth/metastore";
 import { QueryBackendService } from "@hearth/query-backend";
+import { deadline } from "@hearth/runtime";
 import { SegmentWriterService } from "@hearth/segment-writer";
 import { openMetastorePages } from "./start-console.ts";
 import type { ProcessContext } from "../process-context.ts";
@@ -12,6 +19,9 @@ import { internalPart, type Part } from "./part.ts";
  * The functions in this file start Hearth's internal parts, which clients never call directly. Each
  * function adds its part's RPC services to `context.services`.
  */
+
+/** How long a new metastore node checks the blocks in the bucket before it starts. */
+const BUCKET_CHECK_MS = 3_000;
 
 /**
  * Starts the metastore and makes it available to the other parts of this process.
@@ -26,6 +36,7 @@ export async function startMetastore(
   >,
   onFatal: (problem: string, cause?: unknown) => void,
 ): Promise<Part> {
+  await expectReadableData(context);
   const metastore = new MetastoreService(context.settings.metastore, {
     ...context.shared,
     requestMetrics: context.requestMetrics,
@@ -44,6 +55,17 @@ export async function startMetastore(
     ...internalPart(metastoreReadinessChecks(metastore)),
     operatorRoutes: await openMetastorePages(context),
   };
+}
+
+/** Refuses the data of another version before anything is changed. */
+async function expectReadableData(context: ProcessContext): Promise<void> {
+  const { raftDir } = context.settings.metastore;
+  // This comes first, because even opening the bucket removes unfinished uploads. If the files are
+  // ours, then so are the blocks in their index.
+  if ((await withDiskErrors(raftDir, () => expectReadableFiles(raftDir))) !== undefined) return;
+  const objectStore = await context.openObjectStore();
+  using limit = deadline(BUCKET_CHECK_MS, context.clock);
+  await expectReadableBucket({ ...context.shared, objectStore }, limit.signal);
 }
 
 export async function startSegmentWriter(context: ProcessContext): Promise<SegmentWriterService> {

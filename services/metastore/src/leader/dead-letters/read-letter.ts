@@ -24,6 +24,8 @@ export type LetterOutcome =
   | { readonly type: "read"; readonly block: BlockMeta }
   /** Another node has already removed the dead letter. */
   | { readonly type: "gone" }
+  /** The block has a format that this build cannot read. */
+  | { readonly type: "unsupported"; readonly reason: string }
   /** Neither the dead letter nor the block's object contains valid metadata. */
   | { readonly type: "refused"; readonly reason: string };
 
@@ -48,7 +50,9 @@ export async function readLetter(
   const read = decodeLetter(bytes, letter);
   if (read.type === "read") return read;
   const carried = await readCarriedMeta(deps, blockKeyOfLetter(letter), signal);
-  return carried.type === "read" ? carried : { type: "refused", reason: `${read.reason}; ${carried.reason}` };
+  return carried.type !== "refused"
+    ? carried
+    : { type: "refused", reason: `${read.reason}; ${carried.reason}` };
 }
 
 const NOT_THERE = { type: "refused", reason: "the object of its block does not exist" } as const;
@@ -85,6 +89,7 @@ async function readCarriedMeta(deps: LetterReaderDeps, key: string, signal: Abor
       return NOT_THERE;
     case "refused": {
       const { kind, reason } = outcome.refusal;
+      if (kind === "unsupported") return { type: kind, reason };
       if (kind === "unreadable") throw new UnavailableError(`${reason}: key=${key}`);
       return { type: "refused", reason: `the object of its block is ${kind}: ${reason}` };
     }

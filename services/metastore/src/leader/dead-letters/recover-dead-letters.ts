@@ -43,7 +43,7 @@ interface ReadableLetter extends Letter {
  * discarded as an orphan before the letter arrived. If the block is refused for any other reason,
  * the letter is moved aside for an operator to inspect.
  *
- * @returns the number of letters that were found.
+ * @returns the number of letters that were found, without those that this build cannot read.
  * @throws if a bucket operation or the registration fails. The next call starts from the beginning.
  */
 export async function recoverDeadLetters(deps: DeadLetterDeps, signal: AbortSignal): Promise<number> {
@@ -52,9 +52,14 @@ export async function recoverDeadLetters(deps: DeadLetterDeps, signal: AbortSign
   for await (const entry of deps.objectStore.list(DEAD_LETTERS_PREFIX, {}, signal)) {
     const letter = entry.type === "object" ? parseObjectKey(entry.key) : undefined;
     if (entry.type !== "object" || letter?.type !== "deadLetter") continue;
-    count++;
     const found = { key: entry.key, letter };
     const outcome = await readLetter(deps, found, signal);
+    if (outcome.type === "unsupported")
+      deps.logger.error("a dead letter was left for another version", {
+        key: entry.key,
+        reason: outcome.reason,
+      });
+    else count++;
     if (outcome.type === "refused") await putAside(deps, found, outcome.reason, signal);
     if (outcome.type !== "read") continue;
     batch.push({ ...found, block: outcome.block });

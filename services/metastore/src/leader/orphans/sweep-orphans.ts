@@ -12,7 +12,7 @@ import { encodeNoteOrphans } from "../../state/command-codec.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey } from "../../bucket/judge-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
-import { readBlock } from "../../bucket/read-block.ts";
+import { readBlock, type ReadOutcome } from "../../bucket/read-block.ts";
 import type { StateReader } from "../../state-reader.ts";
 import { hasTooManyUnknown, judgeOutput } from "./judge-sweep.ts";
 import type { OrphansNoted } from "../../compaction/orphans/orphan-notes.ts";
@@ -144,7 +144,7 @@ async function judge(
   signal: AbortSignal,
 ): Promise<{ orphans: BlockPlace[]; unfinished: number; unreadable: number }> {
   const { orphans: watch } = deps.state().compaction;
-  const isSure = ({ id, level }: Unknown): boolean => level === 0 || watch.has(id);
+  const isSure = ({ id }: Unknown): boolean => watch.has(id);
   const orphans: BlockPlace[] = unknown.filter(isSure);
   const counts = { unfinished: 0, unreadable: 0 };
   const doubtful = unknown.filter((object) => !isSure(object));
@@ -153,11 +153,17 @@ async function judge(
     if (outcome.type === "gone") continue;
     const origin = outcome.type === "read" ? outcome.meta.origin : undefined;
     const { index } = deps.state();
-    const verdict = judgeOutput(origin, (id) => index.has(id));
+    const verdict = object.level === 0 ? judgeSegment(outcome) : judgeOutput(origin, (id) => index.has(id));
     if (verdict === "orphan") orphans.push(object);
     else counts[verdict]++;
   }
   return { orphans, ...counts };
+}
+
+/** A segment is an orphan even if it is damaged, but not if it may have another format. */
+function judgeSegment(outcome: ReadOutcome): "orphan" | "unreadable" {
+  const kind = outcome.type === "refused" ? outcome.refusal.kind : undefined;
+  return kind === "unsupported" || kind === "unreadable" ? "unreadable" : "orphan";
 }
 
 /**

@@ -10,6 +10,7 @@ import type { MetastoreState } from "../../state/metastore-state.ts";
 import { BlockRegistration } from "../rebuild/block-registration.ts";
 import { defaultRebuildSettings, rebuildIndex, type RebuildDeps } from "../rebuild/rebuild-index.ts";
 import { judgeRecent, type RecentBlock } from "./judge-recent.ts";
+import { expectSupported } from "../../bucket/check-formats.ts";
 
 export interface RestoreBlocksDeps extends Pick<RebuildDeps, "index"> {
   readonly pruning: NonNullable<RebuildDeps["pruning"]>;
@@ -112,6 +113,7 @@ async function* readAll(
 ): AsyncGenerator<ReadBlock> {
   const read = (object: RecentObject) => readBlock(deps, object, signal);
   for await (const outcome of mapAhead(objects, defaultRebuildSettings.readConcurrency, read)) {
+    expectSupported(outcome);
     if (outcome.type === "read") yield outcome;
     if (outcome.type !== "refused") continue;
     const { key, kind, reason } = outcome.refusal;

@@ -8,6 +8,7 @@ import { SuccessorStateMachine } from "../../state/metastore-state-machine.ts";
 import { clusterOf, LOG_FOLDER, openLog, SNAPSHOTS_FOLDER, snapshotsDirOf } from "../../node-files.ts";
 import { BUILT_SNAPSHOTS_FOLDER } from "./swap.ts";
 import { recoverNode, type RecoveryOutcome, type RecoveryStep } from "./recover-node.ts";
+import { expectReadableFiles } from "../../version-mark.ts";
 
 export interface RecoverMetastoreDeps {
   readonly clock: Clock;
@@ -33,6 +34,7 @@ export async function recoverMetastore(
   const { raftDir, snapshotCompression } = settings;
   const snapshotsDir = snapshotsDirOf(settings);
   await expectNode(raftDir, snapshotsDir);
+  await expectReadableFiles(raftDir);
   return recoverNode(
     {
       folders: { raft: await openDirectory(raftDir), snapshots: await openDirectory(snapshotsDir) },

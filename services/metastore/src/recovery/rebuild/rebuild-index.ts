@@ -9,6 +9,7 @@ import { listBlockObjects } from "../../bucket/list-blocks.ts";
 import { removeOutdated, type PrunedIndex } from "./outdated-blocks.ts";
 import { NOTHING_YET, type RebuildCounts, type RebuildSummary } from "./progress.ts";
 import { readBlock, type ReadBlock, type ReadOutcome } from "../../bucket/read-block.ts";
+import { expectSupported } from "../../bucket/check-formats.ts";
 
 export interface RebuildDeps {
   readonly objectStore: Pick<ObjectStore, "list" | "getRange">;
@@ -75,6 +76,7 @@ const LISTED_AHEAD = 100_000;
  * above level 0 has been read.
  *
  * @param signal - stops the rebuild. The function then returns a summary instead of throwing.
+ * @throws {FailedPreconditionError} if a block has a format that this build cannot read.
  * @throws {DomainError} if the bucket or the metastore keeps failing for several minutes.
  */
 export async function rebuildIndex(
@@ -229,6 +231,7 @@ class Rebuild {
     });
     for await (const reading of mapAhead(entries, this.#settings.readConcurrency, read)) {
       const { entry, outcome } = reading;
+      expectSupported(outcome);
       if (outcome.type === "gone") {
         entry.state = "gone";
         this.#count({ gone: this.#counts.gone + 1 });

@@ -74,6 +74,17 @@ async function put(objects: readonly { readonly key: string; readonly bytes: Uin
 }
 
 describe("a dead letter", () => {
+  it.each([2, 4])("stays where it is if its block has format %i", async (formatVersion) => {
+    const other = blockObject(id, { formatVersion });
+    await put([other, { key: letterKey, bytes: encodeBlockMeta(other.meta) }]);
+    expect(await recover()).toEqual({
+      registered: [],
+      letters: [letterKey],
+      statuses: [],
+      logged: ["error"],
+    });
+  });
+
   it("is registered and removed", async () => {
     await put([segment, { key: letterKey, bytes: goodLetter }]);
     expect(await recover()).toEqual({ registered: [id], letters: [], statuses: ["registered"], logged: [] });

@@ -170,6 +170,17 @@ describe("a sweep", () => {
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 4 });
   });
 
+  it.each([2, 4])("leaves blocks of format %i alone, but notes a damaged segment", async (formatVersion) => {
+    const fixture = await Fixture.old();
+    const damaged = { ...fixture.segment(), bytes: new Uint8Array(50) };
+    const others = [fixture.segment(), fixture.output(damaged)].map(({ meta }) =>
+      blockObject(meta.id, { ...meta, formatVersion }),
+    );
+    await fixture.put(damaged, ...others);
+    expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 3, noted: 1, unreadable: 2 });
+    expect(fixture.candidates).toEqual([damaged.meta.id]);
+  });
+
   it("ignores outputs that a job may still register, and unreadable ones", async () => {
     const fixture = await Fixture.old();
     const [first, second, gone] = fixture.segments(3) as [BlockObject, BlockObject, BlockObject];

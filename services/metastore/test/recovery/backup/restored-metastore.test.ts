@@ -5,7 +5,7 @@ import { createClient } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
-import { openLevelStore, openDirectory, SnapshotStore } from "@hearth/raft-node";
+import { openDirectory, SnapshotStore } from "@hearth/raft-node";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
@@ -21,6 +21,7 @@ import { SuccessorStateMachine, MetastoreStateMachine } from "../../../src/state
 import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
 import { clockOfBlocks, block, START_MS, ulidAt, encodeAddBlocks } from "../../support/blocks.ts";
 import { snapshotHeader, writeSnapshotTo } from "@hearth/raft-node/testing";
+import { openLog } from "../../../src/node-files.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(1);
@@ -71,7 +72,7 @@ async function importInto(dir: string, from: { snapshotsImportDir?: string; snap
     objectStore: bucket,
     logger,
     directory: await openDirectory(dir),
-    openKv: () => openLevelStore(join(dir, "log")),
+    openKv: () => openLog(dir),
     snapshots: await snapshotsIn(join(dir, "snapshots")),
     stateMachine: new SuccessorStateMachine(),
   };

@@ -129,6 +129,15 @@ describe("an older copy of a metastore's disk", () => {
     expect(await firstFullAnswer(await restart("copy"))).toEqual(idsOf(want));
   });
 
+  it("warns for as long as the bucket has a recent block of a newer format", async () => {
+    await store((await restart("disk")).nodes, early);
+    await putObjects(bucket, [blockObject(late.meta.id, { ...late.meta, formatVersion: 4 })]);
+    const node = await restart("disk");
+    expect(await node.query.queryMetadata(EVERYTHING)).toMatchObject({ newBlocksWait: true });
+    await putObjects(bucket, [late]);
+    expect(await firstFullAnswer(node)).toEqual(idsOf(segments));
+  });
+
   it(
     "warns until it has caught up, also if it is restarted before that",
     async () => {

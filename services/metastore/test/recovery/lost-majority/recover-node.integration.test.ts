@@ -126,6 +126,7 @@ describe("a recovered survivor", () => {
       "log.before-recovery-1",
       "snapshots",
       "snapshots.before-recovery-1",
+      "state-version",
     ]);
     expect(after[join(raftDir, "hard-state.before-recovery-1")]).toBe(before[join(raftDir, "hard-state")]);
     const name = "snapshot-0000000000000005.bin";

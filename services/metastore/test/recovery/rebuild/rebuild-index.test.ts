@@ -81,6 +81,14 @@ describe("a rebuilt index", () => {
     expect(index.calls.map(({ packedBlocks }) => packedBlocks.length)).toEqual([7, 7, 6]);
   });
 
+  it.each([
+    { formatVersion: 2, level: 0, tenant: "", want: /an older version.*version=2 supported=3/u },
+    { formatVersion: 4, level: 1, tenant: "acme", want: /a newer version.*version=4 supported=3/u },
+  ])("is not finished without a block of format $formatVersion", async ({ want, ...fields }) => {
+    await putObjects(bucket, [blockObject(ulidAt(START_MS, seededRandom(1)), fields)]);
+    await expect(run(new RegisteringState())).rejects.toThrow(want);
+  });
+
   it("is empty for an empty bucket", async () => {
     const index = new RegisteringState();
     const { summary } = await run(index);

@@ -1,0 +1,34 @@
+import { FailedPreconditionError } from "@hearth/errors";
+import type { ObjectStore } from "@hearth/object-store";
+import { mapAhead, type Clock, type Random } from "@hearth/runtime";
+import { listBlockObjects, type ListedObject } from "./list-blocks.ts";
+import { readBlock, type ReadOutcome } from "./read-block.ts";
+
+const CONCURRENT_READS = 16;
+
+/**
+ * Checks the format of every block in the bucket, or of as many as it can until `stop` is aborted.
+ *
+ * @throws {FailedPreconditionError} at the first block that this build cannot read.
+ */
+export async function expectReadableBucket(
+  deps: { objectStore: Pick<ObjectStore, "getRange" | "list">; clock: Clock; random: Random },
+  stop: AbortSignal,
+): Promise<void> {
+  const read = async (object: ListedObject) => readBlock(deps, object, stop);
+  try {
+    for await (const outcome of mapAhead(listBlockObjects(deps, stop), CONCURRENT_READS, read))
+      expectSupported(outcome);
+  } catch (error) {
+    if (error instanceof FailedPreconditionError || !stop.aborted) throw error;
+  }
+}
+
+/**
+ * Ends work that has to understand all blocks. Unlike a damaged block, one of another format cannot
+ * be skipped: its profiles are intact, and it may have replaced other blocks.
+ */
+export function expectSupported(outcome: ReadOutcome): void {
+  if (outcome.type === "refused" && outcome.refusal.kind === "unsupported")
+    throw new FailedPreconditionError(outcome.refusal.reason);
+}

@@ -1,0 +1,46 @@
+/**
+ * A file beside the log names the newest state version that the node's files may contain. Commands
+ * and snapshots state their versions too, but reading them means opening LevelDB, which rewrites
+ * its files. The mark lets us refuse another version's files without touching them.
+ */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { isInRange, UnsupportedVersionError } from "@hearth/errors";
+import { HARD_STATE_FILE, openDirectory } from "@hearth/raft-node";
+import { STATE_VERSION, STATE_VERSIONS } from "./state/command-codec.ts";
+
+const FILE = "state-version";
+
+/**
+ * Checks that this build can read a node's files. Nothing is created or changed.
+ *
+ * @returns the version in the mark, or undefined if the node is new or its mark is damaged.
+ * @throws {UnsupportedVersionError} if the files belong to a version that this build cannot read.
+ */
+export async function expectReadableFiles(raftDir: string): Promise<number | undefined> {
+  const text = await readIfThere(join(raftDir, FILE));
+  const version = /^\d+\s*$/u.test(text ?? "") ? Number(text) : undefined;
+  const isUnmarked = text === undefined && (await readIfThere(join(raftDir, HARD_STATE_FILE))) !== undefined;
+  if (isUnmarked || (version !== undefined && !isInRange(version, STATE_VERSIONS)))
+    throw new UnsupportedVersionError(`the metastore's directory ${raftDir}`, version, STATE_VERSIONS);
+  return version;
+}
+
+/** Like {@link expectReadableFiles}, and then durably marks the files as those of this build. */
+export async function markFiles(raftDir: string): Promise<void> {
+  if ((await expectReadableFiles(raftDir)) === STATE_VERSION) return;
+  const directory = await openDirectory(raftDir);
+  await using file = await directory.create(FILE);
+  await file.writeAt(0, Buffer.from(`${STATE_VERSION}\n`));
+  await file.sync();
+  await directory.sync();
+}
+
+async function readIfThere(path: string): Promise<string | undefined> {
+  try {
+    return await readFile(path, "latin1");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw error;
+  }
+}

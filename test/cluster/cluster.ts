@@ -11,10 +11,8 @@ export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
   readonly sizes: Partial<Record<Part, number>>;
   /** Flags passed to every process. They must include the bucket configuration. */
   readonly flags: readonly string[];
-  /**
-   * A clone with an earlier version, which the first processes run. Their successors run this one.
-   */
-  readonly earlierClone?: string | undefined;
+  /** The entry point of the build that the first processes run. Later ones run this clone. */
+  readonly earlierBuild?: string;
 }
 
 /** The process counts for a small cluster that can survive the loss of any one process. */
@@ -145,7 +143,7 @@ export class Cluster implements AsyncDisposable {
       flags: [...goldenFlags, `-target=${part}`, ...addresses, ...raft, ...this.#options.flags],
       ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
       isTuned: this.#options.isTuned,
-      clone: this.#isStarted ? undefined : this.#options.earlierClone,
+      build: this.#isStarted ? undefined : this.#options.earlierBuild,
       env: { ...this.#names?.env },
     });
     members[index] = member;

@@ -2,12 +2,12 @@
  * Tests a cluster of 14 processes. The cluster runs behind haproxy and stores its data on the S3
  * test server.
  *
- *   npm run suite -- cluster [--only PATTERN] [--upgrade-from CLONE] [--tls] [--logs]
+ *   npm run suite -- cluster [--only PATTERN] [--tls] [--logs]
  *
  * The test replays the `core-*` golden cases, and then restarts, kills, freezes and scales the
  * processes under steady load. `--only` selects steps by name, `--tls` encrypts internal calls, and
- * `--logs` prints the output of the processes. With `--upgrade-from`, the cluster starts from
- * another clone, and is first upgraded under load. The exit code is 1 if any check fails.
+ * `--logs` prints the output of the processes. The cluster starts from another build of this
+ * commit, and is first upgraded under load. The exit code is 1 if any check fails.
  */
 import { parseArgs } from "node:util";
 
@@ -22,27 +22,26 @@ import { describeLoad, judgeLoad } from "./load-report.ts";
 import { print } from "./print.ts";
 import { trySlowBucket } from "./slow-bucket.ts";
 import { SteadyLoad } from "./steady-load.ts";
-import { upgradeSteps } from "./upgrade.ts";
+import { buildEarlier, upgradeSteps } from "./upgrade.ts";
 
 const { values } = parseArgs({
   options: {
     only: { type: "string", default: "" },
-    "upgrade-from": { type: "string" },
     tls: { type: "boolean" },
     logs: { type: "boolean" },
   },
 });
-const earlierClone = values["upgrade-from"];
-const steps = [...(earlierClone === undefined ? [] : upgradeSteps), ...disruptions];
+const steps = [...upgradeSteps, ...disruptions];
 const selection = new RegExp(values.only, "u");
 
 async function run(dir: string): Promise<string[]> {
   const command = findHaproxy();
   if (command === undefined)
     return ["haproxy was not found; install it, for example with apt-get install haproxy"];
+  const earlierBuild = await buildEarlier();
   await using s3 = await S3TestServer.start();
   const flags = [...s3.flags, "-compaction-worker.start-delay=0s", ...(values.tls ? mutualTlsFlags : [])];
-  await using cluster = await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, earlierClone });
+  await using cluster = await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, earlierBuild });
   await using proxy = await startHaproxy(cluster, { command, dir });
   print("the cluster is ready");
   try {

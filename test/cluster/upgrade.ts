@@ -1,7 +1,10 @@
+import { join } from "node:path";
+
 import { BLOCK_FORMATS } from "@hearth/block";
 import { systemClock } from "@hearth/runtime";
 
 import type { Part } from "../durability/parts.ts";
+import { runProgram } from "../support/commands.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { type Cluster, metricOf } from "./cluster.ts";
 import { type Disruption, restartEach } from "./disruptions.ts";
@@ -14,13 +17,23 @@ const READERS: readonly Part[] = ["compaction-worker", "query-backend"];
  */
 const MIXED_MS = 70_000;
 
-/** The steps that upgrade a cluster that was started from an earlier version. */
+/** The steps that upgrade a cluster that was started from another build. */
 export const upgradeSteps: readonly Disruption[] = [
   ...WRITERS_FIRST.map(upgradeEach),
   { name: "write for old readers", isGraceful: true, run: () => systemClock.sleep(MIXED_MS) },
   ...READERS.map(upgradeEach),
   { name: "change to the newest block format", isGraceful: true, run: waitForNewestFormat },
 ];
+
+/**
+ * Builds the version to upgrade from, and returns its entry point. Until there is a release, that
+ * is this commit, bundled as for a release.
+ */
+export async function buildEarlier(): Promise<string> {
+  const root = join(import.meta.dirname, "..", "..");
+  await runProgram(process.execPath, [join(root, "deploy", "image", "bundle.mjs")]);
+  return join(root, "dist", "start.js");
+}
 
 function upgradeEach(part: Part): Disruption {
   return { name: `upgrade each ${part}`, isGraceful: true, run: (cluster) => restartEach(cluster, part) };

@@ -46,8 +46,8 @@ export interface ServerOptions {
    * for benchmarks.
    */
   readonly isTuned?: boolean | undefined;
-  /** Another clone of the repository to run instead of this one. Its packages must be installed. */
-  readonly clone?: string | undefined;
+  /** The entry point of another build, to run instead of the usual one. */
+  readonly build?: string | undefined;
 }
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -117,11 +117,10 @@ export class ServerProcess implements AsyncDisposable {
     const hasTls = options.flags?.some((flag) => flag.startsWith("-server.http-tls-cert-path="));
     this.url = `${hasTls ? "https" : "http"}://127.0.0.1:${ports.http}`;
     this.rpcAddress = `127.0.0.1:${ports.rpc}`;
-    // Warming up would slow down the tests. Another clone may not know the setting.
-    const cold = options.clone === undefined ? ["-query-backend.warm-up=false"] : [];
-    const flags = [...ownFlags(options.dir, ports), ...cold, ...(options.flags ?? [])];
+    // Warming up would slow down the tests.
+    const flags = [...ownFlags(options.dir, ports), "-query-backend.warm-up=false", ...(options.flags ?? [])];
     const { program } = options;
-    const script = options.isTuned ? START_ARGUMENTS : [entryPoint(options.clone)];
+    const script = options.isTuned ? START_ARGUMENTS : [options.build ?? entryPoint()];
     this.#child = spawn(program ?? process.execPath, program ? flags : [...script, ...flags], {
       cwd: program ? options.dir : undefined,
       env: { ...cleanEnvironment(), ...options.env },
@@ -214,8 +213,7 @@ async function readyStatus(url: string): Promise<number | undefined> {
  * `npm test` and some suites build a fresh bundle and set `SERVER_BUNDLE`. Other commands
  * start as `npm start` does, which first checks whether the sources have changed.
  */
-function entryPoint(clone: string | undefined): string {
-  if (clone !== undefined) return join(clone, "scripts", "start.mjs");
+function entryPoint(): string {
   return process.env["SERVER_BUNDLE"] ?? join(ROOT, "scripts", "start.mjs");
 }
 

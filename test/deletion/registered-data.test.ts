@@ -40,6 +40,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   arrivals: ["/hearth.v1.ArrivalsService", "arrival-log.ts", "arrival-recorder.ts", "arrival-streams.ts"],
   findings: ["check-runner.ts", "check-session.ts"],
   changes: ["reporter.ts", "alertmanager.ts"],
+  checkClaims: ["checker.ts"],
   damagedBlocks: ["damaged-blocks.ts"],
   settings: ["/settings.v1.SettingsService", "tenant-settings.ts"],
   recordingRules: ["/settings.v1.RecordingRulesService"],

@@ -23,9 +23,8 @@ export {
   parseIndexRequestKey,
   debugInfoFolder,
   debugInfoPrefix,
-  adHocPrefix,
   documentKey,
-  documentPrefix,
+  tenantFolderPrefix,
   deletionRecordKey,
   METASTORE_DELETIONS_PREFIX,
   METASTORE_OWNER_KEY,
@@ -57,9 +56,11 @@ export {
 } from "./object-keys.ts";
 export { type ObjectContent } from "./object-content.ts";
 export {
+  listObjects,
   ObjectExistsError,
   ObjectNotFoundError,
   ObjectUnreadableError,
+  putIfAbsent,
   type ByteRange,
   type ListEntry,
   type ListOptions,
@@ -77,3 +78,4 @@ export {
   type BucketSource,
 } from "./thread-reader.ts";
 export { checkAtStartup } from "./startup-check.ts";
+export { Lease } from "./lease.ts";

@@ -279,28 +279,22 @@ export function parseTenantObjectKey(key: string): { tenant: string; folder: Ten
   return folder && isTenant(tenant) ? { tenant, folder } : undefined;
 }
 
-/** Returns the prefix of the files that a tenant has uploaded as ad hoc profiles. */
-export function adHocPrefix(tenant: string): string {
-  return `${TENANTS_PREFIX}${checkTenant(tenant)}/ad-hoc/`;
-}
+export type DocumentName = Exclude<TenantFolder, "ad-hoc" | "check-claims">;
 
-export type DocumentName = Exclude<TenantFolder, "ad-hoc">;
-
-/** Returns the prefix of all versions of a tenant's document. */
-export function documentPrefix(tenant: string, name: DocumentName): string {
+/** Returns the prefix of the objects in one of a tenant's folders. */
+export function tenantFolderPrefix(tenant: string, name: TenantFolder): string {
   return `${TENANTS_PREFIX}${checkTenant(tenant)}/${name}/`;
 }
 
 /** Returns the key of one version of a document. The keys sort by version. */
 export function documentKey(tenant: string, name: DocumentName, version: number): string {
-  return `${documentPrefix(tenant, name)}${String(version).padStart(12, "0")}.json`;
+  return `${tenantFolderPrefix(tenant, name)}${String(version).padStart(12, "0")}.json`;
 }
 
 /** Returns the version in a {@link documentKey}, or undefined for any other key. */
 export function parseDocumentVersion(key: string): number | undefined {
-  const match =
-    /^tenants\/[^/]+\/(?:settings|recording-rules|rule-samples|findings|check-claims)\/(\d{12})\.json$/.exec(
-      key,
-    );
+  const match = /^tenants\/[^/]+\/(?:settings|recording-rules|rule-samples|findings)\/(\d{12})\.json$/.exec(
+    key,
+  );
   return match ? Number(match[1]) : undefined;
 }

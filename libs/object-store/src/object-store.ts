@@ -90,14 +90,12 @@ export interface ListOptions {
   readonly delimiter?: "/";
 }
 
-export type ListEntry =
-  | {
-      readonly type: "object";
-      readonly key: string;
-      readonly sizeBytes: number;
-      readonly modifiedUnixMs: number;
-    }
-  | { readonly type: "prefix"; readonly prefix: string };
+export interface ListedObject extends ObjectInfo {
+  readonly type: "object";
+  readonly key: string;
+}
+
+export type ListEntry = ListedObject | { readonly type: "prefix"; readonly prefix: string };
 
 /**
  * Thrown when the bucket is reachable but the object does not exist. Retrying the read will not
@@ -125,4 +123,29 @@ export class ObjectExistsError extends AlreadyExistsError {
   constructor(key: string, options?: ErrorOptions) {
     super(`object already exists: key=${key}`, options);
   }
+}
+
+/** Stores an object unless its key is in use, and returns whether it did. */
+export async function putIfAbsent(
+  bucket: ObjectStore,
+  key: string,
+  bytes: ObjectContent,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    await bucket.put(key, bytes, { ifNoneMatch: "*" }, signal);
+    return true;
+  } catch (error) {
+    if (error instanceof ObjectExistsError) return false;
+    throw error;
+  }
+}
+
+/** Lists all objects below a prefix. There must be few enough of them to fit into memory. */
+export async function listObjects(
+  bucket: ObjectStore,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<ListedObject[]> {
+  return (await Array.fromAsync(bucket.list(prefix, {}, signal))).filter((entry) => entry.type === "object");
 }

@@ -1,4 +1,5 @@
-import { CheckClaims } from "./check-claims.ts";
+import { Lease, listObjects, tenantFolderPrefix } from "@hearth/object-store";
+
 import type { MonitorSettings } from "./config.ts";
 import { MonitorApi, type MonitorDeps } from "./monitor-api.ts";
 
@@ -18,18 +19,18 @@ export class Checker {
   readonly #intervalMs: number;
   readonly #deps: CheckerDeps;
   readonly #api: MonitorApi;
-  readonly #claims: CheckClaims;
   /** When each tenant's last turn that left no work undone began, on the monotonic clock. */
   readonly #settledMs = new Map<string, number>();
   /** A tenant that is new to us has work to do if it has sent profiles since this time. */
   readonly #startMs: number;
+  /** The key of the last lease that we took on each tenant. */
+  readonly #leaseKeys = new Map<string, string>();
 
   constructor(settings: MonitorSettings, deps: CheckerDeps) {
     this.#intervalMs = settings.changeCheckIntervalMs;
     this.#deps = deps;
     this.#startMs = deps.clock.monotonicMs();
     this.#api = new MonitorApi(settings, deps);
-    this.#claims = new CheckClaims(this.#intervalMs, deps);
   }
 
   /** Rejects when `stop` is aborted. */
@@ -75,6 +76,28 @@ export class Checker {
     const idleMs = await this.#api.idleMs(tenant, signal);
     const isActive =
       idleMs <= this.#deps.clock.monotonicMs() - (this.#settledMs.get(tenant) ?? this.#startMs);
-    return isActive && this.#claims.claim(tenant, signal);
+    if (isActive && (await this.#claim(tenant, signal))) return true;
+    this.#leaseKeys.delete(tenant);
+    return false;
+  }
+
+  /** Takes or extends the lease on a tenant. It lasts for one interval, and is never given back. */
+  async #claim(tenant: string, signal: AbortSignal): Promise<boolean> {
+    const bucket = await this.#deps.openObjectStore();
+    const prefix = tenantFolderPrefix(tenant, "check-claims");
+    const deletedMs = await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal);
+    const listed = await listObjects(bucket, prefix, signal);
+    const lease = new Lease(bucket, prefix, listed);
+    const nowMs = this.#deps.clock.nowMs();
+    const isOurs = lease.holders.at(-1)?.key === this.#leaseKeys.get(tenant);
+    const expiredMs = Math.max(deletedMs, nowMs - this.#intervalMs / (isOurs ? 2 : 1));
+    // A lease from far in the future was written with a wrong clock.
+    if (lease.isRenewedAfter(expiredMs) && !lease.isRenewedAfter(nowMs + this.#intervalMs)) return isOurs;
+    // Unlike a renewal, this fails if another monitor is taking over at the same moment.
+    if (!(await lease.take(signal))) return false;
+    this.#leaseKeys.set(tenant, lease.key);
+    // The next claim retries any removal that fails.
+    await Promise.allSettled(listed.map(({ key }) => bucket.delete(key, signal)));
+    return true;
   }
 }

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 
 import { Cluster, INTERVAL_MS, MINUTE_MS, slower, START_MS } from "./cluster.ts";
 
@@ -53,6 +53,33 @@ describe("background checks", () => {
     cluster.start();
     await cluster.clock.advance(INTERVAL_MS);
     expect(tenant.refreshMinutes).toEqual([60, 65]);
+  });
+
+  it("are not held up by another object in the folder, and leave only one lease there", async () => {
+    await using cluster = new Cluster();
+    const { signal } = new AbortController();
+    const prefix = "tenants/acme/check-claims/";
+    const tenant = cluster.add("acme");
+    cluster.start();
+    await cluster.clock.advance(4 * MINUTE_MS);
+    await cluster.bucket.put(`${prefix}000000000007.json`, Buffer.from("{}"), {}, signal);
+    await cluster.clock.advance(12 * MINUTE_MS);
+    expect(tenant.refreshMinutes).toEqual([5, 10, 15]);
+    expect(await Array.fromAsync(cluster.bucket.list(prefix, {}, signal))).toMatchObject([
+      { key: `${prefix}3` },
+    ]);
+  });
+
+  it("are not held up by a lease that was written with a wrong clock", async () => {
+    await using cluster = new Cluster();
+    const { signal } = new AbortController();
+    const tenant = cluster.add("acme");
+    const wrongClock = jest.spyOn(cluster.clock, "nowMs").mockReturnValue(START_MS + 600 * MINUTE_MS);
+    await cluster.bucket.put("tenants/acme/check-claims/1", new Uint8Array(0), {}, signal);
+    wrongClock.mockRestore();
+    cluster.start();
+    await cluster.clock.advance(INTERVAL_MS);
+    expect(tenant.refreshMinutes).toEqual([5]);
   });
 
   it("lose their claim when the tenant is deleted", async () => {

@@ -3,6 +3,7 @@ import { Code, DataLossError, DomainError } from "@hearth/errors";
 import {
   debugInfoFolder,
   indexRequestKey,
+  listObjects,
   type BucketReader,
   type BuildLocation,
   type ObjectInfo,
@@ -63,6 +64,7 @@ export type Content = NonNullable<UploadRecord["content"]>;
 
 /** A listed object, with its name relative to the folder of its build ID. */
 export interface FolderEntry extends ObjectInfo {
+  readonly key: string;
   readonly name: string;
 }
 
@@ -164,10 +166,8 @@ export class BuildFolder extends FolderReader {
   }
 
   async entries(): Promise<FolderEntry[]> {
-    const entries = await Array.fromAsync(this.#bucket.list(this.prefix, {}, this.signal));
-    return entries
-      .filter((entry) => entry.type === "object")
-      .map((entry) => ({ ...entry, name: entry.key.slice(this.prefix.length) }));
+    const entries = await listObjects(this.#bucket, this.prefix, this.signal);
+    return entries.map((entry) => ({ ...entry, name: entry.key.slice(this.prefix.length) }));
   }
 
   async has(name: string): Promise<boolean> {
@@ -193,8 +193,8 @@ export class BuildFolder extends FolderReader {
     return this.#bucket.put(this.prefix + name, Buffer.from(JSON.stringify(record)), options, this.signal);
   }
 
-  touch(name: string, options: PutOptions = {}): Promise<void> {
-    return this.#bucket.put(this.prefix + name, new Uint8Array(0), options, this.signal);
+  touch(name: string): Promise<void> {
+    return this.#bucket.put(this.prefix + name, new Uint8Array(0), {}, this.signal);
   }
 
   writeIndex(id: string, bytes: Uint8Array): Promise<void> {

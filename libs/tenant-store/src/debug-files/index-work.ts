@@ -1,11 +1,12 @@
 /*
  * Finds the files that need an index, and stores the results. Workers meet only in the bucket: a
- * finished upload leaves a request there, and a worker claims the file with a conditional put. A
+ * finished upload leaves a request there, and a worker takes a lease on the file. A
  * request only saves time, because `findUnindexed` finds the same files without one.
  */
 import {
+  debugInfoFolder,
   INDEX_REQUESTS_PREFIX,
-  ObjectExistsError,
+  Lease,
   parseIndexRequestKey,
   type BuildLocation,
   type ObjectStore,
@@ -82,12 +83,14 @@ export class IndexClaim {
   readonly crashCount: number;
   readonly #bucket: ObjectStore;
   readonly #build: BuildLocation;
+  readonly #lease: Lease;
 
-  private constructor(bucket: ObjectStore, build: BuildLocation, content: Content, crashCount: number) {
+  private constructor(bucket: ObjectStore, build: BuildLocation, content: Content, lease: Lease) {
     this.#bucket = bucket;
     this.#build = build;
     this.content = content;
-    this.crashCount = crashCount;
+    this.crashCount = lease.holders.length;
+    this.#lease = lease;
   }
 
   /** Returns `done` if the file needs no new index, and `busy` if another worker is building it. */
@@ -108,16 +111,9 @@ export class IndexClaim {
         return "done";
     }
     const { content } = upload;
-    const attempts = entries.filter(({ name }) => name.startsWith(ATTEMPT + content.uploadId));
-    if (attempts.some(({ modifiedUnixMs }) => rules.nowMs - modifiedUnixMs < rules.staleMs)) return "busy";
-    const claim = new IndexClaim(bucket, build, content, attempts.length);
-    try {
-      await folder.touch(claim.#name, { ifNoneMatch: "*" });
-      return claim;
-    } catch (error) {
-      if (error instanceof ObjectExistsError) return "busy";
-      throw error;
-    }
+    const lease = new Lease(bucket, `${debugInfoFolder(build)}${ATTEMPT}${content.uploadId}-`, entries);
+    if (lease.isRenewedAfter(rules.nowMs - rules.staleMs) || !(await lease.take(signal))) return "busy";
+    return new IndexClaim(bucket, build, content, lease);
   }
 
   /**
@@ -150,10 +146,6 @@ export class IndexClaim {
 
   /** Gives the file back without counting the attempt. */
   release(signal: AbortSignal): Promise<void> {
-    return new BuildFolder(this.#bucket, this.#build, signal).remove([{ name: this.#name }]);
-  }
-
-  get #name(): string {
-    return `${ATTEMPT}${this.content.uploadId}-${this.crashCount}`;
+    return this.#lease.release(signal);
   }
 }

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, NotFoundError } from "@hearth/errors";
-import { adHocPrefix, ObjectNotFoundError } from "@hearth/object-store";
+import { tenantFolderPrefix, ObjectNotFoundError } from "@hearth/object-store";
 import { isUlid, UlidFactory, ulidTimeMs } from "@hearth/runtime";
 
 import type { TenantStoreDeps } from "./versioned-document.ts";
@@ -64,7 +64,7 @@ export class AdHocFiles {
   }
 
   async #stored(tenant: string, signal: AbortSignal): Promise<AdHocFile[]> {
-    const prefix = adHocPrefix(tenant);
+    const prefix = tenantFolderPrefix(tenant, "ad-hoc");
     const entries = await Array.fromAsync((await this.#deps.openObjectStore()).list(prefix, {}, signal));
     const ids = entries.flatMap((entry) =>
       entry.type === "object" ? entry.key.slice(prefix.length, -SUFFIX.length) : [],
@@ -89,7 +89,7 @@ export function uploadTimeOfKey(key: string): number | undefined {
 }
 
 function keyOf(tenant: string, id: string): string {
-  return `${adHocPrefix(tenant)}${id}${SUFFIX}`;
+  return `${tenantFolderPrefix(tenant, "ad-hoc")}${id}${SUFFIX}`;
 }
 
 function fileOf(id: string): AdHocFile {

@@ -7,7 +7,7 @@
 import { type DeletionInForce, mayCover } from "@hearth/block/deletions";
 import {
   documentKey,
-  documentPrefix,
+  tenantFolderPrefix,
   ObjectNotFoundError,
   type ObjectStore,
   parseDocumentVersion,
@@ -150,7 +150,7 @@ export async function sweepFindings(
   signal: AbortSignal,
 ): Promise<void> {
   const { tenant, deletions, cutoffMs, nowMs } = sweep;
-  const listed = await Array.fromAsync(bucket.list(documentPrefix(tenant, "findings"), {}, signal));
+  const listed = await Array.fromAsync(bucket.list(tenantFolderPrefix(tenant, "findings"), {}, signal));
   const versions = listed.flatMap((entry) =>
     entry.type === "object" ? (parseDocumentVersion(entry.key) ?? []) : [],
   );

@@ -11,10 +11,11 @@
 import { DataLossError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
 import {
   documentKey,
-  documentPrefix,
+  listObjects,
   ObjectExistsError,
   ObjectNotFoundError,
   parseDocumentVersion,
+  tenantFolderPrefix,
   type DocumentName,
   type ObjectStore,
 } from "@hearth/object-store";
@@ -176,9 +177,8 @@ export class VersionedDocument<Entry> {
     tenant: string,
     signal: AbortSignal,
   ): Promise<{ version: number; modifiedUnixMs: number }[]> {
-    const listed = await Array.fromAsync(bucket.list(documentPrefix(tenant, this.#name), {}, signal));
+    const listed = await listObjects(bucket, tenantFolderPrefix(tenant, this.#name), signal);
     return listed.flatMap((entry) => {
-      if (entry.type !== "object") return [];
       const version = parseDocumentVersion(entry.key);
       return version === undefined ? [] : { version, modifiedUnixMs: entry.modifiedUnixMs };
     });

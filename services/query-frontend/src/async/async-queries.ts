@@ -5,7 +5,7 @@
  * harmless.
  */
 import { NotFoundError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
-import type { ObjectStore } from "@hearth/object-store";
+import type { Lease, ObjectStore } from "@hearth/object-store";
 import {
   childController,
   type Clock,
@@ -54,7 +54,7 @@ export interface AsyncQueriesDeps {
 interface Attempt {
   readonly folder: QueryFolder;
   readonly id: string;
-  readonly number: number;
+  readonly lease: Lease;
   readonly request: Uint8Array;
   readonly sources: QuerySources;
 }
@@ -96,12 +96,13 @@ export class AsyncQueries implements AsyncDisposable {
     const refusal = this.#refusal(folder, stored);
     if (refusal !== undefined) throw new ResourceExhaustedError(refusal, { retryAfterMs: RETRY_AFTER_MS });
     const id = randomUuid(this.#deps.random);
-    await this.#launch({ folder, id, number: 1, request, sources }, async () => {
+    const lease = folder.leaseOf(id, []);
+    await this.#launch({ folder, id, lease, request, sources }, async () => {
       for (const query of surplus(stored.filter((each) => !this.#isRunning(each))))
         await folder.remove(query, signal);
       // Write the heartbeat before the request. Otherwise, a concurrent submission could mistake
       // this query for an abandoned one and remove it.
-      await folder.renew(id, 1, signal);
+      await lease.renew(signal);
       await folder.putSources(id, sources, signal);
       await folder.putRequest(id, request, signal);
       return true;
@@ -127,15 +128,15 @@ export class AsyncQueries implements AsyncDisposable {
     if (query.isFinished)
       return this.#loads.run(shareOf(tenants), () => folder.getResult(id, signal), signal);
     if (this.#isRunning(query)) return undefined;
-    if (query.attemptCount >= MAX_ATTEMPTS)
+    const { lease } = query;
+    if (lease.holders.length >= MAX_ATTEMPTS)
       return failedResult(
         id,
         `the query was interrupted ${MAX_ATTEMPTS} times, because its query frontend stopped or could not store the result; submit it again, or run it without async`,
       );
     const [request, stored] = await Promise.all([folder.getRequest(id, signal), folder.list("", signal)]);
-    const number = query.attemptCount + 1;
     if (this.#refusal(folder, stored) === undefined)
-      await this.#launch({ folder, id, number, request, sources }, () => folder.claim(id, number, signal));
+      await this.#launch({ folder, id, lease, request, sources }, () => lease.take(signal));
     return undefined;
   }
 
@@ -149,8 +150,8 @@ export class AsyncQueries implements AsyncDisposable {
     return false;
   }
 
-  #isRunning({ isFinished, heartbeatMs }: StoredQuery): boolean {
-    return !isFinished && this.#deps.clock.nowMs() - heartbeatMs < LEASE_MS;
+  #isRunning({ isFinished, lease }: StoredQuery): boolean {
+    return !isFinished && lease.isRenewedAfter(this.#deps.clock.nowMs() - LEASE_MS);
   }
 
   /**
@@ -192,10 +193,9 @@ export class AsyncQueries implements AsyncDisposable {
     }
   }
 
-  async #run(attempt: Attempt, stop: AbortSignal): Promise<void> {
-    const { folder, id, number, request, sources } = attempt;
+  async #run({ folder, id, lease, request, sources }: Attempt, stop: AbortSignal): Promise<void> {
     using finished = childController(stop);
-    const heartbeat = this.#renewUntil(attempt, finished.signal);
+    const heartbeat = this.#renewUntil(lease, finished.signal);
     try {
       const result = await runQuery(this.#frontend, { id, request, tenants: folder.tenants }, stop);
       await folder.putResult(id, result, stop);
@@ -206,18 +206,18 @@ export class AsyncQueries implements AsyncDisposable {
       if (!stop.aborted) throw error;
       // On shutdown, let the next poll take over without waiting for the lease to end.
       using limit = deadline(RELEASE_TIMEOUT_MS, this.#deps.clock);
-      await folder.release(id, number, limit.signal);
+      await lease.release(limit.signal);
     } finally {
       finished.abort();
       await heartbeat;
     }
   }
 
-  async #renewUntil({ folder, id, number }: Attempt, stop: AbortSignal): Promise<void> {
+  async #renewUntil(lease: Lease, stop: AbortSignal): Promise<void> {
     while (!stop.aborted) {
       try {
         await this.#deps.clock.sleep(HEARTBEAT_MS, stop);
-        await folder.renew(id, number, stop);
+        await lease.renew(stop);
       } catch (error) {
         if (!stop.aborted) this.#deps.logger.warn("the heartbeat of an asynchronous query failed", { error });
       }

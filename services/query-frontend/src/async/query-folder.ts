@@ -2,30 +2,30 @@
  * Asynchronous queries live in the bucket, so that any query frontend can answer a poll:
  *
  *     {id}.request       the encoded request
- *     {id}.attempt-{n}   empty; the frontend that runs the query rewrites it as a heartbeat
+ *     {id}.attempt-{n}   the lease of the frontend that runs the query
  *     {id}.result        one line of warnings, followed by the encoded response
  *     {id}.sources       which profiles the query reads, so that deletions can find it
  */
 import {
   ASYNC_QUERIES_PREFIX,
   asyncQueriesFolder,
-  ObjectExistsError,
+  Lease,
+  listObjects,
+  putIfAbsent,
   type ObjectStore,
 } from "@hearth/object-store";
 import { encodeSources, type QuerySources, readSources, SOURCES_NAME } from "@hearth/tenant-store";
 
 export const QUERY_LIFETIME_MS = 30 * 60_000;
-const NO_BYTES = new Uint8Array(0);
 
 /** The state of a query according to a listing. Times are in Unix milliseconds, or 0 if unknown. */
 export interface StoredQuery {
   readonly id: string;
   readonly keys: string[];
-  submittedMs: number;
-  attemptCount: number;
-  heartbeatMs: number;
-  isFinished: boolean;
-  sizeBytes: number;
+  readonly submittedMs: number;
+  readonly lease: Lease;
+  readonly isFinished: boolean;
+  readonly sizeBytes: number;
 }
 
 export interface QueryResult {
@@ -48,31 +48,20 @@ export class QueryFolder {
 
   /** Lists the queries whose ID starts with `idPrefix`. */
   async list(idPrefix: string, signal: AbortSignal): Promise<StoredQuery[]> {
-    const queries: StoredQuery[] = [];
-    for await (const entry of this.#bucket.list(this.prefix + idPrefix, {}, signal)) {
-      if (entry.type !== "object") continue;
-      const [id = "", name = ""] = entry.key.slice(this.prefix.length).split(".");
-      if (queries.at(-1)?.id !== id)
-        queries.push({
-          id,
-          keys: [],
-          submittedMs: 0,
-          attemptCount: 0,
-          heartbeatMs: 0,
-          isFinished: false,
-          sizeBytes: 0,
-        });
-      const query = queries.at(-1)!;
-      query.keys.push(entry.key);
-      query.sizeBytes += entry.sizeBytes;
-      if (name === "request") query.submittedMs = entry.modifiedUnixMs;
-      else if (name === "result") query.isFinished = true;
-      else if (name.startsWith("attempt-")) {
-        query.attemptCount = Number(name.slice("attempt-".length));
-        query.heartbeatMs = entry.modifiedUnixMs;
-      }
-    }
-    return queries;
+    const listed = await listObjects(this.#bucket, this.prefix + idPrefix, signal);
+    const byId = Map.groupBy(listed, ({ key }) => key.slice(this.prefix.length).split(".")[0] ?? "");
+    return Array.from(byId, ([id, objects]) => ({
+      id,
+      keys: objects.map(({ key }) => key),
+      submittedMs: objects.find(({ key }) => key === this.#key(id, "request"))?.modifiedUnixMs ?? 0,
+      lease: this.leaseOf(id, objects),
+      isFinished: objects.some(({ key }) => key === this.#key(id, "result")),
+      sizeBytes: objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+    }));
+  }
+
+  leaseOf(id: string, listed: Lease["holders"]): Lease {
+    return new Lease(this.#bucket, this.#key(id, "attempt-"), listed);
   }
 
   putRequest(id: string, request: Uint8Array, signal: AbortSignal): Promise<void> {
@@ -95,26 +84,10 @@ export class QueryFolder {
     return stored ?? { tenants: [...this.tenants], lastDeletion, startMs: 0, endMs: Infinity, labels: [] };
   }
 
-  /** Returns false if another frontend has already claimed the attempt. */
-  claim(id: string, attempt: number, signal: AbortSignal): Promise<boolean> {
-    return this.#create(this.#key(id, `attempt-${attempt}`), NO_BYTES, signal);
-  }
-
-  renew(id: string, attempt: number, signal: AbortSignal): Promise<void> {
-    return this.#bucket.put(this.#key(id, `attempt-${attempt}`), NO_BYTES, {}, signal);
-  }
-
-  release(id: string, attempt: number, signal: AbortSignal): Promise<void> {
-    return this.#bucket.delete(this.#key(id, `attempt-${attempt}`), signal);
-  }
-
   /** If two attempts finish, the first result stays, so that all polls agree. */
   async putResult(id: string, { response, warning }: QueryResult, signal: AbortSignal): Promise<void> {
-    await this.#create(
-      this.#key(id, "result"),
-      Buffer.concat([Buffer.from(`${warning}\n`), response]),
-      signal,
-    );
+    const bytes = Buffer.concat([Buffer.from(`${warning}\n`), response]);
+    await putIfAbsent(this.#bucket, this.#key(id, "result"), bytes, signal);
   }
 
   async getResult(id: string, signal: AbortSignal): Promise<QueryResult> {
@@ -136,16 +109,6 @@ export class QueryFolder {
 
   #key(id: string, name: string): string {
     return `${this.prefix}${id}.${name}`;
-  }
-
-  async #create(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean> {
-    try {
-      await this.#bucket.put(key, bytes, { ifNoneMatch: "*" }, signal);
-      return true;
-    } catch (error) {
-      if (error instanceof ObjectExistsError) return false;
-      throw error;
-    }
   }
 }
 

@@ -169,6 +169,18 @@ describe("the rules", () => {
       packages: [lib("block", { sources: ["const now = () => Date.now();"] })],
       violation: "libs/block/src/file.ts uses Date.now",
     },
+    ...[
+      'import { Pool } from "undici";',
+      'import https from "node:https";',
+      'import("node:http2");',
+      "fetch(url);",
+      "start({ fetch });",
+      "globalThis.fetch(url);",
+    ].map((source) => ({
+      rule: "HTTP clients come from one factory",
+      packages: [service("ruler", { sources: [source] })],
+      violation: "services/ruler/src/file.ts has its own HTTP client",
+    })),
   ])("report violations: $violation", ({ rule, packages, violation }) => {
     expect(rules[rule]?.(packages)).toContainEqual(expect.stringContaining(violation));
   });

@@ -80,6 +80,7 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
     path: /^libs\/object-store\/src\/s3\/aws-environment\.ts$/u,
     reason: "must agree with the AWS SDK, which reads the environment itself",
   },
+  { path: /^libs\/rpc\/src\/outbound\/proxy\.ts$/u, reason: "reads the standard variables for proxies" },
   {
     path: /^libs\/config\/src\/command-line\.ts$/u,
     reason: "looks at PATH to word the commands that messages recommend",
@@ -110,4 +111,12 @@ export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonl
     path: /^(?:libs\/config\/src\/schemas\/process|services\/standalone\/src\/startup-message)\.ts$/u,
     reason: "tells users what their clients must send",
   },
+];
+
+/** The files that may use an HTTP client directly. All others use `@hearth/rpc/outbound`. */
+export const HTTP_CLIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reason: string }[] = [
+  { path: /^libs\/rpc\/src\/outbound\/connections\.ts$/u, reason: "creates them for all other code" },
+  { path: /^libs\/rpc\/src\/undici-transport\.ts$/u, reason: "calls Hearth's own processes" },
+  { path: /^services\/scraper\/src\/http\/http-get\.ts$/u, reason: "connects through `outboundAgent`" },
+  { path: /^(?:cli|ui)\//u, reason: "is not part of the server" },
 ];

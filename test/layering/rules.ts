@@ -5,6 +5,7 @@ import {
   AMBIENT_EXCEPTIONS,
   COMPOSITION_ROOT,
   FEATURE_IMPORTS,
+  HTTP_CLIENT_EXCEPTIONS,
   LAYERS,
   LAYERS_BELOW,
   PURE_LIBRARIES,
@@ -38,6 +39,7 @@ export const rules: Readonly<Record<string, Rule>> = {
   "declared packages are imported": declarationsAreUsed,
   "time, randomness, timers, environment and terminal are injected": ambientIsInjected,
   "only tenancy and clients know the tenant header": tenantHeaderStaysInTenancy,
+  "HTTP clients come from one factory": clientsComeFromTheFactory,
 };
 
 function everyLibraryHasItsLayer(packages: readonly Package[]): string[] {
@@ -190,6 +192,14 @@ function ambientIsInjected(packages: readonly Package[]): string[] {
       ({ path, isTest }) => !isTest && !AMBIENT_EXCEPTIONS.some((exception) => exception.path.test(path)),
     )
     .flatMap(({ path, ambientUses }) => ambientUses.map((use) => `${path} uses ${use}`));
+}
+
+function clientsComeFromTheFactory(packages: readonly Package[]): string[] {
+  return packages
+    .flatMap(({ files }) => files)
+    .filter(({ isTest, usesHttpClient }) => usesHttpClient && !isTest)
+    .filter(({ path }) => !HTTP_CLIENT_EXCEPTIONS.some((exception) => exception.path.test(path)))
+    .map(({ path }) => `${path} has its own HTTP client; use @hearth/rpc/outbound`);
 }
 
 function tenantHeaderStaysInTenancy(packages: readonly Package[]): string[] {

@@ -16,7 +16,14 @@ export interface SourceFacts {
   readonly namesTenantHeader: boolean;
   /** Whether the file implements an RPC service or registers an HTTP route. */
   readonly servesRequests: boolean;
+  /** Whether the file imports an HTTP client, or uses the global `fetch`. */
+  readonly usesHttpClient: boolean;
 }
+
+const HTTP_MODULE = /^(?:undici|(?:node:)?http[s2]?)$/u;
+const NO_CLIENT = /Server|^(?:constants|FormData)$/u;
+/** The scope that the parser gives to names that the file does not declare. */
+const UNDECLARED = 1;
 
 const AMBIENT_MEMBERS: Readonly<Record<string, readonly string[] | "any">> = {
   AbortSignal: ["timeout"],
@@ -43,13 +50,16 @@ const AMBIENT_IMPORTS: Readonly<Record<string, RegExp>> = {
 export function sourceFacts(source: string, { tsx = false } = {}): SourceFacts {
   const imports: string[] = [];
   const ambientUses: string[] = [];
+  let usesHttpClient = false;
   visit(parseSync(source, { syntax: "typescript", tsx }), (node) => {
     const specifier = importedFrom(node);
     if (specifier !== undefined) imports.push(specifier);
     ambientUses.push(...usesOf(node));
+    usesHttpClient ||= importsHttpClient(node) || isGlobalFetch(node);
   });
   return {
     imports,
+    usesHttpClient,
     ambientUses: [...new Set(ambientUses)],
     namesTenantHeader: /scope-orgid|TENANT_HEADER/iu.test(source),
     servesRequests: /\b(?:implement(?:OnDemand)?|app\.(?:get|post|put|delete|all|route))\(/u.test(source),
@@ -83,6 +93,19 @@ function importedFrom(node: Node): string | undefined {
     default:
       return undefined;
   }
+}
+
+function importsHttpClient(node: Node): boolean {
+  if (!HTTP_MODULE.test(importedFrom(node) ?? "") || node["typeOnly"] === true) return false;
+  const specifiers = node["specifiers"] as Node[] | undefined;
+  const isHarmless = (each: Node): boolean =>
+    each["isTypeOnly"] === true || NO_CLIENT.test(identifier(each["imported"] ?? each["local"]) ?? "");
+  return !specifiers?.every(isHarmless);
+}
+
+function isGlobalFetch(node: Node): boolean {
+  if (identifier(node["object"]) === "globalThis") return identifier(node["property"]) === "fetch";
+  return identifier(node) === "fetch" && node["ctxt"] === UNDECLARED;
 }
 
 function usesOf(node: Node): string[] {

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { ManualClock } from "@hearth/testing";
 
-import { HttpClient } from "../src/clients/http-client.ts";
+import { HttpClient } from "../src/outbound/http-client.ts";
 
 const pem = (name: string): string => readFileSync(join(import.meta.dirname, "certificates", name), "utf8");
 const [cert, key] = [pem("self.crt"), pem("self.key")];

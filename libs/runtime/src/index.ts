@@ -4,7 +4,7 @@ export { MAX_TIMER_MS, runningMs, systemClock, type Clock } from "./clock.ts";
 export { childController, deadline, remainingMs } from "./deadline.ts";
 export { FairQueue } from "./fair-queue.ts";
 export { hedged, type Runner } from "./hedge.ts";
-export { joinBytes } from "./join-bytes.ts";
+export { joinBytes, limitBytes } from "./join-bytes.ts";
 export { Ledger } from "./ledger.ts";
 export { type Encoding, ResponseLimit, sizeOf } from "./response-limit.ts";
 export { releaseBytes, releaseTransferred } from "./release-bytes.ts";

@@ -35,6 +35,20 @@ export async function joinBytes(
   return whole;
 }
 
+/** Passes chunks on, and throws the error from `tooLarge` once they exceed `maxBytes` in total. */
+export async function* limitBytes(
+  chunks: AsyncIterable<Uint8Array>,
+  maxBytes: number,
+  tooLarge: () => Error,
+): AsyncGenerator<Uint8Array> {
+  let sizeBytes = 0;
+  for await (const chunk of chunks) {
+    sizeBytes += chunk.length;
+    if (sizeBytes > maxBytes) throw tooLarge();
+    yield chunk;
+  }
+}
+
 /**
  * Waits for the next turn of the event loop, then resets the count of copied bytes. We use
  * `scheduler.yield` to make sure that pending I/O is handled before we resume. A timer would not

@@ -1,6 +1,9 @@
+import { readFileSync } from "node:fs";
+import type { Agent } from "node:http";
+import type { AgentOptions } from "node:https";
 import { context, diag, DiagLogLevel, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
-import { W3CTraceContextPropagator } from "@opentelemetry/core";
+import { getStringFromEnv, W3CTraceContextPropagator } from "@opentelemetry/core";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-proto";
 import { detectResources, envDetector, resourceFromAttributes } from "@opentelemetry/resources";
 import {
@@ -20,6 +23,7 @@ export interface TracingDeps {
    */
   readonly serviceName: string;
   readonly serviceVersion: string;
+  readonly agentFor: (collector: URL, options: AgentOptions) => Agent;
 }
 
 /**
@@ -29,10 +33,11 @@ export interface TracingDeps {
 export function installTracing(plan: TracingPlan, deps: TracingDeps): AsyncDisposable {
   logProblems(deps);
   const defaults = { "service.name": deps.serviceName, "service.version": deps.serviceVersion };
+  const exporter = new OTLPTraceExporter({ httpAgentOptions: () => collectorAgent(deps) });
   const provider = new TracerProvider({
     resource: resourceFromAttributes(defaults).merge(detectResources({ detectors: [envDetector] })),
     sampler: samplerOf(plan.sampler),
-    spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter() })],
+    spanProcessors: [new BatchSpanProcessor({ exporter })],
   });
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
   propagation.setGlobalPropagator(new W3CTraceContextPropagator());
@@ -54,6 +59,15 @@ async function uninstall(provider: TracerProvider, { logger }: TracingDeps): Pro
     logger.warn("could not send the remaining spans", { error });
   }
   diag.disable();
+}
+
+/** An exporter that is given an agent no longer reads the variables that name certificates. */
+function collectorAgent({ agentFor }: TracingDeps): Agent {
+  const read = (name: string): string | undefined =>
+    getStringFromEnv(`OTEL_EXPORTER_OTLP_TRACES_${name}`) ?? getStringFromEnv(`OTEL_EXPORTER_OTLP_${name}`);
+  const paths = ["CERTIFICATE", "CLIENT_CERTIFICATE", "CLIENT_KEY"].map(read);
+  const [ca, cert, key] = paths.map((path) => path && readFileSync(path));
+  return agentFor(new URL(read("ENDPOINT") ?? "http://localhost"), { keepAlive: true, ca, cert, key });
 }
 
 function samplerOf({ ratio, followsParent }: SamplerPlan): Sampler {

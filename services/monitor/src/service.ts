@@ -1,4 +1,4 @@
-import type { HttpClient } from "@hearth/rpc/clients";
+import type { HttpClient } from "@hearth/rpc/outbound";
 import { TaskGroup } from "@hearth/runtime";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
 import type { TenantStoreDeps } from "@hearth/tenant-store";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { HttpRequest } from "@hearth/rpc/clients";
+import type { HttpRequest } from "@hearth/rpc/outbound";
 
 import type { Alert } from "../src/alerts/alert.ts";
 import { Cluster, INTERVAL_MS, MINUTE_MS, slower, START_MS, type Found } from "./cluster.ts";

@@ -6,7 +6,7 @@ import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { AnalysisService, type ServiceFindingSchema } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement, inProcessTransport } from "@hearth/rpc";
-import type { HttpRequest } from "@hearth/rpc/clients";
+import type { HttpRequest } from "@hearth/rpc/outbound";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import type { Caller } from "@hearth/tenancy";

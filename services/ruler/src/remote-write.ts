@@ -1,8 +1,7 @@
 /** A client for version 1.0 of Prometheus's remote write protocol. */
-import { unescape } from "node:querystring";
 import { WireWriter } from "@hearth/columns/protobuf";
 import { DeadlineExceededError, shorten } from "@hearth/errors";
-import type { HttpClient } from "@hearth/rpc/clients";
+import { credentialsOf, type HttpClient } from "@hearth/rpc/outbound";
 import { nextRound, throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
@@ -94,15 +93,13 @@ export class Receiver {
   }
 
   #headers(tenant: string): Record<string, string> {
-    const { username, password } = this.#url;
-    const credentials = Buffer.from(`${unescape(username)}:${unescape(password)}`).toString("base64");
     const tenantHeader = TENANT_HEADER.toLowerCase();
     return {
       "content-type": "application/x-protobuf",
       "content-encoding": "snappy",
       "x-prometheus-remote-write-version": "0.1.0",
       ...(!this.#settings.givenHeaders.includes(tenantHeader) && { [tenantHeader]: tenant }),
-      ...(username !== "" && { authorization: `Basic ${credentials}` }),
+      ...credentialsOf(this.#url),
     };
   }
 }

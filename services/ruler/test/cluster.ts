@@ -7,7 +7,7 @@ import {
 } from "@hearth/object-store/testing";
 import { AnalysisService, type GetGroupTotalsRequest } from "@hearth/proto/hearth/v1";
 import { implement, inProcessTransport } from "@hearth/rpc";
-import type { HttpRequest } from "@hearth/rpc/clients";
+import type { HttpRequest } from "@hearth/rpc/outbound";
 import { seededRandom, untilAborted, type Random } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import type { Caller } from "@hearth/tenancy";

@@ -5,6 +5,7 @@ import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
 import type { LimitsSource } from "@hearth/limits";
 import { AdaptivePlacement } from "@hearth/placement";
+import { outboundAgent } from "@hearth/rpc/outbound";
 import { systemClock } from "@hearth/runtime";
 import {
   accessOnAdminPort,
@@ -281,6 +282,7 @@ export class HearthProcess implements AsyncDisposable {
         logger: this.#logger.child("tracing"),
         serviceName: `pyroscope-${this.#settings.process.target.join(",")}`,
         serviceVersion: thisBuild.version,
+        agentFor: outboundAgent,
       }),
     );
   }

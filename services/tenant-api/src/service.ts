@@ -3,6 +3,7 @@ import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
 import { implement, implementOnDemand, type ServiceRegistration } from "@hearth/rpc";
+import { outboundFetch } from "@hearth/rpc/outbound";
 import type { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { type Threads, WorkerPool } from "@hearth/worker-pool";
 
@@ -47,7 +48,8 @@ export class TenantApiService {
 function drilldownServices(deps: TenantApiDeps): ServiceRegistration[] {
   const vcs = implementOnDemand(
     VCSService,
-    async () => (await import("./vcs/vcs-service.ts")).vcsService(deps.vcs, { ...deps, fetch }),
+    async () =>
+      (await import("./vcs/vcs-service.ts")).vcsService(deps.vcs, { ...deps, fetch: outboundFetch() }),
     { readMaxBytes: MAX_SMALL_REQUEST_BYTES, roles: "read" },
   );
   const entry = new URL("ad-hoc/ad-hoc-worker.ts", import.meta.url);

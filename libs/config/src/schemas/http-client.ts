@@ -67,7 +67,7 @@ export function httpClientProblems(prefix: string, values: HttpClientValues): st
 }
 
 /**
- * Returns the options for an `HttpClient` from `@hearth/rpc/clients`.
+ * Returns the options for an `HttpClient` from `@hearth/rpc/outbound`.
  *
  * @throws {FailedPreconditionError} if the CA file cannot be read or contains no certificate.
  */

@@ -1,4 +1,5 @@
 import type { GcsSettings } from "@hearth/config";
+import { outboundPool } from "@hearth/rpc/outbound";
 import { GoogleAuth, type JWTInput } from "google-auth-library";
 
 import type { ObjectContent } from "../object-content.ts";
@@ -17,13 +18,14 @@ import {
 } from "../remote/bucket-client.ts";
 import {
   encode,
-  HttpClient,
+  IDLE_CONNECTION_MS,
   queryString,
   rangeHeader,
+  sendRequest,
   type HeaderMap,
   type HttpRequest,
   type HttpResponse,
-} from "../remote/http-client.ts";
+} from "../remote/http-request.ts";
 
 const OPERATIONS = {
   put: { name: "objects.insert", permission: "storage.objects.create" },
@@ -61,7 +63,7 @@ export class GcsClient implements BucketClient {
   readonly #objectsPath: string;
   readonly #identity: string;
   readonly #auth: GoogleAuth;
-  readonly #http: HttpClient;
+  readonly #http = outboundPool({ keepAliveTimeout: IDLE_CONNECTION_MS });
 
   constructor({ gcsBucketName, gcsServiceAccount, gcsEndpoint }: GcsSettings) {
     const credentials = gcsServiceAccount === "" ? undefined : (JSON.parse(gcsServiceAccount) as JWTInput);
@@ -72,7 +74,6 @@ export class GcsClient implements BucketClient {
       ? (credentials.client_email ?? "the account in -storage.gcs.service-account")
       : "the application default credentials";
     this.#auth = new GoogleAuth({ scopes: SCOPE, ...(credentials ? { credentials } : {}) });
-    this.#http = new HttpClient(this.#origin);
   }
 
   async put(
@@ -149,7 +150,7 @@ export class GcsClient implements BucketClient {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#http[Symbol.asyncDispose]();
+    await this.#http.destroy();
   }
 
   #pathOf(key: string): string {
@@ -173,7 +174,8 @@ export class GcsClient implements BucketClient {
     const credentials = this.#origin.startsWith("https:")
       ? Object.fromEntries(await this.#auth.getRequestHeaders())
       : {};
-    return this.#http.send(
+    return sendRequest(
+      this.#http,
       { ...request, origin: this.#origin, headers: { ...request.headers, ...credentials } },
       signal,
     );

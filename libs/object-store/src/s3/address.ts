@@ -1,6 +1,6 @@
 import type { S3Settings } from "@hearth/config";
 
-import { encode } from "../remote/http-client.ts";
+import { encode } from "../remote/http-request.ts";
 
 export interface BucketAddress {
   /** The scheme, host and port that requests are sent to. */

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import type { S3Settings } from "@hearth/config";
 import { assertNever } from "@hearth/errors";
 
-import type { HeaderMap } from "../remote/http-client.ts";
+import type { HeaderMap } from "../remote/http-request.ts";
 
 export interface EncryptionHeaders {
   readonly put: HeaderMap;

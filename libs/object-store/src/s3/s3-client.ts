@@ -16,7 +16,7 @@ import {
   type Page,
   type PageRequest,
 } from "../remote/bucket-client.ts";
-import { rangeHeader, type HttpResponse } from "../remote/http-client.ts";
+import { rangeHeader, type HttpResponse } from "../remote/http-request.ts";
 import { encryptionHeaders, type EncryptionHeaders } from "./encryption.ts";
 import { decodePage } from "./responses.ts";
 import { S3Connection, type S3Deps } from "./s3-connection.ts";

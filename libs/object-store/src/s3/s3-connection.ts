@@ -1,11 +1,19 @@
 import { hash } from "node:crypto";
 import type { S3Settings } from "@hearth/config";
+import { outboundPool, type OutboundPool } from "@hearth/rpc/outbound";
 import type { Clock } from "@hearth/runtime";
 
 import type { ObjectContent } from "../object-content.ts";
 import { sha256Of } from "../remote/body.ts";
 import { RequestError } from "../remote/bucket-client.ts";
-import { encode, HttpClient, queryString, type HeaderMap, type HttpResponse } from "../remote/http-client.ts";
+import {
+  encode,
+  IDLE_CONNECTION_MS,
+  queryString,
+  sendRequest,
+  type HeaderMap,
+  type HttpResponse,
+} from "../remote/http-request.ts";
 import { bucketAddress, regionOfEndpoint, type BucketAddress } from "./address.ts";
 import { fetchCredentials, regionOfEnvironment } from "./aws-environment.ts";
 import { CredentialCache } from "./credentials.ts";
@@ -40,7 +48,7 @@ export class S3Connection implements AsyncDisposable {
   readonly #settings: S3Settings;
   readonly #clock: Clock;
   readonly #credentials: CredentialCache;
-  readonly #http: HttpClient;
+  readonly #http: OutboundPool;
   #region: string;
   #address: BucketAddress;
   /** How far the server's clock is ahead of ours. */
@@ -61,7 +69,8 @@ export class S3Connection implements AsyncDisposable {
       rejectUnauthorized: !settings.s3InsecureSkipVerify,
       timeout: settings.s3ConnectTimeoutMs,
     };
-    this.#http = new HttpClient(this.#address.origin, { connect, maxConnections: settings.s3MaxConnections });
+    const connections = settings.s3MaxConnections || null;
+    this.#http = outboundPool({ connect, connections, keepAliveTimeout: IDLE_CONNECTION_MS });
   }
 
   get endpoint(): string {
@@ -94,7 +103,7 @@ export class S3Connection implements AsyncDisposable {
       headers: signedHeaders(unsigned, signer),
       body,
     };
-    const response = await this.#http.send(signed, signal).catch((error: unknown) => {
+    const response = await sendRequest(this.#http, signed, signal).catch((error: unknown) => {
       throw connectionError(error);
     });
     if (response.status >= 300) throw this.#learnFrom(response, signer);
@@ -102,7 +111,7 @@ export class S3Connection implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#http[Symbol.asyncDispose]();
+    await this.#http.destroy();
   }
 
   #addressed({ method, key, query = {}, headers }: S3Request, bodyHash: string): UnsignedRequest {

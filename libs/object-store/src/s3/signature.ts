@@ -3,7 +3,7 @@ import { createHmac } from "node:crypto";
 // file may import it, and signature.test.ts fails if an upgrade moves or changes the function.
 import { signV4 } from "minio/dist/esm/signing.mjs";
 
-import type { HeaderMap } from "../remote/http-client.ts";
+import type { HeaderMap } from "../remote/http-request.ts";
 import type { Credentials } from "./credentials.ts";
 
 export interface UnsignedRequest {

@@ -13,7 +13,6 @@ export {
   GroupTransport,
   type GroupTransportSettings,
 } from "./group-transport.ts";
-export { HttpClient, type HttpRequest } from "./http-client.ts";
 export { MetastoreGroup } from "./metastore-group.ts";
 export { defaultPoolSettings, ServicePool, type PoolDeps, type PoolSettings } from "./service-pool.ts";
 export { parseTarget, type Target } from "./target.ts";

@@ -1,10 +1,12 @@
 /** Talks to an OpenID Connect provider. This module is loaded only when somebody signs in. */
 import { shorten } from "@hearth/errors";
+import { outboundFetch } from "@hearth/rpc/outbound";
 import * as client from "openid-client";
 
 import type { OidcSettings } from "./oidc-settings.ts";
 
 const TIMEOUT_SECONDS = 10;
+const MAX_RESPONSE_BYTES = 4 * 2 ** 20;
 const MAX_NAME_LENGTH = 200;
 
 /** The secrets that tie a callback to the browser that began the sign-in. */
@@ -81,6 +83,7 @@ export class OidcProvider {
     const insecure = issuer.protocol === "http:" ? [client.allowInsecureRequests] : [];
     this.#discovery ??= client
       .discovery(issuer, this.#settings.clientId, undefined, this.#authenticate, {
+        [client.customFetch]: outboundFetch({ maxResponseSize: MAX_RESPONSE_BYTES }) as client.CustomFetch,
         timeout: TIMEOUT_SECONDS,
         execute: [client.enableNonRepudiationChecks, ...insecure],
       })

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import type { LimitsSource } from "@hearth/limits";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
-import { deadline, FairQueue, Ledger, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
+import { deadline, FairQueue, Ledger, limitBytes, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { debuginfodUrlsOf, type DebugInfoSettings } from "./config.ts";
@@ -128,16 +128,10 @@ export class DebuginfodFetcher implements AsyncDisposable {
     }
   }
 
-  async *#limited(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  #limited(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const maxBytes = this.#settings.maxUploadBytes || Infinity;
-    let sizeBytes = 0;
-    for await (const chunk of body) {
-      if ((sizeBytes += chunk.length) > maxBytes)
-        throw new ResourceExhaustedError(
-          `the file is larger than ${maxBytes} bytes (-debug-info.max-upload-size)`,
-        );
-      yield chunk;
-    }
+    const problem = `the file is larger than ${maxBytes} bytes (-debug-info.max-upload-size)`;
+    return limitBytes(body, maxBytes, () => new ResourceExhaustedError(problem));
   }
 
   /** Logs a failure, and returns whether trying again soon would fail in the same way. */

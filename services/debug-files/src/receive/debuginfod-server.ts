@@ -1,27 +1,26 @@
+import type { Readable } from "node:stream";
 import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
+import { outboundPool } from "@hearth/rpc/outbound";
 import type { Clock } from "@hearth/runtime";
-import { Agent, EnvHttpProxyAgent, request, type Dispatcher } from "undici";
 
 /** After this many failures in a row, a server is left alone for `PAUSE_MS`. */
 const MAX_FAILURES = 3;
 const PAUSE_MS = 60_000;
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])$/u;
+const HEADERS = { "user-agent": "hearth" };
 
 /** One debuginfod server. Redirects count as failures, so no other host is ever called. */
 export class DebuginfodServer implements AsyncDisposable {
   readonly host: string;
   readonly #url: string;
   readonly #clock: Clock;
-  readonly #agent: Dispatcher;
+  readonly #pool = outboundPool();
   #failureCount = 0;
   #pausedUntilMs = -Infinity;
 
   constructor(url: string, clock: Clock) {
-    const { host, hostname } = new URL(url);
-    this.host = host;
+    this.host = new URL(url).host;
     this.#url = url.replace(/\/+$/u, "");
     this.#clock = clock;
-    this.#agent = LOOPBACK.test(hostname) ? new Agent() : new EnvHttpProxyAgent();
   }
 
   /** Whether to ask the server now. After a pause, a single request finds out if it is back. */
@@ -43,10 +42,10 @@ export class DebuginfodServer implements AsyncDisposable {
     use: (body: AsyncIterable<Uint8Array>) => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean> {
-    let body: Dispatcher.ResponseData["body"] | undefined;
+    let body: Readable | undefined;
     try {
-      const options = { dispatcher: this.#agent, signal, headers: { "user-agent": "hearth" } };
-      const response = await request(`${this.#url}/buildid/${buildId}/debuginfo`, options);
+      const { origin, pathname: path } = new URL(`${this.#url}/buildid/${buildId}/debuginfo`);
+      const response = await this.#pool.request({ method: "GET", origin, path, headers: HEADERS, signal });
       body = response.body.on("error", () => undefined);
       if (![200, 404].includes(response.statusCode))
         throw new UnavailableError(`debuginfod responded with the status ${response.statusCode}`);
@@ -65,6 +64,6 @@ export class DebuginfodServer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#agent.destroy();
+    await this.#pool.destroy();
   }
 }

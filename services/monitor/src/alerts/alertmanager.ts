@@ -6,7 +6,7 @@
  * remember what we sent. A new process asks the Alertmanager what its predecessors sent, so no
  * names of services or functions have to be stored, which deletions would then have to reach.
  */
-import type { HttpClient } from "@hearth/rpc/clients";
+import type { HttpClient } from "@hearth/rpc/outbound";
 import { throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import * as z from "zod";

@@ -1,6 +1,6 @@
 import { httpClientOptions } from "@hearth/config";
 import { MonitorService } from "@hearth/monitor";
-import { HttpClient } from "@hearth/rpc/clients";
+import { HttpClient } from "@hearth/rpc/outbound";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 import { connectSmallService } from "./public-apis.ts";

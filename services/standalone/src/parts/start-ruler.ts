@@ -1,6 +1,6 @@
 import { httpClientOptions } from "@hearth/config";
 import type { LimitsSource } from "@hearth/limits";
-import { HttpClient } from "@hearth/rpc/clients";
+import { HttpClient } from "@hearth/rpc/outbound";
 import { rulerApi } from "@hearth/ruler";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
 import type { ProcessContext } from "../process-context.ts";

@@ -7,7 +7,7 @@ import {
   UnavailableError,
 } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
-import { OwnerSemaphore, throwIfAborted, withTimeLimit, type Clock } from "@hearth/runtime";
+import { limitBytes, OwnerSemaphore, throwIfAborted, withTimeLimit, type Clock } from "@hearth/runtime";
 import * as z from "zod";
 
 import type { Session } from "./session-cookie.ts";
@@ -42,6 +42,7 @@ const tokenSchema = z
 
 export interface GitHubDeps {
   readonly clock: Clock;
+  /** It must not follow redirects. */
   readonly fetch: (url: URL, init: RequestInit) => Promise<Response>;
 }
 
@@ -107,11 +108,7 @@ export class GitHubClient {
   async #send(address: string, init: RequestInit, { tenant, signal }: Caller): Promise<Buffer | undefined> {
     const url = new URL(address);
     const send = (limited: AbortSignal) =>
-      this.#slots.run(
-        tenant,
-        () => this.#follow(url, { ...init, redirect: "manual", signal: limited }),
-        limited,
-      );
+      this.#slots.run(tenant, () => this.#follow(url, { ...init, signal: limited }), limited);
     try {
       return await withTimeLimit(TIME_LIMIT, this.#deps.clock, send, signal);
     } catch (cause) {
@@ -145,17 +142,9 @@ function headersOf(accept: string, { accessToken }: Caller): Record<string, stri
 }
 
 async function readBody({ body }: Response): Promise<Buffer> {
-  const parts: Uint8Array[] = [];
-  let sizeBytes = 0;
-  for await (const part of (body ?? []) as AsyncIterable<Uint8Array>) {
-    sizeBytes += part.length;
-    if (sizeBytes > MAX_RESPONSE_BYTES)
-      throw new FailedPreconditionError(
-        `GitHub's response is too large: limit_bytes=${MAX_RESPONSE_BYTES} (not configurable)`,
-      );
-    parts.push(part);
-  }
-  return Buffer.concat(parts);
+  const problem = `GitHub's response is too large: limit_bytes=${MAX_RESPONSE_BYTES} (not configurable)`;
+  const parts = body ? limitBytes(body, MAX_RESPONSE_BYTES, () => new FailedPreconditionError(problem)) : [];
+  return Buffer.concat(await Array.fromAsync(parts));
 }
 
 function parseResponse<T>(schema: z.ZodType<T>, body: Buffer): T {

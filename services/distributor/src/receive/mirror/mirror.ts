@@ -1,9 +1,8 @@
-import { unescape } from "node:querystring";
 import { shorten } from "@hearth/errors";
+import { credentialsOf, outboundPool, type OutboundPool } from "@hearth/rpc/outbound";
 import { type Clock, deadline, TaskGroup } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
-import { Pool } from "undici";
 import type { DistributorSettings } from "../../config.ts";
 import type { DistributorMetrics } from "../../metrics.ts";
 import type { RequestCopy } from "./request-copy.ts";
@@ -38,7 +37,7 @@ export class Mirror implements AsyncDisposable {
   readonly #settings: MirrorSettings;
   readonly #deps: MirrorDeps;
   readonly #url: URL;
-  readonly #pool: Pool;
+  readonly #pool: OutboundPool;
   readonly #tasks: TaskGroup;
   #inFlightBytes = 0;
   #warnedAtMs = -Infinity;
@@ -47,7 +46,7 @@ export class Mirror implements AsyncDisposable {
     this.#settings = settings;
     this.#deps = deps;
     this.#url = new URL(settings.mirrorUrl);
-    this.#pool = new Pool(this.#url.origin, { connect: { timeout: settings.mirrorTimeoutMs } });
+    this.#pool = outboundPool({ connect: { timeout: settings.mirrorTimeoutMs } });
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
   }
 
@@ -88,6 +87,7 @@ export class Mirror implements AsyncDisposable {
     using limit = deadline(this.#settings.mirrorTimeoutMs, this.#deps.clock);
     const { statusCode, body } = await this.#pool.request({
       method: "POST",
+      origin: this.#url.origin,
       path: this.#url.pathname.replace(/\/$/u, "") + copy.path,
       headers: {
         ...copy.headers,
@@ -112,9 +112,4 @@ export class Mirror implements AsyncDisposable {
     this.#warnedAtMs = clock.monotonicMs();
     logger.warn("requests are not reaching -distributor.mirror.url", { server: this.#url.origin, reason });
   }
-}
-
-function credentialsOf({ username, password }: URL): { authorization?: string } {
-  if (username === "" && password === "") return {};
-  return { authorization: `Basic ${Buffer.from(unescape(`${username}:${password}`)).toString("base64")}` };
 }

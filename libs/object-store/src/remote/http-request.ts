@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { Agent, EnvHttpProxyAgent, type buildConnector, type Dispatcher } from "undici";
+import type { OutboundPool } from "@hearth/rpc/outbound";
 
 import { type ObjectContent, slicesOf } from "../object-content.ts";
 import type { ByteRange } from "../object-store.ts";
@@ -23,57 +23,33 @@ export interface HttpResponse {
   readonly body: Uint8Array;
 }
 
-export interface HttpOptions {
-  readonly connect?: buildConnector.BuildOptions;
-  /** The maximum number of open connections, or 0 for no limit. */
-  readonly maxConnections?: number;
-}
-
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])$/u;
 /**
  * How long we keep an idle connection open. AWS closes idle connections after about 20 seconds, so
  * we close ours earlier to avoid sending a request on a connection that is being closed.
  */
-const IDLE_CONNECTION_MS = 15_000;
+export const IDLE_CONNECTION_MS = 15_000;
 
-/**
- * An HTTP client that keeps a pool of connections to a storage service. The client honors
- * `HTTPS_PROXY`, unless the endpoint is a loopback address.
- */
-export class HttpClient implements AsyncDisposable {
-  readonly #agent: Dispatcher;
-
-  constructor(endpoint: string, { connect = {}, maxConnections = 0 }: HttpOptions = {}) {
-    const options = { connect, connections: maxConnections || null, keepAliveTimeout: IDLE_CONNECTION_MS };
-    const isLocal = LOOPBACK.test(URL.parse(endpoint)?.hostname ?? "");
-    this.#agent = isLocal ? new Agent(options) : new EnvHttpProxyAgent({ ...options, requestTls: connect });
-  }
-
-  /**
-   * Sends a request and reads the complete response. HTTP error responses are returned rather than
-   * thrown.
-   */
-  async send({ body, headers, ...target }: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
-    const response = await this.#agent.request({
-      ...target,
-      headers: {
-        ...headers,
-        "user-agent": "hearth",
-        ...(body ? { "content-length": String(body.length) } : {}),
-      },
-      body: body?.length ? Readable.from(slicesOf(body)) : null,
-      signal,
-    });
-    return {
-      status: response.statusCode,
-      headers: response.headers as HeaderMap,
-      body: await readBody(response.body),
-    };
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#agent.destroy();
-  }
+/** Sends a request and reads the complete response, whatever its status is. */
+export async function sendRequest(
+  pool: OutboundPool,
+  { body, headers, ...target }: HttpRequest,
+  signal: AbortSignal,
+): Promise<HttpResponse> {
+  const response = await pool.request({
+    ...target,
+    headers: {
+      ...headers,
+      "user-agent": "hearth",
+      ...(body ? { "content-length": String(body.length) } : {}),
+    },
+    body: body?.length ? Readable.from(slicesOf(body)) : null,
+    signal,
+  });
+  return {
+    status: response.statusCode,
+    headers: response.headers as HeaderMap,
+    body: await readBody(response.body),
+  };
 }
 
 export function rangeHeader(range: ByteRange | undefined): HeaderMap {

@@ -1,6 +1,8 @@
+import { unescape } from "node:querystring";
 import { shorten, UnavailableError } from "@hearth/errors";
-import { deadline, type Clock } from "@hearth/runtime";
-import { Agent } from "undici";
+import { deadline, untilAborted, type Clock } from "@hearth/runtime";
+
+import { outboundPool, type OutboundPool } from "./connections.ts";
 
 export interface HttpClientOptions {
   readonly timeoutMs: number;
@@ -20,19 +22,16 @@ export interface HttpRequest {
 /** Responses are parsed on the main thread, so they must stay small. */
 const MAX_RESPONSE_BYTES = 4 * 2 ** 20;
 
-/**
- * Calls servers that the operator has named, such as an Alertmanager. The client follows no
- * redirects, so that its credentials reach only those servers.
- */
+/** Exchanges small messages with another server, such as an Alertmanager. */
 export class HttpClient implements AsyncDisposable {
   readonly #options: HttpClientOptions;
   readonly #clock: Clock;
-  readonly #agent: Agent;
+  readonly #pool: OutboundPool;
 
   constructor(options: HttpClientOptions, clock: Clock) {
     this.#options = options;
     this.#clock = clock;
-    this.#agent = new Agent({
+    this.#pool = outboundPool({
       connect: { timeout: options.timeoutMs, ...(options.ca !== undefined && { ca: options.ca }) },
       maxResponseSize: MAX_RESPONSE_BYTES,
     });
@@ -55,7 +54,7 @@ export class HttpClient implements AsyncDisposable {
     signal: AbortSignal,
   ): Promise<{ status: number; text: string }> {
     using limit = deadline(this.#options.timeoutMs, this.#clock, signal);
-    const response = await this.#agent.request({
+    const sent = this.#pool.request({
       method,
       origin: url.origin,
       path: url.pathname + url.search,
@@ -63,10 +62,17 @@ export class HttpClient implements AsyncDisposable {
       body: body ?? null,
       signal: limit.signal,
     });
+    const response = await untilAborted(sent, limit.signal);
     return { status: response.statusCode, text: await response.body.text() };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#agent.destroy();
+    await this.#pool.destroy();
   }
+}
+
+/** Returns the header for the user name and password in a URL, if it has any. */
+export function credentialsOf({ username, password }: URL): { authorization?: string } {
+  if (username === "" && password === "") return {};
+  return { authorization: `Basic ${Buffer.from(unescape(`${username}:${password}`)).toString("base64")}` };
 }

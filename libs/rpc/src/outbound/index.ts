@@ -1,0 +1,2 @@
+export { outboundAgent, outboundFetch, outboundPool, type OutboundPool } from "./connections.ts";
+export { credentialsOf, HttpClient, type HttpRequest } from "./http-client.ts";

@@ -127,7 +127,7 @@ export class ObjectExistsError extends AlreadyExistsError {
 
 /** Stores an object unless its key is in use, and returns whether it did. */
 export async function putIfAbsent(
-  bucket: ObjectStore,
+  bucket: Pick<ObjectStore, "put">,
   key: string,
   bytes: ObjectContent,
   signal: AbortSignal,

@@ -1,11 +1,11 @@
+import type { ServerResponse } from "node:http";
 import { CanceledError } from "@hearth/errors";
-import type { FastifyReply } from "fastify";
 
 /** Returns a signal that aborts if the client disconnects before it has received the response. */
-export function clientSignal(reply: FastifyReply): AbortSignal {
+export function clientSignal(reply: { readonly raw: ServerResponse }): AbortSignal {
   const abort = new AbortController();
   reply.raw.once("close", () => {
-    if (!reply.raw.writableFinished) abort.abort(new CanceledError("client disconnected"));
+    if (!reply.raw.writableFinished) abort.abort(new CanceledError("the client disconnected"));
   });
   return abort.signal;
 }

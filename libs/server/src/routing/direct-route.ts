@@ -4,7 +4,7 @@ import { toBinary } from "@bufbuild/protobuf";
 import { createContextValues, type HandlerContext, type Interceptor } from "@connectrpc/connect";
 import { invokeUnaryImplementation } from "@connectrpc/connect/protocol";
 import { errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
-import { CanceledError, InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError } from "@hearth/errors";
 import {
   type AdmitCall,
   callerKey,
@@ -28,6 +28,7 @@ import { requireQuickBinary } from "../limits/message-bounds.ts";
 import { connectFailure } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
 import { readBody } from "../limits/read-body.ts";
+import { clientSignal } from "./client-signal.ts";
 
 const CONTENT_TYPE = "application/proto";
 
@@ -134,13 +135,10 @@ async function call(
   response: ServerResponse,
 ): Promise<Uint8Array> {
   const timeoutMs = timeoutOf(request);
-  const gone = new AbortController();
-  response.once("close", () => {
-    if (!response.writableFinished) gone.abort(new CanceledError("the client disconnected"));
-  });
+  const gone = clientSignal({ raw: response });
   // Connect's own timer would also count the time in which this process could not run. A caller
   // that is no longer waiting disconnects, which ends the call too.
-  using limit = timeoutMs === undefined ? undefined : deadline(timeoutMs, systemClock, gone.signal);
+  using limit = timeoutMs === undefined ? undefined : deadline(timeoutMs, systemClock, gone);
   // `createHandlerContext` would add two abort controllers, for a timer that we don't use.
   const context: HandlerContext = {
     service: spec.method.parent,
@@ -148,7 +146,7 @@ async function call(
     protocolName: "connect",
     requestMethod: "POST",
     url: request.url ?? "",
-    signal: limit?.signal ?? gone.signal,
+    signal: limit?.signal ?? gone,
     timeoutMs: () => undefined,
     requestHeader: new Headers(request.headers as Record<string, string>),
     responseHeader: new Headers(),

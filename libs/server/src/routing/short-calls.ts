@@ -2,10 +2,10 @@ import type { IncomingMessage } from "node:http";
 
 import type { ContextValues } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
-import { CanceledError } from "@hearth/errors";
 import type { FastifyReply, FastifyRequest } from "fastify";
 
 import { readBody } from "../limits/read-body.ts";
+import { clientSignal } from "./client-signal.ts";
 
 /**
  * The maximum body size of a short call. Larger calls take the normal streaming path through
@@ -63,10 +63,7 @@ async function answer(
   { request: { raw: request }, reply, contextValues }: ShortCall,
 ): Promise<void> {
   const response = reply.raw;
-  const gone = new AbortController();
-  response.once("close", () => {
-    if (!response.writableFinished) gone.abort(new CanceledError("the client disconnected"));
-  });
+  const gone = clientSignal(reply);
   const { status, header, body } = await handler({
     httpVersion: request.httpVersion,
     method: "POST",
@@ -74,7 +71,7 @@ async function answer(
     url: `http://localhost${request.url}`,
     header: headersOf(request),
     body: { [Symbol.asyncIterator]: () => wholeBody(request) },
-    signal: gone.signal,
+    signal: gone,
     contextValues,
   });
   const chunks: Uint8Array[] = [];

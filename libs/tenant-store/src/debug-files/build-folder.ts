@@ -4,11 +4,11 @@ import {
   debugInfoFolder,
   indexRequestKey,
   listObjects,
+  putIfAbsent,
   type BucketReader,
   type BuildLocation,
   type ObjectInfo,
   type ObjectStore,
-  type PutOptions,
 } from "@hearth/object-store";
 import * as z from "zod";
 
@@ -189,8 +189,12 @@ export class BuildFolder extends FolderReader {
     }
   }
 
-  write(name: string, record: UploadRecord | IndexRecord, options: PutOptions = {}): Promise<void> {
-    return this.#bucket.put(this.prefix + name, Buffer.from(JSON.stringify(record)), options, this.signal);
+  /** Returns false if `replaces` is false and there is such a record already. */
+  async write(name: string, record: UploadRecord | IndexRecord, { replaces = true } = {}): Promise<boolean> {
+    const bytes = Buffer.from(JSON.stringify(record));
+    if (!replaces) return putIfAbsent(this.#bucket, this.prefix + name, bytes, this.signal);
+    await this.#bucket.put(this.prefix + name, bytes, {}, this.signal);
+    return true;
   }
 
   touch(name: string): Promise<void> {

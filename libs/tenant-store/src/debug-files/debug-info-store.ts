@@ -3,7 +3,6 @@ import { FailedPreconditionError, NotFoundError } from "@hearth/errors";
 import {
   debugInfoPrefix,
   indexRequestKey,
-  ObjectExistsError,
   parseDebugInfoKey,
   type BuildLocation,
   type ObjectStore,
@@ -94,13 +93,7 @@ export class DebugInfoStore {
     // Our clock may be behind the metastore's, but this upload starts after the deletion.
     const startedUnixMs = Math.max(nowMs, scope.tenantDeletedMs);
     const record = { file, startedUnixMs, failureCount, hasFailed: false, replaces };
-    try {
-      await folder.write(PENDING, record, found ? {} : { ifNoneMatch: "*" });
-      return "granted";
-    } catch (error) {
-      if (error instanceof ObjectExistsError) return "in_progress";
-      throw error;
-    }
+    return (await folder.write(PENDING, record, { replaces: Boolean(found) })) ? "granted" : "in_progress";
   }
 
   /**
@@ -173,11 +166,7 @@ export class DebugInfoStore {
       const isStored = (await folder.read(FINISHED))?.content?.uploadId === pending.content.uploadId;
       return folder.remove([{ name: PENDING }, ...(isStored ? [] : parts)]);
     }
-    try {
-      await folder.write(FINISHED, finished, stored ? {} : { ifNoneMatch: "*" });
-    } catch (error) {
-      if (!(error instanceof ObjectExistsError)) throw error;
-    }
+    await folder.write(FINISHED, finished, { replaces: Boolean(stored) });
     const bucket = await this.#deps.openObjectStore();
     await bucket.put(indexRequestKey(build, this.#ulids.next()), new Uint8Array(0), {}, signal);
     this.onUploaded();

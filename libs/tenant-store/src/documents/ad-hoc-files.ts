@@ -1,5 +1,5 @@
 import { InvalidArgumentError, NotFoundError } from "@hearth/errors";
-import { tenantFolderPrefix, ObjectNotFoundError } from "@hearth/object-store";
+import { listObjects, ObjectNotFoundError, tenantFolderPrefix } from "@hearth/object-store";
 import { isUlid, UlidFactory, ulidTimeMs } from "@hearth/runtime";
 
 import type { TenantStoreDeps } from "./versioned-document.ts";
@@ -65,11 +65,9 @@ export class AdHocFiles {
 
   async #stored(tenant: string, signal: AbortSignal): Promise<AdHocFile[]> {
     const prefix = tenantFolderPrefix(tenant, "ad-hoc");
-    const entries = await Array.fromAsync((await this.#deps.openObjectStore()).list(prefix, {}, signal));
-    const ids = entries.flatMap((entry) =>
-      entry.type === "object" ? entry.key.slice(prefix.length, -SUFFIX.length) : [],
-    );
-    return ids
+    const entries = await listObjects(await this.#deps.openObjectStore(), prefix, signal);
+    return entries
+      .map(({ key }) => key.slice(prefix.length, -SUFFIX.length))
       .filter((id) => isUlid(id.slice(0, ULID_LENGTH)))
       .map(fileOf)
       .reverse();

@@ -7,10 +7,11 @@
 import { type DeletionInForce, mayCover } from "@hearth/block/deletions";
 import {
   documentKey,
-  tenantFolderPrefix,
+  listObjects,
   ObjectNotFoundError,
-  type ObjectStore,
   parseDocumentVersion,
+  tenantFolderPrefix,
+  type ObjectStore,
 } from "@hearth/object-store";
 import { nextRound } from "@hearth/runtime";
 import * as z from "zod";
@@ -150,10 +151,8 @@ export async function sweepFindings(
   signal: AbortSignal,
 ): Promise<void> {
   const { tenant, deletions, cutoffMs, nowMs } = sweep;
-  const listed = await Array.fromAsync(bucket.list(tenantFolderPrefix(tenant, "findings"), {}, signal));
-  const versions = listed.flatMap((entry) =>
-    entry.type === "object" ? (parseDocumentVersion(entry.key) ?? []) : [],
-  );
+  const listed = await listObjects(bucket, tenantFolderPrefix(tenant, "findings"), signal);
+  const versions = listed.flatMap(({ key }) => parseDocumentVersion(key) ?? []);
   for (const version of versions) {
     const key = documentKey(tenant, "findings", version);
     const document = await readDocument(bucket, key, signal);

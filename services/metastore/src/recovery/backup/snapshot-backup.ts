@@ -2,8 +2,8 @@ import { DataLossError, ResourceExhaustedError } from "@hearth/errors";
 import {
   METASTORE_SNAPSHOTS_PREFIX,
   metastoreSnapshotKey,
-  ObjectExistsError,
   ObjectNotFoundError,
+  putIfAbsent,
   type ObjectStore,
 } from "@hearth/object-store";
 import { deadline, type Clock } from "@hearth/runtime";
@@ -141,12 +141,7 @@ export class SnapshotBackup {
    */
   async #store({ key, bytes }: Snapshot, signal: AbortSignal): Promise<"stored" | "present"> {
     const { objectStore } = this.#deps;
-    try {
-      await objectStore.put(key, bytes, { ifNoneMatch: "*" }, signal);
-      return "stored";
-    } catch (error) {
-      if (!(error instanceof ObjectExistsError)) throw error;
-    }
+    if (await putIfAbsent(objectStore, key, bytes, signal)) return "stored";
     if (await this.#isInBucket(key, bytes, signal)) return "present";
     await objectStore.put(key, bytes, {}, signal);
     return "stored";

@@ -53,8 +53,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   scrapeTargets: ["/hearth.v1.ScrapeService", "job.ts"],
   counters: [
     "active-items.ts",
-    "binaries-in-use.ts",
-    "debuginfod-fetcher.ts",
+    "binary-queue.ts",
     "equal-profiles.ts",
     "ingestion-quota.ts",
     "partial-results.ts",

@@ -1,7 +1,8 @@
 import type { ServiceRegistration } from "@hearth/rpc";
 import type { MetricRegistry } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
-import { BinariesInUse, type BinariesInUseDeps } from "./binaries-in-use.ts";
+import { BinariesInUse } from "./binaries-in-use.ts";
+import type { BinaryQueueDeps } from "./binary-queue.ts";
 import type { DebugInfoSettings } from "./config.ts";
 import { DebuginfodFetcher } from "./debuginfod-fetcher.ts";
 import { debugInfoMetrics } from "./metrics.ts";
@@ -10,7 +11,7 @@ import { UploadLimits } from "./upload-limits.ts";
 import { registerUploadRoute } from "./upload-route.ts";
 import type { Uploads } from "./uploads.ts";
 
-export interface DebugInfoReceiverDeps extends Omit<BinariesInUseDeps, "metrics"> {
+export interface DebugInfoReceiverDeps extends Omit<BinaryQueueDeps, "metrics"> {
   readonly registry: MetricRegistry;
 }
 

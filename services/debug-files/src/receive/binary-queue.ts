@@ -1,0 +1,79 @@
+import type { LimitsSource } from "@hearth/limits";
+import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
+import { FairQueue, Ledger, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+import type { DebugInfoStore } from "@hearth/tenant-store/debug-files";
+import type { DebugInfoMetrics } from "./metrics.ts";
+
+export interface BinaryQueueDeps {
+  readonly store: DebugInfoStore;
+  readonly limits: LimitsSource;
+  readonly clock: Clock;
+  readonly metrics: DebugInfoMetrics;
+  readonly logger: Logger;
+}
+
+/** The memory for the binaries that were seen recently. It holds about 100,000 of them. */
+const SEEN_BYTES = 24 * 2 ** 20;
+/** If a tenant's queue is full, a binary is skipped until it appears in another profile. */
+const MAX_WAITING_PER_TENANT = 1_000;
+
+/** Works through the binaries of new profiles, in the background. Tenants take turns. */
+export abstract class BinaryQueue implements AsyncDisposable {
+  protected readonly deps: BinaryQueueDeps;
+  readonly #tasks: TaskGroup;
+  /** The monotonic time at which each binary's quiet period began. */
+  readonly #seenMs = new RecentMap<string, number>(SEEN_BYTES);
+  readonly #queue = new FairQueue<{ readonly owner: string; readonly buildId: string }>();
+  readonly #waiting = new Ledger({ ceiling: MAX_WAITING_PER_TENANT });
+  #freeTaskCount: number;
+
+  constructor(deps: BinaryQueueDeps, concurrency = 1) {
+    this.deps = deps;
+    this.#freeTaskCount = concurrency;
+    this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
+  }
+
+  /** Queues the binaries that are not in their quiet period. */
+  note(tenant: string, buildIds: readonly string[]): void {
+    const nowMs = this.deps.clock.monotonicMs();
+    const dueMs = nowMs - this.quietMs(tenant);
+    for (const buildId of buildIds.flatMap((text) => normalizeBuildId(text) ?? [])) {
+      if ((this.#seenMs.get(`${tenant}/${buildId}`) ?? dueMs) > dueMs) continue;
+      if (this.#tasks.signal.aborted || !this.#waiting.fits(tenant, 1)) return;
+      this.#seenMs.set(`${tenant}/${buildId}`, nowMs, 8);
+      this.#waiting.add(tenant, 1);
+      this.#queue.add({ owner: tenant, buildId });
+      if (this.#freeTaskCount === 0) continue;
+      this.#freeTaskCount--;
+      this.#tasks.spawn("binaries", (stop) => this.#handleWaiting(stop));
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks.stop();
+  }
+
+  /** Returns how long a binary is left alone after it was queued. */
+  protected abstract quietMs(tenant: string): number;
+
+  /**
+   * Deals with a binary, and returns how many milliseconds to pause. Without pauses, a client that
+   * invents build IDs could cause any number of requests and log lines.
+   */
+  protected abstract handle(build: BuildLocation, stop: AbortSignal): Promise<number>;
+
+  /** Makes the quiet period of a binary end `ms` from now. */
+  protected retryAfter({ tenant, buildId }: BuildLocation, ms: number): void {
+    this.#seenMs.set(`${tenant}/${buildId}`, this.deps.clock.monotonicMs() + ms - this.quietMs(tenant), 8);
+  }
+
+  async #handleWaiting(stop: AbortSignal): Promise<void> {
+    for (let next = this.#queue.take(); next; next = this.#queue.take()) {
+      this.#waiting.add(next.owner, -1);
+      const pauseMs = await this.handle({ tenant: next.owner, buildId: next.buildId }, stop);
+      await this.deps.clock.sleep(pauseMs, stop);
+    }
+    this.#freeTaskCount++;
+  }
+}

@@ -1,6 +1,17 @@
 import { Code } from "./code.ts";
 import { rejection, type Rejection, type RejectionFacts } from "./rejection.ts";
 
+export const FAILURE_CLASSES = ["transient", "too_large", "bad_input"] as const;
+
+/**
+ * Says what to do about work that has failed:
+ *
+ * - `transient`: the cause lies outside the work. Repeat it later, and record no final result.
+ * - `too_large`: the work needed more memory or time than it got. Divide it, or set it aside.
+ * - `bad_input`: the same input would fail again. Only this class may be blamed on the data.
+ */
+export type FailureClass = (typeof FAILURE_CLASSES)[number];
+
 /**
  * The base class for expected failures. The code and message are sent to clients, so the message
  * must not contain file paths, stack traces or the names of other tenants. Errors that do not
@@ -13,16 +24,19 @@ export abstract class DomainError extends Error {
   readonly retryAfterMs: number | undefined;
   /** The reason, setting and remedy, which clients receive as `google.rpc.ErrorInfo`. */
   readonly rejection: Rejection | undefined;
+  /** Overrides the class that the code implies. Read the class with `failureClassOf`. */
+  declare readonly failureClass?: FailureClass;
 
   constructor(
     what: string | RejectionFacts | Rejection,
-    options: ErrorOptions & { retryAfterMs?: number } = {},
+    options: ErrorOptions & { retryAfterMs?: number; failureClass?: FailureClass | undefined } = {},
   ) {
     const stated = typeof what !== "string" && "problem" in what ? rejection(what) : what;
     super(typeof stated === "string" ? stated : stated.message, options);
     this.rejection = typeof stated === "string" ? undefined : stated;
     this.name = new.target.name;
     this.retryAfterMs = options.retryAfterMs;
+    if (options.failureClass) this.failureClass = options.failureClass;
   }
 }
 

@@ -7,6 +7,8 @@ export {
   DeadlineExceededError,
   DomainError,
   FailedPreconditionError,
+  FAILURE_CLASSES,
+  type FailureClass,
   InternalError,
   InvalidArgumentError,
   MalformedProfileError,
@@ -23,6 +25,7 @@ export {
   UnimplementedError,
 } from "./domain-error.ts";
 export { DiskError, diskErrorOf, withDiskErrors } from "./disk-error.ts";
+export { failureClassOf, impliedFailureClass } from "./failure-class.ts";
 export { failureText } from "./failure-text.ts";
 export { assertNever, invariant, InvariantError } from "./invariant.ts";
 export {

@@ -1,9 +1,12 @@
-import { ResourceExhaustedError } from "./domain-error.ts";
+import { ResourceExhaustedError, type FailureClass } from "./domain-error.ts";
 import { RETRY_AFTER_MS } from "./retryable.ts";
 
 /** Work was refused or stopped, because the process was about to run out of memory. */
 export class MemoryLimitError extends ResourceExhaustedError {
-  constructor({ usedBytes, limitBytes }: { readonly usedBytes: number; readonly limitBytes: number }) {
+  constructor(
+    { usedBytes, limitBytes }: { readonly usedBytes: number; readonly limitBytes: number },
+    failureClass?: FailureClass,
+  ) {
     super(
       {
         reason: "overloaded",
@@ -11,7 +14,7 @@ export class MemoryLimitError extends ResourceExhaustedError {
         setting: "-memory-limit",
         remedy: "retry, send or ask for less at once, or give the server more memory",
       },
-      { retryAfterMs: RETRY_AFTER_MS },
+      { retryAfterMs: RETRY_AFTER_MS, failureClass },
     );
   }
 }

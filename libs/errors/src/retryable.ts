@@ -6,7 +6,10 @@ export const RETRY_AFTER_MS = 1_000;
 
 const RETRYABLE: ReadonlySet<Code> = new Set([Code.Unavailable, Code.Aborted, Code.ResourceExhausted]);
 
-/** Returns whether a request that failed with this error may succeed if it is retried later. */
+/**
+ * Returns whether the protocol lets a client send the same request again. What becomes of work
+ * whose requests have failed for good is decided by `failureClassOf`.
+ */
 export function isRetryable(error: unknown): boolean {
   return error instanceof DomainError && RETRYABLE.has(error.code);
 }

@@ -13,6 +13,9 @@ import {
   DeadlineExceededError,
   DomainError,
   FailedPreconditionError,
+  FAILURE_CLASSES,
+  failureClassOf,
+  impliedFailureClass,
   InternalError,
   InvalidArgumentError,
   NotFoundError,
@@ -44,6 +47,8 @@ export class RemoteError extends DomainError {
 }
 
 const INTERNAL_MESSAGE = "internal error";
+/** Carries the class of a failure, in the rare case that the rest of the error implies another. */
+const FAILURE_CLASS_HEADER = "hearth-failure-class";
 
 /**
  * Returns whether `error` is safe to show to clients. Any other error is a bug, which must be
@@ -66,6 +71,8 @@ export function toConnectError(error: unknown): ConnectError {
   if (error.retryAfterMs !== undefined) {
     mapped.details.push({ type: RETRY_INFO_TYPE, value: encodeRetryInfo(error.retryAfterMs) });
   }
+  const failureClass = failureClassOf(error);
+  if (failureClass !== impliedFailureClass(error)) mapped.metadata.set(FAILURE_CLASS_HEADER, failureClass);
   if (error.rejection) mapped.details.push(errorInfoOf(error.rejection));
   if (error instanceof NotLeaderError) {
     mapped.details.push({ type: RAFT_NODE_TYPE, value: encodeRaftNode(error.leader) });
@@ -97,7 +104,8 @@ export function fromConnectError(error: unknown): DomainError {
   if (error instanceof DomainError) return error;
   if (!(error instanceof ConnectError)) return new InternalError(INTERNAL_MESSAGE, { cause: error });
   const retryAfterMs = retryAfterOf(error);
-  const options = { cause: error, ...(retryAfterMs === undefined ? {} : { retryAfterMs }) };
+  const failureClass = FAILURE_CLASSES.find((name) => name === error.metadata.get(FAILURE_CLASS_HEADER));
+  const options = { cause: error, failureClass, ...(retryAfterMs === undefined ? {} : { retryAfterMs }) };
   const leader = leaderOf(error);
   if (leader !== undefined) return new NotLeaderError(error.rawMessage, { ...options, ...leader });
   const ErrorClass = CLASS_OF_CODE.get(error.code);

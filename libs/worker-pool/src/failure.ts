@@ -10,6 +10,8 @@ import {
   DeadlineExceededError,
   DomainError,
   FailedPreconditionError,
+  type FailureClass,
+  failureClassOf,
   InternalError,
   InvalidArgumentError,
   InvariantError,
@@ -23,6 +25,7 @@ import {
 
 export interface Failure {
   readonly type: "domain" | "invariant" | "other";
+  readonly failureClass: FailureClass;
   readonly name: string;
   readonly message: string;
   /** The error code if `type` is `domain`, and undefined otherwise. */
@@ -58,7 +61,15 @@ const CLASSES = new Map<Code, DomainErrorClass>([
  */
 export function encodeFailure(error: unknown): Failure {
   const { name, message, stack } = error instanceof Error ? error : new Error(String(error));
-  const common = { name, message, stack: stack ?? "", code: undefined, retryAfterMs: undefined };
+  const failureClass = failureClassOf(error);
+  const common = {
+    failureClass,
+    name,
+    message,
+    stack: stack ?? "",
+    code: undefined,
+    retryAfterMs: undefined,
+  };
   if (error instanceof DomainError) {
     const { code, retryAfterMs, rejection } = error;
     return { ...common, type: "domain", code, retryAfterMs, rejection };
@@ -71,9 +82,10 @@ export function encodeFailure(error: unknown): Failure {
  * the error code determines which class is used.
  */
 export function decodeFailure(failure: Failure): Error {
+  const { failureClass } = failure;
   const error = rebuild(failure);
   error.stack = failure.stack;
-  return error;
+  return failureClassOf(error) === failureClass ? error : Object.assign(error, { failureClass });
 }
 
 function rebuild({ type, code, name, message, retryAfterMs, rejection }: Failure): Error {

@@ -123,6 +123,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
       if (error instanceof MemoryLimitError) throw error;
       // A task reports its own errors as part of its result. A rejection therefore means that the
       // thread itself failed: it ran out of memory, could not load its code, or was terminated.
+      // The cause tells `failureClassOf` which of these it was.
       throw new UnavailableError("worker thread failed", { cause: error });
     } finally {
       signal.removeEventListener("abort", giveUp);

@@ -37,3 +37,12 @@ export const fail = workerTask(
 export const spin = workerTask((): never => {
   for (;;);
 });
+
+/** Fails as a decoder does that takes every error for damage. */
+export const allocate = workerTask((sizeBytes: number) => {
+  try {
+    return new ArrayBuffer(sizeBytes).byteLength;
+  } catch (cause) {
+    throw new InvalidArgumentError("cannot decode", { cause });
+  }
+});

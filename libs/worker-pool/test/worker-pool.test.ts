@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import {
   CanceledError,
   Code,
+  failureClassOf,
   InvalidArgumentError,
   InvariantError,
   MemoryLimitError,
@@ -33,6 +34,10 @@ describe("WorkerPool", () => {
     expect(threads.count).toBe(0);
     expect(await pool.run("double", 21, [], signal)).toBe(42);
     expect(threads.count).toBe(1);
+  });
+
+  it("keeps the class of a failure whose cause stays in the thread", async () => {
+    expect(await pool.run("allocate", 2 ** 52, [], signal).catch(failureClassOf)).toBe("too_large");
   });
 
   it("fails a task with the limit if its thread is ended for lack of memory, and goes on", async () => {

@@ -1,4 +1,4 @@
-import { Code, DataLossError, DomainError, NotFoundError } from "@hearth/errors";
+import { Code, DataLossError, DomainError, failureClassOf, NotFoundError } from "@hearth/errors";
 
 /** A source block that cannot be merged. */
 export interface SourceFault {
@@ -31,6 +31,7 @@ export class FaultySourcesError extends DomainError {
  * the block.
  */
 export function faultOf(block: string, error: unknown): SourceFault | undefined {
+  if (failureClassOf(error) !== "bad_input") return undefined;
   if (error instanceof NotFoundError) return { block, kind: "missing", reason: error.message };
   if (error instanceof DataLossError) return { block, kind: "damaged", reason: error.message };
   return undefined;

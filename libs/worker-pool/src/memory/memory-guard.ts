@@ -51,7 +51,7 @@ export class MemoryGuard {
     return this.#usedBytes >= this.#limitBytes * SHORT_SHARE;
   }
 
-  /** Returns the error for work that is refused or stopped because memory is short. */
+  /** Returns the error for work that is refused because memory is short. */
   refusal(): MemoryLimitError {
     return new MemoryLimitError({ usedBytes: this.#usedBytes, limitBytes: this.#limitBytes });
   }
@@ -92,6 +92,7 @@ export class MemoryGuard {
     const [largest] = measured.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
     if (largest === undefined || largest.sizeBytes < MIN_ENDED_BYTES) return;
     onAction("end_thread", this.#usedBytes);
-    await largest.thread.end(this.refusal());
+    const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
+    await largest.thread.end(new MemoryLimitError(use, "too_large"));
   }
 }

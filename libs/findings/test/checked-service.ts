@@ -104,6 +104,13 @@ export class CheckedService {
     this.#records = this.#records.filter(({ type }) => type === "regression");
   }
 
+  /** Marks the known scans as having read incomplete data. */
+  spoilScans(): void {
+    this.#records = this.#records.map((record) =>
+      record.type === "scan" ? { ...record, isIncomplete: true } : record,
+    );
+  }
+
   #run(due: DueCheck): void {
     const { check, profileTypeId, isRetrospective } = due;
     const builder = new CellBuilder();

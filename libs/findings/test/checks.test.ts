@@ -356,3 +356,11 @@ describe("checks", () => {
     );
   });
 });
+
+it("does not continue a scan that read incomplete data", () => {
+  const service = new CheckedService(() => ({ costs: { work: 1e9 } }));
+  service.refresh(60);
+  expect(service.review(120).due).toMatchObject([{ check: { type: "scan" } }]);
+  service.spoilScans();
+  expect(service.review(120).due).toEqual([]);
+});

@@ -121,6 +121,60 @@ describe("the checks of ListChanges", () => {
   });
 });
 
+describe("a check that read incomplete data", () => {
+  /** While the fault lasts, checks get a warning, and wrongly find a slowdown. */
+  function withFault() {
+    const test = setUp(1);
+    const fault = { lasts: true };
+    const { executor } = test.frontend;
+    const plan = executor.plan.bind(executor);
+    jest.spyOn(executor, "plan").mockImplementation((scope, call) => {
+      if (fault.lasts) call.warnings.add("a block is unreadable");
+      return plan(scope, call);
+    });
+    test.check.mockImplementation(async (task) => {
+      const record = finishCheck(task);
+      const json = record.json.replace(/"verdict":"\w+"/u, '"verdict":"slower"');
+      return fault.lasts ? { ...record, json } : record;
+    });
+    const list = async () => {
+      let warning: string | null = null;
+      const { services } = await test.client.listChanges(
+        {},
+        { onHeader: (all) => (warning = all.get("x-hearth-warning")) },
+      );
+      return { warning, verdict: services[0]?.releases[0]?.finding?.verdict };
+    };
+    return { ...test, fault, list };
+  }
+
+  it.each([false, true])("is repeated after the fault (regression stored: %s)", async (isStored) => {
+    const { check, client, clock, fault, list } = withFault();
+    const during = await list();
+    expect(during.warning).toContain("unreadable");
+    if (isStored) await client.refreshFindings({});
+    fault.lasts = false;
+    await clock.advance(MINUTE_MS);
+    const after = await list();
+    expect(after.warning).toBeNull();
+    expect(after.verdict).not.toBe(during.verdict);
+    await clock.advance(2 * MINUTE_MS);
+    await list();
+    expect(check).toHaveBeenCalledTimes(2);
+  });
+
+  it("is repeated less and less often while the fault lasts", async () => {
+    const { check, clock, list } = withFault();
+    const counts = [];
+    for (let minute = 0; minute < 5; minute++) {
+      await list();
+      counts.push(check.mock.calls.length);
+      await clock.advance(MINUTE_MS);
+    }
+    expect(counts).toEqual([1, 2, 2, 3, 3]);
+  });
+});
+
 it("a refresh of a tenant without profiles sends no request to the bucket", async () => {
   const { client, bucket, metastore } = setUp(0);
   metastore.blocks = [[]];

@@ -41,6 +41,8 @@ export interface Scan extends Topic {
   readonly coveredFromMs: number;
   /** Before the scan has run, these are the cuts that earlier scans found. */
   readonly cuts: readonly Cut[];
+  /** Whether some profiles or names could not be read, so that the scan will be repeated. */
+  readonly isIncomplete?: true | undefined;
 }
 
 /** A time at which the code's proportions changed. */
@@ -61,6 +63,8 @@ export interface FinishedComparison extends Comparison {
   readonly ownCode?: string;
   /** Identifies the debug information that it used. */
   readonly symbols?: string | undefined;
+  /** Whether some profiles or names could not be read, so that it will be repeated. */
+  readonly isIncomplete?: true | undefined;
 }
 
 /** A slowdown or a leak. It is kept, because it may last longer than the time that a plan sees. */

@@ -49,8 +49,12 @@ export function planScans(book: CheckBook, intervals: ScanIntervals): Map<string
   // Only the last run of a version is scanned, since there is one record per version.
   const latest = new Map(runs.map((run) => [run.version, run]));
   const scanned = [...latest.values()].sort((a, b) => a.endMs - b.endMs).slice(-MAX_SCANNED_RUNS);
-  for (const run of scanned)
-    planScan(book, { run, key: keyOf(run.version), known: scansOf(run.version), intervalMs });
+  for (const run of scanned) {
+    const known = scansOf(run.version);
+    // Continuing an incomplete scan would mark the profiles that it missed as covered.
+    if (known.some(({ isIncomplete }) => isIncomplete)) continue;
+    planScan(book, { run, key: keyOf(run.version), known, intervalMs });
+  }
   return new Map(
     Array.from(latest.keys(), (version) => [
       version,

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { CanceledError } from "@hearth/errors";
-import type { DueCheck } from "@hearth/findings";
+import type { DueCheck, Subject } from "@hearth/findings";
 import type { BucketReader } from "@hearth/object-store";
-import { OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
+import { backoffMs, OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { FindingEntry, StoredFindings } from "@hearth/tenant-store";
 
@@ -31,6 +31,10 @@ export interface CheckResult extends FindingEntry {
   readonly checkKey: string;
   /** Set if some profiles could not be read. */
   readonly warning: string | undefined;
+  /** How many runs of the check in a row had a warning. */
+  readonly incompleteCount: number;
+  /** The time from which the check is due again, or Infinity if the result is complete. */
+  readonly expiresMs: number;
 }
 
 /** The dependencies of the handlers that run checks or read their findings. */
@@ -54,6 +58,8 @@ const SCOPE_BYTES = 2 * 2 ** 20;
 const RESULT_BYTES = 400;
 const FAILURE_BYTES = 2 ** 20;
 const RETRY_AFTER_MS = 10 * 60_000;
+/** An incomplete result is used for longer each time, because a block may be damaged for good. */
+const INCOMPLETE_LIFETIME = { minBackoffMs: 60_000, maxBackoffMs: 30 * 60_000 };
 
 /**
  * Runs checks, and shares the equal ones between calls. A check goes on if its caller stops
@@ -92,7 +98,7 @@ export class CheckRunner implements AsyncDisposable {
     const key = hashOf([context, due.serviceName, due.profileTypeId, due.check]);
     // The check may have finished since the caller asked for the recent results.
     const finished = this.#results.peek(scopeKey(context))?.find(({ checkKey }) => checkKey === key);
-    if (finished) return Promise.resolve(finished);
+    if (finished && frontend.clock.nowMs() < finished.expiresMs) return Promise.resolve(finished);
     const running =
       this.#running.get(key) ??
       this.#slots
@@ -123,14 +129,24 @@ export class CheckRunner implements AsyncDisposable {
     try {
       const record = await runCheck(frontend, due, { prefixes, ownCode }, call);
       const warning = call.warnings.header;
+      const id = due.isRetrospective ? `${record.id} until ${record.endMs}` : record.id;
+      const earlier = this.#results
+        .peek(scopeKey(context))
+        ?.find((other) => isSame(other, { ...record, id }));
+      const incompleteCount = warning === undefined ? 0 : (earlier?.incompleteCount ?? 0) + 1;
       const result = {
         ...record,
-        id: due.isRetrospective ? `${record.id} until ${record.endMs}` : record.id,
+        id,
         lastDeletion,
         createdMs: clock.nowMs(),
         ownCode,
         isStorable: !due.isRetrospective && warning === undefined,
         warning,
+        incompleteCount,
+        expiresMs:
+          warning === undefined
+            ? Infinity
+            : clock.nowMs() + backoffMs(INCOMPLETE_LIFETIME, incompleteCount - 1),
         checkKey,
       };
       this.#remember(context, (results) => [result, ...results.filter((other) => !isSame(other, result))]);
@@ -165,7 +181,7 @@ export function ownCodeHash(prefixes: readonly string[]): string {
   return prefixes.length === 0 ? "" : hashOf(prefixes.toSorted());
 }
 
-function isSame(a: FindingEntry, b: FindingEntry): boolean {
+function isSame(a: FindingEntry, b: Subject & { readonly id: string }): boolean {
   return a.id === b.id && a.serviceName === b.serviceName && a.profileTypeId === b.profileTypeId;
 }
 

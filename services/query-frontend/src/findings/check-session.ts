@@ -85,7 +85,8 @@ export class CheckSession {
     this.#call = call;
     this.#opening = opening;
     this.#ownCode = ownCodeHash(opening.context.prefixes);
-    for (const entry of [...(opening.stored ?? []), ...opening.recent]) {
+    const recent = opening.recent.filter(({ expiresMs }) => frontend.clock.nowMs() < expiresMs);
+    for (const entry of [...(opening.stored ?? []), ...recent]) {
       // A regression outlives a change of the setting, so that it can be checked again.
       if (entry.ownCode !== this.#ownCode && !entry.isRegression) continue;
       const key = entryKey(entry);
@@ -146,6 +147,10 @@ export class CheckSession {
 
   /** Adds a note on the review of the profiles in `range`. */
   addNote(subject: Subject, range: QueryRange, note: ReviewNote): void {
+    let repeatMs = Infinity;
+    for (const entry of this.#known.values())
+      if ("expiresMs" in entry && entry.serviceName === subject.serviceName)
+        repeatMs = Math.min(repeatMs, entry.expiresMs);
     this.#newNotes.push({
       ...noteKeyOf(subject),
       ...range,
@@ -153,7 +158,7 @@ export class CheckSession {
       lastDeletion: this.#opening.context.lastDeletion,
       createdMs: this.#frontend.clock.nowMs(),
       ownCode: this.#ownCode,
-      json: JSON.stringify(note),
+      json: JSON.stringify({ ...note, ...(repeatMs < Infinity && { repeatMs }) }),
     });
   }
 

@@ -61,3 +61,12 @@ describe("planReviews", () => {
     expect(planned.map(({ serviceName }) => serviceName)).toEqual(["news", "long", "short"]);
   });
 });
+
+it.each([
+  [1_999, 0],
+  [2_000, 1],
+])("reviews a service out of turn once its incomplete check is due: at %i", (nowMs, count) => {
+  const note = { reviewedMs: 1_000, versions: "", releaseMs: 0, repeatMs: 2_000 };
+  const services = [{ serviceName: "shop", versions: "", note }];
+  expect(planReviews(services, { nowMs, maxAgeMs: 1e12 })).toHaveLength(count);
+});

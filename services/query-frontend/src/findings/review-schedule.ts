@@ -22,6 +22,8 @@ export interface ReviewNote {
   readonly versions: string;
   /** The time of the service's latest release, or 0. */
   readonly releaseMs: number;
+  /** The time at which a check that read incomplete data is due again, if there was one. */
+  readonly repeatMs?: number;
 }
 
 export interface ScheduledService {
@@ -54,7 +56,9 @@ export function planReviews(
   const hasTurn = ({ serviceName, note }: ScheduledService): boolean => {
     // Each service has its own phase, so that the turns are spread over the refreshes.
     const turnAt = (timeMs: number): number => Math.floor(timeMs / maxAgeMs + crc32(serviceName) / 2 ** 32);
-    return note === undefined || turnAt(nowMs) !== turnAt(note.reviewedMs);
+    return (
+      note === undefined || turnAt(nowMs) !== turnAt(note.reviewedMs) || nowMs >= (note.repeatMs ?? Infinity)
+    );
   };
   const reviewedMs = ({ note }: ScheduledService): number => note?.reviewedMs ?? 0;
   return services

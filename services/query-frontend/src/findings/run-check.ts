@@ -30,7 +30,13 @@ export async function runCheck(
   });
   const usedIndexes = new Map<string, string>();
   const fetching = { ...call, usedIndexes };
-  const task = () => ({ serviceName, profileTypeId, ...setting, symbols: describeSymbols(usedIndexes) });
+  const task = () => ({
+    serviceName,
+    profileTypeId,
+    ...setting,
+    symbols: describeSymbols(usedIndexes),
+    isIncomplete: call.warnings.header !== undefined || undefined,
+  });
   if (check.type === "scan") {
     const { side } = check;
     const stepMs = isGauge(profileTypeId) ? cellStepMs(side.end - side.start, true) : SCAN_STEP_MS;

@@ -68,10 +68,13 @@ export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
 }
 
 export function finishCheck(task: CheckTask): EncodedRecord {
-  const { profileTypeId, prefixes, ownCode, symbols } = task;
+  const { profileTypeId, prefixes, ownCode, symbols, isIncomplete } = task;
   if ("cells" in task) {
     const options = { profileTypeId, prefixes, isGauge: isGauge(profileTypeId) };
-    return { ...encodeRecord(task, finishScan(task.check, decodeCells(task.cells), options)), symbols };
+    return {
+      ...encodeRecord(task, finishScan({ ...task.check, isIncomplete }, decodeCells(task.cells), options)),
+      symbols,
+    };
   }
   // This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers.
   const options = {
@@ -82,7 +85,7 @@ export function finishCheck(task: CheckTask): EncodedRecord {
     maxRows: 1,
   };
   const { finding = NO_SAMPLES } = compareProfiles(decodeComparison(task.inputs), options);
-  return encodeRecord(task, { ...task.check, finding, ownCode, symbols });
+  return encodeRecord(task, { ...task.check, finding, ownCode, symbols, isIncomplete });
 }
 
 /** A regression is stored for longer than its check, so it supplies the check once that is gone. */
@@ -91,7 +94,7 @@ function withTheirChecks(known: ReviewTask["known"], ownCode: string): CheckReco
   const isKept = ({ key, timeMs }: CheckRecord): boolean =>
     records.some((other) => other.type !== "regression" && other.key === key && other.timeMs === timeMs);
   const checks = records.flatMap((record, i) =>
-    record.type === "regression" && !known[i]!.isOutdated ? record.check : [],
+    record.type === "regression" && !known[i]!.isOutdated && !record.check.isIncomplete ? record.check : [],
   );
   return [...records, ...checks.filter((check) => check.ownCode === ownCode && !isKept(check))];
 }

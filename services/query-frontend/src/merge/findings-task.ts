@@ -36,6 +36,7 @@ export type CheckTask = Subject & {
   readonly prefixes: readonly string[];
   readonly ownCode: string;
   readonly symbols: string | undefined;
+  readonly isIncomplete?: true | undefined;
 } & (
     | { readonly check: PlannedComparison; readonly inputs: ComparisonInputs }
     | { readonly check: Scan; readonly cells: EncodedCells }

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { describe, expect, it } from "@jest/globals";
-import { DataLossError } from "@hearth/errors";
+import { DataLossError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
 import { checkSymbols, stringAt, type Symbols } from "@hearth/symbols";
 import { buildElf, buildSymbols } from "@hearth/testing";
 
@@ -139,4 +139,12 @@ it("notices any damaged byte of an index, or gives the same frames", async () =>
     );
     expect([at, outcome]).toEqual([at, true]);
   }
+});
+
+it("does not blame the size of a file for an outage while its names are indexed", async () => {
+  const errors = [new ResourceExhaustedError("too large"), new UnavailableError("down")];
+  const demangle = (): never => {
+    throw errors.shift()!;
+  };
+  await expect(indexOf(fixtureFile("cpp-clang"), { demangle })).rejects.toThrow("down");
 });

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import { failureClassOf, InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import { withoutGoShapes } from "@hearth/symbols";
 import type { CodeRange, CodeSegment } from "../addresses.ts";
 import { Budget } from "../budget.ts";
@@ -67,7 +67,7 @@ export async function buildIndex(source: RangeSource, options: IndexOptions): Pr
     if (!(error instanceof ResourceExhaustedError) || options.namesOnly) throw error;
     const names = await new IndexBuild(elf, { ...options, namesOnly: true })
       .run()
-      .catch(() => Promise.reject(error));
+      .catch((second: unknown) => Promise.reject(failureClassOf(second) === "transient" ? second : error));
     return { ...names, problem: error.message, isOverBudget: true };
   }
 }
@@ -138,7 +138,7 @@ class IndexBuild {
     try {
       return await read();
     } catch (error) {
-      if (!(error instanceof InvalidArgumentError)) throw error;
+      if (!(error instanceof InvalidArgumentError) || failureClassOf(error) !== "bad_input") throw error;
       this.#map.dropRun();
       this.#problem ??= error.message;
       return undefined;

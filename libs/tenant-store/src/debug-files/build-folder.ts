@@ -53,6 +53,8 @@ const indexedSchema = z.object({
   missingSupplement: z.string().optional(),
   /** The file is indexed again by a worker that has more memory than this. */
   exceededBytes: z.int().optional(),
+  /** Present if the result is provisional: the failures so far, and when to try again. */
+  retry: z.object({ count: z.int(), atMs: z.int() }).optional(),
   index: z.object({ id: z.ulid(), sizeBytes: z.int() }).optional(),
 });
 

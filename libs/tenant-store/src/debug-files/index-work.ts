@@ -26,6 +26,8 @@ import { listFolders } from "./sweep.ts";
 export interface IndexRequest extends BuildLocation {
   /** Remove this object once the file has been dealt with. */
   readonly key?: string;
+  /** The time before which a file with a provisional result is left alone. */
+  readonly notBeforeMs?: number;
 }
 
 export type IndexOutcome = Omit<IndexRecord, "uploadId" | "index"> & { readonly bytes?: Uint8Array };
@@ -41,6 +43,7 @@ const ATTEMPT = "indexing-";
 /** These empty objects repeat facts of the record, so that a listing shows them. */
 const WAITS_FOR = "waits-for-";
 const EXCEEDED = "exceeded-";
+const RETRY_AT = "retry-at-";
 const MAX_LISTED_REQUESTS = 10_000;
 
 export async function listIndexRequests(bucket: ObjectStore, signal: AbortSignal): Promise<IndexRequest[]> {
@@ -58,8 +61,8 @@ export async function findUnindexed(
   bucket: ObjectStore,
   { tenant, memoryBytes }: { readonly tenant: string; readonly memoryBytes: number },
   signal: AbortSignal,
-): Promise<BuildLocation[]> {
-  const files = new Map<string, { isDue: boolean; supplement: string | undefined }>();
+): Promise<IndexRequest[]> {
+  const files = new Map<string, { isDue: boolean; retryMs: number; supplement: string | undefined }>();
   for await (const { buildId, entries } of listFolders(bucket, tenant, signal)) {
     const find = (start: string) => entries.find(({ name }) => name.startsWith(start));
     const finished = find(FINISHED);
@@ -68,12 +71,14 @@ export async function findUnindexed(
     const hasMoreMemory = Number(find(EXCEEDED)?.name.slice(EXCEEDED.length)) < memoryBytes;
     files.set(buildId, {
       isDue: isOutdated || hasMoreMemory,
+      retryMs: Number(find(RETRY_AT)?.name.slice(RETRY_AT.length)),
       supplement: find(WAITS_FOR)?.name.slice(WAITS_FOR.length),
     });
   }
-  return [...files]
-    .filter(([, { isDue, supplement = "" }]) => isDue || files.has(supplement))
-    .map(([buildId]) => ({ tenant, buildId }));
+  return [...files].flatMap(([buildId, { isDue, retryMs, supplement = "" }]) => {
+    if (isDue || files.has(supplement)) return { tenant, buildId };
+    return retryMs > 0 ? { tenant, buildId, notBeforeMs: retryMs } : [];
+  });
 }
 
 /** The right to index one upload. */
@@ -81,14 +86,23 @@ export class IndexClaim {
   readonly content: Content;
   /** How many workers have died while they were indexing the upload. */
   readonly crashCount: number;
+  /** The result of the previous attempt, if there was one. */
+  readonly earlier: IndexRecord | undefined;
   readonly #bucket: ObjectStore;
   readonly #build: BuildLocation;
   readonly #lease: Lease;
 
-  private constructor(bucket: ObjectStore, build: BuildLocation, content: Content, lease: Lease) {
+  private constructor(
+    bucket: ObjectStore,
+    build: BuildLocation,
+    content: Content,
+    lease: Lease,
+    earlier?: IndexRecord,
+  ) {
     this.#bucket = bucket;
     this.#build = build;
     this.content = content;
+    this.earlier = earlier;
     this.crashCount = lease.holders.length;
     this.#lease = lease;
   }
@@ -105,7 +119,8 @@ export class IndexClaim {
     const upload = await folder.read(FINISHED);
     if (!upload?.content) return "done";
     const indexed = await folder.indexed(upload);
-    if (indexed && (indexed.exceededBytes ?? Infinity) >= rules.memoryBytes) {
+    const isRetryDue = (indexed?.retry?.atMs ?? Infinity) <= rules.nowMs;
+    if (indexed && !isRetryDue && (indexed.exceededBytes ?? Infinity) >= rules.memoryBytes) {
       const buildId = indexed.missingSupplement;
       if (!buildId || !(await new BuildFolder(bucket, { ...build, buildId }, signal).has(FINISHED)))
         return "done";
@@ -113,7 +128,7 @@ export class IndexClaim {
     const { content } = upload;
     const lease = new Lease(bucket, `${debugInfoFolder(build)}${ATTEMPT}${content.uploadId}-`, entries);
     if (lease.isRenewedAfter(rules.nowMs - rules.staleMs) || !(await lease.take(signal))) return "busy";
-    return new IndexClaim(bucket, build, content, lease);
+    return new IndexClaim(bucket, build, content, lease, indexed);
   }
 
   /**
@@ -130,17 +145,20 @@ export class IndexClaim {
     const marks = [
       ...(facts.missingSupplement === undefined ? [] : [WAITS_FOR + facts.missingSupplement]),
       ...(facts.exceededBytes === undefined ? [] : [EXCEEDED + facts.exceededBytes]),
+      ...(facts.retry ? [RETRY_AT + facts.retry.atMs] : []),
     ];
     for (const name of marks) await folder.touch(name);
-    if (bytes) await folder.writeIndex(id, bytes);
-    await folder.write(INDEXED, {
-      ...facts,
-      uploadId,
-      ...(bytes && { index: { id, sizeBytes: bytes.length } }),
-    });
-    const kept = new Set([...marks, indexName(id)]);
+    // A provisional result is never better than the index that queries already use.
+    const { state, index } =
+      facts.retry && this.earlier?.index
+        ? this.earlier
+        : { state: facts.state, index: bytes && { id, sizeBytes: bytes.length } };
+    if (bytes && index?.id === id) await folder.writeIndex(id, bytes);
+    await folder.write(INDEXED, { ...facts, uploadId, state, index });
+    const kept = new Set([...marks, indexName(index?.id ?? id)]);
     const isLeftover = (entry: { name: string }): boolean =>
-      isIndex(entry) || [ATTEMPT, WAITS_FOR, EXCEEDED].some((start) => entry.name.startsWith(start));
+      isIndex(entry) ||
+      [ATTEMPT, WAITS_FOR, EXCEEDED, RETRY_AT].some((start) => entry.name.startsWith(start));
     await folder.remove(earlier.filter((entry) => isLeftover(entry) && !kept.has(entry.name)));
   }
 

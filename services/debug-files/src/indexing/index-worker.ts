@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { buildIndex, createDemangler, DEMANGLER_FILE } from "@hearth/elf/build";
-import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import { failureClassOf, InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import { openBucketHandle, type BucketHandle, type BuildLocation } from "@hearth/object-store";
 import { FolderReader, openUpload, type Content, type IndexOutcome } from "@hearth/tenant-store/debug-files";
 import { lowerThreadPriority, transferring, workerTask } from "@hearth/worker-pool";
@@ -19,7 +19,7 @@ const demangle = createDemangler(readFileSync(createRequire(import.meta.url).res
 /** This signal is never aborted. The pool cancels a task by terminating its thread instead. */
 const { signal } = new AbortController();
 
-/** Returns an outcome for any file. It throws only if the bucket fails. */
+/** Returns an outcome for any file. It throws only if the bucket fails or memory runs out. */
 export const index = workerTask(async (task: IndexTask & { bucket: BucketHandle; niceness: number }) => {
   lowerThreadPriority(task.niceness);
   const outcome = await outcomeOf(task, task.bucket);
@@ -43,7 +43,8 @@ async function outcomeOf(
     const state = hasLines ? "full" : "names";
     return { state, bytes, problem, missingSupplement, ...(isOverBudget && exceeded(problem)) };
   } catch (error) {
-    if (error instanceof InvalidArgumentError) return { state: "failed", problem: error.message };
+    if (error instanceof InvalidArgumentError && failureClassOf(error) === "bad_input")
+      return { state: "failed", problem: error.message };
     if (error instanceof ResourceExhaustedError) return { state: "failed", ...exceeded(error.message) };
     throw error;
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { storageFailure, UnavailableError } from "@hearth/errors";
+import { MemoryLimitError, storageFailure, UnavailableError } from "@hearth/errors";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, untilAborted } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
@@ -123,7 +123,7 @@ describe("DebugInfoIndexer", () => {
       problem: "max-symbol-size-bytes",
     },
   ])(
-    "records the reason if a file $name, and does not try it again",
+    "records the reason if a file $name, and does not try it again soon",
     async ({ build, problem, maxFileBytes = 0, ...want }) => {
       const { tasks, upload, start, wait, state } = setUp(build);
       await upload();
@@ -133,6 +133,30 @@ describe("DebugInfoIndexer", () => {
       expect(tasks.map(({ namesOnly }) => namesOnly)).toEqual(maxFileBytes ? [] : [false, true]);
     },
   );
+
+  it.each([
+    { name: "one ended thread", attempts: "x", states: ["names", "full"] },
+    { name: "two ended threads", attempts: "xx", states: ["failed", "full"] },
+    { name: "a timeout", attempts: "t", states: ["names", "full"] },
+    { name: "a shortage that gets worse first", attempts: "x.xx", states: ["names", "full"] },
+  ])("indexes a file in full after $name", async ({ attempts, states }) => {
+    let count = 0;
+    const { upload, start, wait, state, names } = setUp(async ({ namesOnly }, stop) => {
+      const attempt = attempts[count++];
+      if (attempt === "x") throw new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }, "too_large");
+      if (attempt === "t") return hang(stop);
+      return namesOnly ? NAMES : FULL;
+    });
+    await upload();
+    await using _ = start();
+    const seen = new Set<string>();
+    for (let look = 0; look < 10; look++) {
+      await wait(100);
+      seen.add((await state()).state);
+    }
+    expect([...seen]).toEqual(states);
+    expect((await names()).sort()).toEqual(["ID.000000", "ID.index", "finished.json", "indexed-v1.json"]);
+  });
 
   it("does not blame a file for an outage of the bucket", async () => {
     const outages = [new UnavailableError(storageFailure({ problem: "down", remedy: "retry" }))];

@@ -1,6 +1,14 @@
-import { isStorageFailure } from "@hearth/errors";
+import { failureClassOf } from "@hearth/errors";
 import type { BuildLocation, ObjectStore } from "@hearth/object-store";
-import { deadline, Sleeper, TaskGroup, UlidFactory, type Clock, type Random } from "@hearth/runtime";
+import {
+  backoffMs,
+  deadline,
+  Sleeper,
+  TaskGroup,
+  UlidFactory,
+  type Clock,
+  type Random,
+} from "@hearth/runtime";
 import { counter, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import {
   findUnindexed,
@@ -33,8 +41,10 @@ export interface IndexerDeps {
 const SCAN_INTERVAL_MS = 3_600_000;
 /** A tenant with many files may have this many indexed before the others get a turn. */
 const FILES_PER_TURN = 8;
-/** A file that has taken this many workers down with it is not tried again. */
+/** A file that has taken this many workers down with it is set aside for the longest pause. */
 const MAX_CRASHES = 2;
+/** The pauses of a file that ran out of memory or time, which other work may have caused. */
+const RETRY_PAUSES = { minBackoffMs: 5 * 60_000, maxBackoffMs: 24 * 3_600_000 };
 const STORE_MS = 60_000;
 const RELEASE_MS = 2_000;
 const PAUSE_AFTER_FAILURE_MS = 30_000;
@@ -96,10 +106,12 @@ export class DebugInfoIndexer implements AsyncDisposable {
 
   /** Gives each tenant a turn, and returns how long to wait before the next round. */
   async #round(stop: AbortSignal): Promise<number> {
-    const { objectStore, isAlone, isMemoryShort } = this.#deps;
+    const { clock, objectStore, isAlone, isMemoryShort } = this.#deps;
     await this.#scan(stop);
-    const requests = [...(await listIndexRequests(objectStore, stop)), ...this.#found.values()];
-    if (requests.length === 0 && isAlone) return SCAN_INTERVAL_MS;
+    const due = [...this.#found.values()].filter(({ notBeforeMs = 0 }) => notBeforeMs <= clock.nowMs());
+    const requests = [...(await listIndexRequests(objectStore, stop)), ...due];
+    if (requests.length === 0 && isAlone)
+      return this.#found.size > 0 ? RETRY_PAUSES.minBackoffMs : SCAN_INTERVAL_MS;
     const failures: unknown[] = [];
     let doneCount = 0;
     for (const own of Map.groupBy(requests, ({ tenant }) => tenant).values()) {
@@ -132,14 +144,15 @@ export class DebugInfoIndexer implements AsyncDisposable {
   }
 
   /** Returns false if another worker is indexing the file. */
-  async #serve({ key, ...build }: IndexRequest, stop: AbortSignal): Promise<boolean> {
+  async #serve({ key, tenant, buildId }: IndexRequest, stop: AbortSignal): Promise<boolean> {
+    const build = { tenant, buildId };
     const { objectStore, clock } = this.#deps;
     const { memoryBytes, timeoutMs } = this.#settings;
     const rules = { nowMs: clock.nowMs(), staleMs: 2 * timeoutMs + STORE_MS, memoryBytes };
-    this.#found.delete(keyOf(build));
     const claim = await IndexClaim.take(objectStore, build, rules, stop);
     if (claim === "busy") return false;
     if (claim !== "done") await this.#index(build, claim, stop);
+    this.#found.delete(keyOf(build));
     if (key !== undefined) await objectStore.delete(key, stop);
     return true;
   }
@@ -150,7 +163,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     try {
       const outcome = await this.#outcomeOf(build, claim, stop);
       await claim.finish(outcome, this.#ulids.next(), stop);
-      const { state, problem, missingSupplement } = outcome;
+      const { state, problem, missingSupplement, retry } = outcome;
       this.#metrics.files.inc({ state });
       logger.info("indexed a debug file", {
         ...build,
@@ -159,7 +172,9 @@ export class DebugInfoIndexer implements AsyncDisposable {
         elapsedMs: Math.round(clock.monotonicMs() - startMs),
       });
       // A supplementary file fails because it has no code, but other files may be waiting for it.
-      if (state === "failed" || missingSupplement !== undefined) this.#tenantsToScan.add(build.tenant);
+      // The scan also schedules the retry of a provisional result.
+      if (state === "failed" || missingSupplement !== undefined || retry)
+        this.#tenantsToScan.add(build.tenant);
     } catch (error) {
       using limit = deadline(RELEASE_MS, clock);
       // If this fails too, the claim becomes stale.
@@ -168,10 +183,13 @@ export class DebugInfoIndexer implements AsyncDisposable {
     }
   }
 
-  /** Tries the whole file, and then only its names if that took too long or ended the thread. */
+  /**
+   * Tries the whole file, and then only its names if that took too long or ended the thread. The
+   * outcome is then provisional.
+   */
   async #outcomeOf(
     build: BuildLocation,
-    { content, crashCount }: IndexClaim,
+    { content, crashCount, earlier }: IndexClaim,
     stop: AbortSignal,
   ): Promise<IndexOutcome> {
     const { memoryBytes, timeoutMs } = this.#settings;
@@ -181,6 +199,9 @@ export class DebugInfoIndexer implements AsyncDisposable {
         state: "failed",
         problem: `the file is larger than ${maxBytes} bytes (-symbolizer.max-symbol-size-bytes)`,
       };
+    const count = earlier?.retry?.count ?? 0;
+    const pauseMs = backoffMs(RETRY_PAUSES, crashCount >= MAX_CRASHES ? Infinity : count);
+    const retry = () => ({ count: count + 1, atMs: Math.ceil(this.#deps.clock.nowMs() + pauseMs) });
     let setback: Pick<IndexOutcome, "problem" | "exceededBytes"> | undefined;
     if (crashCount >= MAX_CRASHES)
       setback = { problem: "workers have crashed while indexing the file", exceededBytes: memoryBytes };
@@ -188,16 +209,16 @@ export class DebugInfoIndexer implements AsyncDisposable {
       using limit = deadline(timeoutMs, this.#deps.clock, stop);
       try {
         const outcome = await this.#deps.build({ build, content, memoryBytes, namesOnly }, limit.signal);
-        return { ...outcome, ...setback };
+        return setback ? { ...outcome, ...setback, retry: retry() } : outcome;
       } catch (error) {
-        if (stop.aborted || isStorageFailure(error)) throw error;
+        if (stop.aborted || (!limit.signal.aborted && failureClassOf(error) === "transient")) throw error;
         this.#deps.logger.warn("cannot index a debug file", { ...build, namesOnly, error });
         setback ??= limit.signal.aborted
           ? { problem: `indexing takes longer than ${timeoutMs} ms (-symbolizer.index-timeout)` }
           : { problem: THREAD_FAILED, exceededBytes: memoryBytes };
       }
     }
-    return { state: "failed", ...setback };
+    return { state: "failed", ...setback, retry: retry() };
   }
 }
 

@@ -8,12 +8,12 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from "@bufbuild/protobuf";
-import { commandLine } from "@hearth/config/command-line";
-import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from "@hearth/errors";
+import { FailedPreconditionError, isRetryable, UnavailableError } from "@hearth/errors";
 import type { ApiClient } from "@hearth/reports";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import { UsageError } from "../command.ts";
+import { accessAdvice, hasInvalidSelector, readRefusal, RefusedError } from "./refusal.ts";
 
 export interface ServerAddress {
   readonly url: string;
@@ -34,7 +34,7 @@ export type Fetch = (
 
 /**
  * An HTTP client for the server's public API. A failed call throws {@link UnavailableError} if a
- * retry might succeed, and {@link FailedPreconditionError} otherwise. The error includes the
+ * retry might succeed, and {@link RefusedError} otherwise. The error includes the
  * server's message.
  */
 export class ServerApi implements ApiClient {
@@ -59,7 +59,7 @@ export class ServerApi implements ApiClient {
       `${parent.typeName}/${name}`,
       toJsonString(input, create(input, request)),
       signal,
-    );
+    ).catch(blameSelector(request));
     try {
       return fromJson(output, JSON.parse(text), { ignoreUnknownFields: true });
     } catch (cause) {
@@ -76,11 +76,14 @@ export class ServerApi implements ApiClient {
     signal: AbortSignal,
   ): Promise<Uint8Array> {
     const body = new Blob([toBinary(input, create(input, request))]);
-    return this.#send(`${parent.typeName}/${name}`, { body, type: "application/proto" }, signal);
+    return this.#send(`${parent.typeName}/${name}`, { body, type: "application/proto" }, signal).catch(
+      blameSelector(request),
+    );
   }
 
   get(path: string, signal: AbortSignal): Promise<Uint8Array> {
-    return this.#send(path, undefined, signal);
+    const labelSelector = new URLSearchParams(path.split("?")[1]).get("selector");
+    return this.#send(path, undefined, signal).catch(blameSelector({ labelSelector }));
   }
 
   /** Sends JSON or a file, and returns the text of the response. */
@@ -117,15 +120,10 @@ export class ServerApi implements ApiClient {
       throw new UnavailableError(`cannot reach the server; ${advice}: url=${url}`, { cause: error });
     }
     if (!response.ok) {
-      const text = new TextDecoder().decode(bytes);
-      const message = messageOf(text) ?? `HTTP status ${response.status}: ${shorten(text.trim())}`;
-      if (message.includes("parsing label selector"))
-        throw new UsageError(
-          `${message}; a selector looks like '{region="eu"}', with quotes around each value`,
-        );
+      const refusal = readRefusal(response.status, new TextDecoder().decode(bytes));
       throw hasTemporaryStatus(response)
-        ? new UnavailableError(message)
-        : new FailedPreconditionError(message + adviceFor(response.status, message, this.#role));
+        ? new UnavailableError(refusal.message)
+        : new RefusedError(refusal, accessAdvice(refusal, { role: this.#role, token }));
     }
     const warning = response.headers.get("x-hearth-warning");
     if (warning) this.warnings.add(warning);
@@ -133,29 +131,17 @@ export class ServerApi implements ApiClient {
   }
 }
 
-/** These statuses also have causes that no token would cure, such as a missing tenant. */
-function adviceFor(status: number, message: string, role: string): string {
-  if (!/\b(?:token|role)\b/u.test(message))
-    return status === 401 && /tenant|org id/iu.test(message) ? "; give --tenant, or set HEARTH_TENANT" : "";
-  if (status === 401) return "; give a valid token in HEARTH_TOKEN, --token-file or --token";
-  if (status !== 403) return "";
-  return `; check --tenant, or create a token with: ${commandLine("token new", `NAME --tenants TENANT --roles ${role}`)}`;
+/** Returns an error handler that reports an invalid selector in `request` as a usage error. */
+function blameSelector(request: object): (error: unknown) => Promise<never> {
+  return async (error) => {
+    const isInvalid = error instanceof RefusedError && error.refusal.code === "invalid_argument";
+    if (!isInvalid || !(await hasInvalidSelector(request))) throw error;
+    throw new UsageError(
+      `${error.message}; a selector looks like '{region="eu"}', with quotes around each value`,
+    );
+  };
 }
 
 function hasTemporaryStatus({ status }: Answer): boolean {
   return status >= 500 || status === 408 || status === 429;
-}
-
-/**
- * Formats a Connect error response as `code: message`. Returns undefined if `text` is not a Connect
- * error.
- */
-function messageOf(text: string): string | undefined {
-  try {
-    const { message, code } = JSON.parse(text) as { message?: unknown; code?: unknown };
-    if (typeof message !== "string") return undefined;
-    return code === "unknown" ? message : `${String(code)}: ${message}`;
-  } catch {
-    return undefined;
-  }
 }

@@ -13,7 +13,7 @@ export const run = defineCommand<ServerFlags>({
     const sources = new Sources(flags, context);
     const report = await reportStatus(sources.server);
     await context.terminal.show(report);
-    if (report.data.problem?.includes("rejected")) sources.suggest("Why", "arrivals");
+    if (report.hasOnlyPushProblem) sources.suggest("Why", "arrivals");
     return report.data.problem === null ? EXIT.success : EXIT.finding;
   },
 });

@@ -4,6 +4,7 @@ import { parseMoment, Server } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
 import { Argument, Option } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
+import { RefusedError } from "../client/refusal.ts";
 import { labelOption, uploadProfile, uploadTarget } from "../client/upload-profile.ts";
 import { EXIT, UNTIL_KILLED, UsageError } from "../command.ts";
 import { defineCommand } from "../define-command.ts";
@@ -51,8 +52,9 @@ export const run = defineCommand<Flags>({
       } catch (error) {
         // If the server is away, the other files would fail too, and as slowly.
         if (!(error instanceof DomainError) || isRetryable(error)) throw error;
-        const problem =
-          failureText(error) + (error.message.includes("reject_older_than") ? "; add --time now" : "");
+        const isTooOld =
+          error instanceof RefusedError && error.refusal.setting === "-validation.reject-older-than";
+        const problem = failureText(error) + (isTooOld ? "; add --time now" : "");
         files.push({ path, isUploaded: false, problem });
         terminal.note(`upload: ${path}: ${problem}`);
       }

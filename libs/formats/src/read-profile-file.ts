@@ -1,7 +1,7 @@
 import { chooseFormat, withFormatHint, type FormatHints } from "./detect/choose-format.ts";
 import { FORMATS, type FileFormat, type RecordingFormat } from "./formats.ts";
 import { FormatError } from "./parsed/format-error.ts";
-import type { LabelSet, ParsedProfile } from "./parsed/parsed-profile.ts";
+import type { LabelSet, ParsedProfile, Warn } from "./parsed/parsed-profile.ts";
 import { splitByTime } from "./parsed/split-profile.ts";
 import { toPprof } from "./parsed/to-pprof.ts";
 import { parseRecording } from "./parsers/parsers.ts";
@@ -24,7 +24,7 @@ export interface ReadOptions extends FormatHints {
   /** A converted profile is split into periods with at most this many samples. */
   readonly maxPartSamples?: number;
   /** Called for each defect that does not prevent reading the rest of the file. */
-  readonly warn?: (message: string) => void;
+  readonly warn?: Warn;
 }
 
 export interface UploadFacts {

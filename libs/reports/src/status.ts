@@ -21,7 +21,9 @@ export interface Status {
  *
  * @throws {DomainError} if the server is unavailable, or refuses both.
  */
-export async function reportStatus(server: Server): Promise<Report<Status>> {
+export async function reportStatus(
+  server: Server,
+): Promise<Report<Status> & { readonly hasOnlyPushProblem: boolean }> {
   const [cluster, arrivals] = await Promise.all([
     fetchCluster(server).catch(refusal),
     fetchArrivals(server, { limit: 100 }).catch(refusal),
@@ -45,6 +47,7 @@ export async function reportStatus(server: Server): Promise<Report<Status>> {
     blocks: hasOnlyPushProblem ? [pushes, ...processes] : [...processes, pushes],
     link: server.link("status"),
     data,
+    hasOnlyPushProblem,
   };
 }
 

@@ -4,6 +4,7 @@ import { Detail } from "@hearth/elf";
 import { failureText } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
 import { retry, throwIfAborted, type Clock, type Random } from "@hearth/runtime";
+import { OFFER_REASONS } from "@hearth/wording/offer-reasons";
 import { RETRIES, type ServerApi } from "../../client/server-api.ts";
 import type { DebugFile } from "./find-files.ts";
 
@@ -35,7 +36,8 @@ export async function uploadFiles(
     const offer = await patiently(() => api.call(shouldInitiateUpload, { file }, signal));
     out.write(`[${index + 1}/${files.length}] ${path} (${gnuBuildId}, ${(sizeBytes / 1e6).toFixed(1)} MB): `);
     if (!offer.shouldInitiateUpload) {
-      const exists = offer.reason.startsWith("The file already exists");
+      const exists =
+        offer.reason === OFFER_REASONS.exists || offer.reason === OFFER_REASONS.exists_without_lines;
       counts[exists ? "skipped" : "failed"]++;
       out.write(exists ? "the server has it\n" : `declined: ${offer.reason}\n`);
       continue;

@@ -18,6 +18,8 @@ export interface FileContent {
   /** One profile for each sample type that has samples. */
   readonly profiles: readonly TypedCallTree[];
   readonly warnings: readonly string[];
+  /** The warnings which say that a part of the file was lost. */
+  readonly losses: readonly string[];
 }
 
 /**
@@ -32,17 +34,21 @@ export async function readFile(
 ): Promise<FileContent> {
   const content = await unwrap(blob);
   const warnings: string[] = [];
+  const losses: string[] = [];
   const file =
     (format === undefined ? await readPush(content) : undefined) ??
     readProfileFile(content, {
       stated: format,
       fileName: blob instanceof File ? blob.name : undefined,
-      warn: (message) => warnings.push(message),
+      warn: (message, kind) => {
+        warnings.push(message);
+        if (kind === "loss") losses.push(message);
+      },
     });
   const { trees, warnings: omissions } = callTreesOf(file, { isQueryResult });
   warnings.push(...omissions);
   if (trees.length === 0) throw new NotFoundError(warnings[0] ?? "There are no samples.");
-  return { format: file.format, profiles: trees, warnings };
+  return { format: file.format, profiles: trees, warnings, losses };
 }
 
 async function readPush(content: Uint8Array): Promise<ProfileFile | undefined> {

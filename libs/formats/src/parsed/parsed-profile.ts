@@ -61,5 +61,8 @@ export interface ParseOptions {
   /** Whether perf stacks keep their offsets (`main+0x30`) and start with the command's name. */
   readonly keepsRawFrames?: boolean | undefined;
   /** Called for each defect that does not prevent reading the rest of the file. */
-  readonly warn?: ((message: string) => void) | undefined;
+  readonly warn?: Warn | undefined;
 }
+
+/** Reports a defect. `loss` means that a part of the file was lost, as opposed to a few frames. */
+export type Warn = (message: string, kind?: "loss") => void;

@@ -48,6 +48,7 @@ export class BinaryNodeReader {
     if (unreadBytes > 0)
       warn?.(
         `${this.#format}: ignored data after the last node: offset=${this.#input.position} bytes=${unreadBytes}`,
+        "loss",
       );
   }
 

@@ -4,7 +4,10 @@ import type { ParseOptions } from "../parsed/parsed-profile.ts";
 export class Defects {
   readonly #format: string;
   readonly #positionName: string;
-  readonly #byProblem = new Map<string, { count: number; readonly firstPosition: number }>();
+  readonly #byProblem = new Map<
+    string,
+    { count: number; readonly firstPosition: number; readonly kind: "loss" | undefined }
+  >();
 
   /** `positionName` says what positions count, such as `line`. */
   constructor({ format, positionName }: { format: string; positionName: string }) {
@@ -13,14 +16,17 @@ export class Defects {
   }
 
   /** Records one occurrence. `problem` must not contain text from the file. */
-  add(problem: string, position: number): void {
+  add(problem: string, position: number, kind?: "loss"): void {
     const known = this.#byProblem.get(problem);
-    if (known === undefined) this.#byProblem.set(problem, { count: 1, firstPosition: position });
+    if (known === undefined) this.#byProblem.set(problem, { count: 1, firstPosition: position, kind });
     else known.count++;
   }
 
   report({ warn }: ParseOptions): void {
-    for (const [problem, { count, firstPosition }] of this.#byProblem)
-      warn?.(`${this.#format}: ${problem}: count=${count} first_${this.#positionName}=${firstPosition}`);
+    for (const [problem, { count, firstPosition, kind }] of this.#byProblem)
+      warn?.(
+        `${this.#format}: ${problem}: count=${count} first_${this.#positionName}=${firstPosition}`,
+        kind,
+      );
   }
 }

@@ -28,9 +28,6 @@ export interface LocalFile {
   readonly benchmarkOutput?: string | undefined;
 }
 
-/** Matches the parsers' warnings that a part of the file was lost, as opposed to a few frames. */
-const LOSS = /skipped the last|may be missing|file is truncated|ignored data after|: skipped (?!events)/u;
-
 /** One or more files, whose samples are added up. */
 export class FileSource implements Source {
   readonly name: string;
@@ -53,9 +50,7 @@ export class FileSource implements Source {
     this.files = files;
     this.type = profileType(pick(files[0]!, wantedType).id);
     this.format = this.type.formatTotal;
-    this.gaps = files.flatMap(({ path, content }) =>
-      content.warnings.filter((warning) => LOSS.test(warning)).map((warning) => `${path}: ${warning}`),
-    );
+    this.gaps = files.flatMap(({ path, content }) => content.losses.map((warning) => `${path}: ${warning}`));
     this.#runs = files.map((file) => pick(file, this.type.id).run);
     this.#profile = joinRuns(this.#runs);
     this.#total = this.#runs.reduce((sum, run) => sum + totalOf(run), 0);

@@ -13,25 +13,10 @@ import {
 } from "@hearth/proto/debuginfo/v1alpha1";
 import { answerFormKey, encodedMessage, implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { tenantOfPush } from "@hearth/tenancy";
-import type { Claim } from "@hearth/tenant-store/debug-files";
+import { OFFER_REASONS } from "@hearth/wording/offer-reasons";
 import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
 
-type Answer = Claim | "exists_without_lines" | "disabled" | "no_build_id";
-
-/**
- * Two of these texts are part of the protocol. Alloy asks again later only if it gets exactly the
- * text of `in_progress`, and profilecli fails only if it gets exactly the text of `disabled`.
- */
-const REASONS: Readonly<Record<Answer, string>> = {
-  in_progress:
-    "A previous upload is still in-progress and not stale yet (only stale uploads can be retried).",
-  disabled: "DebugInfo upload disabled",
-  granted: "The server does not have this file yet.",
-  exists: "The file already exists.",
-  exists_without_lines:
-    "The file already exists, but has no usable DWARF. To replace it, upload a better file under another name, or delete it first.",
-  no_build_id: "Files without a GNU build ID are not stored.",
-};
+type Answer = keyof typeof OFFER_REASONS;
 
 const FILE_TYPES = [FileMetadata_Type.EXECUTABLE_FULL, FileMetadata_Type.EXECUTABLE_NO_TEXT];
 const READ_MAX_BYTES = 64 << 10;
@@ -49,7 +34,7 @@ export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
           throw error;
         });
         metrics.offers.inc({ outcome });
-        return { shouldInitiateUpload: outcome === "granted", reason: REASONS[outcome] };
+        return { shouldInitiateUpload: outcome === "granted", reason: OFFER_REASONS[outcome] };
       },
       async uploadFinished(request, context) {
         await store.finish(buildOf(tenantOf(context), request), context.signal);

@@ -39,12 +39,12 @@ export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): Parsed
       if (lines.bytes[lines.start] === HASH && !hasSemicolon(lines)) continue;
       if (separator >= 0 && (hasStacks || hasSemicolon(lines))) throw invalidCount(lines, separator);
       firstSkipped ??= invalidCount(lines, separator);
-      defects.add("skipped lines that do not end with a space and a count", lines.number);
+      defects.add("skipped lines that do not end with a space and a count", lines.number, "loss");
       continue;
     }
     hasStacks = true;
     if (typeof value !== "number" || austin.measuresMemory) austin.add(stacks.read(separator), value);
-    else if (value < 0) defects.add("skipped lines with a negative count", lines.number);
+    else if (value < 0) defects.add("skipped lines with a negative count", lines.number, "loss");
     else if (austin.hasHeader) austin.add(stacks.read(separator), value);
     else if (value > 0) samples.add(samples.sample(stacks.read(separator)), value);
   }

@@ -63,6 +63,7 @@ function findRecords(words: Words, { warn }: ParseOptions): { records: number[];
   if (records.length === 0) throw malformed("the file ends before its first sample is complete", offset);
   warn?.(
     `gperftools: the file is truncated and has no memory map: offset=${offset}; stop the profiler before copying it`,
+    "loss",
   );
   return { records };
 }

@@ -1,4 +1,5 @@
 import { FormatError } from "../../parsed/format-error.ts";
+import type { Warn } from "../../parsed/parsed-profile.ts";
 
 export const HEADER_BYTES = 68;
 const MAGIC = 0x46_4c_52_00;
@@ -29,7 +30,7 @@ export interface Chunk {
  * @param warn - called if the recording ends with bytes that are not a complete chunk.
  * @throws {FormatError} if the recording does not start with a complete chunk.
  */
-export function splitChunks(recording: Uint8Array, warn: (message: string) => void): Chunk[] {
+export function splitChunks(recording: Uint8Array, warn: Warn): Chunk[] {
   const chunks: Chunk[] = [];
   let offset = 0;
   do {
@@ -41,6 +42,7 @@ export function splitChunks(recording: Uint8Array, warn: (message: string) => vo
       if (chunks.length === 0) throw new FormatError(`jfr: ${problem}`, remedy);
       warn(
         `jfr: skipped the last ${recording.length - offset} bytes: ${problem}${remedy ? `; ${remedy}` : ""}`,
+        "loss",
       );
       break;
     }

@@ -68,7 +68,7 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
 
   const damage = context.damage.first;
   if (damage && profileCount === 0) throw damage;
-  if (damage) warn(`${damage.message}; some samples or stack traces may be missing`);
+  if (damage) warn(`${damage.message}; some samples or stack traces may be missing`, "loss");
   if (withoutStackCount > 0)
     warn(`jfr: skipped events that were recorded without a stack trace: count=${withoutStackCount}`);
   if (hasTruncatedStacks) warn(TRUNCATION_WARNING);

@@ -32,7 +32,7 @@ export function parsePerfScript(bytes: Uint8Array, options: ParseOptions): Parse
     if (reader.readLine(lines)) continue;
     firstSkipped ??= notASample(lines);
     if (++skippedCount > MAX_SKIPPED_LINES) throw firstSkipped;
-    defects.add("skipped lines that are neither a sample nor a frame", lines.number);
+    defects.add("skipped lines that are neither a sample nor a frame", lines.number, "loss");
   }
   const profiles = reader.finish();
   if (profiles.length === 0 && firstSkipped !== undefined) throw firstSkipped;

@@ -1,0 +1,76 @@
+import { commandLine } from "@hearth/config/command-line";
+import { FailedPreconditionError, shorten } from "@hearth/errors";
+
+/** The facts in an error response. Those that the server has not stated are undefined. */
+export interface Refusal {
+  /** The text for people. Nothing may depend on its wording. */
+  readonly message: string;
+  /** The Connect code, such as `not_found`. */
+  readonly code?: string | undefined;
+  /** The reason in the error's details, such as `NO_TENANT`. */
+  readonly reason?: string | undefined;
+  /** The flag of the server's setting that applies. */
+  readonly setting?: string | undefined;
+}
+
+interface ErrorBody {
+  readonly code?: string;
+  readonly message?: unknown;
+  readonly details?: { debug?: { domain?: string; reason?: string; metadata?: { setting?: string } } }[];
+}
+
+const SELECTOR_FIELDS: ReadonlySet<string> = new Set(["labelSelector", "labelSelectors", "matchers"]);
+
+/** The server has refused a request, and would refuse it again. */
+export class RefusedError extends FailedPreconditionError {
+  readonly refusal: Refusal;
+
+  constructor(refusal: Refusal, advice: string) {
+    super(refusal.message + advice);
+    this.refusal = refusal;
+  }
+}
+
+/** Reads an error response, which is a Connect error unless it comes from a proxy. */
+export function readRefusal(status: number, text: string): Refusal {
+  const foreign = { message: `HTTP status ${status}: ${shorten(text.trim())}` };
+  try {
+    const { message, code, details = [] } = JSON.parse(text) as ErrorBody;
+    if (typeof message !== "string") return foreign;
+    const info = details.find(({ debug }) => debug?.domain === "hearth")?.debug;
+    const facts = { code, reason: info?.reason, setting: info?.metadata?.setting };
+    return { ...facts, message: code === "unknown" ? message : `${String(code)}: ${message}` };
+  } catch {
+    return foreign;
+  }
+}
+
+/** Returns what to append to a refusal for the caller's token or tenant, or an empty string. */
+export function accessAdvice(
+  { code, reason }: Refusal,
+  { role, token }: { role: string; token: string },
+): string {
+  if (reason === "NO_TENANT") return "; give --tenant, or set HEARTH_TENANT";
+  if (code === "unauthenticated") return "; give a valid token in HEARTH_TOKEN, --token-file or --token";
+  // A server without authentication denies some requests too, and no token would cure that.
+  if (code !== "permission_denied" || token === "") return "";
+  return `; check --tenant, or create a token with: ${commandLine("token new", `NAME --tenants TENANT --roles ${role}`)}`;
+}
+
+/** Returns whether a request has a label selector that the server's own parser rejects. */
+export async function hasInvalidSelector(request: object): Promise<boolean> {
+  const { parseSelector } = await import("@hearth/labels");
+  try {
+    for (const selector of selectorsIn(request)) parseSelector(selector);
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+function selectorsIn(value: unknown): string[] {
+  if (typeof value !== "object" || value === null) return [];
+  return Object.entries(value).flatMap(([name, field]) =>
+    SELECTOR_FIELDS.has(name) ? [field as string | string[]].flat().filter(Boolean) : selectorsIn(field),
+  );
+}

@@ -1,0 +1,30 @@
+import { QuerierService } from "@hearth/proto/querier/v1";
+import { expect, it } from "@jest/globals";
+
+import { ServerApi } from "./server-api.ts";
+
+const details = [{ debug: { domain: "hearth", reason: "NO_TENANT" } }];
+/** The message has words that fit every kind of advice. */
+const message = "parsing label selector, token, role, tenant";
+
+it.each([
+  { status: 401, code: "unauthenticated", want: /tenant; give a valid token/u },
+  { status: 401, code: "unauthenticated", details, want: /tenant; give --tenant/u },
+  { status: 403, code: "permission_denied", token: "t", want: /tenant; check --tenant.*--roles read/u },
+  { status: 403, code: "permission_denied", want: /tenant$/u },
+  { status: 400, code: "invalid_argument", labelSelector: "{a=b}", want: /tenant; a selector looks like/u },
+  { status: 400, code: "invalid_argument", labelSelector: '{a="b"}', want: /tenant$/u },
+  { status: 400, code: "invalid_argument", want: /tenant$/u },
+])(
+  "advises by the facts of $code, not by its words: $want",
+  async ({ status, token = "", labelSelector = "{}", want, ...body }) => {
+    const answer = async () => Response.json({ ...body, message }, { status });
+    const api = new ServerApi({ url: "http://hearth", tenant: "", token }, "read", answer);
+    const call = api.call(
+      QuerierService.method.diff,
+      { left: { labelSelector } },
+      new AbortController().signal,
+    );
+    await expect(call).rejects.toThrow(want);
+  },
+);

@@ -3953,6 +3953,15 @@ components:
           type: integer
           minimum: 0
           description: The level of the tier that the job produces, or 0 if the job does not produce a tier.
+        setAsideReason:
+          type: string
+          description: Why the job was last set aside, or an empty string if it never was.
+        setAsideUntilMs:
+          type:
+            - string
+            - integer
+          format: int64
+          description: The time from which a job that was set aside may run again.
     hearth.metastore.v1.LevelReport:
       type: object
       properties:

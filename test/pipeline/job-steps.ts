@@ -1,11 +1,12 @@
 import type { SourceFault } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 
-import type {
-  CompactionJob,
-  Job,
-  JobOutcome,
-  ObjectRemovalJob,
+import {
+  failure,
+  type CompactionJob,
+  type Job,
+  type JobOutcome,
+  type ObjectRemovalJob,
 } from "../../services/compaction-worker/src/jobs/job.ts";
 import { problemOfOutputs } from "../../services/compaction-worker/src/run/check-outputs.ts";
 import { versionOf, type BlockObject } from "./blocks.ts";
@@ -26,7 +27,7 @@ const MEAN_MERGE_MS = 5_000;
  * sums a whole day of data.
  */
 const MEAN_SUM_MS = 120_000;
-const STORAGE: JobOutcome = { type: "returned", why: "storage" };
+const STORAGE = failure("transient", "the bucket is down");
 
 /** Executes a job, simulating the production `JobRunner`. */
 export function runJob(job: Job, deps: JobDeps): Steps<JobOutcome> {
@@ -44,15 +45,17 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
       faults.push({ block: source.id, kind: "damaged", reason: "another checksum" });
     else objects.set(source.id, object);
   }
-  if (faults.length > 0) return { type: "failed", reason: "faulty sources", faults };
+  if (faults.length > 0) return failure("bad_input", "faulty sources", faults);
   const ms = world.streams.workers.exponential(job.outputLevel > 0 ? MEAN_SUM_MS : MEAN_MERGE_MS);
   yield* wait<void>((resume) => world.queue.after(ms, resume));
+  if (world.isRough && world.streams.memory.chance(world.swarm.shortageRate))
+    return failure("too_large", "out of memory");
   if ([...objects.values()].some(({ isPoisoned }) => isPoisoned))
-    return { type: "failed", reason: "internal error", faults: [] };
+    return failure("bad_input", "internal error");
   const { outputs, ...dropped } = mergeObjects(job, objects, code);
   const metas = outputs.map(({ meta }) => ({ meta }));
   const problem = problemOfOutputs(job, { outputs: metas, ...dropped });
-  if (problem !== undefined) return { type: "failed", reason: problem, faults: [] };
+  if (problem !== undefined) return failure("bad_input", problem);
   for (const output of outputs) {
     const stored = yield* bucket.retried(() => bucket.put(blockObjectKey(output.meta), output));
     if (stored === IN_DOUBT) return STORAGE;
@@ -72,5 +75,5 @@ function* deleteObjects(job: ObjectRemovalJob, { bucket }: JobDeps): Steps<JobOu
     if (deleted === IN_DOUBT) problems++;
   }
   if (problems === 0) return { type: "removed" };
-  return { type: "failed", reason: "some objects were not removed", faults: [] };
+  return failure("transient", "some objects were not removed");
 }

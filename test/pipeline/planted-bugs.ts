@@ -110,16 +110,16 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     ],
   },
   bug(
-    "tombstones marked as removed after a failed removal",
-    `${COMPACTION}/compaction.ts`,
-    "for (const id of job.blocks) this.tombstones.release(id);",
-    "for (const id of job.blocks) this.tombstones.noteRemoved(id, 1);",
+    "job set aside forever",
+    `${COMPACTION}/job-scheduler.ts`,
+    "(setback?.untilMs ?? 0) <= nowMs",
+    "!setback?.count",
   ),
   bug(
-    "tombstones stay taken after a failed removal",
+    "job quarantined instead of set aside",
     `${COMPACTION}/compaction.ts`,
-    "for (const id of job.blocks) this.tombstones.release(id);",
-    "",
+    'outcome.failureClass !== "bad_input"',
+    'outcome.failureClass === "transient"',
   ),
   bug(
     "quarantined block waits again",

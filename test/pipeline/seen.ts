@@ -10,6 +10,8 @@ export const MUST_BE_SEEN = {
   "finished job reported again": 50,
   "job sent again after its response was lost": 200,
   "job failed and split": 50,
+  "job halved": 100,
+  "job set aside and assigned again": 200,
   "block quarantined": 200,
   "object removal failed and was retried": 50,
   "late registration found a tombstone": 50,

@@ -33,6 +33,8 @@ export interface Swarm {
    * error that does not say which segment is at fault.
    */
   readonly poisonRate: number;
+  /** The fraction of merges and rewrites that run out of memory. */
+  readonly shortageRate: number;
   /**
    * The fraction of workers that simulate a newer Hearth release. These workers encode the same
    * rows differently from the other workers.
@@ -118,6 +120,7 @@ export const RATES = [
   "sumsDeletedRate",
   "repeatRate",
   "poisonRate",
+  "shortageRate",
   "newCodeRate",
   "lateAnswerRate",
   "stallRate",
@@ -239,6 +242,7 @@ function drawRun(dice: Dice): Swarm {
       graceMs: Math.round(dice.between(45 * MINUTE, 2 * HOUR)),
       includesOld: dice.chance(0.6),
     },
+    shortageRate: dice.pick([0, 0, 0.2, 0.6]),
   };
 }
 

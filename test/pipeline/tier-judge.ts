@@ -89,7 +89,9 @@ export class TierJudge {
     for (const { job: number } of result.assigned) {
       const job = state.compaction.jobs.get(number);
       if (job?.type !== "compaction") continue;
-      if (!before.has(number)) this.#judgeLone(job, state);
+      if (job.setback?.count && before.get(number)?.token) seen.note("job set aside and assigned again");
+      else if (job.setback?.count) seen.note("job halved");
+      else if (!before.has(number)) this.#judgeLone(job, state);
     }
   }
 

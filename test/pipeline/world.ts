@@ -21,6 +21,7 @@ export interface Streams {
   readonly faults: Dice;
   readonly deletions: Dice;
   readonly tiers: Dice;
+  readonly memory: Dice;
 }
 
 /**
@@ -50,6 +51,7 @@ export class World {
       faults: stream(6),
       deletions: stream(7),
       tiers: stream(8),
+      memory: stream(9),
     };
     this.swarm = swarm;
   }

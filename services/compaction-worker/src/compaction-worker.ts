@@ -260,7 +260,8 @@ export class CompactionWorker implements AsyncDisposable {
     this.#stops.set(job, controller);
     const outcome = await this.#deps.runner.run(job, controller.signal);
     this.#stops.delete(job);
-    this.#rest = stepRest(this.#rest, outcome, this.#deps.clock.monotonicMs());
+    // A bucket that refuses removals may still allow merges.
+    if (job.type === "compaction") this.#rest = stepRest(this.#rest, outcome, this.#deps.clock.monotonicMs());
     this.#end({ claim: job.claim, outcome });
   }
 

@@ -3,8 +3,7 @@ import type { RetryPolicy } from "@hearth/runtime";
 
 /**
  * The retry policy for each bucket operation. The backoff delays add up to about six seconds at
- * most. If an outage lasts longer than that, a compaction job is returned to the metastore, and an
- * object removal job fails.
+ * most. If an outage lasts longer than that, the job fails and is repeated later.
  */
 export const STORAGE_RETRIES: RetryPolicy = {
   attempts: 6,

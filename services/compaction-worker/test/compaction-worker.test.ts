@@ -1,9 +1,12 @@
 /** Tests a worker's behaviors one at a time, using a fake bucket and a fake metastore. */
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
 import { describe, expect, it } from "@jest/globals";
-import { UnavailableError } from "@hearth/errors";
+import { MemoryLimitError, UnavailableError } from "@hearth/errors";
 import { blockObjectKey } from "@hearth/object-store";
-import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
+import { FailureClass, type PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import { settled } from "@hearth/testing";
+import { WorkerPool, type WorkerTask } from "@hearth/worker-pool";
 
 import { LEASE_MS, type FakeMetastore } from "./support/fake-metastore.ts";
 import { rowsOf } from "./support/text-blocks.ts";
@@ -11,6 +14,13 @@ import { makeHarness } from "./support/worker-harness.ts";
 import { gate, keysIn, outcomes, reportsOf, storeSegments } from "./support/worker-observations.ts";
 
 const { signal } = new AbortController();
+
+/** Lets a real thread run into V8's heap limit. */
+async function heapLimitError(): Promise<Error> {
+  const options = { eval: true, resourceLimits: { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 1 } };
+  const [error] = await once(new Worker("for (globalThis.a = []; ; ) a = [a];", options), "error");
+  return error as Error;
+}
 
 describe("the first poll", () => {
   it("comes after the start delay", async () => {
@@ -85,18 +95,42 @@ describe("a compaction", () => {
     });
   });
 
-  it("is returned when the bucket is unreachable, and taken again after a pause", async () => {
+  it("fails while the bucket is unreachable, and is taken again after a pause", async () => {
     let isDown = true;
     const storeFault = () => (isDown ? { error: new UnavailableError("no bucket") } : {});
     const harness = makeHarness({ storeFault });
     await storeSegments(harness, 4);
     await using _ = harness.runWorker();
     await harness.clock.advance(4000);
-    expect(outcomes(harness.metastore)).toEqual(["returned"]);
+    expect(outcomes(harness.metastore)).toEqual(["failed"]);
+    expect(harness.metastore.taken[0]?.outcome.value).toMatchObject({ failureClass: FailureClass.TRANSIENT });
     expect(harness.metastore.requests.at(-1)?.jobCapacity).toBe(0);
     isDown = false;
     await harness.clock.advance(20_000);
-    expect(outcomes(harness.metastore)).toEqual(["returned", "compacted", "deleted"]);
+    expect(outcomes(harness.metastore)).toEqual(["failed", "compacted", "deleted"]);
+  });
+
+  it.each([
+    {
+      name: "the memory guard",
+      cause: async () => new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }, "too_large"),
+    },
+    { name: "V8's heap limit", cause: heapLimitError },
+  ])("is too large if $name ends its thread, and the worker goes on", async ({ cause }) => {
+    const error = await cause();
+    const pool = new WorkerPool<{ merge: WorkerTask<null, void> }>(
+      { entry: new URL(import.meta.url), maxQueued: 1 },
+      { maxThreads: 1, call: () => Promise.reject(error) },
+    );
+    const harness = makeHarness({ pause: () => pool.run("merge", null, [], signal) });
+    await storeSegments(harness, 4);
+    await using _ = harness.runWorker();
+    await harness.clock.advance(1000);
+    expect(harness.metastore.taken[0]?.outcome.value).toMatchObject({
+      failureClass: FailureClass.TOO_LARGE,
+      faults: [],
+    });
+    expect(harness.metastore.requests.at(-1)?.jobCapacity).toBeGreaterThan(0);
   });
 
   it("fails when it exceeds the time limit", async () => {
@@ -107,7 +141,11 @@ describe("a compaction", () => {
     await harness.clock.advance(600_500);
     expect(harness.metastore.taken[0]?.outcome).toMatchObject({
       case: "failed",
-      value: { reason: "compaction took too long: limit_ms=600000", faults: [] },
+      value: {
+        reason: "compaction took too long: limit_ms=600000",
+        faults: [],
+        failureClass: FailureClass.TOO_LARGE,
+      },
     });
     expect(outcomes(harness.metastore)).toEqual(["failed"]);
   });

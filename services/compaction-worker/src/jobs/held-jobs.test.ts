@@ -128,7 +128,9 @@ describe("an offered job", () => {
 
   it("is reported as failed when it cannot be decoded", () => {
     const { held } = exchange(noJobs(limits), { unreadable: [{ claim: first, reason: "bad metadata" }] });
-    expect(planPoll(held, false).reports).toEqual([{ claim: first, outcome: failed("bad metadata") }]);
+    expect(planPoll(held, false).reports).toEqual([
+      { claim: first, outcome: { ...failed("bad metadata"), failureClass: "transient" } },
+    ]);
   });
 
   it("may exceed the size limit when it runs alone", () => {

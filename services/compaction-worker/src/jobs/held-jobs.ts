@@ -17,6 +17,7 @@
  */
 import { assertNever, invariant } from "@hearth/errors";
 import {
+  failure,
   isSameClaim,
   sourceBytesOf,
   type Job,
@@ -72,7 +73,7 @@ export interface PollAnswer {
   readonly jobs: readonly Job[];
   /**
    * The jobs that the metastore offered but the worker could not decode. They are reported as
-   * failed.
+   * transient failures, since another worker may understand them.
    */
   readonly unreadable: readonly { readonly claim: JobClaim; readonly reason: string }[];
   readonly revoked: readonly JobClaim[];
@@ -140,7 +141,7 @@ export function applyAnswer(before: HeldJobs, poll: Poll, answer: PollAnswer): C
   }
   for (const job of answer.jobs) takeOrLeave({ ...before, jobs }, jobs, job, change);
   for (const { claim, reason } of answer.unreadable) {
-    if (!jobs.has(claim.job)) jobs.set(claim.job, ended(claim, { type: "failed", reason, faults: [] }));
+    if (!jobs.has(claim.job)) jobs.set(claim.job, ended(claim, failure("transient", reason)));
   }
   return { held: { ...before, jobs }, ...change };
 }

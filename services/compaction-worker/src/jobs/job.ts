@@ -1,4 +1,5 @@
 import type { BlockMeta, MergeDeletions, SourceFault } from "@hearth/block";
+import type { FailureClass } from "@hearth/errors";
 import type { BlockLocation } from "@hearth/object-store";
 
 /**
@@ -62,16 +63,14 @@ export type JobOutcome =
   | ({ readonly type: "compacted"; readonly outputs: readonly BlockMeta[] } & DroppedRows)
   /** All of the job's objects have been removed. */
   | { readonly type: "removed" }
-  | { readonly type: "failed"; readonly reason: string; readonly faults: readonly SourceFault[] }
-  /** The worker gave up for a reason unrelated to the job, so another worker may succeed. */
-  | { readonly type: "returned"; readonly why: ReturnReason; readonly detail?: string };
-
-/**
- * The reason why a worker returned a job to the metastore. `storage` means that the bucket or the
- * disk for temporary files is currently inaccessible from this machine. `memory` means that the
- * process had too little memory to finish.
- */
-export type ReturnReason = "canceled" | "closing" | "memory" | "no room" | "storage";
+  | {
+      readonly type: "failed";
+      readonly failureClass: FailureClass;
+      readonly reason: string;
+      readonly faults: readonly SourceFault[];
+    }
+  /** Nothing has failed, but this worker will not finish the job. Another may take it at once. */
+  | { readonly type: "returned"; readonly why: "canceled" | "closing" | "no room" };
 
 export interface JobReport {
   readonly claim: JobClaim;
@@ -84,6 +83,15 @@ export interface JobReport {
  */
 export function sourceBytesOf(job: Job): number {
   return job.type === "compaction" ? job.sources.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) : 0;
+}
+
+/** Returns the outcome of a job that has failed. */
+export function failure(
+  failureClass: FailureClass,
+  reason: string,
+  faults: readonly SourceFault[] = [],
+): JobOutcome {
+  return { type: "failed", failureClass, reason, faults };
 }
 
 export function isSameClaim(a: JobClaim, b: JobClaim): boolean {

@@ -1,9 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { failed } from "../../test/support/jobs.ts";
+import { failure } from "./job.ts";
 import { noRest, stepRest } from "./rest.ts";
 
-const outage = { type: "returned", why: "storage" } as const;
+const outage = failure("transient", "no bucket");
 
 describe("a worker that cannot reach the bucket", () => {
   it("pauses longer after each failure", () => {

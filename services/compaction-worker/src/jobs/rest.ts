@@ -3,10 +3,9 @@ import { backoffMs } from "@hearth/runtime";
 import type { JobOutcome } from "./job.ts";
 
 /**
- * The worker's backoff state. When this machine cannot reach the bucket or is short of memory,
- * the worker returns its jobs so that other workers can try them. It then stops accepting jobs for
- * a while, because the metastore would otherwise hand the same jobs straight back. The pause
- * doubles with each consecutive failure.
+ * The worker's backoff state. After a transient failure, such as an unreachable bucket, the next
+ * job would probably fail too. The worker therefore leaves the jobs to others for a while. The
+ * pause doubles with each consecutive failure.
  */
 export interface Rest {
   /** The time at which the pause ends, on the monotonic clock. */
@@ -21,7 +20,7 @@ export const noRest: Rest = { untilMs: 0, failureCount: 0 };
 /** Updates the backoff state with the outcome of a job. */
 export function stepRest(rest: Rest, outcome: JobOutcome, nowMs: number): Rest {
   if (outcome.type === "compacted" || outcome.type === "removed") return noRest;
-  if (outcome.type !== "returned" || (outcome.why !== "storage" && outcome.why !== "memory")) return rest;
+  if (outcome.type !== "failed" || outcome.failureClass !== "transient") return rest;
   // A job that fails during the pause has hit the same outage that started the pause, so we don't
   // count it as another failure.
   if (nowMs < rest.untilMs) return rest;

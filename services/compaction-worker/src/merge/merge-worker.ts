@@ -1,5 +1,4 @@
 /** The worker thread code that reads a job's source blocks and merges them. */
-import { isRetryable } from "@hearth/errors";
 import {
   FaultySourcesError,
   mergeBlocks,
@@ -41,7 +40,7 @@ const deps = { clock: systemClock, random: systemRandom };
 /** This signal is never aborted. The pool cancels a task by terminating its thread instead. */
 const { signal } = new AbortController();
 
-/** Merges a job's source blocks. Returns the output blocks, or the reason why the merge failed. */
+/** Merges a job's source blocks. Returns the output blocks, or the sources that are faulty. */
 export const merge = workerTask(async (task: MergeTask) => {
   lowerThreadPriority(task.niceness);
   using spool = new OutputSpool(task.folder, task.memoryBytes);
@@ -49,7 +48,8 @@ export const merge = workerTask(async (task: MergeTask) => {
     const merged = await mergeInto(spool, task);
     return transferring(merged, buffersOf(merged));
   } catch (error) {
-    return transferring(resultOf(error), []);
+    if (!(error instanceof FaultySourcesError)) throw error;
+    return transferring<Merged>({ type: "faults", faults: error.faults }, []);
   }
 });
 
@@ -73,16 +73,6 @@ function openSources({ packedSources, bucket, maxBytesPerSecond }: MergeTask): M
     };
     return { meta, reader: { read } };
   });
-}
-
-/**
- * Converts an error into a `Merged` result if it was caused by a source block, the bucket or a
- * temporary file. Any other error is rethrown.
- */
-function resultOf(error: unknown): Merged {
-  if (error instanceof FaultySourcesError) return { type: "faults", faults: error.faults };
-  if (isRetryable(error)) return { type: "unavailable", reason: String(error) };
-  throw error;
 }
 
 function buffersOf(merged: Merged): ArrayBufferLike[] {

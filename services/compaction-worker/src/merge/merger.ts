@@ -10,12 +10,7 @@ export type Merged =
       readonly outputs: readonly MergedOutput[];
     } & DroppedRows)
   /** Some source blocks are missing or damaged. */
-  | { readonly type: "faults"; readonly faults: readonly SourceFault[] }
-  /**
-   * Either the bucket or the local disk that holds temporary files is unavailable. The job may
-   * succeed later or on another worker.
-   */
-  | { readonly type: "unavailable"; readonly reason: string };
+  | { readonly type: "faults"; readonly faults: readonly SourceFault[] };
 
 export interface MergedOutput {
   readonly meta: BlockMeta;

@@ -60,6 +60,7 @@ describe("encodePoll", () => {
     {
       outcome: {
         type: "failed",
+        failureClass: "bad_input",
         reason: "why",
         faults: [
           { block: "A", kind: "missing", reason: "gone" },

@@ -3,6 +3,7 @@ import { blockMetaFromWire, blockMetaToWire, type BlockMeta, BLOCK_FORMATS } fro
 import { deletionFromWire } from "@hearth/block/deletions";
 import { assertNever, DataLossError, DomainError } from "@hearth/errors";
 import {
+  FailureClass,
   JobReportSchema,
   PollJobsRequestSchema,
   SourceFaultKind,
@@ -18,6 +19,12 @@ import type { Poll, PollAnswer } from "../jobs/held-jobs.ts";
 import type { Job, JobClaim, JobOutcome, JobReport } from "../jobs/job.ts";
 
 const MAX_UINT32 = 2 ** 32 - 1;
+
+const WIRE_CLASSES = {
+  transient: FailureClass.TRANSIENT,
+  too_large: FailureClass.TOO_LARGE,
+  bad_input: FailureClass.BAD_INPUT,
+} as const;
 
 type Unreadable = PollAnswer["unreadable"][number];
 
@@ -123,7 +130,8 @@ function encodeOutcome(outcome: JobOutcome): MessageInitShape<typeof JobReportSc
         kind: kind === "missing" ? SourceFaultKind.MISSING : SourceFaultKind.DAMAGED,
         reason,
       }));
-      return { case: "failed", value: { reason: outcome.reason, faults } };
+      const failureClass = WIRE_CLASSES[outcome.failureClass];
+      return { case: "failed", value: { failureClass, reason: outcome.reason, faults } };
     }
     case "returned":
       return { case: "returned", value: {} };

@@ -1,8 +1,9 @@
-import { DomainError, InvariantError } from "@hearth/errors";
+import { DeadlineExceededError, DomainError, failureClassOf, InvariantError } from "@hearth/errors";
 import { ulidTimeMs, withTimeLimit, type Clock } from "@hearth/runtime";
 import { withSpan, type Logger } from "@hearth/telemetry";
 
 import {
+  failure,
   sourceBytesOf,
   type CompactionJob,
   type ObjectRemovalJob,
@@ -48,7 +49,9 @@ export class JobRunner {
         : this.#removeObjects(job, signal));
     } catch (error) {
       if (signal.aborted) return { type: "returned", why: "canceled" };
-      return { type: "failed", reason: reasonOf(error), faults: [] };
+      // A slow bucket is reported as unavailable, so this deadline is the job's own time limit.
+      const isTooSlow = error instanceof DeadlineExceededError;
+      return failure(isTooSlow ? "too_large" : failureClassOf(error), reasonOf(error));
     }
   }
 
@@ -102,8 +105,6 @@ export class JobRunner {
     const { clock, metrics } = this.#deps;
     if (outcome.type === "failed") {
       this.#log(job, "warn", "compaction failed", { reason: outcome.reason, faults: outcome.faults });
-    } else if (outcome.type === "returned") {
-      this.#log(job, "warn", "compaction returned", { reason: outcome.detail });
     } else if (outcome.type === "compacted") {
       const { level } = labels;
       const outputBytes = outcome.outputs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);

@@ -1,7 +1,7 @@
 import { blockObjectKey, type BlockLocation, type ObjectStore } from "@hearth/object-store";
 import { retry, Semaphore, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 
-import type { ObjectRemovalJob, JobOutcome } from "../jobs/job.ts";
+import { failure, type ObjectRemovalJob, type JobOutcome } from "../jobs/job.ts";
 import type { CompactionWorkerMetrics } from "../metrics.ts";
 import { STORAGE_RETRIES } from "../storage-retry.ts";
 
@@ -45,7 +45,8 @@ export async function runObjectRemoval(
   signal.throwIfAborted();
   const [first] = problems;
   if (first === undefined) return { type: "removed" };
-  return { type: "failed", reason: `cannot remove objects: first_problem=${first}`, faults: [] };
+  // A removal reads no data, so only the bucket can be at fault.
+  return failure("transient", `cannot remove objects: first_problem=${first}`);
 }
 
 async function removeOne(object: BlockLocation, deps: ObjectRemovalDeps, signal: AbortSignal): Promise<void> {

@@ -2,6 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { blockMetaFromWire, blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import {
+  FailureClass,
   PollJobsResponseSchema,
   type JobClaim,
   type JobReport,
@@ -141,12 +142,12 @@ export class FakeMetastore implements JobSource {
     this.taken.push(report);
     const { outcome } = report;
     for (const waiter of this.#waiting) if (waiter.outcome === outcome.case) waiter.resolve();
-    if (outcome.case === "returned") job.holder = undefined;
+    const isTransient = outcome.case === "failed" && outcome.value.failureClass === FailureClass.TRANSIENT;
+    if (outcome.case === "returned" || isTransient) job.holder = undefined;
     else this.jobs.delete(job.number);
     if (outcome.case === "compacted") this.#replace(job, outcome.value.outputs.map(blockMetaFromWire));
     if (outcome.case === "failed") {
       for (const { block } of outcome.value.faults) this.quarantined.add(block);
-      if (job.type === "object removal") this.addJob("object removal", job.blocks);
     }
     return [];
   }

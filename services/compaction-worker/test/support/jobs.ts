@@ -38,5 +38,5 @@ export function objectRemoval(claim: JobClaim): ObjectRemovalJob {
 }
 
 export function failed(reason: string, faults: readonly SourceFault[] = []) {
-  return { type: "failed", reason, faults } as const;
+  return { type: "failed", failureClass: "bad_input", reason, faults } as const;
 }

@@ -78,7 +78,7 @@ export class TextMerger implements Merger {
       try {
         rows.push(...rowsOf(await this.#store.get(blockObjectKey(source), signal)));
       } catch (error) {
-        if (isRetryable(error)) return { type: "unavailable", reason: String(error) };
+        if (isRetryable(error)) throw error;
         faults.push(faultOf(source, error));
       }
     }

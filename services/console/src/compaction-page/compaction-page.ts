@@ -145,10 +145,16 @@ function jobCells(job: JobStatus, nowMs: number): string[] {
     text(isDeletion ? "" : `${owner}, shard ${shard}`),
     number(job.blockCount),
     number(isDeletion ? "" : bytesText(Number(job.sizeBytes))),
-    text(worker === "" ? "none" : worker),
+    text(worker === "" ? whyUnassigned(job, nowMs) : worker),
     number(worker === "" ? "" : `${spanText(Number(job.leaseEndsMs) - nowMs)} left`),
     number(job.failures),
   ];
+}
+
+function whyUnassigned({ setAsideReason, setAsideUntilMs }: JobStatus, nowMs: number): string {
+  if (setAsideReason === "") return "none";
+  const leftMs = Number(setAsideUntilMs) - nowMs;
+  return `set aside ${leftMs > 0 ? `for ${spanText(leftMs)}` : "until a worker is free"}: ${setAsideReason}`;
 }
 
 function workOf({ level, outputLevel }: JobStatus): string {

@@ -122,7 +122,7 @@ export class Tombstones {
   take(count: number, beforeMs: number): string[] {
     const ids: string[] = [];
     for (const id of this.#present.waitingUntil(beforeMs)) if (ids.push(id) >= count) break;
-    for (const id of ids) this.#setTaken(id, true);
+    for (const id of ids) this.#markTaken(id);
     return ids;
   }
 
@@ -154,11 +154,6 @@ export class Tombstones {
     }
   }
 
-  /** Releases a tombstone after its removal job has failed, so that another job can take it. */
-  release(id: string): void {
-    this.#setTaken(id, false);
-  }
-
   /**
    * Notes that a block's object has been removed, and forgets its tombstone. There are two
    * exceptions. A late registration of an orphan must be told that its data is lost. And an ID from
@@ -186,12 +181,12 @@ export class Tombstones {
     }
   }
 
-  #setTaken(id: string, isTaken: boolean): void {
+  #markTaken(id: string): void {
     const tombstone = this.#present.get(id);
     if (!tombstone) return;
     this.#digest.subtract(hashTombstone(this.#hash, tombstone));
-    this.#present.setTaken(id, isTaken);
-    this.#digest.add(hashTombstone(this.#hash, { ...tombstone, isTaken }));
+    this.#present.setTaken(id, true);
+    this.#digest.add(hashTombstone(this.#hash, { ...tombstone, isTaken: true }));
   }
 }
 

@@ -15,11 +15,17 @@ import type { Watermark } from "../block-index/watermarks.ts";
  * deletion fields, and `tierCompaction` extends it further with the output level.
  */
 const JOB = { compaction: 1, removal: 2, compactionWithDeletions: 5, tierCompaction: 6 } as const;
+/** This tag and a setback precede a job that has been set aside. */
+const SETBACK = 7;
 /** The bit masks for the flags of an encoded tombstone. */
 const TOMBSTONE = { isTaken: 1, isOrphan: 2 } as const;
 const NOTE = { solo: 1, quarantined: 2 } as const;
 
 export function encodeJob(job: Job, out: ByteWriter): void {
+  if (job.setback) {
+    for (const number of [SETBACK, job.setback.count, job.setback.untilMs]) out.integer(number);
+    out.string(job.setback.reason);
+  }
   const type = typeOf(job);
   out.integer(type);
   out.integer(job.number);
@@ -49,6 +55,10 @@ function typeOf(job: Job): number {
 
 export function decodeJob(bytes: ByteReader): Job {
   const type = bytes.integer();
+  if (type === SETBACK) {
+    const setback = { count: bytes.integer(), untilMs: bytes.integer(), reason: bytes.string() };
+    return { ...decodeJob(bytes), setback };
+  }
   const assignment = {
     number: bytes.integer(),
     token: bytes.integer(),

@@ -11,14 +11,7 @@ import { outputsRefusal } from "./check-outputs.ts";
 import { expiredBlocks, type Expiry } from "./expiry.ts";
 import { JobCounts } from "./job-counts.ts";
 import { JobScheduler } from "./job-scheduler.ts";
-import {
-  JobTable,
-  levelOf,
-  type CompactionJob,
-  type Job,
-  type JobClaim,
-  type RemovalJob,
-} from "./job-table.ts";
+import { JobTable, levelOf, type CompactionJob, type Job, type JobClaim } from "./job-table.ts";
 import type { JobReport, Poll, PollResult, SourceFault } from "./poll.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
@@ -260,7 +253,9 @@ export class Compaction {
         this.jobs.set({ ...job, worker: "", leaseEndsMs: 0 });
         return undefined;
       case "failed":
-        if (job.type === "removal") this.#giveUpRemoval(job);
+        if (outcome.failureClass !== "bad_input")
+          this.scheduler.setAside(job, outcome.failureClass, outcome.reason, nowMs);
+        else if (job.type === "removal") this.scheduler.setAside(job, "transient", outcome.reason, nowMs);
         else this.#fail(job, outcome, { maxFailures: settings.maxFailures, nowMs });
         return undefined;
       case "removed":
@@ -332,7 +327,7 @@ export class Compaction {
   }
 
   /**
-   * Handles a failed job. If the worker identified faulty source blocks, they are quarantined.
+   * Handles bad input. If the worker identified faulty source blocks, they are quarantined.
    * Otherwise the job is retried until it has failed `maxFailures` times, and is then split so that
    * each source is compacted on its own. If the job has only one source, that block is quarantined
    * instead.
@@ -369,11 +364,6 @@ export class Compaction {
     }
   }
 
-  #giveUpRemoval(job: RemovalJob): void {
-    this.jobs.delete(job.number);
-    for (const id of job.blocks) this.tombstones.release(id);
-  }
-
   /**
    * Renews the leases of the jobs that the worker still holds.
    *
@@ -389,9 +379,13 @@ export class Compaction {
     return revoked;
   }
 
+  /** Such jobs may run again at once, but come last, in case they are what kills their workers. */
   #expireLeases(nowMs: number): void {
     for (const job of this.jobs.all()) {
-      if (job.worker !== "" && job.leaseEndsMs < nowMs) this.jobs.set({ ...job, worker: "", leaseEndsMs: 0 });
+      if (job.worker !== "" && job.leaseEndsMs < nowMs) {
+        const setback = { count: job.setback?.count ?? 0, untilMs: nowMs, reason: "its lease has expired" };
+        this.jobs.set({ ...job, worker: "", leaseEndsMs: 0, setback });
+      }
     }
   }
 

@@ -61,7 +61,9 @@ export function dueTierJobs(
   view: TierView,
   plan: TierPlan,
 ): { readonly due: readonly DueTierJob[]; readonly isComplete: boolean } {
-  const room = plan.maxJobs - Array.from(view.jobs.all()).filter(isTierJob).length;
+  // Jobs that were set aside must not keep other days from being planned.
+  const room =
+    plan.maxJobs - Array.from(view.jobs.all()).filter((job) => isTierJob(job) && !job.setback).length;
   const due: DueTierJob[] = [];
   for (const group of dueGroups(view, plan)) {
     for (const job of jobsOf(group, view, plan)) {

@@ -1,3 +1,4 @@
+import { backoffMs } from "@hearth/runtime";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import type { Tombstones } from "../block-index/tombstones.ts";
@@ -13,6 +14,7 @@ import {
   type Job,
   type JobTable,
   type RemovalJob,
+  type Setback,
 } from "./job-table.ts";
 import type { Poll } from "./poll.ts";
 import { dueRewrites, hasDueRewrite, type RewriteView } from "./rewrites.ts";
@@ -30,6 +32,14 @@ interface SchedulerState {
   readonly counts: JobCounts;
 }
 
+/** The pauses of a job that is set aside. Changing them requires a new `STATE_VERSION`. */
+const PAUSES = {
+  transient: { minBackoffMs: 5_000, maxBackoffMs: 60_000 },
+  too_large: { minBackoffMs: 5_000, maxBackoffMs: 600_000 },
+};
+/** Bounds the number of jobs while the bucket refuses all removals. */
+const MAX_SET_ASIDE_REMOVALS = 100;
+
 /** Decides which jobs to create next, and assigns them to the workers that poll for work. */
 export class JobScheduler {
   readonly #state: SchedulerState;
@@ -45,7 +55,8 @@ export class JobScheduler {
    */
   hasWork(worker: string, settings: CompactionSettings, nowMs: number): boolean {
     for (const job of this.#state.jobs.all()) {
-      if (job.worker === worker || job.worker === "" || job.leaseEndsMs < nowMs) return true;
+      if (job.worker === worker || (job.worker !== "" && job.leaseEndsMs < nowMs)) return true;
+      if (isAssignable(job, nowMs)) return true;
     }
     return (
       this.#state.tombstones.hasDue(nowMs - settings.tombstoneDelayMs) ||
@@ -79,7 +90,8 @@ export class JobScheduler {
 
   /**
    * Assigns jobs to a worker until the worker has no capacity left. Existing unassigned jobs come
-   * first, followed by new merges, rewrites, object removals, and finally tier jobs.
+   * first, followed by new merges, rewrites, object removals, tier jobs, and finally the jobs that
+   * were set aside.
    */
   assignJobs(poll: Poll, nowMs: number): void {
     const { worker, settings } = poll;
@@ -94,7 +106,7 @@ export class JobScheduler {
     };
     const holdWaiting = (isWanted: (job: Job) => boolean): void => {
       for (const job of this.#state.jobs.all()) {
-        if (job.worker !== "" || !isWanted(job)) continue;
+        if (job.worker !== "" || job.setback || !isWanted(job)) continue;
         if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
       }
     };
@@ -116,8 +128,45 @@ export class JobScheduler {
       const removal = this.#beginRemoval(settings, nowMs);
       if (removal && tryReserve(room, 0)) hold(removal);
     }
-    // Tier jobs are not urgent, so they are assigned last.
+    // Tier jobs are not urgent, so they come after the rest.
     holdWaiting(isTierJob);
+    // The longest overdue comes first, so that jobs that keep failing take turns.
+    const setAside = [...this.#state.jobs.all()]
+      .filter((job) => job.setback && isAssignable(job, nowMs))
+      .sort((a, b) => a.setback!.untilMs - b.setback!.untilMs);
+    for (const job of setAside)
+      if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
+  }
+
+  /**
+   * Takes back a job whose failure is not the fault of its data. It waits for a pause that doubles
+   * each time. A merge that is too large is halved instead, but not at its first failure, because
+   * other work may have caused the shortage.
+   */
+  setAside(job: Job, failureClass: keyof typeof PAUSES, reason: string, nowMs: number): void {
+    const count = job.setback?.count ?? 0;
+    if (failureClass === "too_large" && count > 0 && job.type === "compaction" && job.blocks.length > 1) {
+      this.#halve(job, { count, untilMs: nowMs, reason });
+      return;
+    }
+    const untilMs = nowMs + backoffMs(PAUSES[failureClass], count);
+    this.#state.jobs.set({
+      ...job,
+      worker: "",
+      leaseEndsMs: 0,
+      setback: { count: count + 1, untilMs, reason },
+    });
+  }
+
+  #halve(job: CompactionJob, setback: Setback): void {
+    const { counts, index, jobs } = this.#state;
+    jobs.delete(job.number);
+    counts.note("evicted", levelOf(job));
+    const middle = Math.ceil(job.blocks.length / 2);
+    for (const blocks of [job.blocks.slice(0, middle), job.blocks.slice(middle)]) {
+      const sizeBytes = blocks.reduce((sum, id) => sum + (index.place(id)?.sizeBytes ?? 0), 0);
+      jobs.set({ ...job, ...UNASSIGNED, number: ++this.lastNumber, blocks, sizeBytes, setback });
+    }
   }
 
   #beginCompaction(ready: ReadyJob | DueTierJob): CompactionJob {
@@ -146,6 +195,8 @@ export class JobScheduler {
   }
 
   #beginRemoval(settings: CompactionSettings, nowMs: number): RemovalJob | undefined {
+    const setAside = [...this.#state.jobs.all()].filter((job) => job.type === "removal" && job.setback);
+    if (setAside.length >= MAX_SET_ASIDE_REMOVALS) return undefined;
     const blocks = this.#state.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs);
     if (blocks.length === 0) return undefined;
     return { type: "removal", number: ++this.lastNumber, blocks, ...UNASSIGNED };
@@ -153,6 +204,10 @@ export class JobScheduler {
 }
 
 const UNASSIGNED = { token: 0, worker: "", leaseEndsMs: 0, failures: 0 };
+
+function isAssignable({ worker, setback }: Job, nowMs: number): boolean {
+  return worker === "" && (setback?.untilMs ?? 0) <= nowMs;
+}
 
 /**
  * Reserves part of a worker's capacity for a job, or returns false if the job does not fit. As an

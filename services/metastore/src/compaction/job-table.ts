@@ -10,7 +10,19 @@ interface Assignment {
    * The log time at which the lease expires, in Unix milliseconds, or 0 if the job is unassigned.
    */
   readonly leaseEndsMs: number;
+  /** The number of failures that were blamed on the sources. */
   readonly failures: number;
+  /** Present once the job has been set aside. From then on, all other work comes first. */
+  readonly setback?: Setback;
+}
+
+/** Records the failures of a job that are not the fault of its data. */
+export interface Setback {
+  readonly count: number;
+  /** The log time before which the job is not assigned again. */
+  readonly untilMs: number;
+  /** The latest failure, for display to operators. */
+  readonly reason: string;
 }
 
 /** A job that either merges blocks into a higher level or rewrites a single block. */
@@ -128,5 +140,6 @@ export function hashJob(hash: ElementHash, job: Job): HashWords {
       .integer(job.outputLevel);
   }
   for (const id of job.blocks) hash.text(id);
+  if (job.setback) hash.integer(job.setback.count).integer(job.setback.untilMs).text(job.setback.reason);
   return hash.end();
 }

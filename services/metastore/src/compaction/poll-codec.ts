@@ -3,6 +3,7 @@ import {
   CompactionLevelSchema,
   CompactionSettingsSchema,
   type CompactionSettings as WireSettings,
+  FailureClass,
   type JobClaim as WireClaim,
   type JobReport as WireReport,
   type PollJobsCommand,
@@ -20,6 +21,11 @@ const MAX_REASON_LENGTH = 1_000;
  * value.
  */
 const MAX_COUNT = 100_000;
+
+const BLAMELESS_CLASSES = new Map<FailureClass, "transient" | "too_large">([
+  [FailureClass.TRANSIENT, "transient"],
+  [FailureClass.TOO_LARGE, "too_large"],
+]);
 
 /**
  * Decodes and validates a poll command from the log.
@@ -117,7 +123,8 @@ function outcomeFromWire(outcome: WireReport["outcome"]): JobOutcome | undefined
         block,
         reason: shortened(kind === SourceFaultKind.MISSING ? `its object is missing: ${reason}` : reason),
       }));
-      return { type: "failed", reason: shortened(outcome.value.reason), faults };
+      const failureClass = BLAMELESS_CLASSES.get(outcome.value.failureClass) ?? "bad_input";
+      return { type: "failed", failureClass, reason: shortened(outcome.value.reason), faults };
     }
     case "deleted":
       return { type: "removed" };

@@ -1,3 +1,4 @@
+import type { FailureClass } from "@hearth/errors";
 import type { CheckedBlock } from "../block-index/check-wire-block.ts";
 import type { CompactionSettings } from "./compaction-settings.ts";
 import type { JobClaim } from "./job-table.ts";
@@ -25,7 +26,12 @@ export interface JobReport {
 
 export type JobOutcome =
   | ({ readonly type: "compacted"; readonly outputs: readonly CheckedBlock[] } & DroppedRows)
-  | { readonly type: "failed"; readonly reason: string; readonly faults: readonly SourceFault[] }
+  | {
+      readonly type: "failed";
+      readonly failureClass: FailureClass;
+      readonly reason: string;
+      readonly faults: readonly SourceFault[];
+    }
   | { readonly type: "removed" }
   | { readonly type: "returned" };
 

@@ -50,7 +50,8 @@ export class CompactionMetrics {
     const { queuedJobs } = this.#metrics;
     queuedJobs.reset();
     for (const job of jobs.all()) {
-      queuedJobs.inc({ level: levelOf(job), status: job.worker === "" ? "unassigned" : "in_progress" }, 1);
+      const waiting = job.setback ? "set_aside" : "unassigned";
+      queuedJobs.inc({ level: levelOf(job), status: job.worker === "" ? waiting : "in_progress" }, 1);
     }
   }
 

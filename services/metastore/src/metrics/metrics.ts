@@ -154,7 +154,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     queuedJobs: gauge(
       "metastore_compaction_scheduler_queue_jobs",
-      "Compaction and object removal jobs, by level of their sources (empty for removals) and status: unassigned or in_progress.",
+      "Compaction and object removal jobs, by level of their sources (empty for removals) and status: unassigned, set_aside or in_progress.",
       ["level", "status"],
     ),
     addedJobs: counter("metastore_compaction_scheduler_queue_added_jobs_total", "Created jobs.", ["level"]),

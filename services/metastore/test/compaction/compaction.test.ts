@@ -2,6 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import {
+  FailureClass,
   PollJobsRequestSchema,
   SourceFaultKind,
   type PollJobsRequest,
@@ -125,6 +126,7 @@ const failed = (faults: readonly string[] = []): PollJobsRequest["reports"][numb
   value: {
     $typeName: "hearth.metastore.v1.JobFailed",
     reason: "it failed",
+    failureClass: FailureClass.BAD_INPUT,
     faults: faults.map((id) => ({
       $typeName: "hearth.metastore.v1.SourceFault" as const,
       block: id,
@@ -344,12 +346,13 @@ describe("a tombstone", () => {
     expect(bench.state.compaction.tombstones.presentCount).toBe(0);
   });
 
-  it("is given to another removal job if the first fails", () => {
+  it("is given to another worker after a pause if its removal fails", () => {
     const { bench } = compactedBench();
     bench.nowMs += settings.tombstoneDelayMs;
     const [claim] = bench.poll().assigned;
     bench.report(claim!, failed());
     expect(bench.state.compaction.tombstones.presentCount).toBe(2);
+    bench.nowMs += 5_000;
     expect(bench.poll({ worker: "w2" }).assigned.length).toBe(1);
   });
 

@@ -2,6 +2,7 @@ import { atOnce } from "@hearth/runtime";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta, packBlockMeta } from "@hearth/block";
 import {
+  FailureClass,
   JobReportSchema,
   PollJobsRequestSchema,
   type PollJobsRequest,
@@ -132,11 +133,14 @@ export class DeletingState {
   }
 
   /** Reports a job as failed. */
-  fail(claim: { readonly job: number; readonly token: number }): PollResult {
+  fail(
+    claim: { readonly job: number; readonly token: number },
+    failureClass: FailureClass = FailureClass.BAD_INPUT,
+  ): PollResult {
     const reports = [
       create(JobReportSchema, {
         claim: { job: BigInt(claim.job), token: BigInt(claim.token) },
-        outcome: { case: "failed", value: { reason: "it failed" } },
+        outcome: { case: "failed", value: { reason: "it failed", failureClass } },
       }),
     ];
     return this.poll({ reports, jobCapacity: 0 });

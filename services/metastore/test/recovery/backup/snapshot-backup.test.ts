@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from "@jest/globals";
+import { beforeEach, describe, expect, it, jest } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { metastoreSnapshotKey } from "@hearth/object-store";
 import {
@@ -8,7 +8,7 @@ import {
   type ObjectOperation,
 } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
-import { ManualClock } from "@hearth/testing";
+import { ManualClock, settled } from "@hearth/testing";
 import { SnapshotBackup, type BackupObserver } from "../../../src/recovery/backup/snapshot-backup.ts";
 import type { SnapshotStore } from "@hearth/raft-node";
 import {
@@ -18,6 +18,7 @@ import {
   storeIn,
   writeSnapshotTo,
 } from "@hearth/raft-node/testing";
+import { BackupSchedule } from "../../../src/recovery/backup/backup-schedule.ts";
 
 const { signal } = new AbortController();
 const { clusterId } = snapshotHeader({ index: 9 }).identity;
@@ -143,6 +144,24 @@ describe("a failed backup", () => {
     isDown = false;
     expect(await backup.backUp(signal)).toMatchObject({ type: "stored" });
     expect(reported).toEqual(["failed: no answer", `stored ${keyOf(9)}`]);
+  });
+
+  it("is made up for within a minute after the outage, not a whole interval", async () => {
+    await takeSnapshot(9);
+    let isDown = true;
+    const backup = backupTo(faulty(() => (isDown ? { error: new UnavailableError("no answer") } : {})));
+    const deps = { backup, clock, takeSnapshot: async () => true, mayBackUp: async () => true };
+    const stop = new AbortController();
+    const running = new BackupSchedule(deps, 3_600_000).backUpUntil(stop.signal);
+    const backUp = jest.spyOn(backup, "backUp");
+    for (isDown of [true, true, false, false]) {
+      await clock.advance(60_000);
+      await backUp.mock.results.at(-1)?.value;
+      await settled();
+    }
+    expect(reported).toEqual(["failed: no answer", "failed: no answer", `stored ${keyOf(9)}`]);
+    stop.abort();
+    await Promise.allSettled([running]);
   });
 
   it("never copies a damaged snapshot", async () => {

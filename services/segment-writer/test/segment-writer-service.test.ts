@@ -64,12 +64,17 @@ describe("SegmentWriterService", () => {
   }
 
   it("stores valid batches without duplicates, and reports invalid ones", async () => {
-    const push = (tenant: string, bytes: Uint8Array) =>
-      client.push({ tenant, shard: 2, batches: [{ serviceName: "api", columns: bytes }] });
+    const push = (tenant: string, ...batches: Uint8Array[]) =>
+      client.push({
+        tenant,
+        shard: 2,
+        batches: batches.map((bytes) => ({ serviceName: "api", columns: bytes })),
+      });
     const kept = columns(1);
     const [first, again, other, broken] = await Promise.all([
       push("acme", kept),
-      push("acme", columns(1)),
+      // These are too many batches for a log, which would leave the duplicates to its readers.
+      push("acme", ...Array.from({ length: 15 }, () => columns(1))),
       push("acme", columns(2)),
       push("evil", columns(3).subarray(0, 50)),
     ]);

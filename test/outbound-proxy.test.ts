@@ -1,15 +1,16 @@
 /** Sends requests through a real proxy. Only the proxy can find the host `far.invalid`. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer, type RequestListener } from "node:http";
-import { createServer as createTlsServer } from "node:https";
+import { createServer, get as getPlain, type RequestListener } from "node:http";
+import { createServer as createTlsServer, get as getOverTls } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import { defaultsOf } from "@hearth/config";
 import { oidcSettings } from "@hearth/console";
-import { HttpClient, outboundFetch } from "@hearth/rpc/outbound";
+import { HttpClient, outboundAgent, outboundFetch } from "@hearth/rpc/outbound";
+import { untilAborted } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
@@ -68,9 +69,14 @@ async function send(url: string, trusts = true, stop = signal): Promise<string> 
   return await client.send({ method: "GET", url: new URL(url) }, stop);
 }
 
-async function scrape(url: string, trusts = true, stop = signal): Promise<string> {
-  const config = { bearer_token: "a", ...(trusts && { tls_config: { ca_file: "far.crt" } }) };
-  return text((await httpGet(config, CERTIFICATES, clock)(new URL(url), stop)).body);
+async function getWithAgent(url: string, trusts = true, stop = signal): Promise<string> {
+  const agent = outboundAgent(new URL(url), trusts ? { ca: cert } : {});
+  const request = (url.startsWith("https:") ? getOverTls : getPlain)(url, {
+    agent,
+    headers: { authorization: "Bearer a" },
+  });
+  const [response] = await untilAborted(once(request, "response"), stop);
+  return text(response);
 }
 
 async function store(...flags: string[]): Promise<void> {
@@ -85,7 +91,7 @@ function storeInAzure(origin: string): Promise<void> {
 
 describe.each([
   { name: "a pool", get: send },
-  { name: "an agent", get: scrape },
+  { name: "an agent", get: getWithAgent },
 ])("$name behind a proxy", ({ get }) => {
   it.each([
     { url: FAR, asked: FAR },
@@ -147,6 +153,15 @@ describe("behind a proxy", () => {
     await Promise.allSettled([storeInAzure(`http://127.0.0.1:${(near.address() as AddressInfo).port}`)]);
     expect(proxy.seen).toEqual([]);
     expect(handler).toHaveBeenCalledTimes(1);
+  });
+
+  it("the scraper connects directly", async () => {
+    await using proxy = await startProxy();
+    await using near = createServer(answer).listen(0, "127.0.0.1");
+    await once(near, "listening");
+    const url = new URL(`http://0.0.0.0:${(near.address() as AddressInfo).port}`);
+    expect(await text((await httpGet({}, "", clock)(url, signal)).body)).toContain(url.host);
+    expect(proxy.seen).toEqual([]);
   });
 
   it("fetch follows no redirect", async () => {

@@ -21,7 +21,7 @@ export function proxyFor(url: URL, env = process.env): string | undefined {
   throw new FailedPreconditionError(`${name} must be a URL such as http://proxy:3128`);
 }
 
-/** Node and undici know no address ranges, which are the only way to exempt a cluster's pods. */
+/** Node and undici know no address ranges, but Go does, so Pyroscope's operators use them. */
 function covers(entry: string, { hostname, port, protocol }: URL): boolean {
   const [network = "", bits] = entry.split("/");
   if (isIP(network) === 0) {

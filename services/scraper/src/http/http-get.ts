@@ -5,8 +5,7 @@ import { resolve } from "node:path";
 import { createSecureContext } from "node:tls";
 import { fileProblem } from "@hearth/config";
 import { grown } from "@hearth/columns";
-import { outboundAgent } from "@hearth/rpc/outbound";
-import { untilAborted, type Clock } from "@hearth/runtime";
+import type { Clock } from "@hearth/runtime";
 
 import type { HttpConfig } from "../jobs/job-schema.ts";
 import { messageOf, ScrapeError } from "../problem.ts";
@@ -33,6 +32,7 @@ const REREAD_MS = 10_000;
 /**
  * Creates a client with a job's credentials. Each request has its own connection, because scrapes
  * are rare, and idle connections to thousands of programs would only cost memory on both sides.
+ * As in Prometheus, no proxy is used: targets are inside the network, out of its reach.
  */
 export function httpGet(config: HttpConfig, baseDir: string, clock: Pick<Clock, "monotonicMs">): Get {
   let options: Promise<RequestOptions> | undefined;
@@ -40,15 +40,14 @@ export function httpGet(config: HttpConfig, baseDir: string, clock: Pick<Clock, 
   return async (url, signal) => {
     if (options === undefined || clock.monotonicMs() - readAtMs > REREAD_MS)
       [options, readAtMs] = [requestOptions(config, baseDir), clock.monotonicMs()];
-    const all = { ...(await options), agent: outboundAgent(url), signal };
-    const sent = new Promise<IncomingMessage>((onResponse, reject) => {
+    const all = { ...(await options), agent: false, signal };
+    const body = await new Promise<IncomingMessage>((onResponse, reject) => {
       (url.protocol === "https:" ? tlsRequest : plainRequest)(url, all, onResponse)
         .on("error", reject)
         // An unrequested protocol upgrade closes the connection without an error.
         .on("close", () => reject(new Error("the connection was closed without a response")))
         .end();
     });
-    const body = await untilAborted(sent, signal);
     return { status: body.statusCode ?? 0, headers: body.headers, body, discard: () => void body.destroy() };
   };
 }

@@ -10,29 +10,24 @@ import type { Watermark } from "../block-index/watermarks.ts";
  * decoders throw {@link DataLossError} if the data is truncated or has an unknown type tag.
  */
 
-/**
- * The type tags used for jobs in snapshots. `compactionWithDeletions` extends `compaction` with the
- * deletion fields, and `tierCompaction` extends it further with the output level.
- */
-const JOB = { compaction: 1, removal: 2, compactionWithDeletions: 5, tierCompaction: 6 } as const;
-/** This tag and a setback precede a job that has been set aside. */
-const SETBACK = 7;
+const JOB = { compaction: 1, removal: 2 } as const;
 /** The bit masks for the flags of an encoded tombstone. */
 const TOMBSTONE = { isTaken: 1, isOrphan: 2 } as const;
 const NOTE = { solo: 1, quarantined: 2 } as const;
 
 export function encodeJob(job: Job, out: ByteWriter): void {
-  if (job.setback) {
-    for (const number of [SETBACK, job.setback.count, job.setback.untilMs]) out.integer(number);
-    out.string(job.setback.reason);
-  }
-  const type = typeOf(job);
-  out.integer(type);
+  out.integer(JOB[job.type]);
   out.integer(job.number);
   out.integer(job.token);
   out.string(job.worker);
   out.integer(job.leaseEndsMs);
   out.integer(job.failures);
+  out.integer(job.setback ? 1 : 0);
+  if (job.setback) {
+    out.integer(job.setback.count);
+    out.integer(job.setback.untilMs);
+    out.string(job.setback.reason);
+  }
   out.integer(job.blocks.length);
   for (const id of job.blocks) out.string(id);
   if (job.type === "removal") return;
@@ -40,45 +35,34 @@ export function encodeJob(job: Job, out: ByteWriter): void {
   out.integer(job.shard);
   out.integer(job.level);
   out.integer(job.sizeBytes);
-  if (type === JOB.compaction) return;
   out.integer(job.isRewrite ? 1 : 0);
   out.integer(job.deletionsUpTo);
-  if (type === JOB.tierCompaction) out.integer(job.outputLevel);
-}
-
-/** Picks the shortest encoding that holds all fields of the job. */
-function typeOf(job: Job): number {
-  if (job.type === "removal") return JOB.removal;
-  if (job.outputLevel > 0) return JOB.tierCompaction;
-  return job.isRewrite || job.deletionsUpTo > 0 ? JOB.compactionWithDeletions : JOB.compaction;
+  out.integer(job.outputLevel);
 }
 
 export function decodeJob(bytes: ByteReader): Job {
   const type = bytes.integer();
-  if (type === SETBACK) {
-    const setback = { count: bytes.integer(), untilMs: bytes.integer(), reason: bytes.string() };
-    return { ...decodeJob(bytes), setback };
-  }
   const assignment = {
     number: bytes.integer(),
     token: bytes.integer(),
     worker: bytes.string(),
     leaseEndsMs: bytes.integer(),
     failures: bytes.integer(),
+    ...(bytes.integer() === 1 && {
+      setback: { count: bytes.integer(), untilMs: bytes.integer(), reason: bytes.string() },
+    }),
   };
   const blocks: string[] = [];
   for (let left = bytes.integer(); left > 0; left--) blocks.push(bytes.string());
   if (type === JOB.removal) return { type: "removal", ...assignment, blocks };
-  const isPlain = type === JOB.compaction;
-  if (!isPlain && type !== JOB.compactionWithDeletions && type !== JOB.tierCompaction)
-    throw new DataLossError(`unknown job: type=${type}`);
+  if (type !== JOB.compaction) throw new DataLossError(`unknown job: type=${type}`);
   const tenant = bytes.string();
   const shard = bytes.integer();
   const level = bytes.integer();
   const sizeBytes = bytes.integer();
-  const isRewrite = !isPlain && bytes.integer() === 1;
-  const deletionsUpTo = isPlain ? 0 : bytes.integer();
-  const outputLevel = type === JOB.tierCompaction ? bytes.integer() : 0;
+  const isRewrite = bytes.integer() === 1;
+  const deletionsUpTo = bytes.integer();
+  const outputLevel = bytes.integer();
   const job = { type: "compaction" as const, ...assignment, blocks, tenant, shard, level, sizeBytes };
   return { ...job, isRewrite, deletionsUpTo, outputLevel };
 }

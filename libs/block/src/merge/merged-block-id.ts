@@ -7,7 +7,7 @@ import type { DatasetMeta } from "../block-meta.ts";
  * makes the same sources produce different metadata. Changes to section contents need no new
  * version, because the section checksums are hashed too.
  */
-const MERGE_VERSION = 2;
+const MERGE_VERSION = 3;
 
 /**
  * Derives a deterministic ULID for a merged block. The timestamp comes from the newest source, and
@@ -31,8 +31,7 @@ export function mergedBlockId(merged: {
     service,
     ...sections.map(({ kind, sizeBytes, crc }) => [kind, sizeBytes, crc]),
   ]);
-  const applied = deletionsApplied > 0 ? [deletionsApplied] : [];
-  const content = JSON.stringify([MERGE_VERSION, sources, tenant, level, datasets, ...applied]);
+  const content = JSON.stringify([MERGE_VERSION, sources, tenant, level, datasets, deletionsApplied]);
   const bits = createHash("sha256").update(content).digest().subarray(0, 10);
   return ulidFrom(Math.max(...sources.map(ulidTimeMs)), bits);
 }

@@ -37,7 +37,7 @@ export interface IndexerDeps {
   readonly logger: Logger;
 }
 
-/** How often we look for files whose request was lost, or that an older version has received. */
+/** How often we look for files whose request was lost. */
 const SCAN_INTERVAL_MS = 3_600_000;
 /** A tenant with many files may have this many indexed before the others get a turn. */
 const FILES_PER_TURN = 8;

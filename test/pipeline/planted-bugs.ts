@@ -23,12 +23,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "return job !== undefined && job.token >= token ? job : undefined;",
   ),
   bug(
-    "tombstones forgotten after the removal",
-    `${BLOCK_INDEX}/tombstones.ts`,
-    "const beforeMs = nowMs - REMEMBERED_MS;",
-    "const beforeMs = nowMs;",
-  ),
-  bug(
     "tombstones with future ids forgotten",
     `${BLOCK_INDEX}/tombstones.ts`,
     "      if (ulidTimeMs(tombstone.id) > beforeMs) continue;\n",
@@ -324,8 +318,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sum omits a row but counts it",
     "test/pipeline/merge.ts",
-    "sums!.sumByTime(distinct, tier.resolutionMs)",
-    "sums!.sumByTime(distinct.slice(distinct.length > 3 ? 1 : 0), tier.resolutionMs)",
+    "sums.sumByTime(distinct, tier.resolutionMs)",
+    "sums.sumByTime(distinct.slice(distinct.length > 3 ? 1 : 0), tier.resolutionMs)",
   ),
   bug(
     "sources of sums stay registered",
@@ -342,8 +336,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "restored job does not sum",
     `${COMPACTION}/compaction-codec.ts`,
-    "const outputLevel = type === JOB.tierCompaction ? bytes.integer() : 0;",
-    "const outputLevel = type === JOB.tierCompaction ? bytes.integer() * 0 : 0;",
+    "const outputLevel = bytes.integer();",
+    "const outputLevel = bytes.integer() * 0;",
   ),
   bug(
     "age of lone blocks by the node's clock",

@@ -94,13 +94,13 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   bug(
     "restored job has no deletions",
     `${COMPACTION}/compaction-codec.ts`,
-    "const deletionsUpTo = isPlain ? 0 : bytes.integer();",
-    "const deletionsUpTo = isPlain ? 0 : bytes.integer() * 0;",
+    "const deletionsUpTo = bytes.integer();",
+    "const deletionsUpTo = bytes.integer() * 0;",
   ),
   bug(
     "output id independent of applied deletions",
     "libs/block/src/merge/merged-block-id.ts",
-    "const applied = deletionsApplied > 0 ? [deletionsApplied] : [];",
-    "const applied = deletionsApplied > 0 ? [] : [];",
+    "datasets, deletionsApplied]",
+    "datasets]",
   ),
 ];

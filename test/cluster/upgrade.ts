@@ -31,7 +31,7 @@ export const upgradeSteps: readonly Disruption[] = [
  */
 export async function buildEarlier(): Promise<string> {
   const root = join(import.meta.dirname, "..", "..");
-  await runProgram(process.execPath, [join(root, "deploy", "image", "bundle.mjs")]);
+  await runProgram("node", [join(root, "deploy", "image", "bundle.mjs")]);
   return join(root, "dist", "start.js");
 }
 

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, writeFileSync, type Dirent } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { metastoreClients } from "@hearth/rpc/clients";
-import { blockMetaFromWire } from "@hearth/block";
+import { readPackedBlocks } from "@hearth/block";
 import { blockObjectKey, parseObjectKey } from "@hearth/object-store";
 import { undiciTransport } from "@hearth/rpc";
 import { systemClock, systemRandom, UlidFactory } from "@hearth/runtime";
@@ -111,8 +111,8 @@ async function registeredKeys(address: string): Promise<Set<string>> {
     startTimeMs: 0n,
     endTimeMs: BigInt(Number.MAX_SAFE_INTEGER),
   };
-  const { blocks } = await metastoreClients(transport).metadataQuery.queryMetadata(everything);
-  return new Set(blocks.map((block) => blockObjectKey(blockMetaFromWire(block))));
+  const { packedBlocks } = await metastoreClients(transport).metadataQuery.queryMetadata(everything);
+  return new Set(Array.from(readPackedBlocks(packedBlocks), blockObjectKey));
 }
 
 function isBlock(key: string): boolean {

@@ -1,3 +1,4 @@
+import { readPackedBlocks } from "@hearth/block";
 import {
   defaultPoolSettings,
   GroupTransport,
@@ -205,9 +206,9 @@ export async function readTenant(
   tenant: string,
   timeoutMs: number,
 ): Promise<string[]> {
-  const { blocks } = await client.queryMetadata(
+  const { packedBlocks } = await client.queryMetadata(
     { tenants: [tenant], startTimeMs: BigInt(START_MS), endTimeMs: BigInt(START_MS + 1_000), matchers: [] },
     { timeoutMs },
   );
-  return blocks.map(({ id }) => id);
+  return Array.from(readPackedBlocks(packedBlocks), ({ id }) => id);
 }

@@ -65,7 +65,7 @@ export function metadataQueryService(deps: {
       const blocks = await own.finish(matching, signal);
       deps.segmentReads.note(blocks);
       // A caller in this process gets cached messages, which nobody has to encode or decode.
-      const isPacked = request.acceptsPackedBlocks && protocolName !== "in-process";
+      const isPacked = protocolName !== "in-process";
       return {
         ...(await own.finish(blocksResponse(blocks, isPacked ? new PackedBlockList() : wire), signal)),
         newBlocksWait,

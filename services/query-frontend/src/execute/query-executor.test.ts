@@ -43,7 +43,7 @@ describe("QueryExecutor.run", () => {
       matchers: scope.matchers,
     };
     const allowedOmissions = AllowedOmissions.DAMAGED;
-    expect(test.metastore.queries).toEqual([{ ...common, acceptsPackedBlocks: true }]);
+    expect(test.metastore.queries).toEqual([common]);
     const maxResponseBytes = 2n ** 26n;
     const symbolizedTenants = scope.tenants.map((tenant) => ({ tenant, maxLocations: 1_000_000 }));
     expect(test.backend.requests).toEqual([

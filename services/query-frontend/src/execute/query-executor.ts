@@ -197,12 +197,7 @@ export class QueryExecutor {
   /** Fetches the metadata of blocks that may hold matching profiles. */
   async #findBlocks(scope: QueryScope, { signal, warnings }: QueryContext): Promise<PlannedBlock[]> {
     const { tenants, range, matchers, sections } = scope;
-    const request = {
-      tenants: [...tenants],
-      ...wireRange(range),
-      matchers: [...matchers],
-      acceptsPackedBlocks: true,
-    };
+    const request = { tenants: [...tenants], ...wireRange(range), matchers: [...matchers] };
     const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
     if (response.newBlocksWait) warnings.add(UNREGISTERED_WARNING);
     const blocks = await this.#inTurns(plannedBlocks(response, sections), signal);

@@ -158,6 +158,23 @@ describe("DebugInfoIndexer", () => {
     expect((await names()).sort()).toEqual(["ID.000000", "ID.index", "finished.json", "indexed-v1.json"]);
   });
 
+  it("indexes other files while some keep failing, and tries those less and less often", async () => {
+    let lasts = true;
+    const { bucket, tasks, upload, start, wait, state } = setUp(async ({ build }) => {
+      if (lasts && build.buildId !== shop.buildId) throw new UnavailableError("worker thread failed");
+      return FULL;
+    });
+    for (let i = 10; i < 20; i++) await upload({ ...shop, buildId: String(i) });
+    await upload();
+    await using _ = start();
+    await wait(300);
+    expect(await state()).toMatchObject({ state: "full" });
+    expect(tasks.filter(({ build }) => build.buildId === "10")).toHaveLength(4);
+    lasts = false;
+    await wait(600);
+    expect(await listIndexRequests(bucket, signal)).toEqual([]);
+  });
+
   it("does not blame a file for an outage of the bucket", async () => {
     const outages = [new UnavailableError(storageFailure({ problem: "down", remedy: "retry" }))];
     const { upload, start, wait, state } = setUp(async () =>

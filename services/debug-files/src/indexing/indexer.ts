@@ -48,6 +48,7 @@ const RETRY_PAUSES = { minBackoffMs: 5 * 60_000, maxBackoffMs: 24 * 3_600_000 };
 const STORE_MS = 60_000;
 const RELEASE_MS = 2_000;
 const PAUSE_AFTER_FAILURE_MS = 30_000;
+const FAILURE_PAUSES = { minBackoffMs: PAUSE_AFTER_FAILURE_MS, maxBackoffMs: 10 * 60_000 };
 const THREAD_FAILED = "indexing ran out of memory (-memory-limit), or the stored file is damaged";
 
 /** Indexes uploaded debug files in the background, one at a time. */
@@ -60,6 +61,8 @@ export class DebugInfoIndexer implements AsyncDisposable {
   readonly #metrics: ReturnType<typeof indexerMetrics>;
   /** The files that scans have found. */
   readonly #found = new Map<string, IndexRequest>();
+  /** Files pause after a transient failure, so that others get a turn. */
+  readonly #failing = new Map<string, { count: number; untilMs: number }>();
   readonly #tenantsToScan = new Set<string>();
   #scannedMs = -Infinity;
   #isWoken = false;
@@ -118,9 +121,15 @@ export class DebugInfoIndexer implements AsyncDisposable {
       const limit = doneCount + FILES_PER_TURN;
       for (const request of own) {
         if (doneCount === limit || isMemoryShort()) break;
+        const key = keyOf(request);
+        const { count = 0, untilMs = 0 } = this.#failing.get(key) ?? {};
+        if (clock.monotonicMs() < untilMs) continue;
         try {
           if (await this.#serve(request, stop)) doneCount++;
+          this.#failing.delete(key);
         } catch (error) {
+          const pauseMs = backoffMs(FAILURE_PAUSES, count);
+          this.#failing.set(key, { count: count + 1, untilMs: clock.monotonicMs() + pauseMs });
           // One unreadable folder must not hold up the others.
           if (stop.aborted || failures.push(error) === FILES_PER_TURN) throw error;
         }

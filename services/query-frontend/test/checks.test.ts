@@ -163,6 +163,18 @@ describe("a check that read incomplete data", () => {
     expect(check).toHaveBeenCalledTimes(2);
   });
 
+  it("leaves no false regression open", async () => {
+    const { client, clock, fault } = withFault();
+    const openCount = async (): Promise<number> => {
+      await client.refreshFindings({});
+      return (await client.listFindings({})).findings.filter(({ endMs }) => !endMs).length;
+    };
+    expect(await openCount()).toBe(1);
+    fault.lasts = false;
+    await clock.advance(MINUTE_MS);
+    expect(await openCount()).toBe(0);
+  });
+
   it("is repeated less and less often while the fault lasts", async () => {
     const { check, clock, list } = withFault();
     const counts = [];

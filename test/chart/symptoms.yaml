@@ -104,6 +104,8 @@ HearthBackupOld:
   pyroscope_metastore_backup_last_success_timestamp_seconds{}: "-11000+0x30"
 HearthCompactionBehind:
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "0+60x30"
+HearthCompactionBehind, a job stays set aside:
+  pyroscope_metastore_compaction_scheduler_queue_jobs{status="set_aside"}: "1x30"
 HearthBlocksQuarantined:
   pyroscope_metastore_compaction_quarantined_blocks{}: "1x30"
 HearthRecordingRulesBehind:

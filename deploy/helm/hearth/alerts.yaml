@@ -225,10 +225,11 @@ groups:
       - alert: HearthCompactionBehind
         expr: |
           max by (namespace, job) (pyroscope_metastore_compaction_oldest_waiting_seconds{job=~".*hearth.*", level="0"}) > 300
+          or max by (namespace, job) (pyroscope_metastore_compaction_scheduler_queue_jobs{job=~".*hearth.*", status="set_aside"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Segments have been waiting for compaction for {{ $value | humanizeDuration }}."
+          summary: "Segments wait too long for compaction, or a job keeps failing."
           runbook_url: docs/alerts.md#hearthcompactionbehind
       - alert: HearthBlocksQuarantined
         expr: |

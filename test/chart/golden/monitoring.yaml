@@ -951,10 +951,10 @@ spec:
     - alert: HearthCompactionBehind
       annotations:
         runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthcompactionbehind
-        summary: Segments have been waiting for compaction for {{ $value | humanizeDuration
-          }}.
+        summary: Segments wait too long for compaction, or a job keeps failing.
       expr: |
         max by (namespace, job) (pyroscope_metastore_compaction_oldest_waiting_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", level="0"}) > 300
+        or max by (namespace, job) (pyroscope_metastore_compaction_scheduler_queue_jobs{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="set_aside"}) > 0
       for: 15m
       labels:
         severity: warning

@@ -50,8 +50,9 @@ export class CompactionMetrics {
     const { queuedJobs } = this.#metrics;
     queuedJobs.reset();
     for (const job of jobs.all()) {
-      const waiting = job.setback ? "set_aside" : "unassigned";
-      queuedJobs.inc({ level: levelOf(job), status: job.worker === "" ? waiting : "in_progress" }, 1);
+      const status = job.worker === "" ? "unassigned" : "in_progress";
+      // A job also counts as set aside during its retries, which would otherwise reset the alert.
+      queuedJobs.inc({ level: levelOf(job), status: job.setback ? "set_aside" : status }, 1);
     }
   }
 

@@ -109,12 +109,12 @@ export class ObjectNotFoundError extends NotFoundError {
 
 /**
  * Thrown when one object is unreadable while the rest of the bucket works, for example because of
- * wrong permissions or a bad sector. The data may still be recoverable, but callers treat the
- * object as damaged rather than retrying.
+ * wrong permissions or a bad sector. A query leaves the object out as if it were damaged, but the
+ * fault may pass, so nothing final must follow from it.
  */
 export class ObjectUnreadableError extends DataLossError {
   constructor(key: string, problem: string, options?: ErrorOptions) {
-    super(`cannot read the object: ${problem}: key=${key}`, options);
+    super(`cannot read the object: ${problem}: key=${key}`, { ...options, failureClass: "transient" });
   }
 }
 

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { describe, expect, it } from "@jest/globals";
 import { MemoryLimitError, UnavailableError } from "@hearth/errors";
-import { blockObjectKey } from "@hearth/object-store";
+import { blockObjectKey, ObjectUnreadableError } from "@hearth/object-store";
 import { FailureClass, type PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import { settled } from "@hearth/testing";
 import { WorkerPool, type WorkerTask } from "@hearth/worker-pool";
@@ -93,6 +93,23 @@ describe("a compaction", () => {
         { block: second!.meta.id, kind: 2 },
       ],
     });
+  });
+
+  it.each([
+    { isMissing: false, failureClass: FailureClass.TRANSIENT, named: 0 },
+    { isMissing: true, failureClass: FailureClass.BAD_INPUT, named: 1 },
+  ])("does not blame an unreadable source, and goes on (another is missing: $isMissing)", async (want) => {
+    const errors = [{ error: new ObjectUnreadableError("a/b", "permission denied") }];
+    const harness = makeHarness({ storeFault: ({ name }) => (name === "get" && errors.pop()) || {} });
+    const segments = await storeSegments(harness, 4);
+    if (want.isMissing) await harness.bucket.delete(blockObjectKey(segments[1]!.meta), signal);
+    await using _ = harness.runWorker();
+    await harness.clock.advance(1000);
+    expect(harness.metastore.taken[0]?.outcome.value).toMatchObject({
+      failureClass: want.failureClass,
+      faults: [{ block: segments[want.named]!.meta.id }],
+    });
+    expect(outcomes(harness.metastore)).toEqual(["failed", "compacted", "deleted"]);
   });
 
   it("fails while the bucket is unreachable, and is taken again after a pause", async () => {

@@ -32,6 +32,8 @@ const ROLLUP_LEVEL = 2;
  * too much memory for a large dataset.
  */
 const ARENA_BYTES = 4 << 20;
+/** If the bucket fails for this many sources, the merge gives up without trying the others. */
+const OUTAGE_READS = 4;
 
 /** A block to merge. */
 export interface MergeSource {
@@ -146,6 +148,7 @@ export class BlockMerge<Sink extends PartSink> {
    * merging, but we still check the remaining sources so that all faults are reported together.
    */
   readonly #faults = new Map<string, SourceFault>();
+  #failedReads = 0;
   readonly #deletions: readonly CompiledDeletion[];
   readonly #deletionsApplied: number;
   readonly #maxFormatVersion: number;
@@ -299,13 +302,13 @@ export class BlockMerge<Sink extends PartSink> {
     }
   }
 
-  /**
-   * Records the block as faulty if `error` indicates a missing or damaged block. Any other error is
-   * rethrown.
-   */
+  /** Records the block as faulty if `error` concerns its object. Any other error is rethrown. */
   #blame(block: string, error: unknown): undefined {
     const fault = faultOf(block, error);
-    if (!fault) throw error;
+    if (!fault || this.#signal.aborted) throw error;
+    // Most errors of a bucket don't say whether they concern one object. The other sources show it.
+    const mayBeOutage = fault.kind === "unreadable" && !(error instanceof DataLossError);
+    if (mayBeOutage && ++this.#failedReads >= Math.min(OUTAGE_READS, this.#readers.size)) throw error;
     this.#faults.set(block, fault);
   }
 

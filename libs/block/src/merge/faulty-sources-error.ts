@@ -3,14 +3,14 @@ import { Code, DataLossError, DomainError, failureClassOf, NotFoundError } from 
 /** A source block that cannot be merged. */
 export interface SourceFault {
   readonly block: string;
-  /** `missing` if the block's object does not exist, or `damaged` if it exists but is corrupt. */
-  readonly kind: "missing" | "damaged";
+  /** Whether the block's object does not exist, is corrupt, or cannot be read for now. */
+  readonly kind: "missing" | "damaged" | "unreadable";
   readonly reason: string;
 }
 
 /**
- * Thrown when a merge finds that some of its source blocks are missing or damaged. Retrying the
- * same merge will not help, but a merge without these blocks may succeed.
+ * Thrown when a merge finds that some of its source blocks are missing, damaged or unreadable. A
+ * merge without these blocks may succeed.
  */
 export class FaultySourcesError extends DomainError {
   override readonly name = "FaultySourcesError";
@@ -26,12 +26,13 @@ export class FaultySourcesError extends DomainError {
 }
 
 /**
- * Classifies an error that occurred while reading a block. Returns a fault if the block is missing
- * or damaged. Returns undefined for all other errors, because they may be temporary or unrelated to
- * the block.
+ * Classifies an error that occurred while reading a block. Returns undefined if the error says
+ * nothing about the block's object.
  */
 export function faultOf(block: string, error: unknown): SourceFault | undefined {
-  if (failureClassOf(error) !== "bad_input") return undefined;
+  const failureClass = failureClassOf(error);
+  if (failureClass === "too_large") return undefined;
+  if (failureClass === "transient") return { block, kind: "unreadable", reason: (error as Error).message };
   if (error instanceof NotFoundError) return { block, kind: "missing", reason: error.message };
   if (error instanceof DataLossError) return { block, kind: "damaged", reason: error.message };
   return undefined;

@@ -99,9 +99,17 @@ describe("a merge", () => {
     await expect(merging([sourceOf(first), { meta: second.meta, reader }])).resolves.toBeDefined();
   });
 
-  it("does not blame a source for a temporary error", async () => {
+  it.each([
+    new UnavailableError("access denied"),
+    new DataLossError("bad sector", { failureClass: "transient" }),
+  ])("names a source that is unreadable for now, without calling it damaged: %s", async (error) => {
+    expect(await faultsOf([failing(first, error), sourceOf(second)])).toEqual([[blockId(1), "unreadable"]]);
+  });
+
+  it.each([1, 2, 9])("names none of %i sources during an outage", async (length) => {
     const error = new UnavailableError("storage is away");
-    await expect(merging([sourceOf(first), failing(second, error)])).rejects.toBe(error);
+    const sources = Array.from({ length }, (_, i) => failing(segmentOf(placed, i + 1), error));
+    await expect(merging(sources)).rejects.toBe(error);
   });
 
   it("rejects with the reason of its signal", async () => {

@@ -1,5 +1,5 @@
 import { checkElfStart, INDEX_VERSION, type RangeSource } from "@hearth/elf";
-import { Code, DataLossError, DomainError } from "@hearth/errors";
+import { Code, DataLossError, DomainError, failureClassOf } from "@hearth/errors";
 import {
   debugInfoFolder,
   indexRequestKey,
@@ -186,7 +186,7 @@ export class BuildFolder extends FolderReader {
       const record = (await this.read(FINISHED)) ?? (await this.read(PENDING));
       return record !== undefined && record.startedUnixMs < tenantDeletedMs;
     } catch (error) {
-      if (error instanceof DataLossError) return true;
+      if (error instanceof DataLossError && failureClassOf(error) === "bad_input") return true;
       throw error;
     }
   }

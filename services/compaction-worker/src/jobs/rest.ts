@@ -21,6 +21,8 @@ export const noRest: Rest = { untilMs: 0, failureCount: 0 };
 export function stepRest(rest: Rest, outcome: JobOutcome, nowMs: number): Rest {
   if (outcome.type === "compacted" || outcome.type === "removed") return noRest;
   if (outcome.type !== "failed" || outcome.failureClass !== "transient") return rest;
+  // Single unreadable objects say nothing about the next job.
+  if (outcome.faults.length > 0) return rest;
   // A job that fails during the pause has hit the same outage that started the pause, so we don't
   // count it as another failure.
   if (nowMs < rest.untilMs) return rest;

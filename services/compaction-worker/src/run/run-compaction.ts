@@ -9,7 +9,7 @@ export interface CompactionDeps {
 }
 
 /**
- * Merges the source blocks of a job and stores the output blocks. Missing or damaged source blocks
+ * Merges the source blocks of a job and stores the output blocks. Faulty source blocks
  * are reported in the returned outcome.
  *
  * @throws any other error, including the abort reason if `signal` is aborted.
@@ -30,7 +30,8 @@ async function store(
 ): Promise<JobOutcome> {
   if (merged.type === "faults") {
     const reason = merged.faults.map((fault) => fault.reason).join("; ");
-    return failure("bad_input", reason, merged.faults);
+    const bad = merged.faults.filter(({ kind }) => kind !== "unreadable");
+    return bad.length > 0 ? failure("bad_input", reason, bad) : failure("transient", reason, merged.faults);
   }
   const problem = problemOfOutputs(job, merged);
   if (problem !== undefined) return failure("bad_input", problem);

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 
 import type { BlockMeta, SourceFault } from "@hearth/block";
-import { Code, DomainError, isRetryable } from "@hearth/errors";
+import { Code, DomainError, failureClassOf, isRetryable } from "@hearth/errors";
 import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 
 import type { CompactionJob } from "../../src/jobs/job.ts";
@@ -89,6 +89,7 @@ export class TextMerger implements Merger {
 
 function faultOf({ id }: BlockMeta, error: unknown): SourceFault {
   if (error instanceof DomainError && error.code === Code.Canceled) throw error;
+  if (failureClassOf(error) === "transient") return { block: id, kind: "unreadable", reason: String(error) };
   const isMissing = error instanceof ObjectNotFoundError;
   return { block: id, kind: isMissing ? "missing" : "damaged", reason: String(error) };
 }

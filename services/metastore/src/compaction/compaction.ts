@@ -254,8 +254,8 @@ export class Compaction {
         return undefined;
       case "failed":
         if (outcome.failureClass !== "bad_input")
-          this.scheduler.setAside(job, outcome.failureClass, outcome.reason, nowMs);
-        else if (job.type === "removal") this.scheduler.setAside(job, "transient", outcome.reason, nowMs);
+          this.scheduler.setAside(job, outcome.failureClass, outcome, nowMs);
+        else if (job.type === "removal") this.scheduler.setAside(job, "transient", outcome, nowMs);
         else this.#fail(job, outcome, { maxFailures: settings.maxFailures, nowMs });
         return undefined;
       case "removed":

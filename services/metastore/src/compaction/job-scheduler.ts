@@ -16,7 +16,7 @@ import {
   type RemovalJob,
   type Setback,
 } from "./job-table.ts";
-import type { Poll } from "./poll.ts";
+import type { Poll, SourceFault } from "./poll.ts";
 import { dueRewrites, hasDueRewrite, type RewriteView } from "./rewrites.ts";
 import type { TierPlan } from "./tier-plan.ts";
 import type { ReadyJob, WaitingBlocks } from "./waiting-blocks.ts";
@@ -39,6 +39,8 @@ const PAUSES = {
 };
 /** Bounds the number of jobs while the bucket refuses all removals. */
 const MAX_SET_ASIDE_REMOVALS = 100;
+/** Jobs that are set aside get a turn after this many job numbers and tokens, or about 20 jobs. */
+const NUMBERS_PER_TURN = 40;
 
 /** Decides which jobs to create next, and assigns them to the workers that poll for work. */
 export class JobScheduler {
@@ -91,7 +93,7 @@ export class JobScheduler {
   /**
    * Assigns jobs to a worker until the worker has no capacity left. Existing unassigned jobs come
    * first, followed by new merges, rewrites, object removals, tier jobs, and finally the jobs that
-   * were set aside.
+   * were set aside. Now and then one of those goes first, so that a steady load cannot starve them.
    */
   assignJobs(poll: Poll, nowMs: number): void {
     const { worker, settings } = poll;
@@ -104,13 +106,18 @@ export class JobScheduler {
       const deletionsUpTo = this.#state.deletions.table.lastNumber;
       this.#state.jobs.set(held.type === "compaction" ? { ...held, deletionsUpTo } : held);
     };
-    const holdWaiting = (isWanted: (job: Job) => boolean): void => {
-      for (const job of this.#state.jobs.all()) {
-        if (job.worker !== "" || job.setback || !isWanted(job)) continue;
-        if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
-      }
+    const holdFitting = (jobs: readonly Job[]): void => {
+      for (const job of jobs) if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
     };
-    holdWaiting((job) => !isTierJob(job));
+    const all = [...this.#state.jobs.all()];
+    const waiting = all.filter((job) => job.worker === "" && !job.setback);
+    // The longest overdue comes first, so that jobs that keep failing take turns.
+    const overdue = all
+      .filter((job) => job.setback && isAssignable(job, nowMs))
+      .sort((a, b) => a.setback!.untilMs - b.setback!.untilMs);
+    const hadTurn = all.some(({ setback, token }) => setback && this.lastNumber - token < NUMBERS_PER_TURN);
+    if (!hadTurn) holdFitting(overdue.splice(0, 1));
+    holdFitting(waiting.filter((job) => !isTierJob(job)));
     // `readyJobs` returns at most one job per queue, but a long queue may hold enough blocks for
     // several jobs. Repeat until no more jobs can be assigned.
     for (let isNew = true; isNew && room.jobs > 0;) {
@@ -129,24 +136,27 @@ export class JobScheduler {
       if (removal && tryReserve(room, 0)) hold(removal);
     }
     // Tier jobs are not urgent, so they come after the rest.
-    holdWaiting(isTierJob);
-    // The longest overdue comes first, so that jobs that keep failing take turns.
-    const setAside = [...this.#state.jobs.all()]
-      .filter((job) => job.setback && isAssignable(job, nowMs))
-      .sort((a, b) => a.setback!.untilMs - b.setback!.untilMs);
-    for (const job of setAside)
-      if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
+    holdFitting(waiting.filter(isTierJob));
+    holdFitting(overdue);
   }
 
   /**
    * Takes back a job whose failure is not the fault of its data. It waits for a pause that doubles
-   * each time. A merge that is too large is halved instead, but not at its first failure, because
-   * other work may have caused the shortage.
+   * each time. A merge that is too large is halved instead, and one with unreadable sources is
+   * parted from them, but not at its first failure, because the cause may pass quickly.
    */
-  setAside(job: Job, failureClass: keyof typeof PAUSES, reason: string, nowMs: number): void {
+  setAside(
+    job: Job,
+    failureClass: keyof typeof PAUSES,
+    { reason, faults }: { readonly reason: string; readonly faults: readonly SourceFault[] },
+    nowMs: number,
+  ): void {
     const count = job.setback?.count ?? 0;
-    if (failureClass === "too_large" && count > 0 && job.type === "compaction" && job.blocks.length > 1) {
-      this.#halve(job, { count, untilMs: nowMs, reason });
+    const parts = Map.groupBy(job.blocks, (id, i) =>
+      failureClass === "too_large" ? i < job.blocks.length / 2 : faults.some(({ block }) => block === id),
+    );
+    if (count > 0 && job.type === "compaction" && parts.size > 1) {
+      this.#divide(job, parts.values(), { count, untilMs: nowMs, reason });
       return;
     }
     const untilMs = nowMs + backoffMs(PAUSES[failureClass], count);
@@ -158,12 +168,11 @@ export class JobScheduler {
     });
   }
 
-  #halve(job: CompactionJob, setback: Setback): void {
+  #divide(job: CompactionJob, parts: Iterable<string[]>, setback: Setback): void {
     const { counts, index, jobs } = this.#state;
     jobs.delete(job.number);
     counts.note("evicted", levelOf(job));
-    const middle = Math.ceil(job.blocks.length / 2);
-    for (const blocks of [job.blocks.slice(0, middle), job.blocks.slice(middle)]) {
+    for (const blocks of parts) {
       const sizeBytes = blocks.reduce((sum, id) => sum + (index.place(id)?.sizeBytes ?? 0), 0);
       jobs.set({ ...job, ...UNASSIGNED, number: ++this.lastNumber, blocks, sizeBytes, setback });
     }

@@ -12,7 +12,7 @@ interface Assignment {
   readonly leaseEndsMs: number;
   /** The number of failures that were blamed on the sources. */
   readonly failures: number;
-  /** Present once the job has been set aside. From then on, all other work comes first. */
+  /** Present once the job has been set aside. From then on, other work usually comes first. */
   readonly setback?: Setback;
 }
 

@@ -137,3 +137,36 @@ it("lets other work pass a job that keeps losing its lease, and blames no block"
   run.complete(run.next()!);
   expect(new Set(run.levels)).toEqual(new Set([3]));
 });
+
+it("merges the neighbors of an unreadable block, and the block itself after the fault", () => {
+  const run = new Run();
+  run.add(4, 2);
+  const faults = [{ block: [...run.state.index.places()][1]!.id }];
+  for (let n = 0; n < 6; n++) {
+    const claim = run.next()!;
+    const isAffected = run.state.compaction.jobs.get(claim.job)!.blocks.includes(faults[0]!.block);
+    if (isAffected) run.fail(claim, FailureClass.TRANSIENT, faults);
+    else run.complete(claim);
+    run.nowMs += MINUTE_MS;
+  }
+  expect(run.levels.sort((a, b) => a - b)).toEqual([2, 3]);
+  run.complete(run.next()!);
+  expect(run.levels).toEqual([3, 3]);
+});
+
+it("gives failed jobs a small share of a worker that always has other work", () => {
+  const run = new Run();
+  run.add(12, 2);
+  for (let n = 0; n < 3; n++) run.fail(run.next()!, FailureClass.TRANSIENT);
+  const retried: number[] = [];
+  for (let n = 0; n < 70; n++) {
+    run.nowMs += MINUTE_MS;
+    run.add(4, 2, { tenant: "globex" });
+    const claim = run.next()!;
+    if (run.state.compaction.jobs.get(claim.job)!.setback) {
+      retried.push(claim.job);
+      run.fail(claim, FailureClass.TRANSIENT);
+    } else run.complete(claim);
+  }
+  expect([retried.length, new Set(retried).size]).toEqual([3, 3]);
+});

@@ -136,11 +136,12 @@ export class DeletingState {
   fail(
     claim: { readonly job: number; readonly token: number },
     failureClass: FailureClass = FailureClass.BAD_INPUT,
+    faults: { block: string }[] = [],
   ): PollResult {
     const reports = [
       create(JobReportSchema, {
         claim: { job: BigInt(claim.job), token: BigInt(claim.token) },
-        outcome: { case: "failed", value: { reason: "it failed", failureClass } },
+        outcome: { case: "failed", value: { reason: "it failed", failureClass, faults } },
       }),
     ];
     return this.poll({ reports, jobCapacity: 0 });

@@ -1,4 +1,10 @@
-import { DataLossError, InvalidArgumentError, invariant, ResourceExhaustedError } from "@hearth/errors";
+import {
+  DataLossError,
+  failureClassOf,
+  InvalidArgumentError,
+  invariant,
+  ResourceExhaustedError,
+} from "@hearth/errors";
 import { createMatchers, MatchingLimit } from "@hearth/labels";
 import { deletionRecordKey, type ObjectStore } from "@hearth/object-store";
 import type { Logger } from "@hearth/telemetry";
@@ -82,7 +88,7 @@ export class DeletionRegistry {
         const deletion = await this.#propose(await readDeletionRecord(objectStore, number, signal), signal);
         logger.info("a deletion was restored from its record in the bucket", auditOf(deletion));
       } catch (error) {
-        if (!(error instanceof DataLossError)) throw error;
+        if (!(error instanceof DataLossError) || failureClassOf(error) !== "bad_input") throw error;
         logger.error("a deletion cannot be restored: request it again, then remove its record", { error });
       }
     }

@@ -2,7 +2,7 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
-import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 import { packBlockMeta, encodeBlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import {
@@ -10,6 +10,7 @@ import {
   deletionRecordKey,
   METASTORE_DELETIONS_PREFIX,
   METASTORE_SNAPSHOTS_PREFIX,
+  ObjectUnreadableError,
   type ObjectStore,
 } from "@hearth/object-store";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
@@ -243,6 +244,22 @@ describe("an acknowledged deletion", () => {
     await expect(query.queryMetadata(EVERYTHING)).rejects.toThrow(
       /not yet read the deletions.*bucket is down/u,
     );
+  });
+
+  it("is restored if its record is unreadable at first", async () => {
+    const node = await restart("disk");
+    await store([node], early);
+    await copy("disk", "copy");
+    const record = deletionRecordKey(Number((await requests.tenant(node)).number));
+    const get = bucket.get.bind(bucket);
+    let count = 0;
+    jest.spyOn(bucket, "get").mockImplementation(async (key, stop) => {
+      if (key === record && count++ === 0) throw new ObjectUnreadableError(key, "permission denied");
+      return get(key, stop);
+    });
+    const restored = await restart("copy");
+    await firstFullAnswer(restored);
+    expect(await listOf(restored)).toHaveLength(1);
   });
 
   it("deletes nothing if its record is damaged", async () => {

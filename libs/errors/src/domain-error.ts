@@ -12,6 +12,11 @@ export const FAILURE_CLASSES = ["transient", "too_large", "bad_input"] as const;
  */
 export type FailureClass = (typeof FAILURE_CLASSES)[number];
 
+interface DomainErrorOptions extends ErrorOptions {
+  readonly retryAfterMs?: number | undefined;
+  readonly failureClass?: FailureClass | undefined;
+}
+
 /**
  * The base class for expected failures. The code and message are sent to clients, so the message
  * must not contain file paths, stack traces or the names of other tenants. Errors that do not
@@ -27,10 +32,7 @@ export abstract class DomainError extends Error {
   /** Overrides the class that the code implies. Read the class with `failureClassOf`. */
   declare readonly failureClass?: FailureClass;
 
-  constructor(
-    what: string | RejectionFacts | Rejection,
-    options: ErrorOptions & { retryAfterMs?: number; failureClass?: FailureClass | undefined } = {},
-  ) {
+  constructor(what: string | RejectionFacts | Rejection, options: DomainErrorOptions = {}) {
     const stated = typeof what !== "string" && "problem" in what ? rejection(what) : what;
     super(typeof stated === "string" ? stated : stated.message, options);
     this.rejection = typeof stated === "string" ? undefined : stated;
@@ -45,8 +47,7 @@ export class RestatedError extends DomainError {
   readonly code: Code;
 
   constructor(cause: DomainError, restated: Rejection) {
-    const { retryAfterMs } = cause;
-    super(restated, { cause, ...(retryAfterMs !== undefined && { retryAfterMs }) });
+    super(restated, { cause, retryAfterMs: cause.retryAfterMs });
     this.code = cause.code;
   }
 }
@@ -166,4 +167,41 @@ export class DataLossError extends DomainError {
  */
 export class InternalError extends DomainError {
   readonly code = Code.Internal;
+}
+
+/** An error from another thread or process whose code has no class here, such as `aborted`. */
+export class RemoteError extends DomainError {
+  readonly code: Code;
+
+  constructor(code: Code, what: string | Rejection, options?: DomainErrorOptions) {
+    super(what, options);
+    this.code = code;
+  }
+}
+
+type ErrorClass = new (what: string | Rejection, options?: DomainErrorOptions) => DomainError;
+
+const CLASS_OF_CODE = new Map<Code, ErrorClass>([
+  [Code.Canceled, CanceledError],
+  [Code.InvalidArgument, InvalidArgumentError],
+  [Code.DeadlineExceeded, DeadlineExceededError],
+  [Code.NotFound, NotFoundError],
+  [Code.AlreadyExists, AlreadyExistsError],
+  [Code.ResourceExhausted, ResourceExhaustedError],
+  [Code.FailedPrecondition, FailedPreconditionError],
+  [Code.Unimplemented, UnimplementedError],
+  [Code.Internal, InternalError],
+  [Code.Unavailable, UnavailableError],
+  [Code.DataLoss, DataLossError],
+  [Code.Unauthenticated, UnauthenticatedError],
+]);
+
+/** Rebuilds an error that another thread or process has sent, in the class of its code. */
+export function errorWithCode(
+  code: Code,
+  what: string | Rejection,
+  options?: DomainErrorOptions,
+): DomainError {
+  const ErrorClass = CLASS_OF_CODE.get(code);
+  return ErrorClass ? new ErrorClass(what, options) : new RemoteError(code, what, options);
 }

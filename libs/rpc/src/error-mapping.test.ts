@@ -13,10 +13,11 @@ import {
   ResourceExhaustedError,
   storageFailure,
   UnavailableError,
+  RemoteError,
 } from "@hearth/errors";
 import { ErrorInfoSchema } from "@hearth/proto/google/rpc";
 
-import { fromConnectError, httpStatusOf, RemoteError, toConnectError } from "./error-mapping.ts";
+import { fromConnectError, httpStatusOf, toConnectError } from "./error-mapping.ts";
 import { decodeRetryInfo, encodeRetryInfo } from "./retry-info.ts";
 
 /** An example of a `DomainError` subclass that a service might define. */

@@ -7,44 +7,19 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { codeToHttpStatus } from "@connectrpc/connect/protocol-connect";
 import {
-  AlreadyExistsError,
-  CanceledError,
-  DataLossError,
-  DeadlineExceededError,
   DomainError,
-  FailedPreconditionError,
+  errorWithCode,
   FAILURE_CLASSES,
   failureClassOf,
   impliedFailureClass,
   InternalError,
-  InvalidArgumentError,
-  NotFoundError,
   NotLeaderError,
-  ResourceExhaustedError,
-  UnauthenticatedError,
-  UnavailableError,
-  UnimplementedError,
   type GroupMember,
-  type Rejection,
 } from "@hearth/errors";
 
 import { errorInfoOf, rejectionIn } from "./error-info.ts";
 import { decodeRaftNode, encodeRaftNode, RAFT_NODE_TYPE } from "./raft-node-detail.ts";
 import { decodeRetryInfo, encodeRetryInfo, RETRY_INFO_TYPE } from "./retry-info.ts";
-
-/**
- * An error received from another process. It is used for error codes that have no dedicated class,
- * such as `aborted`.
- */
-export class RemoteError extends DomainError {
-  override readonly name = "RemoteError";
-  readonly code: Code;
-
-  constructor(code: Code, what: string | Rejection, options?: ErrorOptions & { retryAfterMs?: number }) {
-    super(what, options);
-    this.code = code;
-  }
-}
 
 const INTERNAL_MESSAGE = "internal error";
 /** Carries the class of a failure, in the rare case that the rest of the error implies another. */
@@ -105,37 +80,11 @@ export function fromConnectError(error: unknown): DomainError {
   if (!(error instanceof ConnectError)) return new InternalError(INTERNAL_MESSAGE, { cause: error });
   const retryAfterMs = retryAfterOf(error);
   const failureClass = FAILURE_CLASSES.find((name) => name === error.metadata.get(FAILURE_CLASS_HEADER));
-  const options = { cause: error, failureClass, ...(retryAfterMs === undefined ? {} : { retryAfterMs }) };
+  const options = { cause: error, failureClass, retryAfterMs };
   const leader = leaderOf(error);
   if (leader !== undefined) return new NotLeaderError(error.rawMessage, { ...options, ...leader });
-  const ErrorClass = CLASS_OF_CODE.get(error.code);
-  const what = rejectionIn(error) ?? error.rawMessage;
-  return ErrorClass ? new ErrorClass(what, options) : new RemoteError(error.code, what, options);
+  return errorWithCode(error.code, rejectionIn(error) ?? error.rawMessage, options);
 }
-
-type ErrorClass = new (
-  what: string | Rejection,
-  options: ErrorOptions & { retryAfterMs?: number },
-) => DomainError;
-
-/**
- * The error class for each Connect code. Codes that are not listed (`unknown`, `permission_denied`,
- * `aborted`, `out_of_range`) use {@link RemoteError}.
- */
-const CLASS_OF_CODE: ReadonlyMap<Code, ErrorClass> = new Map<Code, ErrorClass>([
-  [Code.Canceled, CanceledError],
-  [Code.InvalidArgument, InvalidArgumentError],
-  [Code.DeadlineExceeded, DeadlineExceededError],
-  [Code.NotFound, NotFoundError],
-  [Code.AlreadyExists, AlreadyExistsError],
-  [Code.ResourceExhausted, ResourceExhaustedError],
-  [Code.FailedPrecondition, FailedPreconditionError],
-  [Code.Unimplemented, UnimplementedError],
-  [Code.Internal, InternalError],
-  [Code.Unavailable, UnavailableError],
-  [Code.DataLoss, DataLossError],
-  [Code.Unauthenticated, UnauthenticatedError],
-]);
 
 function retryHeader(error: DomainError): Record<string, string> | undefined {
   return error.retryAfterMs === undefined

@@ -23,7 +23,6 @@ export {
   fromConnectError,
   httpStatusOf,
   isExpected,
-  RemoteError,
   retryAfterSeconds,
   toConnectError,
 } from "./error-mapping.ts";

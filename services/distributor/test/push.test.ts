@@ -11,10 +11,10 @@ import {
   storageFailure,
   UnavailableError,
   type DomainError,
+  RemoteError,
 } from "@hearth/errors";
 import { PushResponseSchema } from "@hearth/proto/hearth/segmentwriter/v1";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
-import { RemoteError } from "@hearth/rpc";
 import { buildPprof } from "@hearth/testing";
 
 import type { PushedProfile } from "../src/prepare/pprof/index.ts";

@@ -1,7 +1,7 @@
 import { RateLimit } from "@hearth/runtime";
 import { describe, expect, it } from "@jest/globals";
-import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
-import { RemoteError, type ServiceRegistration } from "@hearth/rpc";
+import { Code, InvalidArgumentError, UnavailableError, RemoteError } from "@hearth/errors";
+import type { ServiceRegistration } from "@hearth/rpc";
 import type { Directory } from "../../src/disk/directory.ts";
 import { type SnapshotResponse, SnapshotReceiver } from "../../src/transport/snapshot-receiver.ts";
 import { sendSnapshotChunks, type OutgoingSnapshot } from "../../src/transport/snapshot-sending.ts";

@@ -10,7 +10,7 @@ import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
 import { AuthFiles, authSettings, hashToken, shortHash } from "../src/index.ts";
-import { authFileText, testToken } from "../src/testing.ts";
+import { authFileText, testToken } from "./support/index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "hearth-auth-"));
 const paths = { file: join(dir, "auth.yaml"), secretFile: join(dir, "secret") };

@@ -4,7 +4,7 @@ import { ManualClock } from "@hearth/testing";
 
 import { encodeSession, hashToken, Secrets, type Session, SESSION_COOKIE } from "../src/index.ts";
 import { decodeSession } from "../src/sessions/session.ts";
-import { testAuth, type TestAuthFile, testToken } from "../src/testing.ts";
+import { testAuth, type TestAuthFile, testToken } from "./support/index.ts";
 
 const FILE: TestAuthFile = {
   tokens: { agent: { roles: ["write"] }, old: { roles: ["write"], expires: "2026-01-01" } },

@@ -3,7 +3,7 @@ import { memoryLogger } from "@hearth/telemetry/testing";
 import { Caller, type Role, TENANT_HEADER } from "@hearth/tenancy";
 import { ManualClock } from "@hearth/testing";
 
-import { testAuth, testToken } from "../src/testing.ts";
+import { testAuth, testToken } from "./support/index.ts";
 
 function setUp() {
   const clock = new ManualClock();

@@ -2,11 +2,11 @@ import type { Clock } from "@hearth/runtime";
 import { type Logger, MetricRegistry, noopLogger } from "@hearth/telemetry";
 import type { Role } from "@hearth/tenancy";
 
-import { Auth } from "./auth.ts";
-import { AuditLog } from "./observation/audit-log.ts";
-import { Secrets } from "./secrets/secrets.ts";
-import { type AuthFile, parseAuthFile } from "./tokens/auth-file.ts";
-import { hashToken } from "./tokens/token.ts";
+import { Auth } from "../../src/auth.ts";
+import { AuditLog } from "../../src/observation/audit-log.ts";
+import { Secrets } from "../../src/secrets/secrets.ts";
+import { type AuthFile, parseAuthFile } from "../../src/tokens/auth-file.ts";
+import { hashToken } from "../../src/tokens/token.ts";
 
 export interface TestRights {
   readonly tenants?: readonly string[] | "all";

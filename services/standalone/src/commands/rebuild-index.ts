@@ -61,6 +61,7 @@ export async function runRebuild(
   if (settings.storage.backend === "filesystem") await expectBucket(bucketLocation(settings.storage));
   if (address === "" && !server) await expectReadableFiles(settings.metastore.raftDir);
   const objectStore = await context.openObjectStore();
+  terminal.stdout.write("Checking that this build can read all blocks.\n");
   // The rebuild would notice too, but only after it has taken the bucket from its owner.
   await expectReadableBucket({ ...context.shared, objectStore }, signal);
   signal.throwIfAborted();

@@ -45,7 +45,7 @@ export const MICRO = {
   prepare: { about: "Prepares a pushed profile for storage." },
   rollups: { about: "Queries blocks that hold sums." },
   rpc: { about: "Makes concurrent calls over each transport." },
-  segments: { about: "Builds, merges and queries segments of both formats." },
+  segments: { about: "Builds, merges and queries segments, as logs and merged." },
   "segment-writer": { about: "Plans a flush and builds a segment." },
   symbolizer: { about: "Indexes debug files, and names addresses." },
   telemetry: { about: "Writes log lines and updates metrics." },

@@ -2,17 +2,11 @@ import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import { formatAddress, parseAddress } from "@hearth/wording/address";
 import { addFilter, equals, formatFilters, parseFilters } from "@hearth/wording/filters";
-import {
-  defaultFrom,
-  editableTime,
-  parseTime,
-  presetRanges,
-  rangeProblem,
-  shiftRange,
-} from "@hearth/wording/time-range";
+import { defaultFrom, parseTime, presetRanges, rangeProblem, shiftRange } from "@hearth/wording/time-range";
 import fc from "fast-check";
 
 import { translatePyroscopeLink } from "../src/address/pyroscope-links.ts";
+import { editableTime } from "../src/controls/edited-time.ts";
 import { parseWindow } from "../src/service/window.ts";
 
 const HOUR_MS = 3_600_000;

@@ -1,15 +1,10 @@
-import {
-  editableTime,
-  portableTime,
-  rangeProblem,
-  type RangeProblem,
-  type RangeText,
-} from "@hearth/wording/time-range";
+import { rangeProblem, type RangeProblem, type RangeText } from "@hearth/wording/time-range";
 import type { VNode } from "preact";
 import { useId, useState } from "preact/hooks";
 
 import { useConfig } from "../api/config.ts";
 import { useNow } from "../time/use-time-range.ts";
+import { editableTime, portableTime } from "./edited-time.ts";
 import { useCloseMenu } from "./menu.tsx";
 
 export interface RangeFormProps {

@@ -87,6 +87,25 @@ describe("DebugInfoIndexer", () => {
     expect(await state()).toMatchObject({ state: "full" });
   });
 
+  it("serves other tenants while one's folder cannot be listed, and scans that one later", async () => {
+    const { bucket, store, upload, start, wait, state } = setUp();
+    const other = { ...shop, tenant: "other" };
+    await upload();
+    for (const { key } of await listIndexRequests(bucket, signal)) await bucket.delete(key!, signal);
+    await upload(other);
+    const list = bucket.list.bind(bucket);
+    bucket.list = (prefix, ...rest) => {
+      if (prefix.includes(shop.tenant)) throw new UnavailableError("access denied");
+      return list(prefix, ...rest);
+    };
+    await using _ = start();
+    await wait(10);
+    expect(await store.state(other, signal)).toMatchObject({ state: "full" });
+    bucket.list = list;
+    await wait(60);
+    expect(await state()).toMatchObject({ state: "full" });
+  });
+
   it("lets tenants take turns", async () => {
     const { tasks, upload, start, wait } = setUp();
     for (let i = 10; i < 30; i++) await upload({ tenant: "acme", buildId: String(i) });

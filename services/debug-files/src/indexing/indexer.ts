@@ -110,12 +110,11 @@ export class DebugInfoIndexer implements AsyncDisposable {
   /** Gives each tenant a turn, and returns how long to wait before the next round. */
   async #round(stop: AbortSignal): Promise<number> {
     const { clock, objectStore, isAlone, isMemoryShort } = this.#deps;
-    await this.#scan(stop);
+    const failures = await this.#scan(stop);
     const due = [...this.#found.values()].filter(({ notBeforeMs = 0 }) => notBeforeMs <= clock.nowMs());
     const requests = [...(await listIndexRequests(objectStore, stop)), ...due];
-    if (requests.length === 0 && isAlone)
+    if (requests.length === 0 && failures.length === 0 && isAlone)
       return this.#found.size > 0 ? RETRY_PAUSES.minBackoffMs : SCAN_INTERVAL_MS;
-    const failures: unknown[] = [];
     let doneCount = 0;
     for (const own of Map.groupBy(requests, ({ tenant }) => tenant).values()) {
       const limit = doneCount + FILES_PER_TURN;
@@ -131,7 +130,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
           const pauseMs = backoffMs(FAILURE_PAUSES, count);
           this.#failing.set(key, { count: count + 1, untilMs: clock.monotonicMs() + pauseMs });
           // One unreadable folder must not hold up the others.
-          if (stop.aborted || failures.push(error) === FILES_PER_TURN) throw error;
+          if (stop.aborted || failures.push(error) >= FILES_PER_TURN) throw error;
         }
       }
     }
@@ -139,17 +138,24 @@ export class DebugInfoIndexer implements AsyncDisposable {
     return doneCount > 0 ? 0 : this.#settings.pollIntervalMs;
   }
 
-  async #scan(stop: AbortSignal): Promise<void> {
+  /** Returns the errors of the tenants that could not be scanned. They stay due. */
+  async #scan(stop: AbortSignal): Promise<unknown[]> {
     const { objectStore, clock } = this.#deps;
     if (clock.monotonicMs() - this.#scannedMs >= SCAN_INTERVAL_MS) {
       for (const tenant of await tenantsWithDebugInfo(objectStore, stop)) this.#tenantsToScan.add(tenant);
       this.#scannedMs = clock.monotonicMs();
     }
+    const failures: unknown[] = [];
     for (const tenant of this.#tenantsToScan) {
-      for (const build of await findUnindexed(objectStore, { ...this.#settings, tenant }, stop))
-        this.#found.set(keyOf(build), build);
-      this.#tenantsToScan.delete(tenant);
+      try {
+        for (const build of await findUnindexed(objectStore, { ...this.#settings, tenant }, stop))
+          this.#found.set(keyOf(build), build);
+        this.#tenantsToScan.delete(tenant);
+      } catch (error) {
+        if (failures.push(error) === FILES_PER_TURN) break;
+      }
     }
+    return failures;
   }
 
   /** Returns false if another worker is indexing the file. */

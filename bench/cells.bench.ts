@@ -4,7 +4,7 @@ import { bench, group } from "mitata";
 
 import type { CellsQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { ALL_SAMPLES } from "../services/query-backend/src/leaf/sample-filter.ts";
-import { decodeCells } from "../services/query-frontend/src/merge/decode-cells.ts";
+import { decodeCells } from "../services/query-frontend/src/queries/cells/decode-cells.ts";
 import { depsOf, rolledUpBlocks, runQuery, SAMPLES } from "./rolled-up-blocks.ts";
 
 const BLOCKS = 4;

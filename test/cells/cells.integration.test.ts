@@ -4,10 +4,10 @@ import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { fetchComparison } from "../../services/query-frontend/src/analysis/comparison-query.ts";
-import { type CellLayout, fetchCells } from "../../services/query-frontend/src/fetch/cells-query.ts";
-import { decodeCells } from "../../services/query-frontend/src/merge/decode-cells.ts";
-import { decodeComparison } from "../../services/query-frontend/src/merge/decode-comparison.ts";
+import { fetchComparison } from "../../services/query-frontend/src/queries/cells/comparison-query.ts";
+import { type CellLayout, fetchCells } from "../../services/query-frontend/src/queries/cells/cells-query.ts";
+import { decodeCells } from "../../services/query-frontend/src/queries/cells/decode-cells.ts";
+import { decodeComparison } from "../../services/query-frontend/src/queries/cells/decode-comparison.ts";
 import { callOf, START_MS, type TestFrontend } from "../../services/query-frontend/test/fakes.ts";
 import { anySamples, CPU, frontendOver, MINUTE_MS, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
 

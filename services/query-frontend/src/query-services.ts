@@ -2,33 +2,37 @@ import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 
-import { analysisQuery } from "./analysis/analysis-query.ts";
-import { fetchHistoryTask } from "./analysis/history-task.ts";
-import { fetchProfileListTask } from "./analysis/profile-list-task.ts";
-import { fetchComparisonTask, fetchLabelTotalsTask, fetchProfileTask } from "./analysis/profile-tasks.ts";
-import { fetchLineCostsTask } from "./analysis/line-costs-task.ts";
-import { fetchTopFunctionsTask } from "./analysis/top-functions-task.ts";
+import { analysisQuery } from "./merge/analysis-query.ts";
+import { fetchHistoryTask } from "./queries/functions/history-task.ts";
+import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
+import {
+  fetchComparisonTask,
+  fetchLabelTotalsTask,
+  fetchProfileTask,
+} from "./queries/functions/profile-tasks.ts";
+import { fetchLineCostsTask } from "./queries/cells/line-costs-task.ts";
+import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
 import { implementQueries } from "./implement-queries.ts";
 import type { CheckingFrontend } from "./findings/check-runner.ts";
-import { analyzeQuery } from "./rpc/analyze-query.ts";
-import { diff } from "./rpc/diff.ts";
-import { getGroupTotals } from "./rpc/get-group-totals.ts";
-import { getProfileStats } from "./rpc/get-profile-stats.ts";
-import { labelNames } from "./rpc/label-names.ts";
-import { labelValues } from "./rpc/label-values.ts";
-import { listChanges } from "./rpc/list-changes.ts";
-import { listFindings } from "./rpc/list-findings.ts";
-import { listUnsymbolizedBinaries } from "./rpc/list-unsymbolized-binaries.ts";
-import { profileTypes } from "./rpc/profile-types.ts";
-import { queryAnomalies } from "./rpc/query-anomalies.ts";
-import { refreshFindings } from "./rpc/refresh-findings.ts";
-import { selectHeatmap } from "./rpc/select-heatmap.ts";
-import { selectMergeProfile } from "./rpc/select-merge-profile.ts";
-import { selectMergeSpanProfile } from "./rpc/select-merge-span-profile.ts";
-import { selectSeries } from "./rpc/select-series.ts";
-import { series } from "./rpc/series.ts";
+import { analyzeQuery } from "./queries/statistics/analyze-query.ts";
+import { diff } from "./queries/trees/diff.ts";
+import { getGroupTotals } from "./queries/time-series/get-group-totals.ts";
+import { getProfileStats } from "./queries/statistics/get-profile-stats.ts";
+import { labelNames } from "./queries/labels/label-names.ts";
+import { labelValues } from "./queries/labels/label-values.ts";
+import { listChanges } from "./findings/list-changes.ts";
+import { listFindings } from "./findings/list-findings.ts";
+import { listUnsymbolizedBinaries } from "./queries/pprof/list-unsymbolized-binaries.ts";
+import { profileTypes } from "./queries/labels/profile-types.ts";
+import { queryAnomalies } from "./queries/time-series/query-anomalies.ts";
+import { refreshFindings } from "./findings/refresh-findings.ts";
+import { selectHeatmap } from "./queries/time-series/select-heatmap.ts";
+import { selectMergeProfile } from "./queries/pprof/select-merge-profile.ts";
+import { selectMergeSpanProfile } from "./queries/trees/select-merge-span-profile.ts";
+import { selectSeries } from "./queries/time-series/select-series.ts";
+import { series } from "./queries/labels/series.ts";
 
 /** Lists every method of the query APIs. The compiler reports a method that is missing here. */
 export function queryServices(

@@ -31,14 +31,14 @@ import { queryFrontendMetrics } from "./metrics.ts";
 import { QueryCounter } from "./query-counter.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { PROFILE_TYPE_LABEL } from "./request/selectors.ts";
-import { diff } from "./rpc/diff.ts";
-import { labelNames } from "./rpc/label-names.ts";
-import { labelValues } from "./rpc/label-values.ts";
-import { profileTypes } from "./rpc/profile-types.ts";
-import { selectMergeProfile } from "./rpc/select-merge-profile.ts";
-import { selectMergeStacktraces } from "./rpc/select-merge-stacktraces.ts";
-import { selectSeries } from "./rpc/select-series.ts";
-import { series } from "./rpc/series.ts";
+import { diff } from "./queries/trees/diff.ts";
+import { labelNames } from "./queries/labels/label-names.ts";
+import { labelValues } from "./queries/labels/label-values.ts";
+import { profileTypes } from "./queries/labels/profile-types.ts";
+import { selectMergeProfile } from "./queries/pprof/select-merge-profile.ts";
+import { selectMergeStacktraces } from "./queries/trees/select-merge-stacktraces.ts";
+import { selectSeries } from "./queries/time-series/select-series.ts";
+import { series } from "./queries/labels/series.ts";
 
 /** A backend that reads a few made-up blocks. */
 export interface SampleBackend extends BackendClient {

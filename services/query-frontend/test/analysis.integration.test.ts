@@ -8,12 +8,12 @@ import { ResponseLimit } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 import { describe, expect, it } from "@jest/globals";
 
-import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
+import { fetchOwnCodePrefixes } from "../src/queries/functions/own-code-prefixes.ts";
 import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
-import { review } from "../src/merge/findings-answers.ts";
+import { review } from "../src/findings/findings-answers.ts";
 import { QueryParameters } from "../src/http/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
-import { changes } from "../src/http/changes.ts";
+import { changes } from "../src/findings/changes-route.ts";
 import { encodedColumns, timeSeriesReport } from "./answers.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 

@@ -10,8 +10,8 @@ import { binaryOptions, jsonOptions } from "@hearth/rpc";
 import { beforeEach, describe, expect, it } from "@jest/globals";
 
 import type { QueryCall } from "../src/query-frontend.ts";
-import { selectMergeProfile } from "../src/rpc/select-merge-profile.ts";
-import { selectMergeStacktraces } from "../src/rpc/select-merge-stacktraces.ts";
+import { selectMergeProfile } from "../src/queries/pprof/select-merge-profile.ts";
+import { selectMergeStacktraces } from "../src/queries/trees/select-merge-stacktraces.ts";
 import { encodedColumns } from "./answers.ts";
 import { callOf, END_MS, START_MS, type TestFrontend, testFrontend } from "./fakes.ts";
 

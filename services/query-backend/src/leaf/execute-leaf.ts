@@ -3,7 +3,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import type { RowColumns } from "@hearth/profile";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
-import { accumulatorOf } from "./accumulators.ts";
+import { accumulatorOf } from "../queries/accumulators.ts";
 import { chooseRollups } from "./choose-rollups.ts";
 import { DatasetResults, type ResultSlot } from "./dataset-results.ts";
 import { DatasetSource, partKey } from "./dataset-source.ts";

@@ -34,7 +34,7 @@ import type {
   SampleSelector,
   UsageReport,
 } from "../leaf/leaf-request.ts";
-import { encodeTimeSeries } from "./encode-time-series.ts";
+import { encodeTimeSeries } from "../queries/time-series/encode-time-series.ts";
 
 /**
  * Validates a protobuf request and converts it to a {@link LeafRequest}.

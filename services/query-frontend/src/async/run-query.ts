@@ -9,7 +9,7 @@ import {
 
 import { AnswerWarnings } from "../answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { selectMergeStacktraces } from "../rpc/select-merge-stacktraces.ts";
+import { selectMergeStacktraces } from "../queries/trees/select-merge-stacktraces.ts";
 import type { QueryResult } from "./query-folder.ts";
 import { decodeStoredRequest } from "./stored-request.ts";
 

@@ -10,7 +10,7 @@ import {
 import { writtenAnswer } from "@hearth/rpc";
 
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { selectMergeStacktraces, treeQuery } from "../rpc/select-merge-stacktraces.ts";
+import { selectMergeStacktraces, treeQuery } from "../queries/trees/select-merge-stacktraces.ts";
 import type { AsyncQueries } from "./async-queries.ts";
 import { encodeStoredRequest } from "./stored-request.ts";
 

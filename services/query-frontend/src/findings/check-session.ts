@@ -2,8 +2,8 @@ import type { DueCheck, Subject } from "@hearth/findings";
 import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
 import { entryKey, type FindingEntry } from "@hearth/tenant-store";
 
-import { fetchOwnCodePrefixes } from "../analysis/own-code-prefixes.ts";
-import type { Review, ReviewTask } from "../merge/findings-task.ts";
+import { fetchOwnCodePrefixes } from "../queries/functions/own-code-prefixes.ts";
+import type { Review, ReviewTask } from "./findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 import type { QueryRange } from "../request/time-range.ts";
 import {

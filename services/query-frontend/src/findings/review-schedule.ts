@@ -9,7 +9,7 @@ import { crc32 } from "node:zlib";
 import { VERSION_LABELS } from "@hearth/analysis/usage";
 
 import { LABEL_SECTIONS } from "../execute/planned-blocks.ts";
-import { fetchSeries, type LabelScope } from "../fetch/label-queries.ts";
+import { fetchSeries, type LabelScope } from "../queries/labels/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
 

@@ -4,8 +4,8 @@ import { formatProfileType, isClassicLabelName } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListChangesRequest } from "@hearth/proto/hearth/v1";
 
-import { halfOpenRange, type UsageQuery } from "../analysis/usage-query.ts";
-import type { ReviewTask } from "../merge/findings-task.ts";
+import { halfOpenRange, type UsageQuery } from "../queries/usage/usage-query.ts";
+import type { ReviewTask } from "./findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import {

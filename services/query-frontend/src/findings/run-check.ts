@@ -2,9 +2,9 @@ import { cellStepMs, ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
 import type { DueCheck, Side } from "@hearth/findings";
 
-import { fetchComparison } from "../analysis/comparison-query.ts";
-import { type CellSelection, fetchCells } from "../fetch/cells-query.ts";
-import type { CheckTask, EncodedRecord } from "../merge/findings-task.ts";
+import { fetchComparison } from "../queries/cells/comparison-query.ts";
+import { type CellSelection, fetchCells } from "../queries/cells/cells-query.ts";
+import type { CheckTask, EncodedRecord } from "./findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { profileSelection } from "../request/selectors.ts";

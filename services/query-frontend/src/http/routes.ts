@@ -6,12 +6,12 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { AnswerWarnings, WARNING_HEADER } from "../answer-warnings.ts";
 import type { QueryCall } from "../query-frontend.ts";
 import type { CheckingFrontend } from "../findings/check-runner.ts";
-import { changes } from "./changes.ts";
-import { listLabelValues } from "./label-values.ts";
-import { pgo } from "./pgo.ts";
+import { changes } from "../findings/changes-route.ts";
+import { listLabelValues } from "../queries/labels/label-values-route.ts";
+import { pgo } from "../queries/pprof/pgo.ts";
 import { QueryParameters } from "./query-parameters.ts";
-import { renderDiff } from "./render-diff.ts";
-import { render, renderDot } from "./render.ts";
+import { renderDiff } from "../queries/trees/render-diff.ts";
+import { render, renderDot } from "../queries/trees/render.ts";
 
 /**
  * A route handler. If it returns a string, the string is sent as plain text. Bytes are sent as they

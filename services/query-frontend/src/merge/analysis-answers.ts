@@ -18,11 +18,11 @@ import { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import type { AnalysisTask } from "./analysis-task.ts";
-import { decodeCells } from "./decode-cells.ts";
-import { decodeComparison } from "./decode-comparison.ts";
-import { decodeHistory } from "./decode-history.ts";
-import { decodeUsage } from "./decode-usage.ts";
-import { mergeProfileLists } from "./profile-list.ts";
+import { decodeCells } from "../queries/cells/decode-cells.ts";
+import { decodeComparison } from "../queries/cells/decode-comparison.ts";
+import { decodeHistory } from "../queries/functions/decode-history.ts";
+import { decodeUsage } from "../queries/usage/decode-usage.ts";
+import { mergeProfileLists } from "../queries/profiles/profile-list.ts";
 
 /**
  * Runs a task and encodes its response. The analysis library returns objects that already follow

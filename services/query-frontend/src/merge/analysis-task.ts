@@ -2,7 +2,7 @@ import type { JsonValue } from "@bufbuild/protobuf";
 import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions } from "@hearth/analysis";
 import type { TimeGrid } from "@hearth/analysis/usage";
 
-import type { EncodedCells } from "./decode-cells.ts";
+import type { EncodedCells } from "../queries/cells/decode-cells.ts";
 
 /** A stored check or regression of a service, as JSON. */
 export interface KnownRecord {

@@ -3,8 +3,8 @@ import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { finishCheck, hashVersions, review } from "./findings-answers.ts";
-import type { ReviewTask } from "./findings-task.ts";
+import { finishCheck, hashVersions, review } from "../findings/findings-answers.ts";
+import type { ReviewTask } from "../findings/findings-task.ts";
 
 interface AnalysisCall {
   readonly task: AnalysisTask;

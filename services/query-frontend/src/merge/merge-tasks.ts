@@ -11,14 +11,14 @@ import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
-import { encodeBinariesAnswer } from "./pprof/binaries-answer.ts";
-import { encodeGroupTotalsAnswer } from "./time-series/group-totals-answer.ts";
-import { encodeHeatmapAnswer } from "./time-series/heatmap-answer.ts";
-import { encodeLabelSetsAnswer } from "./labels/label-sets-answer.ts";
-import { mergePprof, type PprofParts } from "./pprof/merge-pprof.ts";
-import { encodeRender, encodeRenderDiff } from "./render-answers.ts";
-import { encodeSeriesAnswer } from "./time-series/series-answer.ts";
-import { encodeStringsAnswer } from "./labels/strings-answer.ts";
+import { encodeBinariesAnswer } from "../queries/pprof/binaries-answer.ts";
+import { encodeGroupTotalsAnswer } from "../queries/time-series/group-totals-answer.ts";
+import { encodeHeatmapAnswer } from "../queries/time-series/heatmap-answer.ts";
+import { encodeLabelSetsAnswer } from "../queries/labels/label-sets-answer.ts";
+import { mergePprof, type PprofParts } from "../queries/pprof/merge-pprof.ts";
+import { encodeRender, encodeRenderDiff } from "../queries/trees/render-answers.ts";
+import { encodeSeriesAnswer } from "../queries/time-series/series-answer.ts";
+import { encodeStringsAnswer } from "../queries/labels/strings-answer.ts";
 
 /**
  * The final step of a query: it merges the backends' partial results, truncates and encodes. Input

@@ -9,8 +9,8 @@ import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
-import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
+import type { CheckTask, EncodedRecord, Review, ReviewTask } from "../findings/findings-task.ts";
+import type { EncodedLabelSets } from "../queries/labels/label-sets-answer.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
 

@@ -1,0 +1,143 @@
+import { compileDeletion } from "@hearth/block/deletions";
+import { decodeProfileColumns, profilesInRow } from "@hearth/profile";
+import { type RowSketch, sketchRows } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
+import {
+  ALL,
+  damaged,
+  mergedOnce,
+  mergedTo,
+  runQueries,
+  segment,
+  type StoredBlock,
+} from "../../../test/support/query-blocks.ts";
+import type { CellsQuery, CellsReport, LeafRequest } from "../../leaf/leaf-request.ts";
+
+const MINUTE_MS = 60_000;
+const START = 19_676 * 1440 * MINUTE_MS;
+const ONE_CELL: CellsQuery = {
+  type: "cells",
+  selector: ALL,
+  groupBy: [],
+  optionalGroupBy: [],
+  maxOptionalValues: 10,
+  bySlot: false,
+  stepMs: 0,
+  sumsOnly: false,
+  maxCells: 100,
+  maxSums: 100,
+};
+
+/** Four profiles, one per minute, from two pods. A sample label splits each into two rows. */
+const ROWS = [0, 1, 2, 3].flatMap((id) =>
+  ["x", "y"].map((route): RowSketch => ({
+    id,
+    timeMs: START + id * MINUTE_MS,
+    labels: { __profile_type__: "cpu", pod: `p${id % 2}`, route, service_name: "shop" },
+    samples: [
+      ["main", 1n],
+      ["main;work", 10n, 7],
+    ],
+  })),
+);
+
+async function reportOf(
+  blocks: readonly StoredBlock[],
+  query: Partial<CellsQuery>,
+  request: Partial<LeafRequest> = {},
+): Promise<CellsReport> {
+  const { reports } = await runQueries(blocks, { queries: [{ ...ONE_CELL, ...query }], ...request });
+  return (reports[0] as { cells: CellsReport }).cells;
+}
+
+/** Describes each cell as `profiles × total`. */
+function described({ columns }: CellsReport): string[] {
+  const decoded = decodeProfileColumns(columns);
+  return sketchRows(decoded).map(
+    ({ samples }, row) =>
+      `${profilesInRow(decoded.rows, row)} × ${samples.reduce((sum, [, value]) => sum + value, 0n)}`,
+  );
+}
+
+describe("the cells query", () => {
+  const compacted = () => mergedTo(2, [segment(ROWS, 0)]);
+
+  it.each([
+    { name: "one cell", query: {}, cells: ["4 × 88"] },
+    { name: "a label with one value", query: { groupBy: ["service_name"] }, cells: ["4 × 88"] },
+    { name: "a bucket around the dataset", query: { stepMs: 5 * MINUTE_MS }, cells: ["4 × 88"] },
+    {
+      name: "a function filter",
+      query: { selector: { ...ALL, withoutFunctions: ["work"] } },
+      cells: ["4 × 8"],
+    },
+  ])("needs no samples for $name", async ({ query, cells }) => {
+    const blocks = (await compacted()).map((block) => damaged(block, ["samples"]));
+    expect(described(await reportOf(blocks, query))).toEqual(cells);
+  });
+
+  it("needs no rows either if it counts no profiles", async () => {
+    const blocks = (await compacted()).map((block) => damaged(block, ["samples", "profiles"]));
+    expect(described(await reportOf(blocks, { sumsOnly: true }))).toEqual(["0 × 88"]);
+  });
+
+  it.each([
+    { name: "a sample label", query: { groupBy: ["route"] }, cells: ["4 × 44", "4 × 44"] },
+    { name: "instance", query: { bySlot: true }, cells: ["2 × 44", "2 × 44"] },
+    { name: "time", query: { stepMs: 2 * MINUTE_MS }, cells: ["2 × 44", "2 × 44"] },
+    {
+      name: "span",
+      query: { selector: { ...ALL, spanIds: [Uint8Array.of(7, 0, 0, 0, 0, 0, 0, 0)] } },
+      cells: ["4 × 80"],
+    },
+  ])("divides a dataset that has rollups by $name", async ({ query, cells }) => {
+    expect(described(await reportOf(await compacted(), query))).toEqual(cells);
+  });
+
+  it("counts a profile once that is both in a rollup and in a segment", async () => {
+    const blocks = [...(await compacted()), segment(ROWS.slice(0, 2), 1)];
+    expect(described(await reportOf(blocks, {}))).toEqual(["4 × 88"]);
+  });
+
+  it("leaves out deleted profiles, although the rollup has them", async () => {
+    const matchers = [{ name: "pod", operator: "=" as const, value: "p0" }];
+    const deletion = compileDeletion({
+      number: 1,
+      tenant: "acme",
+      matchers,
+      startMs: START,
+      endMs: START + 1,
+    });
+    const report = await reportOf(await compacted(), {}, { deletions: new Map([[0, [deletion]]]) });
+    expect(described(report)).toEqual(["3 × 66"]);
+  });
+
+  it("counts the profiles that a tier has summed", async () => {
+    const blocks = await mergedOnce(await mergedTo(3, [segment(ROWS, 0)]), 5);
+    expect(described(await reportOf(blocks, { bySlot: true }))).toEqual(["2 × 44", "2 × 44"]);
+  });
+
+  it("keeps sums that need more than 52 bits", async () => {
+    const rows = ROWS.map((row): RowSketch => ({ ...row, samples: [["main", 2n ** 55n]] }));
+    expect(described(await reportOf([segment(rows, 0)], {}))).toEqual([`4 × ${2n ** 58n}`]);
+  });
+
+  it.each([
+    { name: "cells", query: { maxCells: 1 } },
+    { name: "sums", query: { maxSums: 7 } },
+  ])("gives up if there are too many $name", async ({ query }) => {
+    const report = await reportOf([segment(ROWS, 0)], { stepMs: MINUTE_MS, ...query });
+    expect(report.columns).toHaveLength(0);
+    expect(report.cellCount).toBe(query.maxCells ? 2 : 4);
+  });
+
+  it("stops collecting the values of crowded labels, and names all of these labels", async () => {
+    const rows = Array.from({ length: 50 }, (_, id) => ({
+      ...ROWS[0]!,
+      labels: { a: `${id}`, b: `${id >> 2}`, service_name: "shop" },
+    }));
+    const report = await reportOf([segment(rows, 0)], { optionalGroupBy: ["a", "b"] });
+    expect(report).toMatchObject({ columns: { length: 0 }, cellCount: 10 });
+    expect(report.optionalValues.map(({ name }) => name).join("")).toBe("a".repeat(11) + "b".repeat(11));
+  });
+});

@@ -1,0 +1,72 @@
+import { PROFILE_TYPE_LABEL } from "@hearth/block";
+import { labelsOf } from "@hearth/labels";
+import { ProfileCounter } from "@hearth/profile";
+import type { LabelSet, ProfilesReport } from "../../leaf/leaf-request.ts";
+import { commonLabels, type ObservedDataset, rowValue } from "../time-series/observations.ts";
+
+interface Profile {
+  /** The profile's set in the `ProfileCounter`. */
+  readonly set: number;
+  /** The ID column of a dataset, and the row that has this profile's ID. */
+  readonly ids: Uint8Array;
+  readonly row: number;
+  timeMs: number;
+  value: number;
+  labels: LabelSet;
+}
+
+/**
+ * Collects the profiles that have selected samples. Rows with the same type and ID are one profile,
+ * because that is what a query for the ID selects.
+ */
+export class ProfileList {
+  readonly #counter = new ProfileCounter();
+  readonly #types = new Map<string, number>();
+  /** Indexed by set. */
+  readonly #profiles: Profile[] = [];
+
+  add(dataset: ObservedDataset, selected: Uint32Array): void {
+    const { index, rows } = dataset;
+    const origins: { readonly labels: LabelSet; readonly type: number }[] = [];
+    for (const row of selected) {
+      const value = rowValue(dataset, row);
+      if (value === 0) continue;
+      const series = rows.series[row]!;
+      const { labels, type } = (origins[series] ??= this.#originOf(labelsOf(index, series)));
+      const set = this.#counter.add(rows, row, type);
+      const timeMs = rows.timeMs[row]!;
+      const profile = (this.#profiles[set] ??= { set, ids: rows.profileId, row, timeMs, value: 0, labels });
+      profile.value += value;
+      profile.timeMs = Math.max(profile.timeMs, timeMs);
+      if (profile.labels !== labels) profile.labels = commonLabels(profile.labels, labels);
+    }
+  }
+
+  /** Reports the `count` largest profiles. Time and ID break ties, so that the list is stable. */
+  largest(count: number): ProfilesReport {
+    const profiles = this.#profiles
+      .toSorted((a, b) => b.value - a.value || a.timeMs - b.timeMs || Buffer.compare(idOf(a), idOf(b)))
+      .slice(0, count)
+      .map((profile) => {
+        const { set, timeMs, value, labels } = profile;
+        return {
+          profileId: idOf(profile),
+          timeMs,
+          value,
+          labels,
+          summedCount: this.#counter.profilesIn(set),
+        };
+      });
+    return { profiles, profileCount: this.#profiles.length };
+  }
+
+  #originOf(labels: LabelSet): { labels: LabelSet; type: number } {
+    const type = labels.find(({ name }) => name === PROFILE_TYPE_LABEL)?.value ?? "";
+    if (!this.#types.has(type)) this.#types.set(type, this.#types.size);
+    return { labels, type: this.#types.get(type)! };
+  }
+}
+
+function idOf({ ids, row }: Profile): Uint8Array {
+  return ids.subarray(row * 16, row * 16 + 16);
+}

@@ -1,0 +1,247 @@
+import {
+  addTally,
+  emptyTally,
+  type LabelTally,
+  measureUsage,
+  type SeriesProfiles,
+  tallyOf,
+} from "@hearth/analysis/usage";
+import { PROFILE_TYPE_LABEL } from "@hearth/block";
+import { InvalidArgumentError } from "@hearth/errors";
+import { checkLabelListSize, labelListEntrySize, namedAsAsked } from "@hearth/labels";
+import { LabelSetTable } from "@hearth/labels/sets";
+import { ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
+import { groupSeries } from "../time-series/group-series.ts";
+import type { LabelSet, UsageQuery, UsageReport } from "../../leaf/leaf-request.ts";
+import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
+
+/** Some rows, as parallel arrays. */
+interface Rows {
+  readonly timesMs: number[];
+  readonly totals: number[];
+  /** Each row's set in the `ProfileCounter`, and its `profilesInRow`. */
+  readonly sets: number[];
+  readonly inRows: number[];
+}
+
+interface Series {
+  readonly number: number;
+  /** The labels to group by. The series of a group share this array. */
+  readonly labels: LabelSet;
+  readonly durationMs: number;
+  /** Stands for the series' service and profile type. */
+  readonly scope: number;
+  /** The number of its public labels in the `LabelSetTable`, if the series is tallied. */
+  readonly tallied: number | undefined;
+  /** The positions of its first and last row among all rows. */
+  readonly firstRow: number;
+  lastRow: number;
+}
+
+/** The limit on the number of steps in all groups together. A step takes 16 bytes. */
+const MAX_REPORTED_STEPS = 4_000_000;
+const NO_ROW = -1;
+
+/**
+ * Collects the times and totals of profiles. No samples are read unless the query filters them.
+ *
+ * Sample labels split the profiles of one sender into several series. We call the series that have
+ * profiles in common a source, and put their rows together again before we measure anything.
+ */
+export class UsageSum {
+  readonly #query: UsageQuery;
+  readonly #series = new Map<bigint, Series>();
+  readonly #labelSets = new LabelSetTable();
+  readonly #groupLabels = new Map<number, LabelSet>();
+  /** The rows of all series. Arrays for each series would be too large for many short series. */
+  readonly #rows = noRows();
+  /** For each row, the position of the next row of its series. */
+  readonly #nextRows: number[] = [];
+  readonly #profiles = new ProfileCounter();
+  readonly #shared = new SharedProfiles();
+  readonly #tallies = new Map<string, LabelTally>();
+  #talliesSize = 0;
+
+  constructor(query: UsageQuery) {
+    this.#query = query;
+  }
+
+  add(dataset: ObservedDataset, selected: Uint32Array): void {
+    const { rows, includes } = dataset;
+    const seriesOf = this.#seriesIn(dataset);
+    const known: (Series | undefined)[] = [];
+    for (const row of selected) {
+      const total = rowValue(dataset, row);
+      if (includes && total === 0) continue;
+      const series = (known[rows.series[row]!] ??= seriesOf(row));
+      const set = this.#profiles.add(rows, row, series.scope);
+      this.#shared.link(series.number, set);
+      const position = this.#nextRows.push(NO_ROW) - 1;
+      if (position !== series.firstRow) this.#nextRows[series.lastRow] = position;
+      series.lastRow = position;
+      this.#rows.timesMs.push(rows.timeMs[row]!);
+      this.#rows.totals.push(total);
+      this.#rows.sets.push(set);
+      this.#rows.inRows.push(profilesInRow(rows, row));
+    }
+  }
+
+  report(): UsageReport {
+    const { grid, groupBy } = this.#query;
+    const all = [...this.#series.values()];
+    const byGroup = groupSeries(all, groupBy);
+    if (byGroup.size * grid.stepCount > MAX_REPORTED_STEPS) {
+      throw new InvalidArgumentError(
+        `too many combinations of ${groupBy.join(", ")}: count=${byGroup.size} ` +
+          `limit=${Math.floor(MAX_REPORTED_STEPS / grid.stepCount)}; narrow the label selector`,
+      );
+    }
+    const groups = Array.from(byGroup, ([key, series]) => {
+      const sources = this.#sourcesOf(series).map((source) => this.#shareOf(this.#rowsOf(source)));
+      const labels = JSON.parse(key) as Record<string, string>;
+      return { labels, ...measureUsage(sources, grid, series[0]!.durationMs) };
+    });
+    for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
+      this.#tallySource(source);
+    return { groups, tallies: [...this.#tallies.values()] };
+  }
+
+  /** Returns a function that finds or creates the series of a row. */
+  #seriesIn({ index: stored, rows }: ObservedDataset): (row: number) => Series {
+    // The tallied type is not among the query's matchers, but it may be a former name too.
+    const isTallied = (type: string | undefined): boolean => type === this.#query.talliedType;
+    const index = namedAsAsked(stored, [{ name: PROFILE_TYPE_LABEL, operator: "=", matches: isTallied }]);
+    const types = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);
+    const table = this.#labelSets;
+    const groupOf = table.numberer(index, this.#query.groupBy);
+    const scopeOf = table.numberer(index, [PROFILE_TYPE_LABEL, "service_name"]);
+    const allOf = table.numberer(
+      index,
+      index.columns.map(({ name }) => name).filter((name) => !name.startsWith("__")),
+    );
+    return (row) => {
+      const position = rows.series[row]!;
+      const fingerprint = index.fingerprints[position]!;
+      const known = this.#series.get(fingerprint);
+      if (known) return known;
+      const group = groupOf(position);
+      if (!this.#groupLabels.has(group)) this.#groupLabels.set(group, table.labelsOf(group));
+      const series = {
+        number: this.#series.size,
+        labels: this.#groupLabels.get(group)!,
+        durationMs: rows.durationNanos[row]! / 1e6,
+        scope: scopeOf(position),
+        tallied: isTallied(types?.values[types.valueOf[position]! - 1]) ? allOf(position) : undefined,
+        firstRow: this.#nextRows.length,
+        lastRow: this.#nextRows.length,
+      };
+      this.#series.set(fingerprint, series);
+      return series;
+    };
+  }
+
+  /** Returns the rows of some series, in which those that belong to the same set are summed. */
+  #rowsOf(series: readonly Series[]): Rows {
+    const { timesMs, totals, sets, inRows } = this.#rows;
+    const parts = series.map(({ firstRow }) => {
+      const own = [firstRow];
+      for (let row = this.#nextRows[firstRow]!; row !== NO_ROW; row = this.#nextRows[row]!) own.push(row);
+      const pick = (column: readonly number[]): number[] => own.map((row) => column[row]!);
+      return { timesMs: pick(timesMs), totals: pick(totals), sets: pick(sets), inRows: pick(inRows) };
+    });
+    return joinRows(parts);
+  }
+
+  #sourcesOf(series: readonly Series[]): Series[][] {
+    return [...Map.groupBy(series, ({ number }) => this.#shared.rootOf(number)).values()];
+  }
+
+  /**
+   * Counts the profiles of a group. If sample labels put a profile into several groups, each gets a
+   * share of it, because the frontend adds up the groups of a service.
+   */
+  #shareOf({ timesMs, totals, sets, inRows }: Rows): SeriesProfiles {
+    const profiles = this.#profiles;
+    const profileCounts = sets.map(
+      (set, i) => profiles.profilesIn(set) * (inRows[i]! / profiles.addedTo(set)),
+    );
+    return { timesMs, totals, profileCounts };
+  }
+
+  #tallySource(source: readonly Series[]): void {
+    const whole = tallyOf(this.#shareOf(this.#rowsOf(source)));
+    for (const [name, values] of seriesByLabel(source, this.#labelSets)) {
+      const taken = new Map<number, number>();
+      for (const [value, series] of values) {
+        const tally = this.#tallyOf(name, value);
+        if (series.length === source.length) addTally(tally, whole);
+        else this.#tallyPart(tally, this.#rowsOf(series), taken);
+      }
+    }
+  }
+
+  /**
+   * Tallies a label value that only some series of a source have.
+   *
+   * @param taken - for each set, the sum of `inRows` for the label's earlier values. It is updated.
+   */
+  #tallyPart(tally: LabelTally, { timesMs, totals, sets, inRows }: Rows, taken: Map<number, number>): void {
+    const profiles = this.#profiles;
+    const profileCounts = sets.map((set, i) => {
+      const own = inRows[i]!;
+      const left = profiles.addedTo(set) - (taken.get(set) ?? 0);
+      taken.set(set, (taken.get(set) ?? 0) + own);
+      const count = profiles.profilesIn(set, own);
+      const nowhereElse = profiles.profilesIn(set, left) - profiles.profilesIn(set, left - own);
+      tally.sharedCount += count - nowhereElse;
+      return count;
+    });
+    addTally(tally, tallyOf({ timesMs, totals, profileCounts }));
+  }
+
+  #tallyOf(name: string, value: string): LabelTally {
+    const key = `${name.length} ${name}${value}`;
+    let tally = this.#tallies.get(key);
+    if (!tally) {
+      checkLabelListSize((this.#talliesSize += labelListEntrySize(value)));
+      this.#tallies.set(key, (tally = { name, value, sharedCount: 0, ...emptyTally() }));
+    }
+    return tally;
+  }
+}
+
+function noRows(): Rows {
+  return { timesMs: [], totals: [], sets: [], inRows: [] };
+}
+
+/** Sums the rows that belong to the same set. Each sum takes the latest time of its rows. */
+function joinRows(parts: readonly Rows[]): Rows {
+  if (parts.length === 1) return parts[0]!;
+  const joined = noRows();
+  const positions = new Map<number, number>();
+  for (const { timesMs, totals, sets, inRows } of parts) {
+    for (const [i, set] of sets.entries()) {
+      let at = positions.get(set);
+      if (at === undefined) positions.set(set, (at = joined.sets.push(set) - 1));
+      joined.timesMs[at] = Math.max(joined.timesMs[at] ?? -Infinity, timesMs[i]!);
+      joined.totals[at] = (joined.totals[at] ?? 0) + totals[i]!;
+      joined.inRows[at] = (joined.inRows[at] ?? 0) + inRows[i]!;
+    }
+  }
+  return joined;
+}
+
+/** Lists the series under the name and the value of each of their public labels. */
+function seriesByLabel(all: readonly Series[], table: LabelSetTable): Map<string, Map<string, Series[]>> {
+  const byName = new Map<string, Map<string, Series[]>>();
+  for (const series of all) {
+    for (const { name, value } of table.labelsOf(series.tallied!)) {
+      let byValue = byName.get(name);
+      if (!byValue) byName.set(name, (byValue = new Map()));
+      const known = byValue.get(value);
+      if (known) known.push(series);
+      else byValue.set(value, [series]);
+    }
+  }
+  return byName;
+}

@@ -1,0 +1,121 @@
+import { createHash } from "node:crypto";
+import { isGauge } from "@hearth/analysis";
+import {
+  type CheckRecord,
+  compareProfiles,
+  NO_SAMPLES,
+  finishScan,
+  reportChanges,
+  type Subject,
+} from "@hearth/findings";
+import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
+import type { ResponseLimit } from "@hearth/runtime";
+
+import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
+import { encodeResult } from "../merge/analysis-answers.ts";
+import { decodeCells } from "../queries/cells/decode-cells.ts";
+import { decodeComparison } from "../queries/cells/decode-comparison.ts";
+import { decodeUsage } from "../queries/usage/decode-usage.ts";
+import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
+import type { EncodedLabelSets } from "../queries/labels/label-sets-answer.ts";
+import { reportedLabelSets } from "../queries/labels/label-sets.ts";
+
+/** Limits the message to the main thread. No call has the time to run more checks than this. */
+const MAX_DUE_CHECKS = 1000;
+
+export function review({ usage, options, known, ownCode, format }: ReviewTask, limit: ResponseLimit): Review {
+  const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
+  const recordsOf = ({ serviceName, profileTypeId }: Subject): CheckRecord[] =>
+    withTheirChecks(
+      (byService.get(serviceName) ?? []).filter((entry) => entry.profileTypeId === profileTypeId),
+      ownCode,
+    );
+  const { report, due, regressions } = reportChanges(
+    decodeUsage(usage).groups,
+    { ...options, grid: usage.grid },
+    recordsOf,
+  );
+  const changed = format
+    ? []
+    : regressions.filter((each) => each.records.length > 0 || byService.has(each.serviceName));
+  return {
+    answer: format ? encodeResult(ListChangesResponseSchema, report, format, limit) : new Uint8Array(),
+    due: due.slice(0, MAX_DUE_CHECKS),
+    dueCount: due.length,
+    serviceCount: new Set(regressions.map(({ serviceName }) => serviceName)).size,
+    latestReleaseMs: report.services
+      .flatMap(({ releases }) => releases)
+      .reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
+    regressions: changed.map(({ records, ...subject }) => ({
+      ...subject,
+      records: records.map((record) => encodeRecord(subject, record)),
+    })),
+  };
+}
+
+/** Returns a hash of each service's label sets, which holds for any order and any repeats. */
+export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
+  const byService = Map.groupBy(
+    reportedLabelSets(reports),
+    (labels) => labels.find(({ name }) => name === SERVICE_NAME_LABEL)?.value ?? "",
+  );
+  return new Map(
+    Array.from(byService, ([serviceName, own]) => {
+      const texts = [...new Set(own.map((labels) => JSON.stringify(labels)))].sort();
+      return [serviceName, createHash("sha256").update(texts.join()).digest("base64url").slice(0, 12)];
+    }),
+  );
+}
+
+export function finishCheck(task: CheckTask): EncodedRecord {
+  const { profileTypeId, prefixes, ownCode, symbols, isIncomplete } = task;
+  if ("cells" in task) {
+    const options = { profileTypeId, prefixes, isGauge: isGauge(profileTypeId) };
+    return {
+      ...encodeRecord(task, finishScan({ ...task.check, isIncomplete }, decodeCells(task.cells), options)),
+      symbols,
+    };
+  }
+  // This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers.
+  const options = {
+    profileTypeId,
+    prefixes,
+    version: task.check.release?.version,
+    omitGraph: true,
+    maxRows: 1,
+  };
+  const { finding = NO_SAMPLES } = compareProfiles(decodeComparison(task.inputs), options);
+  return encodeRecord(task, { ...task.check, finding, ownCode, symbols, isIncomplete });
+}
+
+/** A regression is stored for longer than its check, so it supplies the check once that is gone. */
+function withTheirChecks(known: ReviewTask["known"], ownCode: string): CheckRecord[] {
+  const records = known.map(({ json }) => JSON.parse(json) as CheckRecord);
+  const isKept = ({ key, timeMs }: CheckRecord): boolean =>
+    records.some((other) => other.type !== "regression" && other.key === key && other.timeMs === timeMs);
+  const checks = records.flatMap((record, i) =>
+    record.type === "regression" && !known[i]!.isOutdated && !record.check.isIncomplete ? record.check : [],
+  );
+  return [...records, ...checks.filter((check) => check.ownCode === ownCode && !isKept(check))];
+}
+
+function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckRecord): EncodedRecord {
+  const isRegression = record.type === "regression";
+  const id = `${isRegression ? "regression " : ""}${record.key} ${record.timeMs}`;
+  const symbols = record.type === "scan" ? undefined : (isRegression ? record.check : record).symbols;
+  return {
+    serviceName,
+    profileTypeId,
+    id,
+    isRegression,
+    symbols,
+    ...extentOf(record),
+    json: JSON.stringify(record),
+  };
+}
+
+function extentOf(record: CheckRecord): { startMs: number; endMs: number } {
+  if (record.type === "scan") return { startMs: record.coveredFromMs, endMs: record.side.end };
+  const { a, b } = record.type === "regression" ? record.check : record;
+  return { startMs: a.start, endMs: b.end };
+}

@@ -1,0 +1,66 @@
+import type { ScanIntervals } from "@hearth/findings";
+import {
+  type ListChangesRequest,
+  type ListChangesResponse,
+  ListChangesResponseSchema,
+} from "@hearth/proto/hearth/v1";
+import { writtenAnswer } from "@hearth/rpc";
+import { type Encoding, throwIfAborted } from "@hearth/runtime";
+
+import { fetchUsage } from "../queries/usage/usage-query.ts";
+import { CheckSession } from "./check-session.ts";
+import { type ChangesRequest, planReview } from "./review-task.ts";
+import type { QueryCall } from "../query-frontend.ts";
+import type { CheckingFrontend } from "./check-runner.ts";
+
+const MINUTE_MS = 60_000;
+
+/** A query about this many services waits for all of their checks. */
+const MAX_FOCUSED_SERVICES = 3;
+const FOCUSED_SCANS = { scanIntervalMs: 5 * MINUTE_MS };
+/** These are longer than the waits in the background, so that it usually comes first. */
+const FLEET_SCANS = { scanIntervalMs: 65 * MINUTE_MS, versionedScanIntervalMs: 275 * MINUTE_MS };
+
+export function listChanges(
+  frontend: CheckingFrontend,
+  request: ListChangesRequest,
+  call: QueryCall,
+): Promise<ListChangesResponse> {
+  return writtenAnswer(ListChangesResponseSchema, call, (format) =>
+    encodeChanges(frontend, request, format, call),
+  );
+}
+
+/** Returns the encoded response of `ListChanges`, after running the checks that it has time for. */
+export async function encodeChanges(
+  frontend: CheckingFrontend,
+  request: ChangesRequest,
+  format: Encoding,
+  call: QueryCall,
+): Promise<Uint8Array<ArrayBuffer>> {
+  const { query, options } = planReview(frontend, request, call);
+  frontend.merger.warmUpAnalysis();
+  const [usage, session] = await Promise.all([
+    fetchUsage(frontend, query, call),
+    CheckSession.open(frontend, options.matchers, call),
+  ]);
+  const taskOf = (scans: ScanIntervals) => ({ usage, options: { ...options, ...scans }, format });
+  const [focused, fleet] = [taskOf(FOCUSED_SCANS), taskOf(FLEET_SCANS)];
+  const isNamed = options.serviceName !== "";
+  const first = await session.review(isNamed ? focused : fleet);
+  if (request.skipChecks) return first.answer;
+  const { queryTimeoutMs, checkTimeMs } = frontend.settings;
+  const { answer } =
+    first.serviceCount <= MAX_FOCUSED_SERVICES
+      ? await session.complete(focused, isNamed ? first : await session.review(focused), {
+          timeMs: queryTimeoutMs,
+          retriesFailed: true,
+        })
+      : await session.complete(fleet, first, { timeMs: checkTimeMs, retriesFailed: false });
+  await session.save().catch((error: unknown) => {
+    // The answer is right anyway, and the results stay in memory until a later call stores them.
+    throwIfAborted(call.signal);
+    frontend.checks.deps.logger.warn("cannot store findings", { tenant: call.tenants[0], error });
+  });
+  return answer;
+}

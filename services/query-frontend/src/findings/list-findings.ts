@@ -1,0 +1,37 @@
+import { InvalidArgumentError } from "@hearth/errors";
+import {
+  type ListFindingsRequest,
+  type ListFindingsResponse,
+  ListFindingsResponseSchema,
+} from "@hearth/proto/hearth/v1";
+import { create } from "@bufbuild/protobuf";
+import { writtenAnswer } from "@hearth/rpc";
+
+import type { KnownRecord } from "../merge/analysis-task.ts";
+import type { QueryCall } from "../query-frontend.ts";
+import type { CheckingFrontend } from "./check-runner.ts";
+
+const MAX_TENANTS = 20;
+
+/** Lists the stored regressions of all queried tenants. */
+export async function listFindings(
+  frontend: CheckingFrontend,
+  _: ListFindingsRequest,
+  call: QueryCall,
+): Promise<ListFindingsResponse> {
+  if (call.tenants.length > MAX_TENANTS) {
+    throw new InvalidArgumentError(
+      `too many tenants to list findings for: count=${call.tenants.length} limit=${MAX_TENANTS} (not configurable)`,
+    );
+  }
+  const regressions: KnownRecord[] = [];
+  for (const tenant of call.tenants) {
+    const entries = await frontend.checks.deps.store.read(tenant, call.signal);
+    regressions.push(...entries.filter(({ isRegression }) => isRegression));
+  }
+  if (regressions.length === 0) return create(ListFindingsResponseSchema);
+  const task = { type: "findings" as const, regressions, nowMs: frontend.clock.nowMs() };
+  return writtenAnswer(ListFindingsResponseSchema, call, (format) =>
+    frontend.merger.analysis(task, format, call),
+  );
+}

@@ -1,0 +1,96 @@
+import { isGauge } from "@hearth/analysis/usage";
+import { InvalidArgumentError } from "@hearth/errors";
+import { briefQuote, formatProfileType } from "@hearth/labels";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import type { ListTopFunctionsRequest } from "@hearth/proto/hearth/v1";
+
+import { fetchCells } from "../cells/cells-query.ts";
+import type { AnalysisTask } from "../../merge/analysis-task.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import {
+  labelMatchers,
+  type Matcher,
+  NOT_STRIPPED,
+  PROFILE_TYPE_LABEL,
+  profileSelection,
+  SERVICE_NAME_LABEL,
+} from "../../request/selectors.ts";
+import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
+import { checkSearch } from "./profile-tasks.ts";
+import { fetchUsage, halfOpenRange, oneStep } from "../usage/usage-query.ts";
+
+/** The types of CPU time differ only in their period, which is wall time for Node.js. */
+const CPU_TIME = "process_cpu:cpu:nanoseconds:";
+const MEASURES = ["own", "self", "total"] as const;
+const DEFAULT_MAX_FUNCTIONS = 100;
+const MAX_FUNCTIONS = 10_000;
+
+/** Fetches the inputs of `ListTopFunctions`. */
+export async function fetchTopFunctionsTask(
+  frontend: QueryFrontend,
+  request: ListTopFunctionsRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  const listed = listOptionsOf(request);
+  const { profileTypeId, matchers } = typeSelectionOf(request);
+  const range = halfOpenRange(frontend, request, call);
+  const groupBy = [SERVICE_NAME_LABEL, PROFILE_TYPE_LABEL];
+  const usageQuery = {
+    range: isGauge(profileTypeId) ? range : undefined,
+    matchers: [...matchers, NOT_STRIPPED],
+    grid: oneStep(range),
+    groupBy: [SERVICE_NAME_LABEL],
+  };
+  const [cells, usage, prefixes] = await Promise.all([
+    fetchCells(frontend, { range, matchers }, { groupBy, sumsOnly: true }, call),
+    fetchUsage(frontend, usageQuery, call),
+    fetchOwnCodePrefixes(frontend, call),
+  ]);
+  // The part of the range that lies in the future would lower the means.
+  const elapsedMs = frontend.clock.nowMs() - usage.grid.startMs;
+  const rangeMs = Math.min(usage.grid.stepMs, elapsedMs > 0 ? elapsedMs : Infinity);
+  const {
+    pricePerCoreHour: perCoreHour,
+    pricePerGbHour: perGbHour,
+    priceCurrency: currency,
+  } = frontend.settings;
+  const prices = { perCoreHour, perGbHour, currency };
+  return {
+    type: "top-functions",
+    cells,
+    usage,
+    options: { ...listed, profileTypeId, rangeMs, prefixes, prices },
+  };
+}
+
+function listOptionsOf(request: ListTopFunctionsRequest) {
+  const measure = MEASURES.find((known) => known === (request.measure || "own"));
+  if (!measure) {
+    throw new InvalidArgumentError(
+      `measure must be "own", "self" or "total": got ${briefQuote(request.measure)}`,
+    );
+  }
+  if (request.maxFunctions > MAX_FUNCTIONS) {
+    throw new InvalidArgumentError(
+      `max_functions must be at most ${MAX_FUNCTIONS}: got ${request.maxFunctions}`,
+    );
+  }
+  const search = checkSearch("search", request.search);
+  return { measure, search, maxFunctions: request.maxFunctions || DEFAULT_MAX_FUNCTIONS };
+}
+
+function typeSelectionOf(request: ListTopFunctionsRequest): {
+  profileTypeId: string;
+  matchers: readonly Matcher[];
+} {
+  const selector = request.labelSelector || "{}";
+  if (request.profileTypeId !== "") {
+    const { profileType, matchers } = profileSelection(request.profileTypeId, selector);
+    return { profileTypeId: formatProfileType(profileType), matchers };
+  }
+  const anyCpuTime = { name: PROFILE_TYPE_LABEL, value: `${CPU_TIME}.*`, type: MatchType.REGEX };
+  return {
+    profileTypeId: `${CPU_TIME}cpu:nanoseconds`,
+    matchers: [...labelMatchers([selector], "parsing label selector"), anyCpuTime],
+  };
+}

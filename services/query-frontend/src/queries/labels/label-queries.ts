@@ -1,0 +1,89 @@
+import { create, toBinary } from "@bufbuild/protobuf";
+import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
+import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
+import { type Clock, Turns } from "@hearth/runtime";
+
+import type { EncodedLabelSets } from "./label-sets-answer.ts";
+import { LABEL_SECTIONS } from "../../execute/planned-blocks.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import type { Matcher } from "../../request/selectors.ts";
+import type { QueryRange } from "../../request/time-range.ts";
+
+export interface LabelScope {
+  readonly range: QueryRange;
+  readonly matchers: readonly Matcher[];
+}
+
+/** Returns the label names of matching series, possibly with duplicates. */
+export async function fetchLabelNames(
+  frontend: QueryFrontend,
+  query: LabelScope,
+  call: QueryCall,
+): Promise<string[]> {
+  const scope = { tenants: call.tenants, ...query, sections: LABEL_SECTIONS };
+  return frontend.executor.labels(scope, { case: "labelNames", value: {} }, call);
+}
+
+/** Returns the values of one label for matching series, possibly with duplicates. */
+export async function fetchLabelValues(
+  frontend: QueryFrontend,
+  { name, ...query }: LabelScope & { readonly name: string },
+  call: QueryCall,
+): Promise<string[]> {
+  const scope = { tenants: call.tenants, ...query, sections: LABEL_SECTIONS };
+  return frontend.executor.labels(scope, { case: "labelValues", value: { name } }, call);
+}
+
+/**
+ * Fetches the label sets of the matching series. Returns the backends' reports for the caller to
+ * merge.
+ *
+ * @param labelNames - the labels to include, or an empty list to include all labels.
+ */
+export async function fetchSeries(
+  frontend: QueryFrontend,
+  { labelNames, ...query }: LabelScope & { readonly labelNames: readonly string[] },
+  call: QueryCall,
+): Promise<EncodedLabelSets> {
+  const reports = await frontend.executor.run(
+    { tenants: call.tenants, ...query, sections: LABEL_SECTIONS },
+    { case: "series", value: { labelNames: [...labelNames] } },
+    call,
+  );
+  return reports.flatMap(({ report }) => (report.case === "series" ? [report.value] : []));
+}
+
+/**
+ * Fetches the label sets of the matching datasets, for the caller to merge. This normally needs
+ * only the metastore, but it falls back to reading the blocks if a deletion affects the datasets.
+ */
+export async function fetchDatasetLabels(
+  frontend: QueryFrontend,
+  { labelNames, ...query }: LabelScope & { readonly labelNames: readonly string[] },
+  call: QueryCall,
+): Promise<EncodedLabelSets> {
+  const sets = await frontend.executor.datasetLabels(
+    { tenants: call.tenants, ...query, sections: [] },
+    labelNames,
+    call,
+  );
+  return sets ? encodedInParts(sets, frontend.clock) : fetchSeries(frontend, { labelNames, ...query }, call);
+}
+
+const SETS_PER_PART = 1000;
+
+/**
+ * Encodes label sets in chunks, yielding to the event loop between chunks. There may be thousands
+ * of services, each with its own label sets, so encoding them all at once could stall the main
+ * thread.
+ */
+async function encodedInParts(sets: readonly LabelSet[], clock: Clock): Promise<EncodedLabelSets> {
+  const turns = new Turns(clock);
+  const parts: Uint8Array[] = [];
+  for (let at = 0; at < sets.length; at += SETS_PER_PART) {
+    const labelSets = sets.slice(at, at + SETS_PER_PART);
+    parts.push(toBinary(SeriesReportSchema, create(SeriesReportSchema, { labelSets })));
+    await turns.pass();
+  }
+  return parts;
+}

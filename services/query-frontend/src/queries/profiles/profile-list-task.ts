@@ -1,0 +1,44 @@
+import { InvalidArgumentError } from "@hearth/errors";
+import type { ListProfilesRequest } from "@hearth/proto/hearth/v1";
+
+import { sectionsFor } from "../../execute/planned-blocks.ts";
+import type { AnalysisTask } from "../../merge/analysis-task.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { type FilteredSelection, filteredSelection } from "../../request/sample-filter.ts";
+import { labelMatchers, NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
+import { halfOpenRange } from "../usage/usage-query.ts";
+
+const DEFAULT_MAX_PROFILES = 50;
+const MAX_PROFILES = 1000;
+
+/** Fetches the inputs of `ListProfiles`. */
+export async function fetchProfileListTask(
+  frontend: QueryFrontend,
+  request: ListProfilesRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  const maxProfiles = request.maxProfiles || DEFAULT_MAX_PROFILES;
+  if (maxProfiles > MAX_PROFILES)
+    throw new InvalidArgumentError(`max_profiles must be at most ${MAX_PROFILES}: got ${maxProfiles}`);
+  const { matchers, selector } = selectionOf(request);
+  const range = halfOpenRange(frontend, request, call);
+  if (!range) return { type: "profile-list", reports: [], maxProfiles };
+  const answers = await frontend.executor.run(
+    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: sectionsFor(selector) },
+    { case: "profiles", value: { selector, maxProfiles } },
+    call,
+  );
+  const reports = answers.flatMap(({ report }) => (report.case === "profiles" ? [report.value] : []));
+  return { type: "profile-list", reports, maxProfiles };
+}
+
+function selectionOf({ profileTypeId, labelSelector, filter }: ListProfilesRequest): FilteredSelection {
+  const text = labelSelector || "{}";
+  if (profileTypeId) return filteredSelection(profileSelection(profileTypeId, text).matchers, filter);
+  const selection = filteredSelection(labelMatchers([text], "parsing label selector"), filter);
+  const { profileIds = [], spanIds = [], traceIds = [] } = selection.selector ?? {};
+  if (profileIds.length + spanIds.length + traceIds.length > 0) return selection;
+  throw new InvalidArgumentError(
+    "profile_type_id is required, unless the filter has a span, trace or profile ID",
+  );
+}

@@ -1,0 +1,92 @@
+import { InvalidArgumentError } from "@hearth/errors";
+
+import { TIME_SERIES_SECTIONS, TREE_SECTIONS } from "../../execute/planned-blocks.ts";
+import type { TimeSeriesParts } from "./series-answer.ts";
+import type { Aggregation } from "./time-series.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { checkPointCount } from "../../request/query-step.ts";
+import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
+import type { QueryRange } from "../../request/time-range.ts";
+
+/**
+ * The maximum number of `group_by` labels. We limit them because each label has to be looked up in
+ * every series.
+ */
+const MAX_GROUP_LABELS = 1000;
+const MAX_UINT32 = 2 ** 32 - 1;
+
+export interface TimeSeriesQuery {
+  readonly range: QueryRange;
+  readonly matchers: readonly Matcher[];
+  readonly stepMs: number;
+  readonly groupBy: readonly string[];
+  readonly aggregation: Aggregation;
+  /**
+   * A stack prefix, given as function names starting from the root. Only stacks that begin with
+   * this prefix are counted. An empty list matches all stacks.
+   */
+  readonly callSite: readonly string[];
+  readonly exemplars: "profile" | "span" | false;
+  /** The maximum number of series to return, or 0 for no limit. */
+  readonly limit: number;
+  /**
+   * The maximum number of series that each backend reports, or 0 for no limit. Backends keep the
+   * series with the largest totals.
+   */
+  readonly maxReported: number;
+}
+
+/**
+ * Fetches time series from the backends. Point `k` has the timestamp `start + k * step` and covers
+ * the step that ends at that time. We therefore start reading one step before the requested range,
+ * and the last point's timestamp may be later than the end of the range.
+ */
+export async function fetchTimeSeries(
+  frontend: QueryFrontend,
+  query: TimeSeriesQuery,
+  call: QueryCall,
+): Promise<TimeSeriesParts> {
+  const { range, matchers, stepMs, callSite, exemplars, aggregation, limit, maxReported } = query;
+  const groupBy = distinctGroupLabels(query.groupBy);
+  checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
+  const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
+  const reports = await frontend.executor.run(
+    {
+      tenants: call.tenants,
+      range: { startMs: range.startMs - stepMs, endMs: range.endMs },
+      matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
+      sections: callSite.length > 0 || exemplars === "span" ? TREE_SECTIONS : TIME_SERIES_SECTIONS,
+    },
+    (leafCount) => ({
+      case: "timeSeries",
+      value: {
+        originMs: BigInt(range.startMs),
+        stepMs: BigInt(stepMs),
+        groupBy,
+        callSite: [...callSite],
+        exemplars: exemplars !== false,
+        spanExemplars: exemplars === "span",
+        // Only a backend that sees all profiles can tell which series have the largest sums.
+        maxSeries:
+          leafCount === 1 && aggregation === "sum" && limit > 0 ? Math.min(limit, MAX_UINT32) : maxReported,
+        sumsOnly: aggregation === "sum",
+      },
+    }),
+    call,
+  );
+  return {
+    reports: reports.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : [])),
+    options: { originMs: range.startMs, stepMs, aggregation, limit, groupBy },
+  };
+}
+
+/**
+ * Enforces the limit on `group_by` labels and removes duplicate names, which would otherwise appear
+ * twice in every series in the response.
+ */
+export function distinctGroupLabels(names: readonly string[]): string[] {
+  if (names.length <= MAX_GROUP_LABELS) return [...new Set(names)];
+  throw new InvalidArgumentError(
+    `group_by has ${names.length} labels, and the limit is ${MAX_GROUP_LABELS}; group by fewer labels`,
+  );
+}

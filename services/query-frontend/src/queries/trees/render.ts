@@ -1,0 +1,94 @@
+import { InvalidArgumentError } from "@hearth/errors";
+import { briefQuote, goQuote } from "@hearth/labels";
+import { allowedMaxNodes } from "@hearth/limits";
+
+import { fetchDot } from "../pprof/dot-query.ts";
+import { fetchTimeSeries } from "../time-series/time-series-query.ts";
+import { fetchTrees } from "./tree-query.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { checkPointCount } from "../../request/query-step.ts";
+import { profileSelectionOfQuery } from "../../request/selectors.ts";
+import { queriedRange } from "../../request/time-range.ts";
+import { MAX_GROUPS, timelineGrid } from "../time-series/timeline.ts";
+import type { QueryParameters } from "../../http/query-parameters.ts";
+
+/**
+ * The maximum number of groups that each backend reports. We ask for ten times as many groups as we
+ * display, because a group can be small on one backend and still be among the largest overall.
+ */
+const MAX_REPORTED = 10 * MAX_GROUPS;
+
+/** Handles `GET /pyroscope/render`, which returns a flame graph and a timeline as JSON. */
+export async function render(
+  frontend: QueryFrontend,
+  parameters: QueryParameters,
+  call: QueryCall,
+): Promise<Uint8Array> {
+  const selection = profileSelectionOfQuery(parameters.get("query"));
+  const nowMs = frontend.clock.nowMs();
+  const limits = frontend.limitsFor(call.tenants);
+  const times = parameters.times(nowMs);
+  const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
+  const range = queriedRange(times, limits, nowMs);
+  // `range` is undefined if the whole requested range is older than the tenant's lookback limit. In
+  // that case we draw an empty graph over the requested range.
+  const drawn = range ?? { startMs: Number(times.start), endMs: Number(times.end) };
+  const grid = timelineGrid(drawn);
+  checkPointCount(drawn, grid.stepMs, frontend.settings.maxPointsPerSeries);
+  const groupBy = parameters.get("groupBy");
+  parameters.accept("format", "json");
+  parameters.accept("aggregation", "sum");
+  const seriesQuery = {
+    // Query the requested range rather than the rounded `grid.range`, because steps are counted
+    // from the requested start time.
+    range: drawn,
+    stepMs: grid.stepMs,
+    matchers: selection.matchers,
+    // The response can only be grouped by one label.
+    groupBy: groupBy === "" ? [] : [groupBy],
+    aggregation: "sum",
+    callSite: [],
+    exemplars: false,
+    limit: 0,
+    maxReported: MAX_REPORTED,
+  } as const;
+  const [trees, series] = range
+    ? await Promise.all([
+        fetchTrees(frontend, { range, matchers: selection.matchers, selector: {}, maxNodes }, call),
+        fetchTimeSeries(frontend, seriesQuery, call),
+      ])
+    : [[], { reports: [], options: { ...seriesQuery, originMs: drawn.startMs } }];
+  const parts = { profileType: selection.profileType, trees, maxNodes, ...series, grid };
+  return frontend.merger.run("render", parts, call);
+}
+
+/** Handles `GET /pyroscope/render?format=dot`, which returns a call graph in Graphviz format. */
+export async function renderDot(
+  frontend: QueryFrontend,
+  parameters: QueryParameters,
+  call: QueryCall,
+): Promise<string> {
+  const selection = profileSelectionOfQuery(parameters.get("query"));
+  const nowMs = frontend.clock.nowMs();
+  const times = parameters.times(nowMs);
+  const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs);
+  if (!range) return "";
+  const maxNodes = Number(requestedMaxNodes(parameters) ?? 0n);
+  return fetchDot(frontend, { range, ...selection, selector: {}, maxNodes }, call);
+}
+
+/**
+ * Parses the parameter `maxNodes`, which may also be spelled `max-nodes`.
+ *
+ * @returns undefined if the parameter is missing or empty.
+ * @throws {InvalidArgumentError} if the value is not an integer.
+ */
+export function requestedMaxNodes(parameters: QueryParameters): bigint | undefined {
+  const name = parameters.get("maxNodes") ? "maxNodes" : "max-nodes";
+  const text = parameters.get(name);
+  if (text === "") return undefined;
+  if (/^-?\d{1,18}$/u.test(text)) return BigInt(text);
+  throw new InvalidArgumentError(
+    `${goQuote(name)} is not a number of nodes: ${briefQuote(text)}. Use an integer such as 8192, or omit the parameter`,
+  );
+}

@@ -1,0 +1,155 @@
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { InvalidArgumentError } from "@hearth/errors";
+import { allowedMaxNodes, allowedProfileMaxNodes } from "@hearth/limits";
+import { ProfileSchema } from "@hearth/proto/google/v1";
+import {
+  type FlameGraph,
+  FlameGraphSchema,
+  ProfileFormat,
+  type SelectMergeStacktracesRequest,
+  type SelectMergeStacktracesResponseSchema,
+} from "@hearth/proto/querier/v1";
+import { writtenAnswer } from "@hearth/rpc";
+import type { Encoding } from "@hearth/runtime";
+
+import { fetchDot } from "../pprof/dot-query.ts";
+import { fetchPprof } from "../pprof/pprof-query.ts";
+import { fetchTrees, type TreeQuery } from "./tree-query.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { sampleSelector } from "../../request/sample-selector.ts";
+import { profileSelection } from "../../request/selectors.ts";
+import { queriedRange } from "../../request/time-range.ts";
+import { FLAME_GRAPH_WRAPPER, treeAnswer } from "./tree-answers.ts";
+
+type Response = MessageInitShape<typeof SelectMergeStacktracesResponseSchema>;
+
+/**
+ * Returns all matching profiles as one call tree in the requested format. The default format is a
+ * flame graph.
+ */
+export async function selectMergeStacktraces(
+  frontend: QueryFrontend,
+  request: SelectMergeStacktracesRequest,
+  call: QueryCall,
+): Promise<Response> {
+  switch (request.format) {
+    case ProfileFormat.DOT:
+      return dotAnswer(frontend, request, call);
+    case ProfileFormat.PPROF:
+      return profileAnswer(frontend, request, call);
+    default:
+      return stacksAnswer(frontend, request, call);
+  }
+}
+
+/** Fields shared by all requests for a call tree. */
+export type TreeRequest = Pick<
+  SelectMergeStacktracesRequest,
+  "start" | "end" | "profileTypeID" | "labelSelector" | "maxNodes"
+> &
+  Partial<
+    Pick<
+      SelectMergeStacktracesRequest,
+      "spanSelector" | "traceIdSelector" | "profileIdSelector" | "stackTraceSelector"
+    >
+  >;
+
+async function stacksAnswer(
+  frontend: QueryFrontend,
+  request: SelectMergeStacktracesRequest,
+  call: QueryCall,
+): Promise<Response> {
+  const query = treeQuery(frontend, request, call);
+  if (!query) return {};
+  const trees = await fetchTrees(frontend, query, call);
+  return request.format === ProfileFormat.TREE
+    ? treeAnswer(
+        await frontend.merger.run("tree", { trees, maxNodes: query.maxNodes }, call),
+        call,
+        frontend.clock,
+      )
+    : flameGraphAnswer(frontend, trees, query.maxNodes, call);
+}
+
+/** Merges the trees reported by the backends into a flame graph response. */
+export async function flameGraphAnswer(
+  { merger }: QueryFrontend,
+  trees: readonly Uint8Array[],
+  maxNodes: number,
+  call: QueryCall,
+): Promise<{ flamegraph: FlameGraph }> {
+  const draw = (format: Encoding): Promise<Uint8Array> =>
+    merger.run("flameGraph", { trees, maxNodes, format }, call);
+  return { flamegraph: await writtenAnswer(FlameGraphSchema, call, draw, FLAME_GRAPH_WRAPPER) };
+}
+
+/**
+ * Validates a request for a call tree and converts it to a {@link TreeQuery}.
+ *
+ * @returns undefined if the whole range is older than the tenant's lookback limit.
+ * @throws {InvalidArgumentError} if the request is invalid.
+ */
+export function treeQuery(
+  frontend: QueryFrontend,
+  request: TreeRequest,
+  call: QueryCall,
+): TreeQuery | undefined {
+  checkSelectors(request);
+  const limits = frontend.limitsFor(call.tenants);
+  const range = queriedRange(request, limits, frontend.clock.nowMs());
+  if (!range) return undefined;
+  const maxNodes = allowedMaxNodes(request.maxNodes, limits);
+  const { matchers } = profileSelection(request.profileTypeID, request.labelSelector);
+  return { range, matchers, maxNodes, selector: sampleSelector(request) };
+}
+
+async function profileAnswer(
+  frontend: QueryFrontend,
+  request: SelectMergeStacktracesRequest,
+  call: QueryCall,
+): Promise<Response> {
+  checkSelectors(request);
+  const limits = frontend.limitsFor(call.tenants);
+  const range = queriedRange(request, limits, frontend.clock.nowMs());
+  if (!range) return {};
+  const query = {
+    range,
+    maxNodes: allowedProfileMaxNodes(request.maxNodes, limits),
+    ...profileSelection(request.profileTypeID, request.labelSelector),
+    selector: sampleSelector(request),
+    goPgo: request.stackTraceSelector?.goPgo,
+  };
+  const profile = await writtenAnswer(
+    ProfileSchema,
+    call,
+    (format) => fetchPprof(frontend, query, format, call),
+    ['{"pprof":{"profile":', "}}"],
+  );
+  return { pprof: { profile } };
+}
+
+async function dotAnswer(
+  frontend: QueryFrontend,
+  request: SelectMergeStacktracesRequest,
+  call: QueryCall,
+): Promise<Response> {
+  checkSelectors(request);
+  const range = queriedRange(request, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  if (!range) return {};
+  const selection = profileSelection(request.profileTypeID, request.labelSelector);
+  const query = {
+    range,
+    ...selection,
+    selector: sampleSelector(request),
+    maxNodes: Number(request.maxNodes ?? 0n),
+  };
+  return { dot: await fetchDot(frontend, query, call) };
+}
+
+function checkSelectors({ spanSelector = [], traceIdSelector = [] }: TreeRequest): void {
+  if (spanSelector.length > 0 && traceIdSelector.length > 0) {
+    throw new InvalidArgumentError(
+      "span_selector and trace_id_selector cannot be combined: send one of them",
+    );
+  }
+}

@@ -89,6 +89,8 @@ export type SectionKind =
   | "samples"
   | "symbols"
   | "rollup"
+  | "summary"
+  | "sums"
   | "rows"
   | "batches";
 export type SectionCodec = "none" | "zstd";
@@ -96,7 +98,7 @@ export type SectionCodec = "none" | "zstd";
 /**
  * Sections that a dataset may lack, because their content can be derived from the other sections.
  */
-export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["rollup"];
+export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["rollup", "summary", "sums"];
 
 /**
  * Returns whether a dataset is a log: the batches of its pushes, stored as they arrived. All other

@@ -27,7 +27,10 @@ import { shareSamples } from "./sections/shared-samples.ts";
 import { encodeSeriesSection } from "./sections/series-section.ts";
 import { encodeSymbols } from "./sections/symbols-section.ts";
 import { encodeNames, encodeTree } from "./sections/tree-section.ts";
+import { encodeSummary, sumByFunction } from "./summary/write-summary.ts";
 
+/** Blocks below this level are merged again within minutes, so their summaries would not pay. */
+const FIRST_SUMMED_LEVEL = 2;
 const ALIGNMENT = 8;
 const PADDING = new Uint8Array(ALIGNMENT);
 
@@ -40,6 +43,8 @@ export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "lev
 export interface BlockWriterOptions {
   /** Whether to write a rollup section for each dataset. */
   readonly rollups?: boolean;
+  /** The number of nodes in the first page of a summary. Tests make it small. */
+  readonly firstPageNodes?: number;
   /** The newest version of the format that the block may have. By default, any. */
   readonly maxFormatVersion?: number;
 }
@@ -88,7 +93,7 @@ export class BlockWriter {
    */
   addDataset(tenant: string, service: string, columns: ProfileColumns, memory: Memory = heap): void {
     const head = { tenant, service, labelSets: indexedLabelSets(columns) };
-    this.#add(head, [columns], encodeSections(columns, memory, this.#options));
+    this.#add(head, [columns], encodeSections(columns, memory, { ...this.#options, ...this.#identity }));
   }
 
   /**
@@ -187,7 +192,7 @@ interface EncodedSection {
 function* encodeSections(
   columns: ProfileColumns,
   memory: Memory,
-  { rollups }: BlockWriterOptions,
+  { rollups, level, firstPageNodes }: BlockWriterOptions & BlockIdentity,
 ): Generator<EncodedSection> {
   yield { kind: "series", raw: encodeSeriesSection(columns.series, memory), compression: "normal" };
   const stored = { rows: columns.rows, sharing: shareSamples(columns.rows, columns.samples, memory) };
@@ -195,14 +200,24 @@ function* encodeSections(
   const names = functionNames(columns.symbols, memory);
   const nameCount = names.interner.count;
   const functionsOnly = names.interner.view();
+  const types = rollups || level >= FIRST_SUMMED_LEVEL ? rollUp(columns, memory) : [];
+  const summary =
+    types.length > 0 &&
+    encodeSummary(
+      sumByFunction(columns.symbols, types, memory),
+      { names: names.interner, ends: profileEnds(columns.rows, memory), covers: [], firstPageNodes },
+      memory,
+    );
+  // A query reads `series` together with `summary`, and `names` together with the start of `sums`.
+  if (summary) yield { kind: "summary", raw: summary.head, compression: "normal" };
   // A name for every address would be larger than the symbols, and may be replaced by a better one
   // later. Readers therefore build the tree of such a dataset themselves.
   const tree = hasUnnamedFrames(columns.symbols) ? undefined : buildCallTree(columns.symbols, names, memory);
   yield { kind: "names", raw: encodeNames(tree?.names ?? functionsOnly, memory), compression: "normal" };
+  if (summary) yield { kind: "sums", raw: summary.sums, compression: "own" };
   if (tree) yield { kind: "tree", raw: encodeTree(tree, memory), compression: "normal" };
-  const types = rollups ? rollUp(columns, memory) : [];
   // Write the rollup section right after the tree section, because queries read the two together.
-  if (types.length > 0) {
+  if (rollups && types.length > 0) {
     const ends = profileEnds(columns.rows, memory);
     yield { kind: "rollup", raw: encodeRollups({ types, ends }, memory), compression: "normal" };
   }

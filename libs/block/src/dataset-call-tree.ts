@@ -71,8 +71,11 @@ export interface FunctionNames {
 }
 
 /** Assigns a number to each distinct function name. */
-export function functionNames({ functions, strings }: Symbols, memory: Memory): FunctionNames {
-  const interner = new StringInterner(memory, functions.name.length);
+export function functionNames(
+  { functions, strings }: Symbols,
+  memory: Memory,
+  interner = new StringInterner(memory, functions.name.length),
+): FunctionNames {
   const nameOf = memory.uint32(functions.name.length);
   for (let i = 0; i < nameOf.length; i++) {
     const name = functions.name[i]!;

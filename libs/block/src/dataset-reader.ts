@@ -54,14 +54,24 @@ export async function fetchStoredSections(
   signal: AbortSignal,
 ): Promise<readonly StoredSection[]> {
   const sections = kinds.map((kind) => sectionOf(dataset, kind, options.block));
+  return fetchParts(sections, options.reader, signal);
+}
+
+/** Fetches sections or pages as they are stored, and returns them in the given order. */
+export async function fetchParts(
+  parts: readonly Section[],
+  reader: RangeReader,
+  signal: AbortSignal,
+): Promise<readonly StoredSection[]> {
   const fetchRange = async ({ offset, end, sections }: Range): Promise<StoredSection[]> => {
-    const bytes = await options.reader.read(offset, end - offset, signal);
+    const bytes = await reader.read(offset, end - offset, signal);
     return sections.map((section) => {
       const start = section.offset - offset;
       return { section, stored: bytes.subarray(start, start + section.sizeBytes) };
     });
   };
-  return (await Promise.all(coalesce(sections).map(fetchRange))).flat();
+  const fetched = (await Promise.all(coalesce(parts).map(fetchRange))).flat();
+  return fetched.sort((a, b) => parts.indexOf(a.section) - parts.indexOf(b.section));
 }
 
 /**
@@ -76,7 +86,8 @@ export function openSections(
   return new Map(sections.map(({ section, stored }) => [section.kind, openSection(section, stored, block)]));
 }
 
-function sectionOf(dataset: DatasetMeta, kind: SectionKind, block: string): Section {
+/** @throws {DataLossError} if the dataset has no such section. */
+export function sectionOf(dataset: DatasetMeta, kind: SectionKind, block: string): Section {
   const section = dataset.sections.find((candidate) => candidate.kind === kind);
   if (!section) throw new DataLossError(`block: section is missing: block=${block} section=${kind}`);
   return section;

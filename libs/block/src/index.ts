@@ -33,7 +33,7 @@ export {
   readPackedBlocks,
   unpackBlockMeta,
 } from "./codec/packed-meta.ts";
-export { fetchSections, type RangeReader } from "./dataset-reader.ts";
+export { fetchParts, fetchSections, type RangeReader, type StoredSection } from "./dataset-reader.ts";
 export { fetchBlockMeta, type FetchedBlockMeta } from "./fetch-block-meta.ts";
 export { BLOCK_FORMATS, expectKnownFormat } from "./format-versions.ts";
 export { namesProblem } from "./indexed-labels.ts";
@@ -47,7 +47,15 @@ export type {
 export { FaultySourcesError, type SourceFault } from "./merge/faulty-sources-error.ts";
 export { mergeBlocks } from "./merge/merge-blocks.ts";
 export { MemoryPartSink, type PartSink } from "./part-sink.ts";
-export { type MarkedProfiles, type ProfileEnds, profileMarks } from "./profile-ends.ts";
+export {
+  type MarkedProfiles,
+  marksIntersect,
+  marksWithin,
+  overlapOf,
+  type ProfileEnds,
+  profileMarks,
+  type TimeSpan,
+} from "./profile-ends.ts";
 export { PROFILE_TYPE_LABEL, type Rollup } from "./roll-up.ts";
 export { decodeLogBatches, decodeLogRows } from "./sections/log-sections.ts";
 export { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
@@ -56,4 +64,11 @@ export { decodeSamples } from "./sections/samples-section.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
 export { decodeSymbols } from "./sections/symbols-section.ts";
 export { decodeNames, decodeTree } from "./sections/tree-section.ts";
+export { decodeSummary, nodeCountOf, type Summary, summaryParts } from "./summary/read-summary.ts";
+export {
+  decodeSummaryHead,
+  type SummaryHead,
+  type SummaryPage,
+  type SummedType,
+} from "./summary/summary-head.ts";
 export { type Tier, TIERS, tierOfLevel } from "./tiers.ts";

@@ -1,5 +1,6 @@
 import { heap, type Memory } from "@hearth/columns";
 import type { RowColumns } from "@hearth/profile";
+import type { DatasetMeta } from "./block-meta.ts";
 
 /*
  * A mark is a short hash of a profile ID. Datasets store the marks of their earliest and latest
@@ -17,13 +18,17 @@ export interface ProfileEnds {
   readonly tail: MarkedProfiles;
 }
 
+/** The time range `[startMs, endMs)`. */
+export interface TimeSpan {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
 /**
  * The marks of a dataset's profiles in the time range `[startMs, endMs)`. A mark is a short hash of
  * a profile ID.
  */
-export interface MarkedProfiles {
-  readonly startMs: number;
-  readonly endMs: number;
+export interface MarkedProfiles extends TimeSpan {
   /**
    * The marks (32-bit hashes of profile IDs), deduplicated and in ascending order. Copies of a
    * profile always have the same mark, and collisions between different profiles are rare.
@@ -69,7 +74,7 @@ export function profileEnds(
  */
 export function profileMarks(
   { count, timeMs, profileId }: RowColumns,
-  { startMs, endMs }: { startMs: number; endMs: number },
+  { startMs, endMs }: TimeSpan,
 ): Uint32Array {
   const marks = new Uint32Array(count);
   let found = 0;
@@ -80,6 +85,28 @@ export function profileMarks(
   let distinct = 0;
   for (let i = 0; i < found; i++) if (i === 0 || sorted[i] !== sorted[i - 1]) sorted[distinct++] = sorted[i]!;
   return sorted.slice(0, distinct);
+}
+
+/** Returns the time that two datasets have in common, if there is any. */
+export function overlapOf(a: DatasetMeta, b: DatasetMeta): TimeSpan | undefined {
+  const startMs = Math.max(a.minTimeMs, b.minTimeMs);
+  const endMs = Math.min(a.maxTimeMs, b.maxTimeMs) + 1;
+  return startMs < endMs ? { startMs, endMs } : undefined;
+}
+
+/** Returns the marks of the end that contains all of `span`, if one does. */
+export function marksWithin({ head, tail }: ProfileEnds, span: TimeSpan): Uint32Array | undefined {
+  return [head, tail].find(({ startMs, endMs }) => startMs <= span.startMs && span.endMs <= endMs)?.marks;
+}
+
+/** Returns whether two ascending lists have a mark in common. */
+export function marksIntersect(a: Uint32Array, b: Uint32Array): boolean {
+  for (let i = 0, j = 0; i < a.length && j < b.length;) {
+    if (a[i] === b[j]) return true;
+    if (a[i]! < b[j]!) i++;
+    else j++;
+  }
+  return false;
 }
 
 /**

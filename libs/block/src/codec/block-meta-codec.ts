@@ -31,6 +31,8 @@ const KINDS: ReadonlyMap<number, SectionKind> = new Map([
   [WireKind.ROLLUP, "rollup"],
   [WireKind.ROWS, "rows"],
   [WireKind.BATCHES, "batches"],
+  [WireKind.SUMMARY, "summary"],
+  [WireKind.SUMS, "sums"],
 ]);
 const CODECS: ReadonlyMap<number, SectionCodec> = new Map([
   [WireCodec.NONE, "none"],

@@ -21,6 +21,8 @@ const SECTION_KINDS: readonly SectionKind[] = [
   "rollup",
   "rows",
   "batches",
+  "summary",
+  "sums",
 ];
 const SECTION_CODECS: readonly SectionCodec[] = ["none", "zstd"];
 

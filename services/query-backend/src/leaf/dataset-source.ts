@@ -7,8 +7,11 @@ import {
   decodeRollups,
   decodeSamples,
   decodeSeriesSection,
+  decodeSummary,
+  decodeSummaryHead,
   decodeSymbols,
   decodeTree,
+  fetchParts,
   fetchSections,
   hasSection,
   isLog,
@@ -19,6 +22,12 @@ import {
   type RangeReader,
   type SectionKind,
   type StoredRows,
+  type StoredSection,
+  type Summary,
+  type SummaryHead,
+  type SummaryPage,
+  summaryParts,
+  type SummedType,
 } from "@hearth/block";
 import { Arena } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -39,7 +48,9 @@ import type { Cacheable, SectionCache } from "./section-cache.ts";
 import type { SharedSymbols } from "./shared-symbols.ts";
 import type { SharedTree } from "./shared-tree.ts";
 
-const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set(["series", "profiles", "rollup", "rows"]);
+const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set(["series", "profiles", "rollup", "summary", "rows"]);
+/** The top of a summary is cached up to this compressed size. Whole ones would displace the tops. */
+const MAX_CACHED_SUMMARY_BYTES = 1 << 20;
 
 /** Memory for call trees that are only built in order to be merged into the shared tree. */
 const treeArena = new Arena({ keptBytes: 1 << 20 });
@@ -144,6 +155,32 @@ export class DatasetSource {
 
   async rows(signal: AbortSignal): Promise<RowColumns> {
     return (await (isLog(this.meta) ? this.#logRows(signal) : this.#storedRows(signal))).rows;
+  }
+
+  async summaryHead(signal: AbortSignal): Promise<SummaryHead> {
+    return this.#part(
+      "summary",
+      ["summary"],
+      (sections) => decodeSummaryHead(sections.get("summary")!),
+      signal,
+    );
+  }
+
+  /** Decodes the frames and the first pages of a summary. They are cached as they are stored. */
+  async summary(type: SummedType, pages: readonly SummaryPage[], signal: AbortSignal): Promise<Summary> {
+    const { id, level } = this.#block;
+    const key = partKey(this.#block, this.meta, `sums/${pages.at(-1)!.offset}`);
+    const known = this.#cache.find(key) as readonly StoredSection[] | undefined;
+    if (known) return decodeSummary(known, type, id);
+    return this.#readTwice(key, async (reader) => {
+      const value = await fetchParts(summaryParts(this.meta, pages, id), reader, signal);
+      const summary = decodeSummary(value, type, id);
+      const buffers = new Set(value.map(({ stored }) => stored.buffer));
+      const sizeBytes = [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0);
+      if (sizeBytes <= MAX_CACHED_SUMMARY_BYTES)
+        this.#cache.set(key, { value, sizeBytes, isBulk: true, level });
+      return summary;
+    });
   }
 
   async #logRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {
@@ -317,20 +354,19 @@ export class DatasetSource {
     return this.#cache.get(key, load, signal);
   }
 
+  #read<T>(key: string, kinds: readonly SectionKind[], decode: Decoder<T>, signal: AbortSignal): Promise<T> {
+    return this.#readTwice(key, async (reader) =>
+      decode(await fetchSections(this.meta, kinds, { reader, block: this.blockId }, signal), signal),
+    );
+  }
+
   /**
    * Reads one part of the dataset. If the data appears to be damaged, we fetch it once more
    * directly from object storage, in case our copy is corrupt but the stored object is intact.
    */
-  async #read<T>(
-    key: string,
-    kinds: readonly SectionKind[],
-    decode: Decoder<T>,
-    signal: AbortSignal,
-  ): Promise<T> {
+  async #readTwice<T>(key: string, read: (reader: RangeReader) => Promise<T>): Promise<T> {
     const fault = this.#faults.get(key) ?? this.#faults.get(this.blockId);
     if (fault) throw fault;
-    const read = async (reader: RangeReader): Promise<T> =>
-      decode(await fetchSections(this.meta, kinds, { reader, block: this.blockId }, signal), signal);
     try {
       return await read(this.#reader);
     } catch (error) {

@@ -51,6 +51,8 @@ export interface QueryScope {
   readonly matchers: readonly Matcher[];
   /** The sections that the query reads from each dataset. */
   readonly sections: readonly SectionKind[];
+  /** Whether the query can read summaries in place of samples, including those of days. */
+  readonly summaries?: boolean;
 }
 
 export type Query = NonNullable<MessageInitShape<typeof QuerySchema>["query"]>;

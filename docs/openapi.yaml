@@ -4718,8 +4718,13 @@ components:
         a:
           $ref: "#/components/schemas/hearth.v1.ComparedSelection"
           description: The two sides. Given these selections, `CompareProfiles` returns the same numbers.
+            Those of a sample can move slightly when the profiles are compacted.
         b:
           $ref: "#/components/schemas/hearth.v1.ComparedSelection"
+        isSampled:
+          type: boolean
+          description: Whether a side was so large that the finding comes from an even sample of its profiles.
+            The intervals allow for that.
     hearth.v1.FunctionHistory:
       type: object
       properties:

@@ -23,6 +23,7 @@ export { listFindings } from "./checks/list-findings.ts";
 export { finishScan, type ScanIntervals } from "./checks/scans.ts";
 export {
   compareProfiles,
+  compareStatistics,
   type ComparedCallPair,
   type ComparedFunction,
   type ComparedSide,

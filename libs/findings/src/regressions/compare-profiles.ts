@@ -20,7 +20,7 @@ import {
 } from "@hearth/analysis";
 
 import { attribute } from "./attribution.ts";
-import { mapSides } from "./cell-table.ts";
+import { mapSides, type Sides } from "./cell-table.ts";
 import { type FindingOptions, findingOf } from "./compare-cells.ts";
 import type { Finding } from "./finding.ts";
 import { measure } from "./measure.ts";
@@ -32,6 +32,8 @@ export interface ComparedProfiles {
   readonly a: Coverage & { readonly cells: readonly Cell[] };
   readonly b: Coverage & { readonly cells: readonly Cell[] };
   readonly isGauge: boolean;
+  /** If the cells are a sample, the starts of all time buckets in which each side has profiles. */
+  readonly sampledBucketsMs?: Sides<readonly number[]>;
 }
 
 /**
@@ -41,9 +43,13 @@ export interface ComparedProfiles {
 export type Normalization = "work" | "rate" | "share";
 
 /** The JSON form of `hearth.v1.CompareProfilesResponse`, which documents the fields. */
-export interface Comparison extends Graphs, ComparedLists {
+export interface Comparison extends Graphs, ComparedLists, OverallChange {
   readonly a: ComparedSide;
   readonly b: ComparedSide;
+  readonly ownCode: OwnCode;
+}
+
+interface OverallChange {
   /** Multiply a value of B by one of these factors to compare it with a value of A. */
   readonly scales: Readonly<Record<Normalization, number>>;
   readonly totalChange: number;
@@ -52,8 +58,18 @@ export interface Comparison extends Graphs, ComparedLists {
   readonly unchangedShare: number;
   /** Absent if a side is empty. */
   readonly finding?: Finding;
-  readonly ownCode: OwnCode;
 }
+
+/** The part of a comparison that a sample of the profiles can supply. */
+export interface ComparisonStatistics {
+  readonly overall: OverallChange;
+  /** Tests the rows, which takes several passes over the cells. */
+  readonly testRows: () => RowChanges;
+  readonly index: FunctionIndex;
+  readonly sums: Sides<FunctionSums>;
+}
+
+type ComparisonOptions = AnalysisOptions & Pick<FindingOptions, "profileTypeId" | "version">;
 
 interface ComparedLists {
   readonly functions: readonly ComparedFunction[];
@@ -87,11 +103,20 @@ export interface ComparedCallPair extends CallPair, RowChange {
  * Compares two profiles, and splits their difference into two parts: the change in load, and the
  * change in what the same work costs.
  */
-export function compareProfiles(
-  sides: ComparedProfiles,
-  options: AnalysisOptions & Pick<FindingOptions, "profileTypeId" | "version">,
-): Comparison {
-  const { tree, isGauge } = sides;
+export function compareProfiles(sides: ComparedProfiles, options: ComparisonOptions): Comparison {
+  const { overall, testRows, index, sums } = compareStatistics(sides, options);
+  return {
+    ...mapSides(sums, (side, key) => sideOf(side, sides[key], sides.isGauge)),
+    ...overall,
+    ownCode: index.ownCode,
+    ...listsOf(index, sums, testRows(), options),
+    ...buildGraphs(index, sums, options),
+  };
+}
+
+/** Like {@link compareProfiles}, without the lists and graphs. */
+export function compareStatistics(sides: ComparedProfiles, options: ComparisonOptions): ComparisonStatistics {
+  const { tree, isGauge, sampledBucketsMs } = sides;
   const cells = mapSides(sides, (side) => side.cells);
   const attribution = attribute(tree, [...cells.a, ...cells.b], options, cells.a);
   const { functions, index } = attribution;
@@ -103,23 +128,20 @@ export function compareProfiles(
   const share = hasBothSides ? a.total / b.total : 1;
   const rate = a.level > 0 && b.level > 0 ? (share * b.level) / a.level : 1;
   const totalChange = rate / share - 1;
-  const measurement = hasBothSides ? measure(attribution, cells, totalChange) : undefined;
+  const measurement = hasBothSides ? measure(attribution, cells, totalChange, sampledBucketsMs) : undefined;
   const finding =
     measurement && findingOf(measurement, { ...cells, tree, isGauge }, { ...options, totalChange });
   const loadChange = finding?.loadChange ?? 0;
-  return {
-    a,
-    b,
+  const overall = {
     scales: { work: rate / (1 + loadChange), rate, share },
     totalChange,
     loadChange,
     sameWorkChange: isGauge ? totalChange : (finding?.change ?? 0),
     unchangedShare: measurement?.tests.unchangedShare ?? 0,
-    ...(finding && { finding }),
-    ownCode: index.ownCode,
-    ...listsOf(index, sums, measurement ? rowChangesOf(measurement, isGauge) : NO_ROW_CHANGES, options),
-    ...buildGraphs(index, sums, options),
+    ...(finding && { finding: { ...finding, ...(sampledBucketsMs && { isSampled: true }) } }),
   };
+  const testRows = () => (measurement ? rowChangesOf(measurement, sums, isGauge) : NO_ROW_CHANGES);
+  return { overall, testRows, index, sums };
 }
 
 function sideOf(
@@ -145,14 +167,17 @@ function listsOf(
       selfB: sums.b.selfByName[i]!,
       totalA: sums.a.totalByName[i]!,
       totalB: sums.b.totalByName[i]!,
-      ...changes.ofFunction(i),
+      ...changes.ofFunction(
+        name,
+        mapSides(sums, (side) => side.totalByName[i]!),
+      ),
     }))
     .filter(({ name, totalA, totalB }) => totalA + totalB > 0 && matches(name))
     .sort(byName);
   const calls = pairs
     .map(({ caller, callee, owner }, i) => {
       const [a, b] = [sums.a.byPair[i]!, sums.b.byPair[i]!];
-      return { caller, callee, owner, a, b, ...changes.ofPair(i) };
+      return { caller, callee, owner, a, b, ...changes.ofPair({ caller, callee }, { a, b }) };
     })
     .filter(({ caller, callee, a, b }) => a + b > 0 && (matches(caller) || matches(callee)))
     .sort(byCallPair);

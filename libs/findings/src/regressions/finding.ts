@@ -17,6 +17,7 @@ export interface Finding extends Estimate {
   readonly smallestVisibleChange: number;
   readonly smallestVisibleChangeInLargest: number;
   readonly isSideBySide: boolean;
+  readonly isSampled?: boolean;
 }
 
 export interface FindingCause extends Estimate {

@@ -29,16 +29,18 @@ const MIN_COMMON_BUCKETS = 0.8;
  * Tests the code of two sides. Neither may be empty.
  *
  * @param totalChange - the change of the level from A to B, including any change in load.
+ * @param bucketsMs - the time buckets in which each side has profiles.
  */
 export function measure(
   attribution: Attribution,
   cells: Sides<readonly Cell[]>,
   totalChange: number,
+  bucketsMs: Sides<readonly number[]> = mapSides(cells, (side) => side.map(({ startMs }) => startMs)),
 ): Measurement {
   const table = unitTableOf(attribution, cells);
   const steadyLoad = table.layout.b.total / table.layout.a.total / (1 + totalChange);
   const tests = testUnits(table, steadyLoad);
-  const common = { attribution, steadyLoad, isSideBySide: isSideBySide(cells) };
+  const common = { attribution, steadyLoad, isSideBySide: isSideBySide(bucketsMs) };
   const mix = evenOutMix(attribution, cells, tests.unchanged.load);
   if (!mix) return { ...common, cells, rows: table.layout, tests, isByEndpoint: false };
   const evenTable = unitTableOf(attribution, mix.cells);
@@ -52,8 +54,8 @@ export function measure(
   };
 }
 
-function isSideBySide(cells: Sides<readonly Cell[]>): boolean {
-  const { a, b } = mapSides(cells, (side) => new Set(side.map(({ startMs }) => startMs)));
+function isSideBySide(bucketsMs: Sides<readonly number[]>): boolean {
+  const { a, b } = mapSides(bucketsMs, (side) => new Set(side));
   const commonCount = [...a].filter((startMs) => b.has(startMs)).length;
   return commonCount >= 2 && commonCount >= MIN_COMMON_BUCKETS * Math.max(a.size, b.size);
 }

@@ -1,4 +1,10 @@
-import { sumCells, sumFunctions, selfByFunctionNode } from "@hearth/analysis";
+import {
+  type CallPair,
+  type FunctionSums,
+  sumCells,
+  sumFunctions,
+  selfByFunctionNode,
+} from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
 import { RUNTIME } from "./attribution.ts";
@@ -17,11 +23,14 @@ export interface RowChange {
   readonly isSignificant: boolean;
 }
 
-/** The arguments are indexes into the names and the call pairs of the function index. */
+/** Estimates a row's change from its total on each side. The cells need not contain the row. */
 export interface RowChanges {
-  readonly ofFunction: (name: number) => RowChange;
-  readonly ofPair: (pair: number) => RowChange;
+  readonly ofFunction: (name: string, values: Sides<number>) => RowChange;
+  readonly ofPair: (pair: PairNames, values: Sides<number>) => RowChange;
 }
+
+type PairNames = Pick<CallPair, "caller" | "callee">;
+type List = "totalByName" | "byPair";
 
 const NO_CHANGE: RowChange = {
   sameWorkChange: 0,
@@ -48,15 +57,22 @@ const MAX_OVERLAP = 0.75;
  * Estimates the change of every function and call pair. A row is significant only if most of its
  * change is in code that the finding regards as changed, so that the two never disagree. The
  * rows of a gauge are not corrected for load.
+ *
+ * @param read - the sums of the cells, before their traffic mix was evened out.
  */
-export function rowChangesOf(measurement: Measurement, isGauge: boolean): RowChanges {
+export function rowChangesOf(
+  measurement: Measurement,
+  read: Sides<FunctionSums>,
+  isGauge: boolean,
+): RowChanges {
   const { attribution, cells, tests } = measurement;
   const { lines, functions, index, parts, partOf } = attribution;
   const self = mapSides(cells, (side) => sumCells(lines, side));
   const sumsWhere = (isCounted: (unit: number) => boolean) =>
     mapSides(self, (values) => {
       const counted = values.map((value, node) => (isCounted(parts[partOf[node]!]!.unit) ? value : 0));
-      return sumFunctions(index, selfByFunctionNode(functions, counted));
+      const { total, totalByName, byPair } = sumFunctions(index, selfByFunctionNode(functions, counted));
+      return { total, totalByName, byPair };
     });
   const changedUnits = new Set(
     tests.units.flatMap(({ column, direction }) => (direction ? column.unit : [])),
@@ -66,24 +82,35 @@ export function rowChangesOf(measurement: Measurement, isGauge: boolean): RowCha
     changed: sumsWhere((unit) => isGauge || changedUnits.has(unit)),
     runtime: sumsWhere((unit) => unit === RUNTIME),
   };
-  const layersOf = (list: "totalByName" | "byPair", row: number): Layers<number> => ({
-    all: mapSides(sums.all, (side) => side[list][row]!),
-    changed: mapSides(sums.changed, (side) => side[list][row]!),
-    runtime: mapSides(sums.runtime, (side) => side[list][row]!),
-  });
-  const largeRows = (list: "totalByName" | "byPair"): number[] => {
+  // The cells may be a sample, so they only tell how the given values divide into layers.
+  const layersOf = (list: List, row: number, values: Sides<number>): Layers<number> => {
+    const layer = (name: keyof Layers<number>): Sides<number> =>
+      mapSides(values, (value, side) => {
+        const inCells = read[side][list][row];
+        if (inCells) return sums[name][side][list][row]! * (value / inCells);
+        return name === "all" ? value : 0;
+      });
+    return { all: layer("all"), changed: layer("changed"), runtime: layer("runtime") };
+  };
+  const largeRows = (list: List): number[] => {
     const { a, b } = sums.all;
     const shares = a[list].map((value, row) => Math.max(value / a.total, b[list][row]! / b.total));
     return chooseColumns(shares, MIN_TESTED_SHARE);
   };
   const isUnchanged = unchangedNodes(measurement);
-  const functionColumns = inclusiveColumns(measurement, largeRows("totalByName"), isUnchanged);
-  const pairColumns = callPairColumns(measurement, largeRows("byPair"), isUnchanged);
+  const columns = {
+    totalByName: inclusiveColumns(measurement, largeRows("totalByName"), isUnchanged),
+    byPair: callPairColumns(measurement, largeRows("byPair"), isUnchanged),
+  };
   const load = isGauge ? measurement.steadyLoad : tests.unchanged.load;
+  const changeOf = (list: List, values: Sides<number>, row = -1): RowChange =>
+    rowChange(measurement, load, layersOf(list, row, values), columns[list].get(row));
+  const names = new Map(functions.names.map((name, row) => [name, row]));
+  const keyOf = ({ caller, callee }: PairNames): string => `${names.get(caller)} ${names.get(callee)}`;
+  const pairs = new Map(index.pairs.map((pair, row) => [keyOf(pair), row]));
   return {
-    ofFunction: (name) =>
-      rowChange(measurement, load, layersOf("totalByName", name), functionColumns.get(name)),
-    ofPair: (pair) => rowChange(measurement, load, layersOf("byPair", pair), pairColumns.get(pair)),
+    ofFunction: (name, values) => changeOf("totalByName", values, names.get(name)),
+    ofPair: (pair, values) => changeOf("byPair", values, pairs.get(keyOf(pair))),
   };
 }
 
@@ -131,10 +158,8 @@ function unchangedNodes({ attribution, tests }: Measurement): Uint8Array {
   const { parts, partOf } = attribution;
   const kept = new Set(Array.from(tests.unchanged.units, ({ unit }) => unit));
   const tested = new Set(tests.units.map(({ column }) => column.unit));
-  return Uint8Array.from(partOf, (part) => {
-    const { unit } = parts[part]!;
-    return Number(unit !== RUNTIME && (kept.has(unit) || !tested.has(unit)));
-  });
+  const isUnchanged = parts.map(({ unit }) => unit !== RUNTIME && (kept.has(unit) || !tested.has(unit)));
+  return new Uint8Array(partOf.length).map((_, node) => Number(isUnchanged[partOf[node]!]));
 }
 
 function inclusiveColumns(
@@ -158,7 +183,7 @@ function callPairColumns(
   isUnchanged: Uint8Array,
 ): Map<number, RowColumns> {
   const positions = new Map(pairs.map((pair, position) => [pair, position]));
-  const columnOf = Int32Array.from(functions.nodeOf, (node) =>
+  const columnOf = new Int32Array(functions.nodeOf).map((node) =>
     node === 0 ? NO_COLUMN : (positions.get(index.pairOf[node]!) ?? NO_COLUMN),
   );
   const all = sumColumns(rows, columnOf, pairs.length);

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { isGauge } from "@hearth/analysis";
 import {
   type CheckRecord,
-  compareProfiles,
+  compareStatistics,
   NO_SAMPLES,
   finishScan,
   reportChanges,
@@ -77,14 +77,8 @@ export function finishCheck(task: CheckTask): EncodedRecord {
     };
   }
   // This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers.
-  const options = {
-    profileTypeId,
-    prefixes,
-    version: task.check.release?.version,
-    omitGraph: true,
-    maxRows: 1,
-  };
-  const { finding = NO_SAMPLES } = compareProfiles(decodeComparison(task.inputs), options);
+  const options = { profileTypeId, prefixes, version: task.check.release?.version };
+  const { finding = NO_SAMPLES } = compareStatistics(decodeComparison(task.inputs), options).overall;
   return encodeRecord(task, { ...task.check, finding, ownCode, symbols, isIncomplete });
 }
 

@@ -24,6 +24,8 @@ export interface CellsAndUsage {
 
 export interface ComparisonInputs {
   readonly profileTypeId: string;
+  /** Whether the cells are only a sample, so that their sums are estimates. */
+  readonly isSampled: boolean;
   readonly a: CellsAndUsage;
   readonly b: CellsAndUsage;
 }

@@ -47,6 +47,7 @@ export async function fetchComparison(
   ]);
   return {
     profileTypeId: query.profileTypeId,
+    isSampled: false,
     a: { cells: cells[0]!, usage: usageA },
     b: { cells: cells[1]!, usage: usageB },
   };

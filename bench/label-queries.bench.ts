@@ -117,10 +117,12 @@ function blockMeta(number: number): BlockMeta {
     seriesCount: 4,
     profileCount: 100,
     sampleCount: 5_000n,
+    stacktraceCount: 1,
+    symbolBytes: 100,
   }));
   return {
     $typeName: "hearth.block.v1.BlockMeta",
-    formatVersion: 3,
+    formatVersion: 4,
     id: `01J2VJQPYDC160REPAD2V${String(number).padStart(5, "0")}`,
     tenant: 0,
     shard: 1 + (number % 4),

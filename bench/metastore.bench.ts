@@ -194,7 +194,7 @@ function segmentAt(timeMs: number): Uint8Array {
   const tenant = `tenant-${Math.floor(random.next() * TENANTS)}`;
   const datasets = Array.from({ length: 3 }, (_, n) => datasetAt(timeMs, tenant, n * KINDS.length * 4_096));
   const block: BlockMeta = {
-    formatVersion: 3,
+    formatVersion: 4,
     id: new UlidFactory({ clock, random }).next(),
     tenant: "",
     shard: 1 + Math.floor(random.next() * 16),
@@ -229,6 +229,8 @@ function datasetAt(timeMs: number, tenant: string, offset: number): DatasetMeta 
     seriesCount: 4,
     profileCount: 100,
     sampleCount: 5_000,
+    stacktraceCount: 1,
+    symbolBytes: 100,
   };
 }
 

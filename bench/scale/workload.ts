@@ -89,7 +89,7 @@ export function blockOf({ datasets: contents, ...sketch }: BlockSketch): BlockMe
   return {
     ...sketch,
     id,
-    formatVersion: 3,
+    formatVersion: 4,
     createdBy: `writer-${sketch.shard}`,
     sizeBytes: offset + 4_096,
     datasets,
@@ -119,7 +119,10 @@ export function contentOf(
  */
 function datasetOf(
   models: readonly DatasetMeta[],
-  content: Omit<DatasetMeta, "sections" | "sizeBytes" | "labelSets" | "seriesCount" | "sampleCount">,
+  content: Omit<
+    DatasetMeta,
+    "sections" | "sizeBytes" | "labelSets" | "seriesCount" | "sampleCount" | "stacktraceCount" | "symbolBytes"
+  >,
 ): DatasetMeta {
   const power = Math.min(models.length - 1, Math.round(Math.log2(content.profileCount)));
   const model = models[power]!;

@@ -100,7 +100,7 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   const names = decodeNames(sections.get("names")!);
   const symbols = decodeSymbols(sections.get("symbols")!, names);
   const samples = dataset.sampleCount;
-  const stacktraces = symbols.stacktraces.parent.length;
+  const stacktraceCount = symbols.stacktraces.parent.length;
   const decodeRows = (bytes: Uint8Array): StoredRows =>
     decodeProfiles(bytes, { series: dataset.seriesCount, samples });
   const stored = decodeRows(sections.get("profiles")!);
@@ -108,10 +108,11 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
     series: decodeSeriesSection,
     // Mutated rows that decode successfully could still break the samples decoder, so we pass them
     // on to that decoder too.
-    profiles: (bytes) => decodeSamples(sections.get("samples")!, decodeRows(bytes), { samples, stacktraces }),
+    profiles: (bytes) =>
+      decodeSamples(sections.get("samples")!, { stored: decodeRows(bytes), stacktraceCount }),
     names: decodeNames,
     tree: (bytes) => decodeCallTree(bytes, names),
-    samples: (bytes) => decodeSamples(bytes, stored, { samples, stacktraces }),
+    samples: (bytes) => decodeSamples(bytes, { stored, stacktraceCount }),
     symbols: (bytes) => decodeSymbols(bytes, names),
     rollup: (bytes) => decodeRollups(bytes, [PROFILE_TYPE]),
   });

@@ -59,6 +59,8 @@ export function datasetOf(tenant: string, rows: readonly number[], maker = ""): 
     seriesCount: 1,
     profileCount: rows.length,
     sampleCount: rows.length,
+    stacktraceCount: 1,
+    symbolBytes: 100,
   };
 }
 
@@ -68,7 +70,7 @@ export function metaOf(
   datasets: readonly DatasetMeta[],
 ): BlockMeta {
   return {
-    formatVersion: 3,
+    formatVersion: 4,
     ...place,
     minTimeMs: Math.min(...datasets.map(({ minTimeMs }) => minTimeMs)),
     maxTimeMs: Math.max(...datasets.map(({ maxTimeMs }) => maxTimeMs)),

@@ -14,7 +14,7 @@ export function blockMeta(id: string, tenant: string): Uint8Array {
     { name: "service_name", value: "shop" },
   ];
   return packBlockMeta({
-    formatVersion: 3,
+    formatVersion: 4,
     id,
     tenant: "",
     shard: 1,
@@ -34,6 +34,8 @@ export function blockMeta(id: string, tenant: string): Uint8Array {
         seriesCount: 1,
         profileCount: 1,
         sampleCount: 1,
+        stacktraceCount: 1,
+        symbolBytes: 100,
       },
     ],
   });

@@ -75,10 +75,14 @@ export interface DatasetMeta {
   readonly seriesCount: number;
   /**
    * The number of rows in the dataset. A profile has one row for each of its sample types. In a
-   * log, the three counts are sums over its batches, so they include duplicates.
+   * log, all counts are sums over its batches, so they include duplicates.
    */
   readonly profileCount: number;
   readonly sampleCount: number;
+  /** The number of stack traces in the symbols, including those that are only callers. */
+  readonly stacktraceCount: number;
+  /** The memory that all other symbols take once they are decoded. */
+  readonly symbolBytes: number;
 }
 
 export type SectionKind =

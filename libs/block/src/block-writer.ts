@@ -1,6 +1,13 @@
 import { crc32 } from "node:zlib";
 import { heap, type Memory } from "@hearth/columns";
-import { encodeProfileRows, type ProfileColumns, type ProfileRows } from "@hearth/profile";
+import {
+  encodeProfileRows,
+  type ProfileColumns,
+  type ProfileRows,
+  type SamplePage,
+  type Series,
+} from "@hearth/profile";
+import type { Symbols } from "@hearth/symbols";
 import { arrangeSymbols } from "./arrange-symbols.ts";
 import {
   OPTIONAL_SECTIONS,
@@ -14,23 +21,28 @@ import { buildCallTree, functionNames, hasUnnamedFrames } from "./dataset-call-t
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { compressSection, type Effort } from "./codec/section-codec.ts";
 import { encodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
+import { depthFirst, renumbered } from "./depth-first.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets } from "./indexed-labels.ts";
 import type { PartSink } from "./part-sink.ts";
 import { profileEnds } from "./profile-ends.ts";
 import { rollUp } from "./roll-up.ts";
 import { encodeLogSection, countsOf } from "./sections/log-sections.ts";
-import { encodeProfiles } from "./sections/profiles-section.ts";
+import { encodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
 import { encodeRollups } from "./sections/rollup-section.ts";
-import { encodeSamples } from "./sections/samples-section.ts";
-import { shareSamples } from "./sections/shared-samples.ts";
+import { SamplesWriter } from "./sections/samples-writer.ts";
 import { encodeSeriesSection } from "./sections/series-section.ts";
-import { encodeSymbols } from "./sections/symbols-section.ts";
+import { encodeSymbols, symbolCounts } from "./sections/symbols-section.ts";
 import { encodeNames, encodeTree } from "./sections/tree-section.ts";
 import { encodeSummary, sumByFunction } from "./summary/write-summary.ts";
+import { TypeSums } from "./type-sums.ts";
 
-/** Blocks below this level are merged again within minutes, so their summaries would not pay. */
-const FIRST_SUMMED_LEVEL = 2;
+/**
+ * From this level on, blocks stay for more than a few minutes. It then pays to sum up their
+ * profiles, and to sort their stack traces.
+ */
+export const SETTLED_LEVEL = 2;
+
 const ALIGNMENT = 8;
 const PADDING = new Uint8Array(ALIGNMENT);
 
@@ -47,14 +59,27 @@ export interface BlockWriterOptions {
   readonly firstPageNodes?: number;
   /** The newest version of the format that the block may have. By default, any. */
   readonly maxFormatVersion?: number;
+  /** The number of values after which a page of samples ends. Only tests change it. */
+  readonly pageValues?: number;
 }
 
 type DatasetHead = Pick<DatasetMeta, "tenant" | "service" | "labelSets">;
 
+/** The content of a dataset apart from its samples. */
+type DatasetTables = ProfileRows & { readonly symbols: Symbols };
+
+/** A dataset that is being written. `keys` are explained in {@link SamplesWriter}. */
+export interface OpenDataset {
+  /** Writes the samples of the selected rows, which refer to `series`. */
+  add(page: SamplePage, series: readonly Series[], keys?: Uint32Array): void;
+  /** Writes all other sections. Returns the rows with the numbers of samples that they were given. */
+  finish(tables: DatasetTables, keys?: Uint32Array): ProfileRows;
+}
+
 /** A batch, as it was pushed and decoded. */
 export interface LogBatch {
   readonly encoded: Uint8Array;
-  readonly columns: ProfileRows;
+  readonly columns: DatasetTables;
 }
 
 /**
@@ -88,12 +113,61 @@ export class BlockWriter {
    *   sorted by (series, time, profile ID), which is the order that `ProfileMerger` produces.
    * @param memory - the allocator for temporary data. Once the call returns, the caller is free to
    *   reuse both this memory and `columns`.
-   * @throws {InvariantError} if rollups are enabled and the sample values do not add up to the row
-   *   totals.
+   * @throws {InvariantError} if the values of a row do not add up to its total.
    */
   addDataset(tenant: string, service: string, columns: ProfileColumns, memory: Memory = heap): void {
-    const head = { tenant, service, labelSets: indexedLabelSets(columns) };
-    this.#add(head, [columns], encodeSections(columns, memory, { ...this.#options, ...this.#identity }));
+    const { series, rows } = columns;
+    let { symbols, samples } = columns;
+    if (this.#identity.level >= SETTLED_LEVEL) {
+      const sorted = depthFirst(symbols, memory);
+      symbols = sorted.symbols;
+      samples = { ...samples, stacktrace: renumbered(samples.stacktrace, sorted.numbers, memory) };
+    }
+    const dataset = this.openDataset({ tenant, service }, symbols.stacktraces.parent.length, memory);
+    dataset.add({ rows, selected: rows.series.map((_, row) => row), samples }, series);
+    dataset.finish({ series, rows, symbols });
+  }
+
+  /**
+   * Starts a dataset whose samples arrive page by page. It must be finished before the next starts.
+   *
+   * @param stacktraceCount - only needed from {@link SETTLED_LEVEL} on.
+   */
+  openDataset(name: Omit<DatasetHead, "labelSets">, stacktraceCount: number, memory: Memory): OpenDataset {
+    this.#pad();
+    const offset = this.#sizeBytes;
+    let crc = 0;
+    const write = (bytes: Uint8Array): void => {
+      if (bytes.length > 0) crc = crc32(bytes, crc);
+      this.#write(bytes);
+    };
+    const samples = new SamplesWriter({ write }, memory, this.#options.pageValues);
+    const sums =
+      this.#options.rollups || this.#identity.level >= SETTLED_LEVEL
+        ? new TypeSums(stacktraceCount, memory)
+        : undefined;
+    return {
+      add: (page, series, keys) => {
+        samples.add(page, keys);
+        sums?.add(page, series);
+      },
+      finish: ({ series, rows, symbols }, keys) => {
+        const stored = samples.finish(rows, keys);
+        const sizeBytes = this.#sizeBytes - offset;
+        const first: Section = {
+          kind: "samples",
+          offset,
+          sizeBytes,
+          rawSizeBytes: sizeBytes,
+          crc,
+          codec: "none",
+        };
+        const tables = { series, rows: stored.rows, symbols };
+        const head = { ...name, labelSets: indexedLabelSets(tables) };
+        this.#add(head, [tables], encodeSections(tables, { stored, sums }, memory, this.#options), [first]);
+        return tables;
+      },
+    };
   }
 
   /**
@@ -128,11 +202,33 @@ export class BlockWriter {
     return meta;
   }
 
-  #add(head: DatasetHead, parts: readonly ProfileRows[], encoded: Iterable<EncodedSection>): void {
-    const offset = this.#sizeBytes;
-    const sections = optionalLast(Array.from(encoded, (section) => this.#append(section)));
-    const sizeBytes = this.#sizeBytes - offset;
-    this.#datasets.push({ ...head, ...timeRange(parts), offset, sizeBytes, sections, ...countsOf(parts) });
+  #add(
+    head: DatasetHead,
+    parts: readonly DatasetTables[],
+    encoded: Iterable<EncodedSection>,
+    written: readonly Section[] = [],
+  ): void {
+    const sections = optionalLast([...written, ...Array.from(encoded, (section) => this.#append(section))]);
+    this.#pad();
+    const { offset } = sections[0]!;
+    const place = { offset, sizeBytes: this.#sizeBytes - offset, sections };
+    this.#datasets.push({
+      ...head,
+      ...timeRange(parts),
+      ...place,
+      ...countsOf(parts),
+      ...symbolCounts(parts),
+    });
+  }
+
+  #write(bytes: Uint8Array): void {
+    this.#sink.write(bytes);
+    this.#sizeBytes += bytes.length;
+  }
+
+  #pad(): void {
+    const missing = align(this.#sizeBytes) - this.#sizeBytes;
+    if (missing > 0) this.#write(PADDING.subarray(0, missing));
   }
 
   #append({ kind, raw, compression }: EncodedSection): Section {
@@ -140,13 +236,11 @@ export class BlockWriter {
     const { bytes, codec } = isCompressed
       ? { bytes: raw, codec: "none" as const }
       : compressSection(raw, compression);
+    this.#pad();
+    const offset = this.#sizeBytes;
     // If compression was skipped, `bytes` still points into temporary memory that the next dataset
     // will reuse, so the sink needs a copy.
-    this.#sink.write(bytes === raw && !isCompressed ? raw.slice() : bytes);
-    const offset = this.#sizeBytes;
-    const end = offset + bytes.length;
-    this.#sizeBytes = align(end);
-    if (end < this.#sizeBytes) this.#sink.write(PADDING.subarray(0, this.#sizeBytes - end));
+    this.#write(bytes === raw && !isCompressed ? raw.slice() : bytes);
     return { kind, offset, sizeBytes: bytes.length, rawSizeBytes: raw.length, crc: crc32(bytes), codec };
   }
 
@@ -190,17 +284,17 @@ interface EncodedSection {
  * dataset is in memory at a time.
  */
 function* encodeSections(
-  columns: ProfileColumns,
+  columns: DatasetTables,
+  { stored, sums }: { stored: StoredRows; sums: TypeSums | undefined },
   memory: Memory,
-  { rollups, level, firstPageNodes }: BlockWriterOptions & BlockIdentity,
+  { rollups, firstPageNodes }: BlockWriterOptions,
 ): Generator<EncodedSection> {
   yield { kind: "series", raw: encodeSeriesSection(columns.series, memory), compression: "normal" };
-  const stored = { rows: columns.rows, sharing: shareSamples(columns.rows, columns.samples, memory) };
   yield { kind: "profiles", raw: encodeProfiles(stored), compression: "own" };
   const names = functionNames(columns.symbols, memory);
   const nameCount = names.interner.count;
   const functionsOnly = names.interner.view();
-  const types = rollups || level >= FIRST_SUMMED_LEVEL ? rollUp(columns, memory) : [];
+  const types = sums ? rollUp(sums, memory) : [];
   const summary =
     types.length > 0 &&
     encodeSummary(
@@ -221,7 +315,6 @@ function* encodeSections(
     const ends = profileEnds(columns.rows, memory);
     yield { kind: "rollup", raw: encodeRollups({ types, ends }, memory), compression: "normal" };
   }
-  yield { kind: "samples", raw: encodeSamples(stored, columns.samples), compression: "own" };
   const symbols = arrangeSymbols(columns.symbols, { names: functionsOnly, nameOf: names.nameOf }, memory);
   yield { kind: "symbols", raw: encodeSymbols(symbols, nameCount, memory), compression: "normal" };
 }

@@ -175,12 +175,12 @@ describe("buildSegment", () => {
     {
       name: "a few batches",
       count: 15,
-      want: { formatVersion: 3, kind: "rows", profileCount: 15 },
+      want: { formatVersion: 4, kind: "rows", profileCount: 15 },
     },
     {
       name: "many batches",
       count: 16,
-      want: { formatVersion: 3, kind: "series", profileCount: 1 },
+      want: { formatVersion: 4, kind: "samples", profileCount: 1 },
     },
   ])("stores copies of a batch as a log, or merges them: $name", ({ count, want }) => {
     const batches = Array.from({ length: count }, () => batch);
@@ -197,10 +197,10 @@ describe("buildSegment", () => {
     );
   });
 
-  it.each([2, 3, 4])("writes a format that it knows if the metastore allows up to %i", (maxFormatVersion) => {
+  it.each([3, 4, 5])("writes a format that it knows if the metastore allows up to %i", (maxFormatVersion) => {
     const datasets = [{ tenant: "acme", service: "shop", batches: [batch] }];
     expect(readBlockMeta(buildSegment({ ...SEGMENT, datasets, maxFormatVersion }).bytes).formatVersion).toBe(
-      3,
+      4,
     );
   });
 
@@ -228,8 +228,8 @@ describe("buildSegment", () => {
   });
 
   it.each([
-    { stack: "main;0x7f01", want: { formatVersion: 3, hasTree: false } },
-    { stack: "main;work", want: { formatVersion: 3, hasTree: true } },
+    { stack: "main;0x7f01", want: { formatVersion: 4, hasTree: false } },
+    { stack: "main;work", want: { formatVersion: 4, hasTree: true } },
   ])("leaves it to readers to name addresses: $stack", ({ stack, want }) => {
     const encoded = encodeProfileColumns(buildProfileColumns([{ ...row, samples: [[stack, 1n]] }]));
     const batches = Array.from({ length: 16 }, () => encoded);

@@ -1,27 +1,21 @@
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
-import type { ProfileColumns } from "@hearth/profile";
 import { labelsOf } from "@hearth/labels";
-import { isLog, type DatasetMeta, type SectionKind } from "./block-meta.ts";
-import { decodeLogBatches } from "./sections/log-sections.ts";
-import { decodeProfiles } from "./sections/profiles-section.ts";
-import { decodeSamples } from "./sections/samples-section.ts";
+import type { Series } from "@hearth/profile";
+import type { Symbols } from "@hearth/symbols";
+import type { DatasetMeta, SectionKind } from "./block-meta.ts";
+import { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
 import { decodeSeriesSection } from "./sections/series-section.ts";
 import { decodeSymbols } from "./sections/symbols-section.ts";
 import { decodeNames } from "./sections/tree-section.ts";
 
-/**
- * Returns the sections that {@link decodeDataset} needs. The call tree and the rollups are not
- * included, because they can be derived from these sections.
- */
-export function datasetSections(dataset: DatasetMeta): readonly SectionKind[] {
-  return isLog(dataset) ? ["batches"] : ["series", "profiles", "names", "samples", "symbols"];
-}
+/** The sections that {@link decodeDataset} needs. */
+export const DATASET_SECTIONS: readonly SectionKind[] = ["series", "profiles", "names", "symbols"];
 
 /**
- * Decodes a whole dataset. A log has one part for each batch, and any other dataset has one part.
+ * Decodes everything but the samples of a dataset that is not a log.
  *
- * @param sections - the decompressed {@link datasetSections}.
+ * @param sections - the decompressed {@link DATASET_SECTIONS}.
  * @param symbolMemory - the allocator for the symbols. It is not used for the other columns.
  * @throws {DataLossError} if a section is damaged or contradicts the metadata.
  */
@@ -29,16 +23,11 @@ export function decodeDataset(
   dataset: DatasetMeta,
   sections: ReadonlyMap<SectionKind, Uint8Array>,
   symbolMemory: Memory,
-): ProfileColumns[] {
-  if (isLog(dataset)) return decodeLogBatches(sections.get("batches")!, dataset);
+): { series: Series[]; stored: StoredRows; symbols: Symbols } {
   const index = decodeSeriesSection(sections.get("series")!);
   const names = decodeNames(sections.get("names")!, symbolMemory);
   const symbols = decodeSymbols(sections.get("symbols")!, names, symbolMemory);
-  const counts = {
-    series: index.count,
-    samples: dataset.sampleCount,
-    stacktraces: symbols.stacktraces.parent.length,
-  };
+  const counts = { series: index.count, samples: dataset.sampleCount };
   const stored = decodeProfiles(sections.get("profiles")!, counts);
   const { rows } = stored;
   if (rows.count !== dataset.profileCount) {
@@ -46,10 +35,9 @@ export function decodeDataset(
       `block: wrong number of rows: actual=${rows.count} expected=${dataset.profileCount}`,
     );
   }
-  const samples = decodeSamples(sections.get("samples")!, stored, counts);
   const series = Array.from({ length: index.count }, (_, i) => ({
     labels: labelsOf(index, i),
     fingerprint: index.fingerprints[i]!,
   }));
-  return [{ series, rows, samples, symbols }];
+  return { series, stored, symbols };
 }

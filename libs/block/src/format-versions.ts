@@ -5,7 +5,7 @@ import { isInRange, UnsupportedVersionError, type VersionRange } from "@hearth/e
  * process writes the oldest until it has learned that all readers know a newer one. A number is
  * never reused, and a change of this range needs a new state version of the metastore.
  */
-export const BLOCK_FORMATS: VersionRange = { oldest: 3, newest: 3 };
+export const BLOCK_FORMATS: VersionRange = { oldest: 4, newest: 4 };
 
 /**
  * Checks a block's format version, before anything else in the block is interpreted.

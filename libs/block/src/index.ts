@@ -57,10 +57,12 @@ export {
   type TimeSpan,
 } from "./profile-ends.ts";
 export { PROFILE_TYPE_LABEL, type Rollup } from "./roll-up.ts";
+export { type PageSource, readSamplePages } from "./read-sample-pages.ts";
 export { decodeLogBatches, decodeLogRows } from "./sections/log-sections.ts";
 export { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
 export { type DatasetRollups, decodeRollups } from "./sections/rollup-section.ts";
 export { decodeSamples } from "./sections/samples-section.ts";
+export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
 export { decodeSymbols } from "./sections/symbols-section.ts";
 export { decodeNames, decodeTree } from "./sections/tree-section.ts";

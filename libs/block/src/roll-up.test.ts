@@ -1,12 +1,18 @@
 import { heap, exactColumnFromBigInts, exactToBigInt, LARGEST } from "@hearth/columns";
-import { InvariantError } from "@hearth/errors";
 import { describe, expect, it } from "@jest/globals";
 import { type ProfileColumns, ProfileMerger } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch, stackOf } from "@hearth/testing";
 import fc from "fast-check";
 import type { ProfileEnds } from "./profile-ends.ts";
-import { type Rollup, rollUp } from "./roll-up.ts";
+import { type Rollup, rollUp as rollUpSums } from "./roll-up.ts";
 import { type DatasetRollups, decodeRollups, encodeRollups } from "./sections/rollup-section.ts";
+import { TypeSums } from "./type-sums.ts";
+
+function rollUp({ series, rows, samples, symbols }: ProfileColumns, memory: typeof heap): Rollup[] {
+  const sums = new TypeSums(symbols.stacktraces.parent.length, memory);
+  sums.add({ rows, samples, selected: rows.series.map((_, row) => row) }, series);
+  return rollUpSums(sums, memory);
+}
 
 const TYPES = ["cpu", "wall", ""];
 const START = 1_700_000_000_000;
@@ -132,12 +138,6 @@ describe("rollUp", () => {
   ])("returns $want for a type with $name", ({ samples, want }) => {
     const rows = samples.map((value, id) => row("cpu", id, [["main", value]]));
     expect(rollUp(merged(rows), heap).map(({ profileType }) => profileType)).toEqual(want);
-  });
-
-  it("refuses samples that do not add up to the totals of their rows", () => {
-    const columns = merged([1, 2].map((id) => row("cpu", id, [["main", 2n ** 60n]])));
-    const total = exactColumnFromBigInts([2n ** 60n, 2n ** 60n + 1n]);
-    expect(() => rollUp({ ...columns, rows: { ...columns.rows, total } }, heap)).toThrow(InvariantError);
   });
 });
 

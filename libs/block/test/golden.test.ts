@@ -14,64 +14,65 @@ import {
   rolledUpRows,
   sharedRows,
 } from "./support/golden-rows.ts";
+import { blockId } from "./support/merge-fixture.ts";
 import { readDataset } from "./support/read-dataset.ts";
 
 const folder = join(import.meta.dirname, "golden");
 
 const golden = [
   {
-    file: "large-sums-v3.bin",
+    file: "large-sums-v4.bin",
     level: 2,
     tenants: ["acme"],
     rows: rolledUpRows,
-    origin: { sources: ["01J2VJ001DG3YCFGE2BX4S2VE7", "01J2VJ002DMDG9RJZ26NG5A937"], outputCount: 1 },
+    origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
   // In the next three blocks, rows reuse the stack traces and values of earlier rows.
-  { file: "segment-v3.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
+  { file: "segment-v4.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
   {
-    file: "merged-v3.bin",
+    file: "merged-v4.bin",
     level: 1,
     tenants: ["acme"],
     rows: sharedRows,
-    origin: { sources: ["01J2VJ002DC160REPAD2VN88XN", "01J2VJ003DC160REPAD2VN88XN"], outputCount: 1 },
+    origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
   {
-    file: "rolled-up-v3.bin",
+    file: "rolled-up-v4.bin",
     level: 2,
     tenants: ["acme"],
     rows: sharedRows,
-    origin: { sources: ["01J2VJ001DG169R49V2DS59Q9B", "01J2VJ003D3M7BNZE6T1Y0EDYQ"], outputCount: 1 },
+    origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
-  { file: "with-tree-v3.bin", level: 0, tenants: ["acme"], rows: namedRows, origin: undefined },
-  { file: "log-v3.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
+  { file: "with-tree-v4.bin", level: 0, tenants: ["acme"], rows: namedRows, origin: undefined },
+  { file: "log-v4.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
   {
-    file: "without-tree-v3.bin",
+    file: "without-tree-v4.bin",
     level: 1,
     tenants: ["acme"],
     rows: goldenRows,
-    origin: { sources: ["01J2VJQPYDC160REPAD2VN88XN"], outputCount: 2 },
+    origin: { sources: [blockId(1)], outputCount: 2 },
   },
   // The remaining files contain one block per tier, built from the rows in `tierSources`.
   {
-    file: "gathered-v3.bin",
+    file: "gathered-v4.bin",
     level: 4,
     tenants: ["acme"],
     rows: gatheredRows,
-    origin: { sources: ["01J2VJ002DXE31262PZH8FNBZS"], outputCount: 1 },
+    origin: { sources: [blockId(1)], outputCount: 1 },
   },
   {
-    file: "summed-5m-v3.bin",
+    file: "summed-5m-v4.bin",
     level: 5,
     tenants: ["acme"],
     rows: fiveMinuteRows,
-    origin: { sources: ["01J2VJ002DXE31262PZH8FNBZS"], outputCount: 1 },
+    origin: { sources: [blockId(1)], outputCount: 1 },
   },
   {
-    file: "summed-1h-v3.bin",
+    file: "summed-1h-v4.bin",
     level: 6,
     tenants: ["acme"],
     rows: oneHourRows,
-    origin: { sources: ["01J2VJ002D17BYSR8CPZY3YQ7B"], outputCount: 1 },
+    origin: { sources: [blockId(1)], outputCount: 1 },
   },
 ];
 
@@ -93,8 +94,8 @@ describe("a stored block", () => {
     expect(rows).toEqual(Object.fromEntries(tenants.map((tenant) => [tenant, expected[tenant]])));
   });
 
-  it("contains the sums of its rows: large-sums-v3.bin", async () => {
-    const object = new Uint8Array(readFileSync(join(folder, "large-sums-v3.bin")));
+  it("contains the sums of its rows: large-sums-v4.bin", async () => {
+    const object = new Uint8Array(readFileSync(join(folder, "large-sums-v4.bin")));
     const [dataset] = readBlockMeta(object).datasets;
     const reader = {
       read: (offset: number, length: number) => Promise.resolve(object.subarray(offset, offset + length)),

@@ -9,7 +9,11 @@ export { maxFrameCount, tooManyFrames } from "./frame-limit.ts";
 export { joinRows, joinSamples } from "./join-batches.ts";
 export type { ProfileColumns, ProfileRows, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
 export { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter.ts";
-export { ProfileMerger, type ExcludedRows } from "./profile-merger.ts";
+export { copyOfRows, ProfileMerger, type ExcludedRows } from "./profile-merger.ts";
+export type { RowOrder } from "./copy-rows.ts";
+export { RowMerger } from "./row-merger.ts";
+export { SampleOrder } from "./sample-order.ts";
+export { compareProfiles, type SamplePage } from "./sample-page.ts";
 export { seriesKey } from "./series-key.ts";
 export {
   isPreciseTime,
@@ -27,7 +31,7 @@ export {
   type SeriesType,
   type TypeAndUnit,
 } from "./series-labels.ts";
-export { sumRowsByTime } from "./sum-by-time.ts";
+export { TimeSums } from "./sum-by-time.ts";
 export { sumRows } from "./sum-rows.ts";
 export { excessiveTypeText, MAX_PROFILE_TYPES_BYTES } from "./type-text.ts";
 export { xxHash64 } from "./xx-hash.ts";

@@ -95,7 +95,8 @@ function usedStacktraces({ rows, samples }: ProfileColumns, kept: Uint32Array, m
   return used.subarray(0, count);
 }
 
-function copyOfRows(rows: RowColumns, memory: Memory): RowColumns {
+/** Returns rows that share no memory with the given ones. */
+export function copyOfRows(rows: RowColumns, memory: Memory): RowColumns {
   const { summed } = rows;
   return {
     count: rows.count,

@@ -15,6 +15,8 @@ export class SampleOrder {
   readonly #starts: Uint32Array;
   #order: Uint32Array;
   #spare: Uint32Array;
+  /** The length of the previous result. */
+  #count = 0;
 
   constructor(memory: Memory) {
     this.#memory = memory;
@@ -29,6 +31,9 @@ export class SampleOrder {
    */
   of(numbers: Uint32Array): Uint32Array {
     const count = numbers.length;
+    // The rows of a profile often have the same stack traces, and so the same order.
+    if (count === this.#count && isInOrder(numbers, this.#order)) return this.#order.subarray(0, count);
+    this.#count = count;
     if (this.#order.length < count) {
       this.#order = this.#memory.uint32(count * 2);
       this.#spare = this.#memory.uint32(count * 2);
@@ -39,6 +44,7 @@ export class SampleOrder {
       this.#order[i] = i;
       if (numbers[i]! > max) max = numbers[i]!;
     }
+    if (isInOrder(numbers, this.#order)) return this.#order.subarray(0, count);
     for (let shift = 0; shift < 32 && max >>> shift > 0; shift += DIGIT_BITS)
       this.#sortByDigit(numbers, shift);
     return this.#order.subarray(0, count);
@@ -57,6 +63,15 @@ export class SampleOrder {
     this.#order = to;
     this.#spare = from;
   }
+}
+
+/** Returns whether `order` is what a stable sort of `numbers` would give. */
+function isInOrder(numbers: Uint32Array, order: Uint32Array): boolean {
+  for (let i = 1; i < numbers.length; i++) {
+    const step = numbers[order[i]!]! - numbers[order[i - 1]!]!;
+    if (step < 0 || (step === 0 && order[i]! < order[i - 1]!)) return false;
+  }
+  return true;
 }
 
 function sortByInsertion(order: Uint32Array, numbers: Uint32Array): Uint32Array {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
 import { exactToBigInt } from "@hearth/columns";
-import { buildProfileColumns, sketchRows, type RowSketch } from "@hearth/testing";
+import { buildProfileColumns, PageCollector, sketchRows, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import { decodeProfileColumns, encodeProfileColumns } from "./encode-profile-columns.ts";
 import type { ProfileColumns } from "./profile-columns.ts";
 import { ProfileMerger } from "./profile-merger.ts";
-import { sumRowsByTime } from "./sum-by-time.ts";
+import { TimeSums } from "./sum-by-time.ts";
 
 const START = 1_700_000_000_000;
 const FINE = 5;
@@ -33,6 +33,17 @@ function columnsOf(rows: readonly RowSketch[]): ProfileColumns {
   const merger = new ProfileMerger();
   merger.add(buildProfileColumns(rows));
   return merger.build();
+}
+
+function sumRowsByTime(columns: ProfileColumns, resolutionMs: number, batchValues = 5): ProfileColumns {
+  const stacktraceCount = columns.symbols.stacktraces.parent.length;
+  const sums = new TimeSums(columns, { resolutionMs, stacktraceCount, batchValues });
+  const pages = new PageCollector();
+  for (const batch of sums.batches()) {
+    for (const row of batch.toReversed()) sums.add(row, columns.samples, columns.rows.firstSample[row]!);
+    for (const page of sums.take()) pages.add(page);
+  }
+  return { ...columns, ...pages.build(sums.rows) };
 }
 
 interface Sum {
@@ -85,16 +96,21 @@ function read(columns: ProfileColumns): Sum[] {
 const idAt = ({ rows }: ProfileColumns, row: number): string =>
   Buffer.from(rows.profileId.subarray(16 * row, 16 * row + 16)).toString("hex");
 
-describe("sumRowsByTime", () => {
+describe("TimeSums", () => {
   it("returns one row per series and bucket, with exact sums per stack trace and the time of the latest row", () => {
     fc.assert(
-      fc.property(anyRows, fc.constantFrom(1, FINE, COARSE, 1e6), (rows, resolutionMs) => {
-        const summed = sumRowsByTime(columnsOf(rows), resolutionMs);
-        // Encode and decode the result to validate it, since the decoder throws on inconsistent
-        // columns.
-        decodeProfileColumns(encodeProfileColumns(summed));
-        expect(read(summed)).toEqual(model(rows, resolutionMs));
-      }),
+      fc.property(
+        anyRows,
+        fc.constantFrom(1, FINE, COARSE, 1e6),
+        fc.nat(50),
+        (rows, resolutionMs, batchValues) => {
+          const summed = sumRowsByTime(columnsOf(rows), resolutionMs, batchValues);
+          // Encode and decode the result to validate it, since the decoder throws on inconsistent
+          // columns.
+          decodeProfileColumns(encodeProfileColumns(summed));
+          expect(read(summed)).toEqual(model(rows, resolutionMs));
+        },
+      ),
     );
   });
 

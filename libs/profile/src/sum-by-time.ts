@@ -1,6 +1,14 @@
-import { heap, type Memory, ExactSums } from "@hearth/columns";
-import type { ProfileColumns, RowColumns, SampleColumns } from "./profile-columns.ts";
+import { grown, heap, type Memory, ExactSums } from "@hearth/columns";
+import type { ProfileRows, RowColumns, SampleColumns } from "./profile-columns.ts";
 import { sumRowColumns } from "./row-sums.ts";
+import { compareProfiles, type SamplePage } from "./sample-page.ts";
+
+export interface TimeSumSettings {
+  readonly resolutionMs: number;
+  readonly stacktraceCount: number;
+  /** The number of input values that may be held at a time. */
+  readonly batchValues: number;
+}
 
 /**
  * Downsamples each series by summing all its rows in a time bucket into one row. Buckets are
@@ -11,38 +19,101 @@ import { sumRowColumns } from "./row-sums.ts";
  * input rows, and records how many profiles it stands for. Its profile ID is derived from the input
  * IDs; see `sumRowColumns`.
  *
- * @param columns - the input, which is not modified. Its rows must be unique and sorted by series,
- *   time and profile ID, like the output of `ProfileMerger`.
- * @param memory - where to allocate the new rows and samples. Series and symbols are shared with
- *   `columns`.
- * @returns the summed rows, sorted like the input. Each row has one sample per stack trace, in
- *   stack trace order.
+ * A busy service has too many values in a bucket to hold them all. So the caller goes through the
+ * {@link batches}: it adds the samples of a batch's rows in any order, and then takes their sums.
+ *
  * @remarks The operation is idempotent. It can also be done in stages, as long as each resolution
  *   divides the next. For example, summing per 5 minutes and then per hour gives the same result as
  *   summing per hour directly, apart from the profile IDs.
  */
-export function sumRowsByTime(
-  columns: ProfileColumns,
-  resolutionMs: number,
-  memory: Memory = heap,
-): ProfileColumns {
-  const { series, rows, symbols } = columns;
-  const firstRow = bucketStarts(rows, resolutionMs, memory);
-  const { samples, firstSample } = sumSamples(columns, firstRow, memory);
-  const target = memory.uint32(rows.count);
-  const timeFrom = memory.uint32(firstRow.length - 1);
-  for (let to = 0; to < timeFrom.length; to++) {
-    target.fill(to, firstRow[to], firstRow[to + 1]);
-    timeFrom[to] = firstRow[to + 1]! - 1;
+export class TimeSums {
+  /** The output rows, sorted like the input. `firstSample` is only valid as in a `SamplePage`. */
+  readonly rows: RowColumns;
+  readonly #input: RowColumns;
+  readonly #batchValues: number;
+  /** The first input row of each output row, followed by the number of input rows. */
+  readonly #firstRow: Uint32Array;
+  /** The output row of each input row. */
+  readonly #target: Uint32Array;
+  /** The first output row of a batch is summed at once, so its input can have any size. */
+  readonly #sums: StacktraceSums;
+  /** The other output rows of the batch, and the range of `#held` that has their input. */
+  readonly #waiting = new Map<number, { readonly first: number; end: number }>();
+  readonly #held: { stacktrace: Uint32Array; value: { low: Float64Array; high: Float64Array | undefined } };
+  #firstOfBatch = 0;
+
+  /** @param input - its rows must be unique, and sorted by series, time and profile ID. */
+  constructor(input: ProfileRows, settings: TimeSumSettings, memory: Memory = heap) {
+    const { resolutionMs, stacktraceCount, batchValues } = settings;
+    const rows = (this.#input = input.rows);
+    const firstRow = (this.#firstRow = bucketStarts(rows, resolutionMs, memory));
+    const target = (this.#target = memory.uint32(rows.count));
+    const timeFrom = memory.uint32(firstRow.length - 1);
+    for (let to = 0; to < timeFrom.length; to++) {
+      target.fill(to, firstRow[to], firstRow[to + 1]);
+      timeFrom[to] = firstRow[to + 1]! - 1;
+    }
+    const periodOf = (row: number): number => Math.floor(rows.timeMs[row]! / resolutionMs);
+    const sums = sumRowColumns(input, { target, timeFrom, periodOf }, memory);
+    const series = timeFrom.map((row) => rows.series[row]!);
+    this.rows = { ...sums, series, firstSample: memory.uint32(firstRow.length) };
+    this.#sums = new StacktraceSums(stacktraceCount, memory);
+    const count = (this.#batchValues = Math.min(batchValues, rows.firstSample[rows.count]!));
+    this.#held = { stacktrace: memory.uint32(count), value: { low: memory.float64(count), high: undefined } };
   }
-  const periodOf = (row: number): number => Math.floor(rows.timeMs[row]! / resolutionMs);
-  const sums = sumRowColumns(columns, { target, timeFrom, periodOf }, memory);
-  return {
-    series,
-    rows: { ...sums, series: seriesOf(rows, firstRow, memory), firstSample },
-    samples,
-    symbols,
-  };
+
+  /** Yields the input rows of one batch after another, in order of time. */
+  *batches(): Generator<number[]> {
+    const { firstSample } = this.#input;
+    const order = this.rows.series
+      .map((_, row) => row)
+      .sort((a, b) => compareProfiles(this.rows, a, b) || a - b);
+    let inputs: number[] = [];
+    let heldCount = 0;
+    for (const output of order) {
+      const [first, end] = [this.#firstRow[output]!, this.#firstRow[output + 1]!];
+      const count = firstSample[end]! - firstSample[first]!;
+      if (inputs.length > 0 && heldCount + count <= this.#batchValues) {
+        this.#waiting.set(output, { first: heldCount, end: heldCount });
+        heldCount += count;
+      } else {
+        if (inputs.length > 0) yield inputs;
+        [inputs, heldCount, this.#firstOfBatch] = [[], 0, output];
+      }
+      for (let row = first; row < end; row++) inputs.push(row);
+    }
+    if (inputs.length > 0) yield inputs;
+  }
+
+  /** Adds an input row of the current batch, whose samples start at index `first`. */
+  add(row: number, samples: SampleColumns, first: number): void {
+    const end = first + this.#input.firstSample[row + 1]! - this.#input.firstSample[row]!;
+    const range = this.#waiting.get(this.#target[row]!);
+    if (!range) return this.#sums.add(samples, { first, end });
+    const { stacktrace, value } = this.#held;
+    const { low, high } = samples.value;
+    stacktrace.set(samples.stacktrace.subarray(first, end), range.end);
+    value.low.set(low.subarray(first, end), range.end);
+    if (high) (value.high ??= new Float64Array(this.#batchValues)).set(high.subarray(first, end), range.end);
+    range.end += end - first;
+  }
+
+  /** Ends the batch, and yields a page for each of its output rows. Each overwrites the last. */
+  *take(): Generator<SamplePage> {
+    yield this.#pageOf(this.#firstOfBatch);
+    for (const [output, range] of this.#waiting) {
+      this.#sums.add(this.#held, range);
+      yield this.#pageOf(output);
+    }
+    this.#waiting.clear();
+    this.#held.value.high = undefined;
+  }
+
+  #pageOf(output: number): SamplePage {
+    const samples = this.#sums.take();
+    this.rows.firstSample.set([0, samples.count], output);
+    return { rows: this.rows, selected: Uint32Array.of(output), samples };
+  }
 }
 
 /**
@@ -63,48 +134,6 @@ function bucketStarts(rows: RowColumns, resolutionMs: number, memory: Memory): U
   return starts.subarray(0, buckets + 1);
 }
 
-function seriesOf({ series }: RowColumns, firstRow: Uint32Array, memory: Memory): Uint32Array {
-  const count = firstRow.length - 1;
-  const summed = memory.uint32(count);
-  for (let i = 0; i < count; i++) summed[i] = series[firstRow[i]!]!;
-  return summed;
-}
-
-/**
- * Sums the samples in each time bucket by stack trace. A bucket's rows are adjacent, so we can
- * process all their samples as one contiguous range.
- */
-function sumSamples(
-  { rows, samples, symbols }: ProfileColumns,
-  firstRow: Uint32Array,
-  memory: Memory,
-): { samples: SampleColumns; firstSample: Uint32Array } {
-  const sums = new StacktraceSums(symbols.stacktraces.parent.length, memory);
-  const count = firstRow.length - 1;
-  const firstSample = memory.uint32(count + 1);
-  for (let to = 0; to < count; to++) {
-    const range = { first: rows.firstSample[firstRow[to]!]!, end: rows.firstSample[firstRow[to + 1]!]! };
-    firstSample[to + 1] = firstSample[to]! + sums.countDistinct(samples.stacktrace, range);
-  }
-  const stacktrace = memory.uint32(firstSample[count]!);
-  const value = new ExactSums(firstSample[count]!, memory);
-  for (let to = 0; to < count; to++) {
-    const range = { first: rows.firstSample[firstRow[to]!]!, end: rows.firstSample[firstRow[to + 1]!]! };
-    sums.add(samples, range);
-    sums.moveTo({ stacktrace, value }, firstSample[to]!);
-  }
-  return {
-    samples: {
-      count: firstSample[count]!,
-      stacktrace,
-      value: { low: value.low, high: value.high },
-      spanId: undefined,
-      traceId: undefined,
-    },
-    firstSample,
-  };
-}
-
 interface Range {
   readonly first: number;
   readonly end: number;
@@ -116,60 +145,44 @@ interface Range {
  */
 class StacktraceSums {
   readonly #sums: ExactSums;
-  /** The stack traces that have received a value since the last call to `moveTo`. */
+  /** The stack traces that have received a value since the last call to `take`. */
   readonly #touched: Uint32Array;
   #touchedCount = 0;
-  /**
-   * For each stack trace, the last pass in which we saw it. Each call to `countDistinct` or `add`
-   * starts a new pass, so we can detect repeats without clearing this array.
-   */
-  readonly #lastPass: Uint32Array;
-  #passCount = 0;
+  readonly #isTouched: Uint8Array;
+  #taken: Float64Array = new Float64Array();
 
   constructor(stacktraceCount: number, memory: Memory) {
     this.#sums = new ExactSums(stacktraceCount, memory);
     this.#touched = memory.uint32(stacktraceCount);
-    this.#lastPass = memory.uint32(stacktraceCount);
-  }
-
-  countDistinct(stacktraces: Uint32Array, { first, end }: Range): number {
-    const lastPass = this.#lastPass;
-    const pass = ++this.#passCount;
-    let distinct = 0;
-    for (let sample = first; sample < end; sample++) {
-      const stacktrace = stacktraces[sample]!;
-      if (lastPass[stacktrace] === pass) continue;
-      lastPass[stacktrace] = pass;
-      distinct++;
-    }
-    return distinct;
+    this.#isTouched = memory.uint8(stacktraceCount);
   }
 
   /** Adds each sample in the range to the running total for its stack trace. */
-  add({ stacktrace, value }: SampleColumns, { first, end }: Range): void {
+  add({ stacktrace, value }: Pick<SampleColumns, "stacktrace" | "value">, { first, end }: Range): void {
     const { low, high } = value;
-    const lastPass = this.#lastPass;
-    const pass = ++this.#passCount;
+    const isTouched = this.#isTouched;
     for (let sample = first; sample < end; sample++) {
       const at = stacktrace[sample]!;
-      if (lastPass[at] !== pass) this.#touched[this.#touchedCount++] = at;
-      lastPass[at] = pass;
+      if (isTouched[at] === 0) this.#touched[this.#touchedCount++] = at;
+      isTouched[at] = 1;
       this.#sums.add(at, low[sample]!, high?.[sample]);
     }
   }
 
-  /**
-   * Writes the running totals to the output columns in stack trace order, starting at index `to`,
-   * and then resets the totals.
-   */
-  moveTo({ stacktrace, value }: { stacktrace: Uint32Array; value: ExactSums }, to: number): void {
-    const touched = this.#touched.subarray(0, this.#touchedCount).sort();
-    stacktrace.set(touched, to);
-    for (let i = 0; i < touched.length; i++) {
-      const at = touched[i]!;
-      value.add(to + i, this.#sums.low[at]!, this.#sums.high?.[at]);
+  /** Returns the running totals in order of their stack traces, and resets them. */
+  take(): SampleColumns {
+    const count = this.#touchedCount;
+    const stacktrace = this.#touched.subarray(0, count).sort();
+    const low = (this.#taken = grown(this.#taken, count)).subarray(0, count);
+    const high = this.#sums.high && new Float64Array(count);
+    for (let i = 0; i < count; i++) {
+      const at = stacktrace[i]!;
+      low[i] = this.#sums.low[at]!;
+      if (high) high[i] = this.#sums.high![at]!;
       this.#sums.clear(at);
+      this.#isTouched[at] = 0;
     }
     this.#touchedCount = 0;
+    return { count, stacktrace, value: { low, high }, spanId: undefined, traceId: undefined };
   }
 }

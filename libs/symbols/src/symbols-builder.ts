@@ -48,12 +48,15 @@ export class SymbolsBuilder {
    *
    * @param symbols - the source symbols, which must have passed `checkSymbols`.
    * @param used - indexes into `symbols.stacktraces`. They may be in any order and may repeat.
+   *   By default, all stack traces are added.
    * @returns the new index of each stack trace in `symbols`. Stack traces that were left out map to
    *   {@link NOT_MERGED}.
    */
-  merge(symbols: Symbols, used: Uint32Array): Uint32Array {
+  merge(symbols: Symbols, used?: Uint32Array): Uint32Array {
     const { parent } = symbols.stacktraces;
-    const wanted = withAncestors(parent, used, this.#scratch);
+    const wanted = used
+      ? withAncestors(parent, used, this.#scratch)
+      : this.#scratch.uint8(parent.length).fill(1);
     const merge = new SymbolsMerge(
       symbols,
       {

@@ -23,3 +23,4 @@ export {
   writeJfr,
   type ChunkSketch,
 } from "./jfr-writer.ts";
+export { PageCollector } from "./page-collector.ts";

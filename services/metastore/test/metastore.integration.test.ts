@@ -87,7 +87,7 @@ describe("a single metastore node", () => {
     const added = await index.addBlocks({
       packedBlocks: [packedBlock(first), packedBlock(second)],
     });
-    expect(added).toMatchObject({ refusals: [], blockFormat: 3 });
+    expect(added).toMatchObject({ refusals: [], blockFormat: 4 });
     const { blocks } = await index.getBlocks({ ids });
     expect(blocks.map(blockMetaFromWire)).toEqual([block(first), block(second)]);
   });

@@ -151,6 +151,8 @@ function datasetToWire(dataset: DatasetMeta, strings: StringTable): WireDataset 
     seriesCount: dataset.seriesCount,
     profileCount: dataset.profileCount,
     sampleCount: BigInt(dataset.sampleCount),
+    stacktraceCount: dataset.stacktraceCount,
+    symbolBytes: dataset.symbolBytes,
   };
 }
 
@@ -176,6 +178,8 @@ function datasetFromWire(wire: WireDataset, text: (index: number) => string): Da
     seriesCount: wire.seriesCount,
     profileCount: wire.profileCount,
     sampleCount: toNumber(wire.sampleCount),
+    stacktraceCount: wire.stacktraceCount,
+    symbolBytes: wire.symbolBytes,
   };
 }
 

@@ -1,14 +1,17 @@
 /**
  * The payload of a dataset holds its sections and its counts. Only those who read the block need
  * them, so the metastore stores a payload as it arrives. The encoding is part of its log and its
- * snapshots, and must never change.
+ * snapshots, so changing it requires a new state version.
  */
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 
 import type { DatasetMeta, Section, SectionCodec, SectionKind } from "../block-meta.ts";
 
-export type DatasetPayload = Pick<DatasetMeta, "sections" | "seriesCount" | "profileCount" | "sampleCount">;
+export type DatasetPayload = Pick<
+  DatasetMeta,
+  "sections" | "seriesCount" | "profileCount" | "sampleCount" | "stacktraceCount" | "symbolBytes"
+>;
 
 /** Kinds and codecs are stored as indexes into these lists, so add new ones only at the end. */
 const SECTION_KINDS: readonly SectionKind[] = [
@@ -26,7 +29,7 @@ const SECTION_KINDS: readonly SectionKind[] = [
 ];
 const SECTION_CODECS: readonly SectionCodec[] = ["none", "zstd"];
 
-/** `BlockMeta` messages have 32 bits for the numbers of series and profiles. */
+/** `BlockMeta` messages have 32 bits for all counts but that of the samples. */
 const MAX_COUNT = 0xffff_ffff;
 
 export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
@@ -42,6 +45,8 @@ export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
   out.integer(dataset.seriesCount);
   out.integer(dataset.profileCount);
   out.integer(dataset.sampleCount);
+  out.integer(dataset.stacktraceCount);
+  out.integer(dataset.symbolBytes);
 }
 
 /**
@@ -56,9 +61,11 @@ export function decodePayload(bytes: ByteReader, datasetOffset: number): Dataset
   const seriesCount = bytes.integer();
   const profileCount = bytes.integer();
   const sampleCount = bytes.integer();
-  if (seriesCount > MAX_COUNT || profileCount > MAX_COUNT)
+  const stacktraceCount = bytes.integer();
+  const symbolBytes = bytes.integer();
+  if (Math.max(seriesCount, profileCount, stacktraceCount, symbolBytes) > MAX_COUNT)
     throw new DataLossError("block: a dataset has a count that is out of range");
-  return { sections, seriesCount, profileCount, sampleCount };
+  return { sections, seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes };
 }
 
 /**

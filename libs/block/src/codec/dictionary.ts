@@ -30,6 +30,10 @@ export function buildDictionary<T extends Values>(
   for (let i = 0, at = 0; i < values.length; i++, at += width) {
     const low = words[at]!;
     const high = words[at + width - 1]!;
+    if (i > 0 && low === words[at - width] && high === words[at - 1]) {
+      indexes[i] = indexes[i - 1]!;
+      continue;
+    }
     const hash = finish(mix(mix(0, low), high));
     let id = table.firstWith(hash);
     while (id >= 0 && (words[firsts[id]!] !== low || words[firsts[id]! + width - 1] !== high)) {

@@ -41,6 +41,8 @@ const dataset: fc.Arbitrary<DatasetMeta> = fc
     seriesCount: count,
     profileCount: count,
     sampleCount: large,
+    stacktraceCount: count,
+    symbolBytes: count,
   })
   .map((one) => ({
     ...one,

@@ -198,7 +198,10 @@ function unpackDataset(dataset: OpaqueDataset): DatasetMeta {
   const { tenant, service, minTimeMs, maxTimeMs, offset, sizeBytes } = dataset;
   const labelSets = fillTemplate(dataset.template, service);
   const bytes = new ByteReader(dataset.payload);
-  const { sections, seriesCount, profileCount, sampleCount } = decodePayload(bytes, offset);
+  const { sections, seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes } = decodePayload(
+    bytes,
+    offset,
+  );
   if (!bytes.isAtEnd) throw damaged("has bytes after the end of a dataset");
   return {
     tenant,
@@ -212,6 +215,8 @@ function unpackDataset(dataset: OpaqueDataset): DatasetMeta {
     seriesCount,
     profileCount,
     sampleCount,
+    stacktraceCount,
+    symbolBytes,
   };
 }
 

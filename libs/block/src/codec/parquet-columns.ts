@@ -1,3 +1,4 @@
+import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import type { ParquetColumns } from "./parquet-reader.ts";
 import type { ParquetColumn } from "./parquet-writer.ts";
@@ -50,11 +51,16 @@ export function idColumns(
 }
 
 /** Reassembles IDs that {@link idColumns} split into 32-bit columns. */
-export function joinIds(columns: ParquetColumns, name: string, words: number): Uint8Array {
+export function joinIds(
+  columns: ParquetColumns,
+  name: string,
+  words: number,
+  memory: Memory = heap,
+): Uint8Array {
   const parts = Array.from({ length: words }, (_, word) => int32(columns, `${name}_${word}`));
   const count = parts[0]!.length;
-  const bytes = new Uint8Array(count * words * 4);
-  const view = new DataView(bytes.buffer);
+  const bytes = memory.uint8(count * words * 4);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (const [word, part] of parts.entries()) {
     for (let i = 0; i < count; i++) view.setInt32((i * words + word) * 4, part[i]!, true);
   }

@@ -60,15 +60,27 @@ export function writePageHeader(
   header.end();
 }
 
-/** Writes the `FileMetaData` of a file with at most one row group, followed by its length. */
-export function writeFooter(writer: ByteWriter, chunks: readonly ColumnChunk[], rowCount: number): void {
+export interface RowGroup {
+  readonly chunks: readonly ColumnChunk[];
+  readonly rowCount: number;
+}
+
+/**
+ * Writes the `FileMetaData`, followed by its length.
+ *
+ * @param groups - at least one group. All have the same columns, and empty ones are not listed.
+ */
+export function writeFooter(writer: ByteWriter, groups: readonly RowGroup[]): void {
+  const { chunks } = groups[0]!;
+  const filled = groups.filter((group) => group.rowCount > 0);
+  const rowCount = filled.reduce((sum, group) => sum + group.rowCount, 0);
   const start = writer.offset;
   const file = new Struct(writer).i32(1, FILE_VERSION).list(2, STRUCT, chunks.length + 1);
   new Struct(writer).string(4, "root").i32(5, chunks.length).end();
   for (const { type, name } of chunks)
     new Struct(writer).i32(1, TYPES[type]).i32(3, REQUIRED).string(4, name).end();
-  file.i64(3, rowCount).list(4, STRUCT, rowCount > 0 ? 1 : 0);
-  if (rowCount > 0) writeRowGroup(writer, chunks, rowCount);
+  file.i64(3, rowCount).list(4, STRUCT, filled.length);
+  for (const group of filled) writeRowGroup(writer, group);
   file.string(6, "hearth").list(7, STRUCT, chunks.length);
   // Every column has the sort order of its type.
   for (let i = 0; i < chunks.length; i++) {
@@ -80,7 +92,7 @@ export function writeFooter(writer: ByteWriter, chunks: readonly ColumnChunk[], 
   writer.appendUint32(writer.offset - start);
 }
 
-function writeRowGroup(writer: ByteWriter, chunks: readonly ColumnChunk[], rowCount: number): void {
+function writeRowGroup(writer: ByteWriter, { chunks, rowCount }: RowGroup): void {
   const group = new Struct(writer).list(1, STRUCT, chunks.length);
   for (const chunk of chunks) writeColumnChunk(writer, chunk, rowCount);
   const rawSizeBytes = chunks.reduce((sum, chunk) => sum + chunk.rawSizeBytes, 0);

@@ -50,7 +50,9 @@ function decodePlain(content: Uint8Array, values: ColumnValues): void {
 }
 
 function decodeIndexes(content: Uint8Array, dictionary: ColumnValues, values: ColumnValues): void {
-  const indexes = new Int32Array(values.length);
+  // The indexes borrow the end of the output, where each is read before a value overwrites it.
+  const { buffer, byteOffset, byteLength, length } = values;
+  const indexes = new Int32Array(buffer, byteOffset + byteLength - 4 * length, length);
   decodeRuns(content, indexes);
   for (let i = 0; i < indexes.length; i++) {
     if (indexes[i]! >>> 0 >= dictionary.length) throw new RangeError("index beyond the dictionary");

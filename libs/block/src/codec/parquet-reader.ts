@@ -1,7 +1,9 @@
+import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import { parquetMetadata, type FileMetaData } from "hyparquet";
 import { type PageHeader, readPageHeader } from "./parquet-page-header.ts";
 import { type ColumnValues, decodePage } from "./parquet-page.ts";
+import { codecFor, MAGIC } from "./parquet-writer.ts";
 import { decompressZstd } from "./zstd.ts";
 
 export type ParquetColumns = ReadonlyMap<string, ColumnValues>;
@@ -24,6 +26,51 @@ export function decodeParquet(bytes: Uint8Array, section: string): ParquetColumn
   } catch (error) {
     throw new DataLossError(`block: cannot read Parquet file: section=${section}`, { cause: error });
   }
+}
+
+export interface ColumnType {
+  readonly name: string;
+  readonly type: "INT32" | "DOUBLE";
+}
+
+/** What a reader must know about a row group in order to do without the footer. */
+export interface RowGroupShape {
+  /** The name of the section, used in error messages. */
+  readonly section: string;
+  readonly rowCount: number;
+  readonly columnTypes: (columnCount: number) => readonly ColumnType[];
+}
+
+/**
+ * Reads the columns of a row group that `ParquetFile` has written.
+ *
+ * @throws {DataLossError} if the bytes are damaged or do not have the expected shape.
+ */
+export function decodeRowGroup(bytes: Uint8Array, shape: RowGroupShape, memory: Memory): ParquetColumns {
+  const { section, rowCount, columnTypes } = shape;
+  try {
+    const cursor = cursorAt(bytes);
+    const chunks: StoredPage[][] = [];
+    while (cursor.offset < bytes.length) chunks.push(nextChunk(cursor, rowCount));
+    const types = columnTypes(chunks.length);
+    if (types.length !== chunks.length) throw new DataLossError("columns do not match the schema");
+    const columns = new Map<string, ColumnValues>();
+    for (const [index, { name, type }] of types.entries()) {
+      const column = type === "INT32" ? memory.int32(rowCount) : memory.float64(rowCount);
+      decodeChunk(chunks[index]!, { name, codec: codecFor(column) }, column);
+      columns.set(name, column);
+    }
+    return columns;
+  } catch (error) {
+    throw new DataLossError(`block: cannot read Parquet file: section=${section}`, { cause: error });
+  }
+}
+
+/** Returns the bytes between the magic number and the footer of a file with one row group. */
+export function onlyRowGroup(file: Uint8Array): Uint8Array {
+  const footerEnd = file.length - MAGIC.length - 4;
+  const end = footerEnd < 0 ? 0 : footerEnd - cursorAt(file).view.getUint32(footerEnd, true);
+  return file.subarray(MAGIC.length, Math.max(0, end));
 }
 
 /**
@@ -67,15 +114,48 @@ function readChunk(file: Uint8Array, chunk: ColumnChunk, column: ColumnValues): 
   const name = chunk.path_in_schema[0]!;
   const start = Number(chunk.dictionary_page_offset ?? chunk.data_page_offset);
   const bytes = file.subarray(start, start + Number(chunk.total_compressed_size));
-  const reader = { view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
+  decodeChunk(nextChunk(cursorAt(bytes), column.length), { name, codec: chunk.codec }, column);
+}
+
+interface Cursor {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  offset: number;
+}
+
+interface StoredPage {
+  readonly header: PageHeader;
+  readonly stored: Uint8Array;
+}
+
+function cursorAt(bytes: Uint8Array): Cursor {
+  return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
+}
+
+/** Moves the cursor past the pages that hold the next `rowCount` values, and returns them. */
+function nextChunk(cursor: Cursor, rowCount: number): StoredPage[] {
+  const pages: StoredPage[] = [];
+  for (let count = 0; count < rowCount;) {
+    const header = readPageHeader(cursor);
+    const end = cursor.offset + header.compressed_page_size;
+    if (!(end >= cursor.offset && end <= cursor.bytes.length)) throw new DataLossError("page is truncated");
+    pages.push({ header, stored: cursor.bytes.subarray(cursor.offset, end) });
+    cursor.offset = end;
+    // An invalid data page ends the chunk, and is refused when it is decoded.
+    if (!header.dictionary_page_header) count += header.data_page_header_v2?.num_values || rowCount;
+  }
+  return pages;
+}
+
+function decodeChunk(
+  pages: readonly StoredPage[],
+  { name, codec }: { name: string; codec: string },
+  column: ColumnValues,
+): void {
   let dictionary: ColumnValues | undefined;
-  for (let filled = 0; filled < column.length;) {
-    const header = readPageHeader(reader);
-    const end = reader.offset + header.compressed_page_size;
-    if (!(end >= reader.offset && end <= bytes.length))
-      throw new DataLossError(`page is truncated: column=${name}`);
-    const content = contentOf(bytes.subarray(reader.offset, end), header, chunk);
-    reader.offset = end;
+  let filled = 0;
+  for (const { header, stored } of pages) {
+    const content = contentOf(stored, header, codec);
     try {
       if (header.dictionary_page_header) dictionary = readDictionary(content, header, column);
       else filled += readValues(content, header, { dictionary, left: column.subarray(filled) });
@@ -89,7 +169,7 @@ function readChunk(file: Uint8Array, chunk: ColumnChunk, column: ColumnValues): 
  * Returns the content of a page, decompressing it if necessary. All our columns are REQUIRED, so
  * there are no Parquet repetition or definition levels to skip.
  */
-function contentOf(stored: Uint8Array, header: PageHeader, { codec }: ColumnChunk): Uint8Array {
+function contentOf(stored: Uint8Array, header: PageHeader, codec: string): Uint8Array {
   const isCompressed = codec !== "UNCOMPRESSED" && header.data_page_header_v2?.is_compressed !== false;
   return isCompressed ? decompressZstd(stored, header.uncompressed_page_size) : stored;
 }

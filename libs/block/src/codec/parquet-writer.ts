@@ -1,10 +1,12 @@
 import { ByteWriter } from "hyparquet-writer";
+import type { PartSink } from "../part-sink.ts";
 import { buildDictionary } from "./dictionary.ts";
 import {
   type Codec,
   type ColumnChunk,
   type Encoding,
   type PageKind,
+  type RowGroup,
   writeFooter,
   writePageHeader,
 } from "./parquet-metadata.ts";
@@ -27,11 +29,11 @@ export interface ParquetColumn {
 }
 
 /** The magic number "PAR1", which begins and ends every Parquet file. */
-const MAGIC = 0x31524150;
+export const MAGIC: Uint8Array = new TextEncoder().encode("PAR1");
 
 /**
  * Columns below this size are stored uncompressed, because the space saved would not justify the
- * cost of starting the compressor.
+ * cost of starting the compressor. Readers of single row groups rely on this number.
  */
 const COMPRESS_FROM_BYTES = 1024;
 
@@ -62,27 +64,75 @@ interface EncodedColumn {
  */
 export function encodeParquet(columns: readonly ParquetColumn[]): Uint8Array {
   const writer = new ByteWriter(4096);
-  writer.appendUint32(MAGIC);
-  const chunks = columns.map((column) => writeChunk(writer, column));
-  writeFooter(writer, chunks, columns[0]?.data.length ?? 0);
-  writer.appendUint32(MAGIC);
+  writer.appendBytes(MAGIC);
+  const chunks = columns.map((column) => writeChunk(writer, column, 0));
+  writeFooter(writer, [{ chunks, rowCount: columns[0]?.data.length ?? 0 }]);
+  writer.appendBytes(MAGIC);
   return writer.getBytes();
 }
 
-function writeChunk(writer: ByteWriter, column: ParquetColumn): ColumnChunk {
+/** Streams a Parquet file to a sink, one row group at a time. */
+export class ParquetFile {
+  readonly #sink: PartSink;
+  readonly #groups: RowGroup[] = [];
+  readonly #schema = new Map<string, ColumnChunk["type"]>();
+  #sizeBytes = MAGIC.length;
+
+  constructor(sink: PartSink) {
+    this.#sink = sink;
+    sink.write(MAGIC);
+  }
+
+  /**
+   * Writes columns of the same length as a row group. A column of zeros may be left out.
+   *
+   * @returns what was written, and its offset in the file.
+   */
+  addRowGroup(columns: readonly ParquetColumn[]): { offset: number; bytes: Uint8Array } {
+    const offset = this.#sizeBytes;
+    const writer = new ByteWriter(1024);
+    const chunks = columns.map((column) => writeChunk(writer, column, offset));
+    for (const { name, type } of chunks) this.#schema.set(name, type);
+    this.#groups.push({ chunks, rowCount: columns[0]?.data.length ?? 0 });
+    const bytes = writer.getBytes();
+    this.#sink.write(bytes);
+    this.#sizeBytes += bytes.length;
+    return { offset, bytes };
+  }
+
+  /** Writes the columns that were left out, since Parquet wants them all, and then the footer. */
+  finish(): void {
+    const writer = new ByteWriter(1024);
+    const groups = this.#groups.map(({ chunks, rowCount }) => {
+      const chunkOf = ([name, type]: [string, ColumnChunk["type"]]): ColumnChunk => {
+        const written = chunks.find((chunk) => chunk.name === name);
+        if (written) return written;
+        const data = type === "INT32" ? new Int32Array(rowCount) : new Float64Array(rowCount);
+        return writeChunk(writer, { name, data, encoding: "PLAIN" }, this.#sizeBytes);
+      };
+      return { chunks: Array.from(this.#schema, chunkOf), rowCount };
+    });
+    writeFooter(writer, groups);
+    writer.appendBytes(MAGIC);
+    this.#sink.write(writer.getBytes());
+  }
+}
+
+/** @param start - the offset in the file at which the content of `writer` will lie. */
+function writeChunk(writer: ByteWriter, column: ParquetColumn, start: number): ColumnChunk {
   const { name, data } = column;
   const codec = codecFor(data);
-  const { offset } = writer;
+  const offset = start + writer.offset;
   const { encodings, dictionary, pages } = encodeColumn(column);
   let rawSizeBytes = 0;
   if (dictionary) {
     const { page, count } = dictionary;
     rawSizeBytes += writePage(writer, page, codec, { type: "dictionary", count, encoding: "PLAIN" });
   }
-  const dataOffset = writer.offset;
+  const dataOffset = start + writer.offset;
   for (const { page, count } of pages)
     rawSizeBytes += writePage(writer, page, codec, { type: "data", count, encoding: encodings.at(-1)! });
-  const sizeBytes = writer.offset - offset;
+  const sizeBytes = start + writer.offset - offset;
   return { name, type: physicalType(data), encodings, codec, offset, dataOffset, sizeBytes, rawSizeBytes };
 }
 
@@ -134,6 +184,7 @@ function physicalType(data: ColumnValues): "INT32" | "DOUBLE" {
   return data.BYTES_PER_ELEMENT === 4 ? "INT32" : "DOUBLE";
 }
 
-function codecFor(data: ColumnValues): Codec {
+/** Returns the codec with which a column is stored. */
+export function codecFor(data: ColumnValues): Codec {
   return data.byteLength < COMPRESS_FROM_BYTES ? "UNCOMPRESSED" : "ZSTD";
 }

@@ -1,15 +1,18 @@
 import { Arena, heap, type Memory } from "@hearth/columns";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "../deletions/data-deletion.ts";
 import { DataLossError, invariant } from "@hearth/errors";
-import { type ProfileColumns, ProfileMerger, sumRowsByTime } from "@hearth/profile";
+import { copyOfRows, type SamplePage } from "@hearth/profile";
 import { throwIfAborted } from "@hearth/runtime";
-import type { BlockMeta } from "../block-meta.ts";
-import { BlockWriter } from "../block-writer.ts";
-import { openSections, type RangeReader, type StoredSection } from "../dataset-reader.ts";
+import { isLog, type BlockMeta, type DatasetMeta, type SectionKind } from "../block-meta.ts";
+import { BlockWriter, SETTLED_LEVEL, type OpenDataset } from "../block-writer.ts";
+import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
 import { decodeDataset } from "../decode-dataset.ts";
 import { BLOCK_FORMATS } from "../format-versions.ts";
 import type { PartSink } from "../part-sink.ts";
-import { ConservationLedger } from "./conservation.ts";
+import { readSamplePages, type PageSource } from "../read-sample-pages.ts";
+import { decodeLogBatches } from "../sections/log-sections.ts";
+import { PAGE_VALUES } from "../sections/samples-writer.ts";
+import { DatasetMerge, type MergePart } from "./dataset-merge.ts";
 import { deletedRows } from "./deleted-rows.ts";
 import { faultOf, FaultySourcesError, type SourceFault } from "./faulty-sources-error.ts";
 import { mergedBlockId } from "./merged-block-id.ts";
@@ -19,19 +22,14 @@ import { SourceReader } from "./source-reader.ts";
 
 /** Default for {@link MergeInput.maxReads}. */
 const DEFAULT_MAX_READS = 8;
-/**
- * Rollups (precomputed sums) are only written for blocks at this level or higher. At lower levels,
- * the same row may appear in several blocks, and rollups would count that row more than once.
- * Rollups would also be of little use there, because lower-level blocks are compacted again within
- * minutes.
- */
-const ROLLUP_LEVEL = 2;
+/** The stored samples that a merge may hold, in order to save a request for each small dataset. */
+const HELD_SAMPLE_BYTES = 4 << 20;
 /**
  * A dataset is merged in an arena if its stored size is within this limit, and on the heap
  * otherwise. An arena keeps every temporary array until the dataset is finished, which would take
  * too much memory for a large dataset.
  */
-const ARENA_BYTES = 4 << 20;
+const ARENA_BYTES = 1 << 20;
 /** If the bucket fails for this many sources, the merge gives up without trying the others. */
 const OUTAGE_READS = 4;
 
@@ -65,6 +63,8 @@ export interface MergeInput<Sink extends PartSink> {
   readonly outputLevel?: number;
   /** The newest version of the format that the outputs may have. By default, any. */
   readonly maxFormatVersion?: number;
+  /** The number of values after which a page of samples ends. Only tests change it. */
+  readonly pageValues?: number;
 }
 
 /** The user-requested deletions that a merge applies. */
@@ -136,10 +136,13 @@ export class BlockMerge<Sink extends PartSink> {
    */
   readonly #arena = new Arena();
   /**
-   * Memory for decoding and adding the current source. The arena is reused for every source, which
+   * Memory for the symbols of the current source. The arena is reused for every source, which
    * is safe because each source is added to the merge before the next one is decoded.
    */
   readonly #sourceArena = new Arena();
+  readonly #pageArena = new Arena({ chunkBytes: 4 << 20 });
+  readonly #scratch = new Arena();
+  readonly #pageValues: number;
   readonly #signal: AbortSignal;
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #reads: PartReads;
@@ -165,7 +168,11 @@ export class BlockMerge<Sink extends PartSink> {
     this.#plan = plan;
     this.#openSink = openSink;
     this.#signal = signal;
-    this.#readers = new Map(sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader)]));
+    this.#pageValues = input.pageValues ?? PAGE_VALUES;
+    const heldBytes = HELD_SAMPLE_BYTES / (plan.level >= SETTLED_LEVEL ? sources.length : maxReads);
+    this.#readers = new Map(
+      sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader, heldBytes)]),
+    );
     const parts = plan.outputs.flatMap(({ datasets }) => datasets.flatMap((dataset) => dataset.parts));
     this.#reads = new PartReads(parts, this.#readers, { maxReads, signal });
   }
@@ -173,7 +180,7 @@ export class BlockMerge<Sink extends PartSink> {
   async run(): Promise<MergeResult<Sink>> {
     const written: WrittenOutput<Sink>[] = [];
     for (const planned of this.#plan.outputs) {
-      const output = this.#isFaulty ? await this.#checkTenant(planned) : await this.#mergeTenant(planned);
+      const output = await this.#mergeTenant(planned);
       if (output) written.push(output);
     }
     if (this.#isFaulty) throw new FaultySourcesError([...this.#faults.values()].sort(byBlock));
@@ -190,21 +197,30 @@ export class BlockMerge<Sink extends PartSink> {
    *   were deleted.
    */
   async #mergeTenant({ tenant, datasets }: PlannedOutput): Promise<WrittenOutput<Sink> | undefined> {
-    const { shard, level } = this.#plan;
     let output: WrittenOutput<Sink> | undefined;
     for (const dataset of datasets) {
       const memory = this.#memoryFor(dataset);
-      const merged = await this.#mergeDataset(tenant, dataset, memory);
-      if (!merged) continue;
-      if (!output) {
-        const sink = this.#openSink(tenant);
-        const options = { rollups: level >= ROLLUP_LEVEL, maxFormatVersion: this.#maxFormatVersion };
-        const writer = new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, options);
-        output = { tenant, sink, writer };
-      }
-      output.writer.addDataset(tenant, dataset.service, merged, memory);
+      const open = (stacktraceCount: number): OpenDataset => {
+        output ??= this.#openOutput(tenant);
+        return output.writer.openDataset({ tenant, service: dataset.service }, stacktraceCount, memory);
+      };
+      const deps = { open, memory, scratch: this.#scratch, pageValues: this.#pageValues };
+      const merge = new DatasetMerge(this.#plan, deps);
+      for (const part of dataset.parts) await this.#addPart(merge, part, memory).catch(ignoreBlamed);
+      if (!this.#isFaulty && merge.keptRows > 0) await this.#finishDataset(merge).catch(ignoreBlamed);
     }
     return this.#isFaulty ? undefined : output;
+  }
+
+  #openOutput(tenant: string): WrittenOutput<Sink> {
+    const { shard, level } = this.#plan;
+    const sink = this.#openSink(tenant);
+    const options = {
+      rollups: level >= SETTLED_LEVEL,
+      maxFormatVersion: this.#maxFormatVersion,
+      pageValues: this.#pageValues,
+    };
+    return { tenant, sink, writer: new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, options) };
   }
 
   #finish({ tenant, sink, writer }: WrittenOutput<Sink>, outputCount: number): MergedBlock<Sink> {
@@ -220,47 +236,21 @@ export class BlockMerge<Sink extends PartSink> {
     return { meta: writer.finish(id, origin), sink };
   }
 
-  /**
-   * Merges one service's rows from all source blocks, dropping duplicates and deleted rows.
-   *
-   * @returns the merged rows, or undefined if a source is faulty or no rows remain.
-   */
-  async #mergeDataset(
-    tenant: string,
-    { parts }: PlannedDataset,
-    memory: Memory,
-  ): Promise<ProfileColumns | undefined> {
-    const merger = new ProfileMerger(memory, this.#sourceArena);
-    const ledger = new ConservationLedger();
+  async #addPart(merge: DatasetMerge, planned: PlannedPart, memory: Memory): Promise<void> {
+    const parts = await this.#load(planned, memory);
+    if (!parts || this.#isFaulty) return;
     for (const part of parts) {
-      const loaded = await this.#load(part);
-      if (!loaded || this.#isFaulty) continue;
-      for (const columns of loaded) {
-        const deleted = deletedRows(columns, part.dataset, this.#deletions);
-        ledger.add(columns, merger.add(columns, deleted), deleted?.count ?? 0);
-        this.#noteDeleted(tenant, deleted?.count ?? 0);
-      }
+      const deleted = deletedRows(part, planned.dataset, this.#deletions);
+      await merge.add(part, deleted);
+      this.#noteDeleted(planned.dataset.tenant, deleted?.count ?? 0);
     }
-    if (this.#isFaulty) return undefined;
-    if (merger.rowCount === 0) return undefined;
-    const merged = merger.build();
-    ledger.check(merged, merger.droppedRows);
-    this.#rowsIn += merged.rows.count + merger.droppedRows;
-    this.#repeatedRows += merger.droppedRows;
-    return this.#sum(merged, ledger, memory);
   }
 
-  /**
-   * Sums the rows per time bucket if the output is a tier with a time resolution. Otherwise,
-   * returns the rows unchanged.
-   */
-  #sum(merged: ProfileColumns, ledger: ConservationLedger, memory: Memory): ProfileColumns {
-    const { tier } = this.#plan;
-    if (!tier || tier.resolutionMs === 0) return merged;
-    const summed = sumRowsByTime(merged, tier.resolutionMs, memory);
-    ledger.checkSums(summed);
-    this.#summedRows += merged.rows.count - summed.rows.count;
-    return summed;
+  async #finishDataset(merge: DatasetMerge): Promise<void> {
+    const writtenRows = await merge.finish();
+    this.#rowsIn += merge.keptRows + merge.repeatedRows;
+    this.#repeatedRows += merge.repeatedRows;
+    this.#summedRows += merge.keptRows - writtenRows;
   }
 
   #noteDeleted(tenant: string, count: number): void {
@@ -269,36 +259,55 @@ export class BlockMerge<Sink extends PartSink> {
     this.#deletedRows.set(tenant, (this.#deletedRows.get(tenant) ?? 0) + count);
   }
 
-  async #checkTenant({ datasets }: PlannedOutput): Promise<undefined> {
-    for (const { parts } of datasets) for (const part of parts) await this.#load(part);
-  }
-
   /**
    * Reads and decodes the next source dataset. The symbols in the result are only valid until the
    * next call.
    *
    * @returns the decoded rows, or undefined if the source block is missing or damaged.
    */
-  async #load({ block, dataset }: PlannedPart): Promise<ProfileColumns[] | undefined> {
+  async #load(part: PlannedPart, memory: Memory): Promise<MergePart[] | undefined> {
+    const { block, dataset } = part;
     throwIfAborted(this.#signal);
     const read = await this.#reads.next();
     if (this.#faults.has(block)) return undefined;
-    const decode = (sections: readonly StoredSection[]): ProfileColumns[] => {
-      this.#sourceArena.reset();
-      return decodeDataset(dataset, openSections(sections, block), this.#sourceArena);
-    };
     try {
       if (read.type === "failed") throw read.error;
-      return decode(read.sections);
+      return this.#decode(part, openSections(read.sections, block), memory);
     } catch (error) {
       if (!(error instanceof DataLossError)) return this.#blame(block, error);
     }
     try {
       // Retry the read before reporting the block as damaged. A damaged block is quarantined until
       // an operator releases it, which would be too drastic for a single bad read.
-      return decode(await this.#readers.get(block)!.fetchAgain(dataset, this.#signal));
+      const sections = await this.#readers.get(block)!.fetchAgain(dataset, this.#signal);
+      return this.#decode(part, openSections(sections, block), memory);
     } catch (error) {
       return this.#blame(block, error);
+    }
+  }
+
+  #decode(
+    { block, dataset }: PlannedPart,
+    sections: ReadonlyMap<SectionKind, Uint8Array>,
+    memory: Memory,
+  ): MergePart[] {
+    if (isLog(dataset)) return logParts(sections.get("batches")!, dataset, memory);
+    this.#sourceArena.reset();
+    const { series, stored, symbols } = decodeDataset(dataset, sections, this.#sourceArena);
+    const direct = this.#readers.get(block)!;
+    const held = sections.get("samples");
+    const reader = held ? readerOfCopy(held, sectionOf(dataset, "samples", block).offset) : direct;
+    const stacktraceCount = symbols.stacktraces.parent.length;
+    const source = { block, meta: dataset, stored, stacktraceCount, reader, direct, arena: this.#pageArena };
+    return [{ series, rows: stored.rows, symbols, pages: (selected) => this.#pages(source, selected) }];
+  }
+
+  async *#pages(source: PageSource, selected: Uint32Array): AsyncGenerator<SamplePage> {
+    try {
+      yield* readSamplePages(source, selected, this.#signal);
+    } catch (error) {
+      this.#blame(source.block, error);
+      throw new FaultySourcesError([...this.#faults.values()]);
     }
   }
 
@@ -339,6 +348,33 @@ export class BlockMerge<Sink extends PartSink> {
   get #isFaulty(): boolean {
     return this.#faults.size > 0;
   }
+}
+
+function logParts(batches: Uint8Array, dataset: DatasetMeta, memory: Memory): MergePart[] {
+  return decodeLogBatches(batches, dataset).map(({ series, rows: view, samples, symbols }) => {
+    // The merge keeps the rows, and a view would keep the whole log alive.
+    const rows = copyOfRows(view, memory);
+    return {
+      series,
+      rows,
+      symbols,
+      used: samples.stacktrace,
+      pages: (selected) => [{ rows, selected, samples }],
+    };
+  });
+}
+
+/** Serves reads from a copy of the section at `start`, which frees what was fetched with it. */
+function readerOfCopy(section: Uint8Array, start: number): RangeReader {
+  const bytes = new Uint8Array(section);
+  return {
+    read: (offset, length) => Promise.resolve(bytes.subarray(offset - start, offset - start + length)),
+  };
+}
+
+/** A faulty page only ends the work on its dataset, because the other sources are still checked. */
+function ignoreBlamed(error: unknown): void {
+  if (!(error instanceof FaultySourcesError)) throw error;
 }
 
 function byBlock(a: SourceFault, b: SourceFault): number {

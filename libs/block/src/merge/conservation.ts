@@ -1,6 +1,6 @@
 import { invariant } from "@hearth/errors";
-import { type ExactColumn, ExactSums, exactToBigInt, LARGEST } from "@hearth/columns";
-import { type ProfileColumns, seriesKey } from "@hearth/profile";
+import { ExactSums, exactToBigInt, LARGEST } from "@hearth/columns";
+import { type ProfileRows, seriesKey } from "@hearth/profile";
 
 /**
  * The counts and sums for one series. As everywhere in Hearth, the sums saturate at the largest
@@ -11,8 +11,6 @@ interface Tally {
   samples: number;
   /** Sum of the rows' totals. */
   total: bigint;
-  /** Sum of the samples' values. */
-  value: bigint;
 }
 
 /**
@@ -21,7 +19,7 @@ interface Tally {
  *
  * The ledger tallies the input rows that the merge keeps and compares them with the output. The row
  * count, sample count and sums must match exactly for every series, and therefore for every profile
- * type.
+ * type. The writer checks in turn that the values of each row add up to its total.
  */
 export class ConservationLedger {
   readonly #kept = new Map<string, Tally>();
@@ -34,7 +32,7 @@ export class ConservationLedger {
    * @param kept - the indexes of the rows that the merge keeps.
    * @param deletedRows - the number of rows that were left out because of deletions.
    */
-  add(columns: ProfileColumns, kept: Uint32Array, deletedRows: number): void {
+  add(columns: ProfileRows, kept: Uint32Array, deletedRows: number): void {
     this.#rowsIn += columns.rows.count - deletedRows;
     this.#rowsKept += kept.length;
     addTallies(this.#kept, columns, kept);
@@ -47,11 +45,10 @@ export class ConservationLedger {
    * @throws {InvariantError} if any count or sum differs, in which case the result must be
    *   discarded.
    */
-  check(merged: ProfileColumns, droppedRows: number): void {
-    const { rows, samples } = merged;
+  check(merged: ProfileRows, droppedRows: number): void {
+    const { rows } = merged;
     invariant(rows.count + droppedRows === this.#rowsIn, "merge: row counts do not add up");
     invariant(rows.count === this.#rowsKept, "merge: the number of kept rows differs");
-    invariant(samples.count === rows.firstSample[rows.count], "merge: some samples belong to no row");
     for (const [kept, actual] of this.#pairs(merged)) {
       invariant(actual.rows === kept.rows, "merge: the number of rows of a series differs");
       invariant(actual.samples === kept.samples, "merge: the number of samples of a series differs");
@@ -66,9 +63,7 @@ export class ConservationLedger {
    * @throws {InvariantError} if summing changed the totals of a series, or increased its number of
    *   rows or samples.
    */
-  checkSums(summed: ProfileColumns): void {
-    const { rows, samples } = summed;
-    invariant(samples.count === rows.firstSample[rows.count], "merge: some samples belong to no row");
+  checkSums(summed: ProfileRows): void {
     for (const [kept, actual] of this.#pairs(summed)) {
       invariant(actual.rows <= kept.rows, "merge: a series has more rows than before summing");
       invariant(actual.samples <= kept.samples, "merge: a series has more samples than before summing");
@@ -77,7 +72,7 @@ export class ConservationLedger {
   }
 
   /** Returns the expected and the actual tally of each series. */
-  #pairs(columns: ProfileColumns): readonly [Tally, Tally][] {
+  #pairs(columns: ProfileRows): readonly [Tally, Tally][] {
     const actual = new Map<string, Tally>();
     addTallies(
       actual,
@@ -95,16 +90,14 @@ export class ConservationLedger {
 
 function checkSums(kept: Tally, actual: Tally): void {
   invariant(actual.total === kept.total, "merge: the sum of totals of a series differs");
-  invariant(actual.value === kept.value, "merge: the sum of values of a series differs");
 }
 
-function addTallies(tallies: Map<string, Tally>, columns: ProfileColumns, chosen: Uint32Array): void {
-  const { rows, samples } = columns;
+function addTallies(tallies: Map<string, Tally>, columns: ProfileRows, chosen: Uint32Array): void {
+  const { rows } = columns;
   const seriesCount = columns.series.length;
   const rowCounts = new Float64Array(seriesCount);
   const sampleCounts = new Float64Array(seriesCount);
   const totals = new ExactSums(seriesCount);
-  const values = new ExactSums(seriesCount);
   for (const row of chosen) {
     const series = rows.series[row]!;
     const first = rows.firstSample[row]!;
@@ -112,31 +105,19 @@ function addTallies(tallies: Map<string, Tally>, columns: ProfileColumns, chosen
     rowCounts[series]!++;
     sampleCounts[series]! += end - first;
     totals.add(series, rows.total.low[row]!, rows.total.high?.[row]);
-    addValues(values, series, samples.value, { first, end });
   }
   for (const [index, { labels }] of columns.series.entries()) {
     if (rowCounts[index] === 0) continue;
     const key = seriesKey(labels);
-    const tally = tallies.get(key) ?? { rows: 0, samples: 0, total: 0n, value: 0n };
+    const tally = tallies.get(key) ?? { rows: 0, samples: 0, total: 0n };
     tallies.set(key, {
       rows: tally.rows + rowCounts[index]!,
       samples: tally.samples + sampleCounts[index]!,
       total: atMostLargest(tally.total + exactToBigInt(totals, index)),
-      value: atMostLargest(tally.value + exactToBigInt(values, index)),
     });
   }
 }
 
 function atMostLargest(sum: bigint): bigint {
   return sum < LARGEST ? sum : LARGEST;
-}
-
-function addValues(
-  sums: ExactSums,
-  series: number,
-  { low, high }: ExactColumn,
-  { first, end }: { first: number; end: number },
-): void {
-  if (!high) for (let sample = first; sample < end; sample++) sums.add(series, low[sample]!);
-  else for (let sample = first; sample < end; sample++) sums.add(series, low[sample]!, high[sample]);
 }

@@ -1,6 +1,6 @@
 import { coversLabels, type CompiledDeletion } from "../deletions/data-deletion.ts";
 import { deletedSpans } from "../deletions/deleted-spans.ts";
-import type { ExcludedRows, ProfileColumns } from "@hearth/profile";
+import type { ExcludedRows, ProfileRows } from "@hearth/profile";
 import type { DatasetMeta } from "../block-meta.ts";
 
 /**
@@ -10,7 +10,7 @@ import type { DatasetMeta } from "../block-meta.ts";
  * @returns the rows to exclude, or undefined if no rows match.
  */
 export function deletedRows(
-  { series, rows }: ProfileColumns,
+  { series, rows }: ProfileRows,
   { tenant, minTimeMs, maxTimeMs }: DatasetMeta,
   deletions: readonly CompiledDeletion[],
 ): ExcludedRows | undefined {

@@ -13,6 +13,7 @@ import {
   rowsOf,
   rowText,
   segmentOf,
+  pageValues,
   sourceOf,
   type StoredBlock,
 } from "../../test/support/merge-fixture.ts";
@@ -92,7 +93,7 @@ describe("mergeBlocks", () => {
           const segments = segmentsOf(split);
           const expected = (await merge(segments)).blocks;
           const sources = order.map((index) => sourceOf(segments[index]!));
-          const input = { sources, openSink: () => new MemoryPartSink(), maxReads: 1 };
+          const input = { sources, openSink: () => new MemoryPartSink(), maxReads: 1, pageValues };
           const { outputs } = await mergeBlocks(input, never);
           expect(outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }))).toEqual(expected);
         },

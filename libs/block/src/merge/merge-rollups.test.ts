@@ -86,7 +86,7 @@ describe("optional sections", () => {
   it("are listed separately from those that every reader of version 1 knows", async () => {
     const [block] = await mergedUp([row(1), row(2)], 2);
     const wire = fromBinary(BlockMetaSchema, encodeBlockMeta(block!.meta));
-    expect(wire.datasets[0]!.sections.map(({ kind }) => kind)).toEqual([1, 2, 3, 4, 5, 6]);
+    expect(wire.datasets[0]!.sections.map(({ kind }) => kind)).toEqual([5, 1, 2, 3, 4, 6]);
     // Simulate a reader that predates the `optionalSections` field and therefore ignores it.
     const older = blockMetaFromWire({
       ...wire,

@@ -7,7 +7,7 @@ import type { DatasetMeta } from "../block-meta.ts";
  * makes the same sources produce different metadata. Changes to section contents need no new
  * version, because the section checksums are hashed too.
  */
-const MERGE_VERSION = 3;
+const MERGE_VERSION = 4;
 
 /**
  * Derives a deterministic ULID for a merged block. The timestamp comes from the newest source, and

@@ -1,6 +1,6 @@
-import type { BlockMeta, DatasetMeta } from "../block-meta.ts";
-import { fetchStoredSections, type RangeReader, type StoredSection } from "../dataset-reader.ts";
-import { datasetSections } from "../decode-dataset.ts";
+import { isLog, type BlockMeta, type DatasetMeta, type SectionKind } from "../block-meta.ts";
+import { fetchStoredSections, type RangeReader, sectionOf, type StoredSection } from "../dataset-reader.ts";
+import { DATASET_SECTIONS } from "../decode-dataset.ts";
 
 /**
  * If a block is no larger than this, we fetch all of its datasets in a single request. For such a
@@ -18,8 +18,11 @@ export class SourceReader {
    */
   #whole: Promise<Uint8Array> | undefined;
   #bytesRead = 0;
+  readonly #heldSampleBytes: number;
 
-  constructor(meta: BlockMeta, reader: RangeReader) {
+  /** @param heldSampleBytes - samples of up to this size are fetched with the rest of a dataset. */
+  constructor(meta: BlockMeta, reader: RangeReader, heldSampleBytes: number) {
+    this.#heldSampleBytes = heldSampleBytes;
     this.#meta = meta;
     this.#reader = reader;
   }
@@ -37,17 +40,24 @@ export class SourceReader {
   fetch(dataset: DatasetMeta, signal: AbortSignal): Promise<readonly StoredSection[]> {
     const { id: block, datasets, sizeBytes } = this.#meta;
     const readsWhole = datasets.length > 1 && sizeBytes <= WHOLE_READ_BYTES;
-    const reader = { read: readsWhole ? this.#readFromWhole : this.#read };
-    return fetchStoredSections(dataset, datasetSections(dataset), { reader, block }, signal);
+    const reader = { read: readsWhole ? this.#readFromWhole : this.read };
+    return fetchStoredSections(dataset, this.#kindsOf(dataset), { reader, block }, signal);
   }
 
   /** Like {@link fetch}, but bypasses the cached bytes and always reads from storage. */
   fetchAgain(dataset: DatasetMeta, signal: AbortSignal): Promise<readonly StoredSection[]> {
-    const options = { reader: { read: this.#read }, block: this.#meta.id };
-    return fetchStoredSections(dataset, datasetSections(dataset), options, signal);
+    const options = { reader: this, block: this.#meta.id };
+    return fetchStoredSections(dataset, this.#kindsOf(dataset), options, signal);
   }
 
-  readonly #read = (offset: number, length: number, signal: AbortSignal): Promise<Uint8Array> => {
+  #kindsOf(dataset: DatasetMeta): readonly SectionKind[] {
+    if (isLog(dataset)) return ["batches"];
+    const { sizeBytes } = sectionOf(dataset, "samples", this.#meta.id);
+    return sizeBytes <= this.#heldSampleBytes ? [...DATASET_SECTIONS, "samples"] : DATASET_SECTIONS;
+  }
+
+  /** Reads from storage, bypassing the cached bytes. */
+  readonly read = (offset: number, length: number, signal: AbortSignal): Promise<Uint8Array> => {
     this.#bytesRead += length;
     return this.#reader.read(offset, length, signal);
   };
@@ -57,8 +67,9 @@ export class SourceReader {
     length: number,
     signal: AbortSignal,
   ): Promise<Uint8Array> => {
-    const end = Math.max(...this.#meta.datasets.map((dataset) => dataset.offset + dataset.sizeBytes));
-    this.#whole ??= this.#read(0, end, signal);
+    const endOf = (end: number, dataset: DatasetMeta): number =>
+      Math.max(end, dataset.offset + dataset.sizeBytes);
+    this.#whole ??= this.read(0, this.#meta.datasets.reduce(endOf, 0), signal);
     return (await this.#whole).subarray(offset, offset + length);
   };
 }

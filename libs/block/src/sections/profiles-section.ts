@@ -1,24 +1,44 @@
 import { DataLossError } from "@hearth/errors";
 import { WORD } from "@hearth/columns";
 import type { RowColumns } from "@hearth/profile";
-import { decodeParquet } from "../codec/parquet-reader.ts";
-import { encodeParquet, type ParquetColumn } from "../codec/parquet-writer.ts";
+import { decodeParquet, type ParquetColumns } from "../codec/parquet-reader.ts";
+import { encodeParquet, MAGIC, type ParquetColumn } from "../codec/parquet-writer.ts";
 import { asInt32, asUint32, float64, idColumns, int32, joinIds } from "../codec/parquet-columns.ts";
-import type { SampleSharing } from "./shared-samples.ts";
 
-/**
- * A dataset's rows, together with a record of which rows reuse the stored samples of another row.
- */
+/** A dataset's rows, and where their samples are stored. */
 export interface StoredRows {
+  /** `firstSample` counts the samples of all earlier rows, whichever pages they are in. */
   readonly rows: RowColumns;
-  readonly sharing: SampleSharing;
+  readonly places: RowPlaces;
+  readonly pages: readonly PagePlace[];
+}
+
+/** Each column has one entry per row. Lines are counted from the start of the row's page. */
+interface RowPlaces {
+  /** Undefined if there is only one page. */
+  readonly page: Uint32Array | undefined;
+  /** The first line with the row's stack traces, spans and traces. */
+  readonly stackLine: Uint32Array;
+  /** The first line with the row's values. It never comes before `stackLine`. */
+  readonly valueLine: Uint32Array;
+  /** The number by which the stored values are multiplied. Undefined if it is always 1. */
+  readonly unit: Float64Array | undefined;
+}
+
+/** A row group in `samples`. An only page stores no size or checksum, since its section has them. */
+export interface PagePlace {
+  readonly offset: number;
+  readonly sizeBytes: number;
+  readonly crc: number;
+  readonly lineCount: number;
 }
 
 /**
  * Encodes the rows as a Parquet file. There is one row for each combination of profile and series.
  * Rows are sorted by series, then by time, and then by profile ID.
  */
-export function encodeProfiles({ rows, sharing }: StoredRows): Uint8Array {
+export function encodeProfiles(stored: StoredRows): Uint8Array {
+  const { rows } = stored;
   const columns: ParquetColumn[] = [
     { name: "series", data: asInt32(rows.series), encoding: "DELTA_BINARY_PACKED" },
     { name: "time_ms", data: rows.timeMs, encoding: "PLAIN" },
@@ -40,11 +60,24 @@ export function encodeProfiles({ rows, sharing }: StoredRows): Uint8Array {
       { name: "set_profiles", data: asInt32(rows.summed.setProfiles), encoding: "RLE_DICTIONARY" },
     );
   }
-  const { like, likeValues, unit } = sharing;
-  if (like) columns.push({ name: "like", data: like, encoding: "BYTE_STREAM_SPLIT" });
-  if (likeValues) columns.push({ name: "like_values", data: likeValues, encoding: "RLE_DICTIONARY" });
+  return encodeParquet([...columns, ...placeColumns(stored)]);
+}
+
+function placeColumns({ places: { page, stackLine, valueLine, unit }, pages }: StoredRows): ParquetColumn[] {
+  const columns: ParquetColumn[] = [];
+  const add = (name: string, data: Uint32Array, encoding: ParquetColumn["encoding"]): number =>
+    columns.push({ name, data: asInt32(data), encoding });
+  add("value_line", valueLine, "DELTA_BINARY_PACKED");
+  if (stackLine.some((line, row) => line !== valueLine[row]))
+    add("stack_line", stackLine, "DELTA_BINARY_PACKED");
   if (unit) columns.push({ name: "unit", data: unit, encoding: "DICTIONARY_OR_SPLIT" });
-  return encodeParquet(columns);
+  if (page) {
+    const ofPage = (field: keyof PagePlace): Uint32Array => page.map((index) => pages[index]![field]);
+    add("page", page, "DELTA_BINARY_PACKED");
+    add("page_size", ofPage("sizeBytes"), "RLE_DICTIONARY");
+    add("page_crc", ofPage("crc"), "RLE_DICTIONARY");
+  }
+  return columns;
 }
 
 /**
@@ -80,17 +113,45 @@ export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samp
       },
     }),
   };
-  const sharing: SampleSharing = {
-    like: columns.has("like") ? int32(columns, "like") : undefined,
-    likeValues: columns.has("like_values") ? int32(columns, "like_values") : undefined,
+  const valueLine = asUint32(int32(columns, "value_line"));
+  const places: RowPlaces = {
+    page: columns.has("page") ? asUint32(int32(columns, "page")) : undefined,
+    stackLine: columns.has("stack_line") ? asUint32(int32(columns, "stack_line")) : valueLine,
+    valueLine,
     unit: columns.has("unit") ? float64(columns, "unit") : undefined,
   };
   checkRows(rows, counts.series);
-  checkUnits(sharing);
-  return { rows, sharing };
+  checkUnits(places);
+  return { rows, places, pages: pagesOf(rows, places, columns) };
 }
 
-function checkUnits({ unit }: SampleSharing): void {
+/** Gathers what the rows say about their pages. A page ends with the last line that a row uses. */
+function pagesOf(
+  { count, firstSample }: RowColumns,
+  places: RowPlaces,
+  columns: ParquetColumns,
+): PagePlace[] {
+  const sizes = places.page && asUint32(int32(columns, "page_size"));
+  const crcs = places.page && asUint32(int32(columns, "page_crc"));
+  const pages: ({ row: number; lineCount: number } | undefined)[] = [undefined];
+  for (let row = 0; row < count; row++) {
+    const index = places.page?.[row] ?? 0;
+    const end = places.valueLine[row]! + firstSample[row + 1]! - firstSample[row]!;
+    if (index >= count || end > firstSample[count]! || places.stackLine[row]! > places.valueLine[row]!)
+      throw new DataLossError(`block: row refers to unknown samples: section=profiles row=${row}`);
+    const page = (pages[index] ??= { row, lineCount: 0 });
+    page.lineCount = Math.max(page.lineCount, end);
+  }
+  let end = MAGIC.length;
+  return Array.from(pages, (page, index) => {
+    if (!page) throw new DataLossError(`block: page has no rows: section=profiles page=${index}`);
+    const [offset, sizeBytes] = [end, sizes?.[page.row] ?? 0];
+    end += sizeBytes;
+    return { offset, sizeBytes, crc: crcs?.[page.row] ?? 0, lineCount: page.lineCount };
+  });
+}
+
+function checkUnits({ unit }: RowPlaces): void {
   if (!unit) return;
   for (let row = 0; row < unit.length; row++) {
     if (!(unit[row]! >= 1 && unit[row]! < WORD))

@@ -1,56 +1,157 @@
-import { DataLossError } from "@hearth/errors";
-import type { SampleColumns } from "@hearth/profile";
-import { decodeParquet } from "../codec/parquet-reader.ts";
-import { encodeParquet, type ParquetColumn } from "../codec/parquet-writer.ts";
-import { float64, idColumns, int32, joinIds } from "../codec/parquet-columns.ts";
-import type { StoredRows } from "./profiles-section.ts";
-import { expandSamples, storedSamples } from "./shared-samples.ts";
-
 /**
- * Encodes the samples of all rows as a Parquet file, in row order. The columns for span IDs, trace
- * IDs and the high parts of large values are only written if at least one sample needs them.
+ * The `samples` section is a Parquet file whose row groups are the dataset's pages. The `profiles`
+ * section says where each page lies and where each row's samples lie in it, so a reader needs
+ * neither the file's footer nor any other page.
  */
-export function encodeSamples({ rows, sharing }: StoredRows, samples: SampleColumns): Uint8Array {
-  const { stacktraceDelta, value, spanId, traceId } = storedSamples(rows, samples, sharing);
+import { heap, type Memory } from "@hearth/columns";
+import { DataLossError } from "@hearth/errors";
+import type { SampleColumns, SamplePage } from "@hearth/profile";
+import { asUint32, float64, idColumns, int32, joinIds, asInt32 } from "../codec/parquet-columns.ts";
+import { decodeRowGroup, onlyRowGroup, type ColumnType } from "../codec/parquet-reader.ts";
+import type { ParquetColumn } from "../codec/parquet-writer.ts";
+import type { StoredRows } from "./profiles-section.ts";
+
+/** What is needed to decode the pages of a dataset. */
+export interface PagedDataset {
+  readonly stored: StoredRows;
+  readonly stacktraceCount: number;
+}
+
+/** A page whose checksum has been verified, and the rows that are wanted from it, ascending. */
+export interface StoredPage {
+  readonly page: number;
+  /** The row group, or the whole section if the dataset has only one page. */
+  readonly bytes: Uint8Array;
+  readonly selected: Uint32Array;
+}
+
+const NO_LINES: SampleColumns = {
+  count: 0,
+  stacktrace: new Uint32Array(),
+  value: { low: new Float64Array(), high: undefined },
+  spanId: undefined,
+  traceId: undefined,
+};
+
+/** Returns the Parquet columns for the lines of a page, whose stack traces are differences. */
+export function pageColumns({ stacktrace, value, spanId, traceId }: SampleColumns): ParquetColumn[] {
   const columns: ParquetColumn[] = [
-    { name: "stacktrace_delta", data: stacktraceDelta, encoding: "BYTE_STREAM_SPLIT" },
+    { name: "stacktrace_delta", data: asInt32(stacktrace), encoding: "BYTE_STREAM_SPLIT" },
     { name: "value", data: value.low, encoding: "DICTIONARY_OR_SPLIT" },
   ];
   if (value.high) columns.push({ name: "value_high", data: value.high, encoding: "RLE_DICTIONARY" });
   if (spanId) columns.push(...idColumns("span_id", spanId, 2, "RLE_DICTIONARY"));
   if (traceId) columns.push(...idColumns("trace_id", traceId, 4, "RLE_DICTIONARY"));
-  return encodeParquet(columns);
+  return columns;
+}
+
+/** The optional columns come in groups of 1, 2 and 4, so their number tells which a page has. */
+function columnTypes(columnCount: number): ColumnType[] {
+  const optional = columnCount - 2;
+  const types: ColumnType[] = [
+    { name: "stacktrace_delta", type: "INT32" },
+    { name: "value", type: "DOUBLE" },
+  ];
+  if (optional & 1) types.push({ name: "value_high", type: "DOUBLE" });
+  for (let word = 0; word < (optional & 2); word++) types.push({ name: `span_id_${word}`, type: "INT32" });
+  for (let word = 0; word < (optional & 4); word++) types.push({ name: `trace_id_${word}`, type: "INT32" });
+  return types;
 }
 
 /**
- * Decodes a dataset's `samples` section, which is a Parquet file.
+ * Decodes the whole `samples` section. `stored.rows.firstSample` indexes the result.
  *
- * @param stored - the dataset's decoded rows.
- * @param counts - the number of samples and stack traces in the dataset.
- * @throws {DataLossError} if the file is damaged, or a sample refers to a stack trace that does not
- *   exist.
+ * @throws {DataLossError} if the section is damaged.
  */
-export function decodeSamples(
-  bytes: Uint8Array,
-  stored: StoredRows,
-  counts: { samples: number; stacktraces: number },
-): SampleColumns {
-  const columns = decodeParquet(bytes, "samples");
-  const value = {
-    low: float64(columns, "value"),
-    high: columns.has("value_high") ? float64(columns, "value_high") : undefined,
-  };
-  const count = value.low.length;
-  if (count !== counts.samples)
-    throw new DataLossError(`block: wrong number of samples: actual=${count} expected=${counts.samples}`);
-  const ids = (name: string, words: number): Uint8Array | undefined =>
-    columns.has(`${name}_0`) ? joinIds(columns, name, words) : undefined;
-  const rest = { value, spanId: ids("span_id", 2), traceId: ids("trace_id", 4) };
-  const stacktraceDelta = int32(columns, "stacktrace_delta");
-  const stacktrace = expandSamples(stored.rows, { stacktraceDelta, ...rest }, stored.sharing);
-  for (let i = 0; i < count; i++) {
-    if (stacktrace[i]! >= counts.stacktraces)
-      throw new DataLossError(`block: sample refers to an unknown stack trace: section=samples sample=${i}`);
+export function decodeSamples(bytes: Uint8Array, dataset: PagedDataset): SampleColumns {
+  const { rows, places, pages } = dataset.stored;
+  const lines = pages.map(({ offset, sizeBytes, lineCount }) =>
+    decodeLines(
+      places.page ? bytes.subarray(offset, offset + sizeBytes) : onlyRowGroup(bytes),
+      lineCount,
+      heap,
+    ),
+  );
+  const whole = { rows, samples: emptySamples(rows.firstSample[rows.count]!, lines, heap) };
+  for (let row = 0; row < rows.count; row++) expandRow(row, lines[places.page?.[row] ?? 0]!, dataset, whole);
+  return whole.samples;
+}
+
+/**
+ * Decodes the samples of the selected rows of a page.
+ *
+ * @param firstSample - becomes the column of that name in the result. It has an entry for each row
+ *   of the dataset and one more, and can be used again for the next page.
+ * @throws {DataLossError} if the page is damaged, or refers to a stack trace that does not exist.
+ */
+export function decodeSamplePage(
+  { page, bytes, selected }: StoredPage,
+  dataset: PagedDataset,
+  firstSample: Uint32Array,
+  memory: Memory,
+): SamplePage {
+  const { rows, places, pages } = dataset.stored;
+  const lines = decodeLines(places.page ? bytes : onlyRowGroup(bytes), pages[page]!.lineCount, memory);
+  let count = 0;
+  for (const row of selected) {
+    firstSample[row] = count;
+    firstSample[row + 1] = count += rows.firstSample[row + 1]! - rows.firstSample[row]!;
   }
-  return { count, stacktrace, ...rest };
+  const result = { rows: { ...rows, firstSample }, selected, samples: emptySamples(count, [lines], memory) };
+  for (const row of selected) expandRow(row, lines, dataset, result);
+  return result;
+}
+
+/** Allocates the columns that any of the pages has. */
+function emptySamples(count: number, pages: readonly SampleColumns[], memory: Memory): SampleColumns {
+  const high = pages.some(({ value }) => value.high) ? memory.float64(count) : undefined;
+  return {
+    count,
+    stacktrace: memory.uint32(count),
+    value: { low: memory.float64(count), high },
+    spanId: pages.some(({ spanId }) => spanId) ? memory.uint8(count * 8) : undefined,
+    traceId: pages.some(({ traceId }) => traceId) ? memory.uint8(count * 16) : undefined,
+  };
+}
+
+function decodeLines(bytes: Uint8Array, count: number, memory: Memory): SampleColumns {
+  if (count === 0) return NO_LINES;
+  const columns = decodeRowGroup(bytes, { section: "samples", rowCount: count, columnTypes }, memory);
+  const high = columns.has("value_high") ? float64(columns, "value_high") : undefined;
+  return {
+    count,
+    stacktrace: asUint32(int32(columns, "stacktrace_delta")),
+    value: { low: float64(columns, "value"), high },
+    spanId: columns.has("span_id_0") ? joinIds(columns, "span_id", 2, memory) : undefined,
+    traceId: columns.has("trace_id_0") ? joinIds(columns, "trace_id", 4, memory) : undefined,
+  };
+}
+
+function expandRow(
+  row: number,
+  lines: SampleColumns,
+  { stored: { places }, stacktraceCount }: PagedDataset,
+  { rows, samples }: Omit<SamplePage, "selected">,
+): void {
+  const to = rows.firstSample[row]!;
+  const count = rows.firstSample[row + 1]! - to;
+  const stacksAt = places.stackLine[row]!;
+  const valuesAt = places.valueLine[row]!;
+  const unit = places.unit?.[row] ?? 1;
+  const deltas = lines.stacktrace;
+  const quotients = lines.value.low;
+  const { stacktrace } = samples;
+  const { low, high } = samples.value;
+  let last = 0;
+  for (let i = 0; i < count; i++) {
+    stacktrace[to + i] = last += deltas[stacksAt + i]!;
+    low[to + i] = quotients[valuesAt + i]! * unit;
+  }
+  // The differences are unsigned, so the last stack trace is the largest.
+  if (last >= stacktraceCount)
+    throw new DataLossError(`block: sample refers to an unknown stack trace: section=samples row=${row}`);
+  if (lines.value.high) high!.set(lines.value.high.subarray(valuesAt, valuesAt + count), to);
+  if (lines.spanId) samples.spanId!.set(lines.spanId.subarray(stacksAt * 8, (stacksAt + count) * 8), to * 8);
+  if (lines.traceId)
+    samples.traceId!.set(lines.traceId.subarray(stacksAt * 16, (stacksAt + count) * 16), to * 16);
 }

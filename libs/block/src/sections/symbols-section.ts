@@ -9,6 +9,7 @@ import {
   type StringColumn,
   type Symbols,
 } from "@hearth/symbols";
+import type { DatasetMeta } from "../block-meta.ts";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import { readStrings, writeStrings } from "./tree-section.ts";
 
@@ -56,6 +57,20 @@ export function decodeSymbols(bytes: Uint8Array, names: StringColumn, memory: Me
   const symbols = { strings, mappings, functions, locations, lines, stacktraces };
   checkSymbols(symbols);
   return symbols;
+}
+
+/** Returns what the metadata of a dataset records about the symbols of its parts. */
+export function symbolCounts(
+  parts: readonly { readonly symbols: Symbols }[],
+): Pick<DatasetMeta, "stacktraceCount" | "symbolBytes"> {
+  const counts = { stacktraceCount: 0, symbolBytes: 0 };
+  for (const { symbols } of parts) {
+    const { strings, mappings, functions, locations, lines, stacktraces } = symbols;
+    counts.stacktraceCount += stacktraces.parent.length;
+    for (const table of [strings, mappings, functions, locations, lines])
+      for (const column of Object.values(table) as ArrayBufferView[]) counts.symbolBytes += column.byteLength;
+  }
+  return counts;
 }
 
 function stringsFrom({ bytes, offsets }: StringColumn, first: number, memory: Memory): StringColumn {

@@ -30,6 +30,8 @@ export function blockId(number: number): string {
   return `01J2VJ${String(number).padStart(3, "0")}DC160REPAD2VN88XN`;
 }
 
+/** Pages are tiny, so that a few rows fill several. */
+export const pageValues = 3;
 const SEGMENT = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };
 
 /**
@@ -39,7 +41,7 @@ const SEGMENT = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };
 export function segmentOf(placed: readonly PlacedRow[], number: number): StoredBlock {
   if (placed.length === 0) return emptySegment(number);
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter(SEGMENT, sink);
+  const writer = new BlockWriter(SEGMENT, sink, { pageValues });
   for (const rows of Map.groupBy(placed, ({ tenant, service }) => `${tenant}/${service}`).values()) {
     const columns = buildProfileColumns(rows.map(({ row }) => row));
     writer.addDataset(rows[0]!.tenant, rows[0]!.service, sorted(columns));
@@ -70,7 +72,7 @@ function sorted(columns: ProfileColumns): ProfileColumns {
 
 function emptySegment(number: number): StoredBlock {
   const times = { minTimeMs: 0, maxTimeMs: 0 };
-  const meta = { ...SEGMENT, ...times, id: blockId(number), formatVersion: 3, sizeBytes: 0, datasets: [] };
+  const meta = { ...SEGMENT, ...times, id: blockId(number), formatVersion: 4, sizeBytes: 0, datasets: [] };
   return { meta, bytes: new Uint8Array(0) };
 }
 
@@ -97,7 +99,13 @@ export async function merge(
   outputLevel = 0,
 ): Promise<Merged> {
   const openSink = (): MemoryPartSink => new MemoryPartSink();
-  const input = { sources: blocks.map(sourceOf), openSink, outputLevel, ...(deletions && { deletions }) };
+  const input = {
+    sources: blocks.map(sourceOf),
+    openSink,
+    outputLevel,
+    pageValues,
+    ...(deletions && { deletions }),
+  };
   const { outputs, ...counts } = await mergeBlocks(input, never);
   return { ...counts, blocks: outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() })) };
 }

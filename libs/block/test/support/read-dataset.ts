@@ -1,16 +1,21 @@
 import { ProfileMerger, type ProfileColumns } from "@hearth/profile";
-import { heap } from "@hearth/columns";
+import { Arena, heap } from "@hearth/columns";
+import { PageCollector } from "@hearth/testing";
 import { OPTIONAL_SECTIONS } from "../../src/block-meta.ts";
 import { decodeDataset } from "../../src/decode-dataset.ts";
 import {
   callTreeOf,
   type DatasetCallTree,
   type DatasetMeta,
+  decodeLogBatches,
   decodeLogRows,
   decodeNames,
   decodeTree,
   fetchSections,
   isLog,
+  type RangeReader,
+  readSamplePages,
+  type SectionKind,
 } from "../../src/index.ts";
 
 const never = new AbortController().signal;
@@ -28,10 +33,33 @@ export async function readDataset(
     read: (offset: number, length: number) => Promise.resolve(object.subarray(offset, offset + length)),
   };
   const sections = await fetchSections(dataset, kinds, { reader, block: "b" }, never);
-  const parts = decodeDataset(dataset, sections, heap);
   if (isLog(dataset)) decodeLogRows(sections.get("rows")!, dataset);
-  const columns = isLog(dataset) ? ProfileMerger.merge(parts) : parts[0]!;
+  const columns = isLog(dataset)
+    ? ProfileMerger.merge(decodeLogBatches(sections.get("batches")!, dataset))
+    : await readPages(dataset, sections, reader);
   const stored = sections.get("tree");
   const tree = stored ? decodeTree(stored, decodeNames(sections.get("names")!)) : callTreeOf(columns.symbols);
   return { ...columns, tree };
+}
+
+async function readPages(
+  meta: DatasetMeta,
+  sections: ReadonlyMap<SectionKind, Uint8Array>,
+  reader: RangeReader,
+): Promise<ProfileColumns> {
+  const { series, stored, symbols } = decodeDataset(meta, sections, heap);
+  const stacktraceCount = symbols.stacktraces.parent.length;
+  const source = {
+    block: "b",
+    meta,
+    stored,
+    stacktraceCount,
+    reader,
+    direct: reader,
+    arena: new Arena({ chunkBytes: 4096 }),
+  };
+  const pages = new PageCollector();
+  const all = stored.rows.series.map((_, row) => row);
+  for await (const page of readSamplePages(source, all, never)) pages.add(page);
+  return { series, symbols, ...pages.build(stored.rows) };
 }

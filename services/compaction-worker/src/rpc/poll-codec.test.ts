@@ -136,7 +136,7 @@ describe("decodeAnswer", () => {
           sources: [output],
           deletions: { list: [deletion], upTo: 9, isRewrite: true },
           outputLevel: 0,
-          maxFormatVersion: 3,
+          maxFormatVersion: 4,
         },
         {
           type: "compaction",
@@ -146,7 +146,7 @@ describe("decodeAnswer", () => {
           sources: [],
           deletions: { list: [], upTo: 0, isRewrite: false },
           outputLevel: 4,
-          maxFormatVersion: 3,
+          maxFormatVersion: 4,
         },
         {
           type: "object removal",

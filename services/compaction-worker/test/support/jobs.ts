@@ -5,7 +5,7 @@ import type { CompactionJob, JobClaim, ObjectRemovalJob } from "../../src/jobs/j
 /** Builds block metadata for a test. By default, the block has no datasets. */
 export function blockMeta(sketch: Partial<BlockMeta> & { readonly id: string }): BlockMeta {
   return {
-    formatVersion: 3,
+    formatVersion: 4,
     tenant: sketch.level === undefined || sketch.level === 0 ? "" : "acme",
     shard: 1,
     level: 0,
@@ -28,7 +28,7 @@ export function compaction(claim: JobClaim, sketch: Partial<CompactionJob> = {})
     sources: [blockMeta({ id: "A" })],
     deletions,
     outputLevel: 0,
-    maxFormatVersion: 3,
+    maxFormatVersion: 4,
     ...sketch,
   };
 }

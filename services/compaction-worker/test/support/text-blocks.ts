@@ -40,6 +40,8 @@ export function textBlock(
     seriesCount: 1,
     profileCount: rows.filter((row) => tenantOf(row) === tenant).length,
     sampleCount: 1,
+    stacktraceCount: 1,
+    symbolBytes: 100,
   }));
   return { meta: blockMeta({ ...place, sizeBytes: bytes.length, datasets }), bytes };
 }

@@ -27,7 +27,14 @@ export type NewBlock = BlockMeta | OpaqueBlock;
  * Stands in for a payload that cannot be decoded. The leader refuses such payloads, but applying a
  * command doesn't look at them. Readers treat a dataset without sections as damaged.
  */
-const NO_PAYLOAD: DatasetPayload = { sections: [], seriesCount: 0, profileCount: 0, sampleCount: 0 };
+const NO_PAYLOAD: DatasetPayload = {
+  sections: [],
+  seriesCount: 0,
+  profileCount: 0,
+  sampleCount: 0,
+  stacktraceCount: 0,
+  symbolBytes: 0,
+};
 
 /** A block record without its datasets. */
 export interface RecordHead {
@@ -131,7 +138,10 @@ export function decodeDataset(bytes: ByteReader, kind: DatasetKind, blockMinTime
   const maxTimeMs = minTimeMs + bytes.integer();
   const offset = bytes.integer();
   const sizeBytes = bytes.integer();
-  const { sections, seriesCount, profileCount, sampleCount } = payloadOf(bytes, offset);
+  const { sections, seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes } = payloadOf(
+    bytes,
+    offset,
+  );
   return {
     tenant: kind.tenant,
     service: kind.service,
@@ -144,6 +154,8 @@ export function decodeDataset(bytes: ByteReader, kind: DatasetKind, blockMinTime
     seriesCount,
     profileCount,
     sampleCount,
+    stacktraceCount,
+    symbolBytes,
   };
 }
 

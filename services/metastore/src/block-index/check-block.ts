@@ -84,7 +84,8 @@ function datasetRefusal(dataset: NewBlock["datasets"][number], block: NewBlock):
 function payloadRefusal(dataset: DatasetMeta): string | undefined {
   if (dataset.sections.length > BLOCK_LIMITS.sections) return "there are too many sections";
   if (!dataset.sections.every((section) => isSection(section, dataset))) return "a section is invalid";
-  if (!isCount(dataset.seriesCount) || !isCount(dataset.profileCount) || !isCount(dataset.sampleCount)) {
+  const { seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes } = dataset;
+  if (![seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes].every(isCount)) {
     return "a count is out of range";
   }
   return undefined;

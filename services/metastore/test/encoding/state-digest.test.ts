@@ -80,8 +80,8 @@ describe("the digest of a state", () => {
   it("is the same in all programs of one version", () => {
     const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
-      version: 8,
-      digest: "a7088378d21e131d",
+      version: 9,
+      digest: "709204e797acea46",
     });
   });
 });

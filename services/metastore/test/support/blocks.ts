@@ -63,6 +63,8 @@ export function dataset(fields: Partial<DatasetMeta> = {}): DatasetMeta {
     seriesCount: 2,
     profileCount: 3,
     sampleCount: 4_000,
+    stacktraceCount: 1,
+    symbolBytes: 100,
     ...fields,
   };
 }
@@ -70,7 +72,7 @@ export function dataset(fields: Partial<DatasetMeta> = {}): DatasetMeta {
 export function block(id: string, fields: Partial<BlockMeta> = {}): BlockMeta {
   const datasets = fields.datasets ?? [dataset()];
   return {
-    formatVersion: 3,
+    formatVersion: 4,
     id,
     tenant: "",
     shard: 1,

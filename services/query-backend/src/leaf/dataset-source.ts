@@ -37,6 +37,7 @@ import {
   type ProfileColumns,
   type RowColumns,
   type SampleColumns,
+  type SamplePage,
 } from "@hearth/profile";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { throwIfAborted } from "@hearth/runtime";
@@ -44,6 +45,7 @@ import type { StringColumn, Symbols } from "@hearth/symbols";
 import { unnamedBinaries, type FrameNamer, type FrameNaming } from "./frame-naming.ts";
 import type { KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
+import { MAX_CACHED_PAGES, scanPages } from "./sample-pages.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
 import type { SharedSymbols } from "./shared-symbols.ts";
 import type { SharedTree } from "./shared-tree.ts";
@@ -201,6 +203,26 @@ export class DatasetSource {
     );
   }
 
+  /** Yields the samples of the selected rows. A page is only valid until the next is asked for. */
+  async *samplePages(
+    selected: Uint32Array,
+    stacktraceCount: number,
+    signal: AbortSignal,
+  ): AsyncGenerator<SamplePage> {
+    const stored = isLog(this.meta) ? undefined : await this.#storedRows(signal);
+    if (stored && stored.pages.length > MAX_CACHED_PAGES) {
+      const readers = { reader: this.#reader, direct: this.#reader.direct };
+      yield* scanPages(
+        { block: this.blockId, meta: this.meta, stored, stacktraceCount, ...readers },
+        selected,
+        signal,
+      );
+    } else {
+      const rows = stored?.rows ?? (await this.rows(signal));
+      yield { rows, selected, samples: await this.samples(stacktraceCount, signal) };
+    }
+  }
+
   /**
    * Returns the dataset's samples.
    *
@@ -209,12 +231,11 @@ export class DatasetSource {
    */
   async samples(stacktraces: number, signal: AbortSignal): Promise<SampleColumns> {
     if (isLog(this.meta)) return this.#fromBatches("batches", joinSamples, signal);
-    const counts = { samples: this.meta.sampleCount, stacktraces };
     const stored = await this.#storedRows(signal);
     return this.#part(
       "samples",
       ["samples"],
-      (sections) => decodeSamples(sections.get("samples")!, stored, counts),
+      (sections) => decodeSamples(sections.get("samples")!, { stored, stacktraceCount: stacktraces }),
       signal,
     );
   }

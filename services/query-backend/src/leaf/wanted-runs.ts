@@ -11,6 +11,7 @@ import type { LeafRequest } from "./leaf-request.ts";
 import type { Needs } from "./selection.ts";
 import { mayRollUp } from "./usable-rollups.ts";
 import { type Run, runsOf } from "./run-reader.ts";
+import { hasFewPages } from "./sample-pages.ts";
 
 export interface RunRequest extends Pick<LeafRequest, "matchers" | "startMs" | "endMs"> {
   readonly needs: Needs;
@@ -59,7 +60,7 @@ function wantedKinds(dataset: DatasetMeta, request: RunRequest): ReadonlySet<Sec
   if (isRolledUp) kinds.add("rollup");
   if (!isRolledUp || needs.rowsWithRollups) kinds.add("profiles");
   if (readsStacks) kinds.add("names");
-  if (readsStacks && !isRolledUp) kinds.add("samples");
+  if (readsStacks && !isRolledUp && hasFewPages(dataset)) kinds.add("samples");
   if (needs.nodesIn || needs.tree) kinds.add(hasSection(dataset, "tree") ? "tree" : "symbols");
   if (needs.stacktracesIn) kinds.add("symbols");
   return kinds;

@@ -6,7 +6,7 @@ import { BlockReceiver, BlockSender } from "./block-exchange.ts";
 
 function block(id: number, offsets: readonly number[]): BlockMeta {
   return {
-    formatVersion: 3,
+    formatVersion: 4,
     id: `block-${id}`,
     tenant: "",
     shard: 1,
@@ -27,6 +27,8 @@ function block(id: number, offsets: readonly number[]): BlockMeta {
       seriesCount: 1,
       profileCount: 1,
       sampleCount: 1,
+      stacktraceCount: 1,
+      symbolBytes: 100,
     })),
   };
 }

@@ -37,6 +37,8 @@ const dataset = fc.record({
   seriesCount: integer,
   profileCount: integer,
   sampleCount: wide,
+  stacktraceCount: integer,
+  symbolBytes: integer,
 });
 const blockMeta = fc.record({
   formatVersion: integer,

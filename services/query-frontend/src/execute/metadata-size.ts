@@ -24,6 +24,7 @@ export function metadataSizeBytes(meta: BlockMeta): number {
 function datasetBytes(dataset: Dataset): number {
   let sum = integer(dataset.tenant) + integer(dataset.name) + wide(dataset.minTimeMs);
   sum += wide(dataset.maxTimeMs) + wide(dataset.offset) + wide(dataset.sizeBytes);
+  sum += integer(dataset.stacktraceCount) + integer(dataset.symbolBytes);
   sum += integer(dataset.seriesCount) + integer(dataset.profileCount) + wide(dataset.sampleCount);
   for (const section of dataset.sections) sum += nested(sectionBytes(section));
   for (const section of dataset.optionalSections) sum += nested(sectionBytes(section));

@@ -1,0 +1,175 @@
+/**
+ * Merges the parts of one dataset. It holds their rows and the merged symbols, but their samples
+ * only pass through, a page at a time. The parts follow each other in the output, so it makes no
+ * difference how many of them overlap in time.
+ */
+import { type Arena, copied, type Memory } from "@hearth/columns";
+import {
+  RowMerger,
+  TimeSums,
+  type ExcludedRows,
+  type ProfileRows,
+  type RowOrder,
+  type SamplePage,
+} from "@hearth/profile";
+import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
+import { SETTLED_LEVEL, type OpenDataset } from "../block-writer.ts";
+import { depthFirst, renumbered } from "../depth-first.ts";
+import { ConservationLedger } from "./conservation.ts";
+import type { MergePlan } from "./plan-merge.ts";
+
+/** A batch of a log, or any other source dataset. */
+export interface MergePart extends ProfileRows {
+  /** These only need to be valid while the part is being added. */
+  readonly symbols: Symbols;
+  /** Yields the samples of rows, which are given in ascending order. */
+  readonly pages: (selected: Uint32Array) => AsyncIterable<SamplePage> | Iterable<SamplePage>;
+  /** The stack traces of all samples. If this is absent, all those in `symbols` are in use. */
+  readonly used?: Uint32Array;
+}
+
+export interface DatasetMergeDeps {
+  /** Starts the output. It is not called if no row is kept. */
+  readonly open: (stacktraceCount: number) => OpenDataset;
+  /** Holds what lives as long as the merge. */
+  readonly memory: Memory;
+  /** The merge resets this arena for each part and page. */
+  readonly scratch: Arena;
+  readonly pageValues: number;
+}
+
+/** A part whose rows and symbols have been merged. */
+interface AddedPart extends Pick<MergePart, "series" | "pages"> {
+  readonly kept: Uint32Array;
+  /** For each kept row of the part, its number among the kept rows of all parts. */
+  readonly keys: Uint32Array;
+  /** For each stack trace of the part, its number in the output. */
+  readonly numbers: Uint32Array;
+}
+
+/** A tier collects this many pages' worth of values before it sums them. */
+export const SUMMED_PAGES = 16;
+
+export class DatasetMerge {
+  /** The number of rows that were dropped as duplicates. */
+  repeatedRows = 0;
+  readonly #plan: MergePlan;
+  readonly #deps: DatasetMergeDeps;
+  readonly #rows: RowMerger;
+  readonly #ledger = new ConservationLedger();
+  /** The parts whose samples wait until the stack traces have their final numbers. */
+  readonly #waiting: AddedPart[] = [];
+  /** This is dropped as soon as possible, since its hash tables are large. */
+  #symbols: SymbolsBuilder | undefined;
+  #output: OpenDataset | undefined;
+
+  constructor(plan: MergePlan, deps: DatasetMergeDeps) {
+    this.#plan = plan;
+    this.#deps = deps;
+    this.#rows = new RowMerger(deps.memory);
+    this.#symbols = new SymbolsBuilder(deps.memory, deps.scratch);
+  }
+
+  get keptRows(): number {
+    return this.#rows.rowCount;
+  }
+
+  /** Adds a part, without its deleted and repeated rows, and the symbols that only those use. */
+  async add(part: MergePart, deleted: ExcludedRows | undefined): Promise<void> {
+    const { series, rows, pages } = part;
+    const { memory, scratch, open } = this.#deps;
+    const firstKey = this.keptRows;
+    const kept = this.#rows.add(part, deleted?.isExcluded);
+    this.repeatedRows += rows.count - kept.length - (deleted?.count ?? 0);
+    this.#ledger.add(part, kept, deleted?.count ?? 0);
+    const keys = memory.uint32(rows.count);
+    for (let i = 0; i < kept.length; i++) keys[kept[i]!] = firstKey + i;
+    scratch.reset();
+    const used = kept.length === rows.count ? part.used : await usedStacktraces(part, kept, scratch);
+    const numbers = this.#symbols!.merge(part.symbols, used);
+    if (this.#plan.level >= SETTLED_LEVEL) {
+      this.#waiting.push({ series, pages, kept, keys, numbers: copied(numbers, memory) });
+    } else if (kept.length > 0) {
+      // Copy the samples at once, so that a log need not be held or read again. The numbers must
+      // outlive `scratch` only if there can be a second page.
+      const added = { series, pages, kept, keys, numbers: part.used ? numbers : numbers.slice() };
+      await this.#copy(added, (this.#output ??= open(0)));
+    }
+  }
+
+  /**
+   * Completes the output, and checks it against the parts. At least one row must have been kept.
+   *
+   * @returns the number of rows that were written.
+   */
+  async finish(): Promise<number> {
+    const merged = this.#rows.build();
+    const symbols = this.#finalSymbols();
+    const stacktraceCount = symbols.stacktraces.parent.length;
+    const output = this.#output ?? this.#deps.open(stacktraceCount);
+    const resolutionMs = this.#plan.tier?.resolutionMs ?? 0;
+    if (resolutionMs === 0) {
+      for (const part of this.#waiting.splice(0)) await this.#copy(part, output);
+      this.#ledger.check(output.finish({ ...merged, symbols }, merged.rowOrder.order), this.repeatedRows);
+      return merged.rows.count;
+    }
+    this.#ledger.check(merged, this.repeatedRows);
+    const batchValues = SUMMED_PAGES * this.#deps.pageValues;
+    const sums = new TimeSums(merged, { resolutionMs, stacktraceCount, batchValues }, this.#deps.memory);
+    for (const batch of sums.batches()) {
+      await this.#collect(batch, merged.rowOrder, sums);
+      for (const page of sums.take()) output.add(page, merged.series);
+    }
+    this.#ledger.checkSums(output.finish({ series: merged.series, rows: sums.rows, symbols }));
+    return sums.rows.count;
+  }
+
+  #finalSymbols(): Symbols {
+    const merged = this.#symbols!.view();
+    this.#symbols = undefined;
+    if (this.#plan.level < SETTLED_LEVEL) return merged;
+    const { symbols, numbers: final } = depthFirst(merged, this.#deps.memory);
+    for (const { numbers } of this.#waiting)
+      for (let i = 0; i < numbers.length; i++)
+        if (numbers[i]! < final.length) numbers[i] = final[numbers[i]!]!;
+    return symbols;
+  }
+
+  #copy(part: AddedPart, output: OpenDataset): Promise<void> {
+    return this.#read(part, part.kept, (page) => output.add(page, part.series, part.keys));
+  }
+
+  /** Adds the samples of the merged rows in `batch` to `sums`. */
+  async #collect(batch: readonly number[], { kept, order }: RowOrder, sums: TimeSums): Promise<void> {
+    for (const [source, rows] of Map.groupBy(batch, (row) => kept.source[order[row]!]!)) {
+      const mergedRows = new Map(rows.map((row) => [kept.row[order[row]!]!, row]));
+      await this.#read(this.#waiting[source]!, Uint32Array.from(mergedRows.keys()).sort(), (page) => {
+        for (const row of page.selected)
+          sums.add(mergedRows.get(row)!, page.samples, page.rows.firstSample[row]!);
+      });
+    }
+  }
+
+  /** Hands the pages of a part to `use`, with the output's numbers for their stack traces. */
+  async #read(part: AddedPart, selected: Uint32Array, use: (page: SamplePage) => void): Promise<void> {
+    const { scratch } = this.#deps;
+    for await (const page of part.pages(selected)) {
+      const stacktrace = renumbered(page.samples.stacktrace, part.numbers, scratch);
+      use({ ...page, samples: { ...page.samples, stacktrace } });
+      scratch.reset();
+    }
+  }
+}
+
+/** Lists the stack traces of the kept rows. Each is at its own index, with the root in between. */
+async function usedStacktraces(part: MergePart, kept: Uint32Array, memory: Memory): Promise<Uint32Array> {
+  const used = memory.uint32(part.symbols.stacktraces.parent.length);
+  for await (const page of part.pages(kept)) markStacktraces(page, used);
+  return used;
+}
+
+function markStacktraces({ rows, selected, samples: { stacktrace } }: SamplePage, used: Uint32Array): void {
+  for (const row of selected)
+    for (let i = rows.firstSample[row]!; i < rows.firstSample[row + 1]!; i++)
+      used[stacktrace[i]!] = stacktrace[i]!;
+}

@@ -1,0 +1,172 @@
+/**
+ * Rows of a page can share its lines. The sample types of a profile usually have the same stack
+ * traces, and often their values are multiples of each other: 3 samples at 10 ms each are 30 ms of
+ * CPU time. So values are divided by the row's unit, their greatest common divisor. A row that then
+ * equals an earlier one takes no lines. If only its values differ, its other columns hold zeros.
+ */
+import { ExactSums, grown, type Memory } from "@hearth/columns";
+import { SampleOrder, type SampleColumns } from "@hearth/profile";
+import { finish, mix } from "@hearth/symbols";
+
+/** The lines of a page at which a row's stack traces and its values start. */
+export interface RowPlace {
+  readonly stackLine: number;
+  readonly valueLine: number;
+  readonly unit: number;
+  readonly count: number;
+}
+
+/** Collects the lines of one page after another, in the same buffers. */
+export class PageLines {
+  /** Entry 0 is the sum of the values that were stored for the latest row. */
+  readonly total: ExactSums;
+  readonly #memory: Memory;
+  readonly #sorter: SampleOrder;
+  /** The rows that store stack traces, by a hash of those. A collision only prevents sharing. */
+  readonly #known = new Map<number, RowPlace>();
+  #count = 0;
+  #delta: Uint32Array;
+  #low: Float64Array;
+  /** These columns exist once a row of the page needs them, and hold zeros beyond `#count`. */
+  #high: Float64Array | undefined;
+  #spanId: Uint8Array | undefined;
+  #traceId: Uint8Array | undefined;
+
+  constructor(memory: Memory) {
+    this.#memory = memory;
+    this.total = new ExactSums(1, memory);
+    this.#sorter = new SampleOrder(memory);
+    this.#delta = memory.uint32(0);
+    this.#low = memory.float64(0);
+  }
+
+  /** Adds the samples `[first, end)` as a row, sorted by stack trace. */
+  add(samples: SampleColumns, first: number, end: number): RowPlace {
+    const [line, count] = [this.#count, end - first];
+    this.#reserve(line + count, samples);
+    const order = this.#sorter.of(samples.stacktrace.subarray(first, end));
+    const hash = this.#putStacks(samples, first, order);
+    const unit = this.#putValues(samples, first, order);
+    const own = { stackLine: line, valueLine: line, unit, count };
+    const other = this.#known.get(hash);
+    if (other?.count !== count || !this.#hasStacksOf(other)) {
+      this.#known.set(hash, own);
+      this.#count += count;
+      return own;
+    }
+    this.#delta.fill(0, line, line + count);
+    this.#spanId?.fill(0, line * 8, (line + count) * 8);
+    this.#traceId?.fill(0, line * 16, (line + count) * 16);
+    if (this.#repeats(this.#low, other) && this.#repeats(this.#high, other)) {
+      this.#high?.fill(0, line, line + count);
+      return { ...other, unit };
+    }
+    this.#count += count;
+    return { ...own, stackLine: other.stackLine };
+  }
+
+  /** Ends the page and returns its lines, which are valid until the next row is added. */
+  take(): SampleColumns {
+    const count = this.#count;
+    const lines = {
+      count,
+      stacktrace: this.#delta.subarray(0, count),
+      value: { low: this.#low.subarray(0, count), high: unlessZero(this.#high?.subarray(0, count)) },
+      spanId: unlessZero(this.#spanId?.subarray(0, count * 8)),
+      traceId: unlessZero(this.#traceId?.subarray(0, count * 16)),
+    };
+    this.#count = 0;
+    this.#high = this.#spanId = this.#traceId = undefined;
+    this.#known.clear();
+    return lines;
+  }
+
+  #reserve(count: number, { value, spanId, traceId }: SampleColumns): void {
+    this.#delta = grown(this.#delta, count, this.#memory);
+    this.#low = grown(this.#low, count, this.#memory);
+    const { length } = this.#low;
+    if (this.#high ?? value.high) this.#high = grown(this.#high ?? new Float64Array(), length);
+    if (this.#spanId ?? spanId) this.#spanId = grown(this.#spanId ?? new Uint8Array(), length * 8);
+    if (this.#traceId ?? traceId) this.#traceId = grown(this.#traceId ?? new Uint8Array(), length * 16);
+  }
+
+  /** Writes a row's stack traces, spans and traces after the last line, and returns their hash. */
+  #putStacks({ stacktrace, spanId, traceId }: SampleColumns, first: number, order: Uint32Array): number {
+    const delta = this.#delta;
+    const line = this.#count;
+    let hash = order.length;
+    for (let i = 0, last = 0; i < order.length; i++) {
+      const stack = stacktrace[first + order[i]!]!;
+      delta[line + i] = stack - last;
+      hash = mix(hash, (last = stack));
+    }
+    if (spanId) hash ^= putIds(spanId.subarray(first * 8), this.#spanId!.subarray(line * 8), order, 8);
+    if (traceId) hash ^= putIds(traceId.subarray(first * 16), this.#traceId!.subarray(line * 16), order, 16);
+    // Maps are fastest with small integers as keys.
+    return finish(hash) >> 2;
+  }
+
+  /** Writes a row's values after the last line, and returns the unit by which they are divided. */
+  #putValues({ value: { low, high } }: SampleColumns, first: number, order: Uint32Array): number {
+    const { total } = this;
+    const to = this.#low;
+    const line = this.#count;
+    const end = first + order.length;
+    const large = unlessZero(high?.subarray(first, end));
+    const unit = large ? 1 : greatestDivisor(low, first, end);
+    total.clear(0);
+    for (let i = 0; i < order.length; i++) {
+      const quotient = (to[line + i] = low[first + order[i]!]! / unit);
+      total.add(0, quotient * unit, large ? (this.#high![line + i] = large[order[i]!]!) : 0);
+    }
+    return unit;
+  }
+
+  #hasStacksOf(other: RowPlace): boolean {
+    return (
+      this.#repeats(this.#delta, other) &&
+      this.#repeats(this.#spanId, other, 8) &&
+      this.#repeats(this.#traceId, other, 16)
+    );
+  }
+
+  /** Returns whether the entries after the last line equal those of an earlier row. */
+  #repeats(column: Column | undefined, { stackLine, count }: RowPlace, width = 1): boolean {
+    if (!column) return true;
+    const end = (stackLine + count) * width;
+    for (let i = stackLine * width, j = this.#count * width; i < end; i++, j++)
+      if (column[i] !== column[j]) return false;
+    return true;
+  }
+}
+
+type Column = Uint8Array | Uint32Array | Float64Array;
+
+function unlessZero<T extends Column>(column: T | undefined): T | undefined {
+  return column?.some((entry) => entry !== 0) ? column : undefined;
+}
+
+/** Copies IDs of `width` bytes in the given order. Returns their hash, which is 0 for zeros. */
+function putIds(from: Uint8Array, to: Uint8Array, order: Uint32Array, width: number): number {
+  let hash = 0;
+  for (let i = 0; i < order.length; i++) {
+    for (let byte = 0; byte < width; byte++)
+      hash = (Math.imul(hash, 31) + (to[i * width + byte] = from[order[i]! * width + byte]!)) | 0;
+  }
+  return hash;
+}
+
+function greatestDivisor(values: Float64Array, first: number, end: number): number {
+  let unit = 0;
+  for (let i = first; i < end && unit !== 1; i++) {
+    const value = values[i]!;
+    // If both numbers are integers below 2^52, a fractional quotient is never rounded to a whole.
+    if (value !== unit && !Number.isInteger(value / unit)) unit = greatestCommonDivisor(value, unit);
+  }
+  return Math.max(1, unit);
+}
+
+function greatestCommonDivisor(a: number, b: number): number {
+  while (b > 0) [a, b] = [b, a % b];
+  return a;
+}

@@ -1,0 +1,123 @@
+import { crc32 } from "node:zlib";
+import { exactToBigInt, grown, type Memory } from "@hearth/columns";
+import { invariant } from "@hearth/errors";
+import { compareProfiles, type RowColumns, type SamplePage } from "@hearth/profile";
+import { ParquetFile } from "../codec/parquet-writer.ts";
+import type { PartSink } from "../part-sink.ts";
+import { PageLines } from "./page-lines.ts";
+import type { PagePlace, StoredRows } from "./profiles-section.ts";
+import { pageColumns } from "./samples-section.ts";
+
+/** A page ends with the profile that brings it to this many values, which take 1.5 MB decoded. */
+export const PAGE_VALUES = 1 << 17;
+/** A page that has grown to this many times its size ends even within a profile. */
+const MAX_OVERSIZE = 4;
+
+/** What is noted about each row until the section ends. */
+const FIELDS = { page: 0, stackLine: 1, valueLine: 2, count: 3 };
+const FIELD_COUNT = 4;
+
+/** Streams the `samples` section of a dataset to a sink, and holds only one page. */
+export class SamplesWriter {
+  readonly #memory: Memory;
+  readonly #pageValues: number;
+  readonly #file: ParquetFile;
+  readonly #lines: PageLines;
+  readonly #pages: PagePlace[] = [];
+  #fields: Uint32Array;
+  #units: Float64Array;
+  /** The number of values in the open page, including those that rows share. */
+  #valueCount = 0;
+  #latest: { readonly rows: RowColumns; readonly row: number } | undefined;
+
+  constructor(sink: PartSink, memory: Memory, pageValues = PAGE_VALUES) {
+    this.#memory = memory;
+    this.#pageValues = pageValues;
+    this.#file = new ParquetFile(sink);
+    this.#lines = new PageLines(memory);
+    this.#fields = memory.uint32(0);
+    this.#units = memory.float64(0);
+  }
+
+  /**
+   * Appends the samples of the selected rows, in order of time.
+   *
+   * @param keys - gives each row the number by which {@link finish} refers to it. By default, that
+   *   is its index.
+   * @throws {InvariantError} if the values of a row do not add up to its total.
+   */
+  add(page: SamplePage, keys?: Uint32Array): void {
+    const { rows, selected } = page;
+    const sizeOf = (row: number): number => rows.firstSample[row + 1]! - rows.firstSample[row]!;
+    // Rows with the same stack traces should follow each other, because they are then sorted once.
+    const order = selected.toSorted((a, b) => compareProfiles(rows, a, b) || sizeOf(a) - sizeOf(b) || a - b);
+    for (const row of order) {
+      if (sizeOf(row) > 0 && this.#isFullBefore(rows, row)) this.#endPage();
+      this.#addRow(page, row, keys?.[row] ?? row);
+    }
+  }
+
+  /**
+   * Ends the section, and returns the content of the `profiles` section.
+   *
+   * @param keys - for each of `rows`, the number under which it was added. By default, its index.
+   */
+  finish(rows: RowColumns, keys?: Uint32Array): StoredRows {
+    this.#endPage();
+    this.#file.finish();
+    const column = (field: number): Uint32Array => {
+      const values = this.#memory.uint32(rows.count);
+      for (let row = 0; row < rows.count; row++)
+        values[row] = this.#fields[(keys?.[row] ?? row) * FIELD_COUNT + field]!;
+      return values;
+    };
+    const counts = column(FIELDS.count);
+    const firstSample = this.#memory.uint32(rows.count + 1);
+    const unit = this.#memory.float64(rows.count);
+    for (let row = 0; row < rows.count; row++) {
+      firstSample[row + 1] = firstSample[row]! + counts[row]!;
+      unit[row] = this.#units[keys?.[row] ?? row]!;
+      invariant(unit[row]! >= 1, "block: the samples of a row were not written");
+      invariant(firstSample[row + 1]! >= firstSample[row]!, "block: a dataset has too many samples");
+    }
+    const places = {
+      page: this.#pages.length > 1 ? column(FIELDS.page) : undefined,
+      stackLine: column(FIELDS.stackLine),
+      valueLine: column(FIELDS.valueLine),
+      unit: unit.some((each) => each > 1) ? unit : undefined,
+    };
+    return { rows: { ...rows, firstSample }, places, pages: this.#pages };
+  }
+
+  #isFullBefore(rows: RowColumns, row: number): boolean {
+    if (this.#valueCount < this.#pageValues) return false;
+    const latest = this.#latest;
+    const isSameProfile = latest?.rows === rows && compareProfiles(rows, latest.row, row) === 0;
+    return !isSameProfile || this.#valueCount >= MAX_OVERSIZE * this.#pageValues;
+  }
+
+  #addRow({ rows, samples }: SamplePage, row: number, key: number): void {
+    const place = this.#lines.add(samples, rows.firstSample[row]!, rows.firstSample[row + 1]!);
+    invariant(
+      exactToBigInt(this.#lines.total, 0) === exactToBigInt(rows.total, row),
+      "block: samples do not add up to the total of their row",
+    );
+    const at = key * FIELD_COUNT;
+    const fields = (this.#fields = grown(this.#fields, at + FIELD_COUNT, this.#memory));
+    fields[at + FIELDS.page] = this.#pages.length;
+    fields[at + FIELDS.stackLine] = place.stackLine;
+    fields[at + FIELDS.valueLine] = place.valueLine;
+    fields[at + FIELDS.count] = place.count;
+    this.#units = grown(this.#units, key + 1, this.#memory);
+    this.#units[key] = place.unit;
+    this.#valueCount += place.count;
+    this.#latest = { rows, row };
+  }
+
+  #endPage(): void {
+    const lines = this.#lines.take();
+    const { offset, bytes } = this.#file.addRowGroup(pageColumns(lines));
+    this.#pages.push({ offset, sizeBytes: bytes.length, crc: crc32(bytes), lineCount: lines.count });
+    this.#valueCount = 0;
+  }
+}

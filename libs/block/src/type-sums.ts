@@ -1,0 +1,87 @@
+import { ExactSums, grown, type ExactColumn, type Memory } from "@hearth/columns";
+import { labelValue } from "@hearth/labels";
+import type { SampleColumns, SamplePage, Series } from "@hearth/profile";
+
+/** The exact sum of all rows of one profile type in a dataset. */
+export interface TypeSum {
+  /** The label `__profile_type__`, or an empty string for series without it. */
+  readonly profileType: string;
+  readonly rowCount: number;
+  readonly sampleCount: number;
+  /** One sum for each stack trace of the dataset. */
+  readonly sums: ExactColumn;
+}
+
+/** Adds up the samples of a dataset by profile type and stack trace, page by page. */
+export class TypeSums implements Iterable<TypeSum> {
+  readonly #types = new Map<string, RunningSum>();
+  readonly #stacktraceCount: number;
+  readonly #memory: Memory;
+
+  constructor(stacktraceCount: number, memory: Memory) {
+    this.#stacktraceCount = stacktraceCount;
+    this.#memory = memory;
+  }
+
+  /** Adds the selected rows, which refer to `series`. */
+  add({ rows, selected, samples }: SamplePage, series: readonly Series[]): void {
+    for (const row of selected) {
+      const type = labelValue(series[rows.series[row]!]!.labels, "__profile_type__");
+      let sum = this.#types.get(type);
+      if (!sum) this.#types.set(type, (sum = new RunningSum(this.#stacktraceCount, this.#memory)));
+      sum.addRow(samples, rows.firstSample[row]!, rows.firstSample[row + 1]!);
+    }
+  }
+
+  /** Yields the sums, sorted by profile type. */
+  *[Symbol.iterator](): Generator<TypeSum> {
+    for (const profileType of [...this.#types.keys()].sort()) {
+      const sum = this.#types.get(profileType)!;
+      yield { profileType, rowCount: sum.rowCount, sampleCount: sum.sampleCount, sums: sum.byStacktrace() };
+    }
+  }
+}
+
+/**
+ * A service can have thousands of types. So that rare ones don't take a sum for every stack trace,
+ * a type's samples are merely listed as long as that takes much less memory.
+ */
+class RunningSum {
+  rowCount = 0;
+  sampleCount = 0;
+  readonly #stacktraceCount: number;
+  readonly #memory: Memory;
+  /** The stack trace, low part and high part of each sample, until `#sums` takes over. */
+  #list: Float64Array = new Float64Array();
+  #sums: ExactSums | undefined;
+
+  constructor(stacktraceCount: number, memory: Memory) {
+    this.#stacktraceCount = stacktraceCount;
+    this.#memory = memory;
+  }
+
+  addRow({ stacktrace, value: { low, high } }: SampleColumns, first: number, end: number): void {
+    const sampleCount = this.sampleCount + end - first;
+    if (sampleCount * 32 > this.#stacktraceCount) {
+      const sums = (this.#sums ??= this.byStacktrace(this.#memory));
+      for (let i = first; i < end; i++) sums.add(stacktrace[i]!, low[i]!, high ? high[i]! : 0);
+    } else {
+      const list = (this.#list = grown(this.#list, 3 * sampleCount, this.#memory));
+      for (let i = first, at = 3 * this.sampleCount; i < end; i++) {
+        list[at++] = stacktrace[i]!;
+        list[at++] = low[i]!;
+        list[at++] = high?.[i] ?? 0;
+      }
+    }
+    this.sampleCount = sampleCount;
+    this.rowCount++;
+  }
+
+  byStacktrace(memory?: Memory): ExactSums {
+    if (this.#sums) return this.#sums;
+    const sums = new ExactSums(this.#stacktraceCount, memory);
+    const list = this.#list;
+    for (let at = 0; at < 3 * this.sampleCount; at += 3) sums.add(list[at]!, list[at + 1]!, list[at + 2]);
+    return sums;
+  }
+}

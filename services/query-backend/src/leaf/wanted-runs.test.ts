@@ -49,24 +49,24 @@ const labelIs = (name: string, wanted: string): LabelMatcher => ({
 
 describe("sections", () => {
   it.each<{ name: string; request: Partial<LeafRequest>; requests: number; bytes: number }>([
-    { name: "for a flame graph", request: {}, requests: 1, bytes: bytesOf("series", "samples") },
+    { name: "for a flame graph", request: {}, requests: 1, bytes: bytesOf("samples", "tree") },
     {
       name: "for a flame graph of one service and type",
       request: { matchers: [labelIs("service_name", "shop"), labelIs("__profile_type__", "cpu")] },
       requests: 1,
-      bytes: bytesOf("series", "samples"),
+      bytes: bytesOf("samples", "tree"),
     },
     {
       name: "for some pods, after the series, which may not match",
       request: { matchers: [labelIs("pod", "a")] },
       requests: 2,
-      bytes: sizeOf("series") + bytesOf("profiles", "samples"),
+      bytes: sizeOf("series") + bytesOf("samples", "tree"),
     },
     {
       name: "for all pods but one",
       request: { matchers: [{ name: "pod", matches: (value) => value !== "a" }] },
       requests: 1,
-      bytes: bytesOf("series", "samples"),
+      bytes: bytesOf("samples", "tree"),
     },
     {
       name: "for unknown pods",
@@ -78,7 +78,7 @@ describe("sections", () => {
       name: "for a pprof profile",
       request: { queries: [PPROF] },
       requests: 1,
-      bytes: bytesOf("series", "symbols"),
+      bytes: bytesOf("samples", "symbols"),
     },
     {
       name: "for a time series",
@@ -100,9 +100,8 @@ describe("sections", () => {
   it.each<{ name: string; request: Partial<LeafRequest>; requests: number }>([
     { name: "for a flame graph", request: {}, requests: 1 },
     { name: "for labels", request: { queries: [{ type: "labelNames" }] }, requests: 1 },
-    // One request is enough here. The rest of the first dataset is stored between the series
-    // sections of the two datasets, so it is fetched along with those sections.
-    { name: "for pods in the first dataset", request: { matchers: [labelIs("pod", "a")] }, requests: 1 },
+    // The samples are stored before the series, so they take a second request.
+    { name: "for pods in the first dataset", request: { matchers: [labelIs("pod", "a")] }, requests: 2 },
   ])("are fetched together with those of other datasets $name", async ({ request, requests }) => {
     expect((await runQueries([block], request)).requestCount).toBe(requests);
   });
@@ -113,7 +112,7 @@ describe("sections", () => {
     const { requestCount, usage } = await runQueries([one], { queries: [TREE] }, { cache });
     expect({ requestCount, bytes: usage.fetchedBytes }).toEqual({
       requestCount: 1,
-      bytes: bytesOf("names", "samples"),
+      bytes: bytesOf("samples", "tree"),
     });
   });
 });

@@ -37,17 +37,33 @@ export class PrefixTree {
     return this.frame[first] === frame ? first : this.#branch(parent, frame);
   }
 
+  /** Like {@link child}, but returns 0 instead of adding a node. */
+  find(parent: number, frame: number): number {
+    const first = this.#firstChild[parent]!;
+    return first === 0 || this.frame[first] === frame ? first : this.#branches[this.#slotOf(parent, frame)]!;
+  }
+
+  hasChildren(node: number): boolean {
+    return this.#firstChild[node] !== 0;
+  }
+
   #branch(parent: number, frame: number): number {
     const slots = this.#branches;
-    const mask = slots.length - 1;
-    let at = hashPair(parent, frame) & mask;
-    for (let node = slots[at]!; node !== 0; node = slots[at]!) {
-      if (this.parent[node] === parent && this.frame[node] === frame) return node;
-      at = (at + 1) & mask;
-    }
+    const at = this.#slotOf(parent, frame);
+    if (slots[at] !== 0) return slots[at]!;
     const node = (slots[at] = this.#add(parent, frame));
-    if (++this.#branchCount * 2 > mask) this.#growBranches();
+    if (++this.#branchCount * 2 >= slots.length) this.#growBranches();
     return node;
+  }
+
+  /** Returns the slot that holds a branch, or else the free one in which it belongs. */
+  #slotOf(parent: number, frame: number): number {
+    const slots = this.#branches;
+    const mask = slots.length - 1;
+    for (let at = hashPair(parent, frame) & mask; ; at = (at + 1) & mask) {
+      const node = slots[at]!;
+      if (node === 0 || (this.parent[node] === parent && this.frame[node] === frame)) return at;
+    }
   }
 
   #growBranches(): void {

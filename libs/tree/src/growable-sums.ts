@@ -21,6 +21,17 @@ export class GrowableSums {
     this.#high[index] = isTooLarge ? LARGEST_HIGH : sumHigh;
   }
 
+  /** Adds the value `from` of `column` to the sum at `index`. */
+  addFrom(index: number, { low, high }: ExactColumn, from: number): void {
+    this.add(index, low[from]!, high ? high[from]! : 0);
+  }
+
+  /** Returns the first `count` sums. They are valid until the next one is added. */
+  view(count: number): ExactColumn {
+    if (count > this.#low.length) this.#grow(count);
+    return { low: this.#low.subarray(0, count), high: this.#high?.subarray(0, count) };
+  }
+
   /** Returns a copy of the first `count` sums. */
   build(count: number): ExactColumn {
     if (count > this.#low.length) this.#grow(count);

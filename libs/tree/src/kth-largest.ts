@@ -27,6 +27,11 @@ export function kthLargest(column: ExactColumn, indexes: Uint32Array, k: number)
   return { low: select(values, values.length - k), high: 0 };
 }
 
+/** Like {@link kthLargest}, for doubles. Returns 0 if there are fewer than `k`. */
+export function kthLargestOf(values: Float64Array, k: number): number {
+  return k > values.length ? 0 : select(values.slice(), values.length - k);
+}
+
 function kthLargestBig(column: ExactColumn, indexes: Uint32Array, k: number): ExactValue {
   const values = BigInt64Array.from(indexes, (index) => exactToBigInt(column, index)).sort();
   const value = values[values.length - k]!;

@@ -1,0 +1,139 @@
+import { describe, expect, it } from "@jest/globals";
+import { exactToBigInt, WORD } from "@hearth/columns";
+import { stringAt } from "@hearth/symbols";
+import fc from "fast-check";
+
+import { diffFlameGraph } from "../diff-flame-graph.ts";
+import { TreeBuilder } from "../tree-builder.ts";
+import { decodeTree } from "../tree-codec.ts";
+import { FOLDED, type Tree } from "../tree.ts";
+import { truncateTree } from "../truncate-tree.ts";
+import { type Round, settle } from "./settle.ts";
+import { SketchBuilder, type SketchOptions } from "./sketch-builder.ts";
+import { encodeSketch, type Pins } from "./sketch.ts";
+
+type Stack = readonly [frames: readonly string[], value: bigint];
+/** The stacks of each part of each leaf. */
+type Side = readonly (readonly (readonly Stack[])[])[];
+
+function treeOf(stacks: readonly Stack[]): Tree {
+  const builder = new TreeBuilder();
+  for (const [frames, value] of stacks) {
+    const node = frames.reduce((above, frame) => builder.child(above, builder.name(frame)), 0);
+    builder.addSelf(node, Number(value % BigInt(WORD)), Number(value / BigInt(WORD)));
+  }
+  return builder.build();
+}
+
+/** Turns "A" into "a", so that siblings can have the same name. */
+function lowerCased(tree: Tree): Tree {
+  const bytes = Buffer.from(Buffer.from(tree.names.bytes).toString().toLowerCase());
+  return { ...tree, names: { ...tree.names, bytes } };
+}
+
+function summed(tree: Tree): Tree {
+  const builder = new TreeBuilder();
+  builder.addTree(tree);
+  return builder.build();
+}
+
+const wholeTree = (side: Side): Tree => summed(lowerCased(treeOf(side.flat(2))));
+
+function selfByPath({ names, parent, name, self }: Tree): Record<string, bigint> {
+  const paths = [""];
+  for (let node = 1; node < parent.length; node++)
+    paths.push(`${paths[parent[node]!]};${name[node] === FOLDED ? "…" : stringAt(names, name[node]!)}`);
+  return Object.fromEntries(paths.map((path, node) => [path, exactToBigInt(self, node)]));
+}
+
+function inRounds(all: readonly Side[], options: SketchOptions & Partial<Round>) {
+  let pins: Pins | undefined;
+  let largestReport = 0;
+  const sketchOf = (parts: Side[number]) => {
+    const builder = new SketchBuilder({ ...options, pins });
+    for (const part of parts) builder.add(lowerCased(treeOf(part)));
+    const sketch = builder.build();
+    largestReport = Math.max(largestReport, sketch.tree.parent.length);
+    return encodeSketch(sketch);
+  };
+  for (let rounds = 1; rounds < 2000; rounds++) {
+    const result = settle({
+      maxTiedNodes: 1000,
+      ...options,
+      pins,
+      sides: all.map((side) => side.map(sketchOf)),
+    });
+    if ("trees" in result) return { trees: result.trees.map(decodeTree).map(summed), rounds, largestReport };
+    ({ pins } = result);
+  }
+  throw new Error("the rounds did not end");
+}
+
+const anyValue = fc.oneof(
+  { weight: 10, arbitrary: fc.bigInt(1n, 3n) },
+  { weight: 5, arbitrary: fc.bigInt(1n, 100n) },
+  { weight: 1, arbitrary: fc.bigInt(2n ** 54n - 2n, 2n ** 54n + 2n) },
+);
+const anyStack = fc.tuple(
+  fc.array(fc.constantFrom("a", "A", "b", "c", ""), { minLength: 1, maxLength: 5 }),
+  anyValue,
+);
+const anySide = fc.array(fc.array(fc.array(anyStack), { maxLength: 4 }), { minLength: 1, maxLength: 3 });
+const anyOptions = fc.record({
+  maxNodes: fc.integer({ min: 1, max: 6 }),
+  reportNodes: fc.integer({ min: 1, max: 30 }),
+  heldNodes: fc.integer({ min: 2, max: 30 }),
+});
+const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
+
+describe("rounds of sketches", () => {
+  it("end in the truncation of the whole tree", () => {
+    fc.assert(
+      fc.property(anySide, anyOptions, (side, options) => {
+        const cut = (tree: Tree) => selfByPath(truncateTree(tree, options.maxNodes));
+        expect(cut(inRounds([side], options).trees[0]!)).toEqual(cut(wholeTree(side)));
+      }),
+      { numRuns: 300 },
+    );
+  });
+
+  it("end in the diff of the whole trees", () => {
+    fc.assert(
+      fc.property(anySide, anySide, anyOptions, (left, right, options) => {
+        const [a, b] = inRounds([left, right], options).trees;
+        const { maxNodes } = options;
+        expect(diffFlameGraph(a!, b!, maxNodes)).toEqual(
+          diffFlameGraph(wholeTree(left), wholeTree(right), maxNodes),
+        );
+      }),
+    );
+  });
+
+  it("find a node that is the lightest in every part, with small reports", () => {
+    const part = (n: number): Stack[] => [...times(40, (i): Stack => [[`f${n}.${i}`], 5n]), [["steady"], 1n]];
+    const side = times(3, (leaf) => times(4, (i) => part(4 * leaf + i)));
+    const { trees, largestReport } = inRounds([side], {
+      maxNodes: 1,
+      reportNodes: 30,
+      heldNodes: 30,
+      maxTiedNodes: 20,
+    });
+    expect(selfByPath(trees[0]!)).toEqual({ "": 0n, ";steady": 12n, ";…": 2400n });
+    expect(largestReport).toBeLessThan(60);
+  });
+
+  it("take one round for parts that differ only in their light nodes", () => {
+    const part = (n: number) => times(200, (i): Stack => [[`f${i}`, `g${n}`], 10_000n / BigInt(i + 1)]);
+    const side = times(2, (leaf) => times(8, (i) => part(8 * leaf + i)));
+    expect(inRounds([side], { maxNodes: 10, reportNodes: 100, heldNodes: 1000 }).rounds).toBe(1);
+  });
+
+  it("refuse too many ties, unless they may drop some", () => {
+    const side = [[[...times(100, (i): Stack => [[`f${i}`], 1n]), [["top"], 2n] as const]]];
+    const options = { maxNodes: 3, reportNodes: 10, heldNodes: 20, maxTiedNodes: 20 };
+    expect(() => inRounds([side], options)).toThrow("too many nodes tie");
+    const [tree] = inRounds([side], { ...options, dropsTies: true }).trees;
+    expect(selfByPath(tree!)).toMatchObject({ ";top": 2n });
+    expect(tree!.parent.length).toBeLessThan(30);
+  });
+});

@@ -1,0 +1,146 @@
+import { InvalidArgumentError } from "@hearth/errors";
+
+import { kthLargestOf } from "../kth-largest.ts";
+import { encodeTree } from "../tree-codec.ts";
+import { type Measures, SketchNodes } from "./sketch-nodes.ts";
+import { decodePins, decodeSketch, type EncodedSketch, type Pins } from "./sketch.ts";
+
+/** The sketches of one round. */
+export interface Round {
+  /** A flame graph has one side, and a diff has two. */
+  readonly sides: readonly (readonly EncodedSketch[])[];
+  /** A node ranks by its largest total on any side, times that side's weight. The default is 1. */
+  readonly weights?: readonly number[] | undefined;
+  /** The number of nodes in the answer, besides ties. At least 1. */
+  readonly maxNodes: number;
+  /** The limit on the nodes of the answer, including ties. */
+  readonly maxTiedNodes: number;
+  /** Whether to leave out ties beyond that limit, instead of failing. */
+  readonly dropsTies?: boolean | undefined;
+  readonly pins?: Pins | undefined;
+}
+
+/**
+ * Either what to ask for in the next round, or an encoded tree for each side. Truncating these
+ * trees to `maxNodes` gives the same result as truncating the whole trees.
+ */
+export type Settlement = { readonly pins: Pins } | { readonly trees: readonly Uint8Array[] };
+
+/** Totals are compared as doubles. Those that are this close count as a tie. */
+const TOLERANCE = 2 ** -40;
+
+/**
+ * Adds up the sketches of a round, and finds out whether they determine the answer.
+ *
+ * @throws {InvalidArgumentError} if too many nodes tie for the last place.
+ */
+export function settle(round: Round): Settlement {
+  const pinned = round.pins && decodePins(round.pins);
+  const sums = round.sides.map(() => new SketchNodes());
+  // All sides get all nodes in the same order, so that they have the same numbers.
+  if (pinned) for (const sum of sums) sum.addNodes(pinned.tree);
+  for (const [side, sketches] of round.sides.entries()) {
+    for (const sketch of sketches.values().map(decodeSketch))
+      for (const sum of sums)
+        if (sum === sums[side]) sum.add(sketch);
+        else sum.addNodes(sketch.tree);
+  }
+  const measures = sums.map((sum) => sum.measure());
+  const ranks = ranksOf(sums, measures, round.weights);
+  const before = { cleared: pinned?.cleared ?? new Float64Array(0), width: round.pins?.width ?? 1 };
+  const thresholds = thresholdsOf(ranks.lower, round);
+  const { isCandidate, cleared, width, isExact } = examine(ranks, thresholds, before);
+  if (isExact && thresholds.tieCount > 0 && !round.dropsTies) throw tooManyTies(thresholds.tieCount - 1);
+  const trees = sums.map((sum, side) => sum.pick(isCandidate, measures[side]!).tree);
+  if (isExact) return { trees: trees.map(encodeTree) };
+  const { names, parent, name } = trees[0]!;
+  const self = { low: new Float64Array(cleared.length), high: undefined };
+  const nodes = { parent: parent.subarray(0, cleared.length), name: name.subarray(0, cleared.length) };
+  return {
+    pins: { tree: encodeTree({ names, ...nodes, self }), cleared: new Uint8Array(cleared.buffer), width },
+  };
+}
+
+/** For each node, the largest weighted value on any side. */
+type Ranks = Record<"lower" | "upper" | "missing" | "absent", Float64Array> & {
+  readonly parent: Uint32Array;
+};
+
+function ranksOf(
+  sums: readonly SketchNodes[],
+  measures: readonly Measures[],
+  weights: Round["weights"],
+): Ranks {
+  const { parent, count } = sums[0]!.nodes;
+  const largest = (columns: readonly Float64Array[]): Float64Array => {
+    const values = new Float64Array(count);
+    for (const [side, column] of columns.entries()) {
+      const weight = weights?.[side] ?? 1;
+      for (let node = 0; node < count; node++) values[node] = Math.max(values[node]!, weight * column[node]!);
+    }
+    return values;
+  };
+  return {
+    parent,
+    lower: largest(measures.map(({ lower }) => lower)),
+    upper: largest(measures.map(({ upper }) => upper)),
+    missing: largest(sums.map(({ missing }) => missing)),
+    absent: largest(sums.map(({ absent }) => absent)),
+  };
+}
+
+interface Thresholds {
+  /** Every node of this rank or more must be found. */
+  readonly sought: number;
+  /** Up to `tieCount` nodes between this rank and `sought` are kept too. */
+  readonly tied: number;
+  readonly tieCount: number;
+}
+
+function thresholdsOf(lower: Float64Array, { maxNodes, maxTiedNodes }: Round): Thresholds {
+  const last = kthLargestOf(lower.subarray(1), maxNodes);
+  const tied = Math.max(Number.MIN_VALUE, last * (1 - TOLERANCE));
+  const limit = Math.max(maxNodes, maxTiedNodes);
+  if (kthLargestOf(lower.subarray(1), limit + 1) < tied) return { sought: tied, tied, tieCount: 0 };
+  // One too many are kept, so that later rounds know it too, unless they find heavier nodes.
+  return { sought: last * (1 + TOLERANCE), tied, tieCount: limit + 1 };
+}
+
+function tooManyTies(limit: number): Error {
+  return new InvalidArgumentError(
+    `too many nodes tie for the last place in the graph: limit=${limit} ` +
+      "(follows -query-frontend.max-partial-results-size); lower max_nodes, or match fewer series",
+  );
+}
+
+interface Search {
+  /** See `Pins`. */
+  readonly cleared: Float64Array<ArrayBufferLike>;
+  readonly width: number;
+}
+
+/** Finds the nodes that may be in the answer, and how far their children have been examined. */
+function examine(
+  { parent, lower, upper, missing, absent }: Ranks,
+  { sought, tied, tieCount }: Thresholds,
+  before: Search,
+): Search & { isCandidate: Uint8Array; isExact: boolean } {
+  const isCandidate = new Uint8Array(lower.length);
+  const cleared: number[] = [];
+  let [isExact, wasTooWide, tiesLeft] = [true, false, tieCount];
+  for (let node = 0; node < lower.length; node++) {
+    if (node > 0 && isCandidate[parent[node]!] === 0) continue;
+    // If the parent's children are examined again anyway, a doubtful one need not be pinned.
+    const rank = absent[parent[node]!]! < sought ? upper[node]! : lower[node]!;
+    if (node > 0 && rank < sought && !(lower[node]! >= tied && tiesLeft-- > 0)) continue;
+    isCandidate[node] = 1;
+    const isPinned = node < before.cleared.length;
+    const isClear = absent[node]! < sought;
+    const share = isPinned ? before.cleared[node]! + (isClear ? before.width : 0) : Number(isClear);
+    cleared.push(share);
+    isExact &&= share >= 1 && missing[node] === 0;
+    wasTooWide ||= isPinned && !isClear;
+  }
+  const width = wasTooWide ? before.width / 4 : Math.min(1, 2 * before.width);
+  return { isCandidate, cleared: Float64Array.from(cleared), width, isExact };
+}

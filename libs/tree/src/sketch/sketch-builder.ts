@@ -1,0 +1,194 @@
+import { crc32 } from "node:zlib";
+import { type ExactColumn, ExactSums, grown } from "@hearth/columns";
+import { finish, mix } from "@hearth/symbols";
+
+import { kthLargestOf } from "../kth-largest.ts";
+import type { TreeNodes } from "../tree-builder.ts";
+import { treeTotals } from "../tree.ts";
+import { SketchNodes } from "./sketch-nodes.ts";
+import { type Bounds, decodePins, type Pins, roughValues, type Sketch } from "./sketch.ts";
+
+/** A call tree to add to a sketch. Unlike in a `Tree`, names may repeat, also among siblings. */
+export interface SketchPart extends TreeNodes {
+  readonly self: ExactColumn;
+  /** Values that belong to a node or to some descendant, which was not read. */
+  readonly hidden?: ExactColumn | undefined;
+}
+
+export interface SketchOptions {
+  /** The number of nodes in the answer, or 0 to keep all nodes. */
+  readonly maxNodes: number;
+  /** The number of nodes to report, besides pinned ones and ties. A smaller tree stays whole. */
+  readonly reportNodes: number;
+  /** The number of nodes to hold between parts, besides pinned ones. */
+  readonly heldNodes: number;
+  /** With pins, parts must not have hidden values. */
+  readonly pins?: Pins | undefined;
+}
+
+/**
+ * The first round keeps this many times the nodes of the answer. That is enough for parts that
+ * resemble each other, such as the blocks of one service, to need no second round.
+ */
+export const SKETCH_MARGIN = 4;
+
+const NO_NODE = 0xffff_ffff;
+
+/** Adds up call trees in bounded memory. */
+export class SketchBuilder {
+  readonly #options: SketchOptions;
+  #sum = new SketchNodes();
+  /** One entry for each pinned node. These are the first nodes of `#sum`. */
+  readonly #cleared: Float64Array = new Float64Array(0);
+  readonly #pathHashes: Int32Array;
+
+  constructor(options: SketchOptions) {
+    this.#options = options;
+    if (options.pins) {
+      const { tree, cleared } = decodePins(options.pins);
+      this.#sum.addNodes(tree);
+      this.#cleared = cleared;
+    }
+    this.#pathHashes = new Int32Array(this.#cleared.length);
+    const { parent, frame } = this.#sum.nodes;
+    const hashOf = this.#hasher(this.#sum.names.view());
+    for (let node = 1; node < this.#cleared.length; node++)
+      this.#pathHashes[node] = hashOf(parent[node]!, frame[node]!);
+  }
+
+  get nodeCount(): number {
+    return this.#sum.nodes.count;
+  }
+
+  add(part: SketchPart): void {
+    const { maxNodes, heldNodes, pins } = this.#options;
+    const held = part.hidden ? sumOf(part.self, part.hidden) : part.self;
+    const totals = treeTotals(part.parent, held);
+    if (pins) this.#addSlices(part, totals, pins.width);
+    else this.#addHeavy(part, held, totals);
+    if (maxNodes === 0 || this.nodeCount <= this.#cleared.length + heldNodes) return;
+    const heaviest = this.#heaviest(Math.ceil(heldNodes / 2), { keepsTies: false });
+    this.#sum = new SketchNodes();
+    this.#sum.add(heaviest);
+  }
+
+  build(): Sketch {
+    const { maxNodes, reportNodes, pins } = this.#options;
+    const fits = !this.#sum.hasBounds && this.nodeCount <= reportNodes;
+    const count = pins || fits ? reportNodes : Math.min(reportNodes, SKETCH_MARGIN * maxNodes);
+    return this.#heaviest(maxNodes === 0 ? Infinity : count, { keepsTies: true });
+  }
+
+  /** Adds the children of the heavy nodes. What lies below a light node is hidden in that node. */
+  #addHeavy(part: SketchPart, held: ExactColumn, totals: ExactColumn): void {
+    const { parent, name, self } = part;
+    const sum = this.#sum;
+    const nameOf = sum.namesFrom(part.names);
+    const rough = roughValues(totals);
+    const [roughSelf, roughHidden] = [roughValues(self), part.hidden && roughValues(part.hidden)];
+    const heavy = this.#heavyTotal(rough);
+    const own = new Uint32Array(parent.length).fill(NO_NODE, 1);
+    let hidden = new Float64Array(0);
+    // Siblings may be the same node here. The heavy ones go first, so that the light ones find it
+    // opened, and don't make it uncertain.
+    for (const least of heavy > 1 ? [heavy, 1] : [1]) {
+      for (let node = 1; node < own.length; node++) {
+        const above = own[parent[node]!]!;
+        if (above === NO_NODE || own[node] !== NO_NODE || rough[parent[node]!]! < least || rough[node] === 0)
+          continue;
+        const target = sum.nodes.child(above, nameOf(name[node]!));
+        if (rough[node]! < least) continue;
+        const opens =
+          rough[node]! >= heavy || rough[node] === roughSelf[node] || sum.nodes.hasChildren(target);
+        sum.held.addFrom(target, opens ? held : totals, node);
+        if (opens) sum.self.addFrom((own[node] = target), self, node);
+        const unknown = opens ? (roughHidden?.[node] ?? 0) : rough[node]!;
+        if (unknown > 0) (hidden = grown(hidden, target + 1))[target]! += unknown;
+      }
+    }
+    if (part.hidden && roughHidden![0]! > 0) {
+      sum.held.addFrom(0, part.hidden, 0);
+      (hidden = grown(hidden, 1))[0]! += roughHidden![0]!;
+    }
+    if (hidden.length > 0) sum.bound(boundsOf(sum.nodes, hidden));
+  }
+
+  /** Returns the total from which a node of a part is heavy. All are if the part fits. */
+  #heavyTotal(totals: Float64Array): number {
+    const { maxNodes, reportNodes, heldNodes } = this.#options;
+    const fits = !this.#sum.hasBounds && this.nodeCount + totals.length <= Math.min(reportNodes, heldNodes);
+    return maxNodes === 0 || fits ? 0 : kthLargestOf(totals, SKETCH_MARGIN * maxNodes);
+  }
+
+  /** Adds the pinned nodes, and all that lies below those of their children that are examined. */
+  #addSlices({ names, parent, name, self }: SketchPart, totals: ExactColumn, width: number): void {
+    const sum = this.#sum;
+    const cleared = this.#cleared;
+    const [nameOf, hashOf] = [sum.namesFrom(names), this.#hasher(names)];
+    const isExamined = (pin: number, child: number): boolean => {
+      if (sum.nodes.find(pin, nameOf(child)) !== 0) return true;
+      const hash = cleared[pin]! < 1 ? (hashOf(pin, child) >>> 0) / 2 ** 32 : 0;
+      return hash >= cleared[pin]! && hash < cleared[pin]! + width;
+    };
+    const rough = roughValues(totals);
+    const own = new Uint32Array(parent.length).fill(NO_NODE, 1);
+    for (let node = 1; node < own.length; node++) {
+      const above = own[parent[node]!]!;
+      if (above === NO_NODE || rough[node] === 0) continue;
+      if (above >= cleared.length || isExamined(above, name[node]!)) {
+        own[node] = sum.nodes.child(above, nameOf(name[node]!));
+        sum.self.addFrom(own[node]!, self, node);
+        sum.held.addFrom(own[node]!, self, node);
+      } else sum.held.addFrom(above, totals, node);
+    }
+  }
+
+  /** Returns a function that hashes the path to a pinned node's child, alike in every round. */
+  #hasher({ bytes, offsets }: TreeNodes["names"]): (pin: number, name: number) => number {
+    const hashes = new Int32Array(offsets.length);
+    return (pin, name) => {
+      hashes[name] ||= crc32(bytes.subarray(offsets[name], offsets[name + 1]));
+      return finish(mix(this.#pathHashes[pin]!, hashes[name]));
+    };
+  }
+
+  /**
+   * Picks the pinned nodes, and the `count` others that may be the heaviest.
+   *
+   * @param keepsTies - also picks all that would be in the answer if there were no other sketch.
+   */
+  #heaviest(count: number, { keepsTies }: { keepsTies: boolean }): Sketch {
+    const measures = this.#sum.measure();
+    const { lower, upper } = measures;
+    const first = Math.max(1, this.#cleared.length);
+    const isKept = new Uint8Array(upper.length).fill(1);
+    if (upper.length - first <= count) return this.#sum.pick(isKept, measures);
+    const last = kthLargestOf(upper.subarray(first), count);
+    const shown = keepsTies ? kthLargestOf(lower.subarray(1), this.#options.maxNodes) : Infinity;
+    let room = count;
+    for (let node = first; node < upper.length; node++) if (upper[node]! > last) room--;
+    for (let node = first; node < upper.length; node++) {
+      const isHeavy = upper[node]! > last || (upper[node] === last && room-- > 0);
+      if (!isHeavy && lower[node]! < shown) isKept[node] = 0;
+    }
+    return this.#sum.pick(isKept, measures);
+  }
+}
+
+function sumOf(a: ExactColumn, b: ExactColumn): ExactColumn {
+  const sums = new ExactSums(a.low.length);
+  for (const { low, high } of [a, b]) for (let i = 0; i < low.length; i++) sums.add(i, low[i]!, high?.[i]);
+  return sums;
+}
+
+/** A hidden value may belong to any descendant of its node. */
+function boundsOf({ parent, count }: SketchNodes["nodes"], hidden: Float64Array): Bounds {
+  const [missing, absent] = [new Float64Array(count), new Float64Array(count)];
+  absent.set(hidden.subarray(0, count));
+  for (let node = 1; node < count; node++) {
+    // It is in the node's own total, but may be missing from its self value. So the bound is not 0.
+    missing[node] = absent[parent[node]!]! + Math.sign(absent[node]!);
+    absent[node]! += absent[parent[node]!]!;
+  }
+  return { missing, absent };
+}

@@ -1,0 +1,88 @@
+/*
+ * A sketch stands for a call tree that is too large to hold. docs/long-ranges.md explains how
+ * rounds of sketches lead to the exact top of that tree.
+ */
+import { type ExactColumn, WORD } from "@hearth/columns";
+import { DataLossError } from "@hearth/errors";
+
+import { decodeTree, encodeTree } from "../tree-codec.ts";
+import type { Tree } from "../tree.ts";
+
+/** The heavy nodes of a tree. All other values are in folded nodes, so the total is exact. */
+export interface Sketch {
+  readonly tree: Tree;
+  /** Undefined if all bounds are 0. */
+  readonly bounds: Bounds | undefined;
+}
+
+export interface Bounds {
+  /** How much each node's total may be too low. With 0, its total and self value are exact. */
+  readonly missing: Float64Array;
+  /** For each node, the largest total that a child can have which is not in the sketch. */
+  readonly absent: Float64Array;
+}
+
+export interface EncodedSketch {
+  readonly tree: Uint8Array;
+  /** Empty if all bounds are 0. */
+  readonly bounds: Uint8Array;
+}
+
+/**
+ * What a round after the first asks for. Pinned nodes are counted exactly. Each of their other
+ * children has a hash in `[0, 1)`, and is examined only if that lies in `[cleared, cleared +
+ * width)`. The rest is folded, and the bounds say nothing about it.
+ */
+export interface Pins {
+  /** The pinned nodes, as an encoded tree without values. */
+  readonly tree: Uint8Array;
+  /** A double for each node. The children with a lower hash are pinned, or known to be light. */
+  readonly cleared: Uint8Array;
+  readonly width: number;
+}
+
+/** Bounds are sent with single precision. This factor makes sure that rounding cannot lower one. */
+const ROUND_UP = 1 + 2 ** -22;
+
+export function encodeSketch({ tree, bounds }: Sketch): EncodedSketch {
+  const count = bounds ? tree.parent.length : 0;
+  const floats = new Float32Array(2 * count);
+  for (let node = 0; node < count; node++) {
+    floats[node] = roundedUp(bounds!.missing[node]!);
+    floats[count + node] = roundedUp(bounds!.absent[node]!);
+  }
+  return { tree: encodeTree(tree), bounds: new Uint8Array(floats.buffer) };
+}
+
+/** @throws {DataLossError} if the bytes are not a valid sketch. */
+export function decodeSketch(encoded: EncodedSketch): Sketch {
+  const tree = decodeTree(encoded.tree);
+  const count = tree.parent.length;
+  if (encoded.bounds.length === 0) return { tree, bounds: undefined };
+  const floats = new Float64Array(new Float32Array(eightBytesPerNode(encoded.bounds, count)));
+  return { tree, bounds: { missing: floats.subarray(0, count), absent: floats.subarray(count) } };
+}
+
+/** @throws {DataLossError} if the bytes are not valid pins. */
+export function decodePins(pins: Pins): { tree: Tree; cleared: Float64Array } {
+  const tree = decodeTree(pins.tree);
+  return { tree, cleared: new Float64Array(eightBytesPerNode(pins.cleared, tree.parent.length)) };
+}
+
+/** Returns the values as doubles, which are exact up to 2^53. The result may be `low` itself. */
+export function roughValues({ low, high }: ExactColumn): Float64Array {
+  if (!high) return low;
+  const values = new Float64Array(low.length);
+  for (let i = 0; i < low.length; i++) values[i] = low[i]! + high[i]! * WORD;
+  return values;
+}
+
+function roundedUp(bound: number): number {
+  return Math.fround(bound) >= bound ? bound : bound * ROUND_UP;
+}
+
+/** Copies the bytes, because those of a message are not aligned. */
+function eightBytesPerNode(bytes: Uint8Array, nodeCount: number): ArrayBuffer {
+  if (bytes.length === 8 * nodeCount) return new Uint8Array(bytes).buffer;
+  throw new DataLossError(`a column does not fit its tree: size_bytes=${bytes.length} nodes=${nodeCount}`);
+}

@@ -1,4 +1,4 @@
-import { reportTopFunctions } from "@hearth/analysis";
+import { indexServices, reportTopFunctions, sumFunctions, totalsOf } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { bench, group } from "mitata";
 
@@ -41,7 +41,6 @@ const TOP_FUNCTIONS = {
   measure: "own",
   maxFunctions: 100,
   search: "",
-  prefixes: [],
   prices: { perCoreHour: 0, perGbHour: 0, currency: "" },
 } as const;
 
@@ -72,7 +71,13 @@ export async function register(): Promise<void> {
   group(
     `${SERVICES} services with ${tree.parent.length} nodes and ${tree.names.length} functions each`,
     () => {
-      bench("top functions", () => reportTopFunctions({ tree, cells: fleet }, [], TOP_FUNCTIONS));
+      bench("top functions", () => {
+        const services = Array.from(
+          indexServices({ tree, cells: fleet }, []),
+          ([service, index]) => [service, totalsOf(index, sumFunctions(index, index.tree.self))] as const,
+        );
+        return reportTopFunctions([[TOP_FUNCTIONS.profileTypeId, services]], [], TOP_FUNCTIONS);
+      });
     },
   );
 }

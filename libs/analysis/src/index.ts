@@ -1,16 +1,10 @@
 export { sumCells, type Cell, type CellProfile, type LineTree } from "./cells/cell-profile.ts";
 export { joinRuns, withPathsOf, type Run } from "./cells/join-runs.ts";
 export { compareText } from "./compare-text.ts";
-export {
-  analyzeProfile,
-  type CallPairTotal,
-  type FunctionTotal,
-  type ProfileAnalysis,
-} from "./functions/analyze-profile.ts";
-export { buildGraphs } from "./functions/build-graphs.ts";
+export { analyzeProfile, analyzeTotals, type ProfileAnalysis } from "./functions/analyze-profile.ts";
+export { buildGraphs, FOLDED_NAME, graphOfTop } from "./functions/build-graphs.ts";
 export {
   reportHistory,
-  topFunctionSums,
   type FunctionHistory,
   type HistoryReport,
   type HistoryTimes,
@@ -19,25 +13,44 @@ export {
 export {
   type CallPair,
   type FunctionIndex,
+  callPairs,
   indexFunctions,
+  indexNodes,
+  searchIn,
   type FunctionSums,
   sumFunctions,
 } from "./functions/function-index.ts";
+export {
+  type CallPairTotal,
+  type FunctionTotal,
+  type FunctionTotals,
+  ownValues,
+  type PairRules,
+  PartOwners,
+  selfByOwner,
+  totalsOf,
+  TotalsSum,
+} from "./functions/function-totals.ts";
 export { OTHER_NAME, ROOT_NAME, type Graph, type Graphs } from "./functions/graph.ts";
 export { reportLineCosts, type LineCost, type LineCosts, type VersionLines } from "./functions/line-costs.ts";
 export type { AnalysisOptions } from "./functions/options.ts";
 export { byCallPair, byName, topRows } from "./functions/rows.ts";
+export { indexServices } from "./functions/split-tree.ts";
 export {
   reportTopFunctions,
   type TopFunction,
   type TopFunctions,
   type TopFunctionsOptions,
 } from "./functions/top-functions.ts";
+export { decodeTotals, encodeTotals, type ServiceTotals } from "./functions/totals-codec.ts";
 export { codePrefixesOf } from "./names/code-prefixes.ts";
 export { functionIdentity, sourceFileOf } from "./names/function-identity.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
 export {
+  type IdentifiedFrame,
+  identifyFrame,
   identifyFunctions,
+  identifyNodes,
   identifyWeightedTree,
   selfByFunctionNode,
   type FunctionTree,

@@ -1,6 +1,7 @@
 export type { BarRows } from "./bars.ts";
 export { diffFlameGraph, type DiffFlameGraph } from "./diff-flame-graph.ts";
 export { flameGraph, type FlameGraph } from "./flame-graph.ts";
+export { frameKeys, splitFrameKeys } from "./frame-keys.ts";
 export { GrowableSums } from "./growable-sums.ts";
 export { isAtLeast, kthLargest, type ExactValue } from "./kth-largest.ts";
 export { encodePyroscopeTree } from "./pyroscope-tree.ts";

@@ -9,4 +9,4 @@ export { runPoolTask, type TaskCall, transferring, workerTask, type WorkerTask }
 export { lowerThreadPriority } from "./low-priority.ts";
 export { MemoryGuard } from "./memory/memory-guard.ts";
 export { ProcessMemory, sizeThreadHeaps, type ThreadHeap } from "./memory/process-memory.ts";
-export { collectWhenIdle, onMemoryShort } from "./memory/thread-garbage.ts";
+export { bufferCollector, collectWhenIdle, onMemoryShort } from "./memory/thread-garbage.ts";

@@ -1,4 +1,5 @@
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
+import { DEFAULT_WORKING_BYTES } from "./leaf/memory-limits.ts";
 
 export type QueryBackendSettings = SettingsOf<typeof queryBackendSettings>;
 
@@ -14,6 +15,12 @@ export const queryBackendSettings = defineSettings("Query backend", {
     flag: "query-backend.cache-size",
     default: 256 * 2 ** 20,
     doc: "Memory for all that query threads keep between queries: decoded blocks, results, symbols and metadata. The threads that run share it as they need it. 0 disables the cache.",
+  }),
+  workingBytes: setting.sizeBytes({
+    flag: "query-backend.working-memory",
+    default: DEFAULT_WORKING_BYTES,
+    min: 1024,
+    doc: "Memory in which each query thread sums stacks. With less, large trees take more rounds. Long reads take turns, so that they need it only once.",
   }),
   warmUp: setting.bool({
     flag: "query-backend.warm-up",

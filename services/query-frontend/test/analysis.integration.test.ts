@@ -14,7 +14,7 @@ import { review } from "../src/findings/findings-answers.ts";
 import { QueryParameters } from "../src/http/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
 import { changes } from "../src/findings/changes-route.ts";
-import { encodedColumns, timeSeriesReport } from "./answers.ts";
+import { encodedColumns, encodedFrames, timeSeriesReport } from "./answers.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
 const HOUR_MS = 3_600_000;
@@ -48,7 +48,9 @@ function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[
   test.backend.answer = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage"
       ? usageReport(first.query.value as UsageQuery)
-      : { case: "cells", value: { columns: encodedColumns("a.io/x.Run;b.io/y.Run 5") } };
+      : first?.query?.case === "tree"
+        ? { case: "tree", value: { tree: encodedFrames("a.io/x.Run;b.io/y.Run 5") } }
+        : { case: "cells", value: { columns: encodedColumns("a.io/x.Run;b.io/y.Run 5") } };
   const asTenant: Interceptor = (next) => (request) => {
     request.contextValues.set(tenantsKey, ["acme"]);
     return next(request);
@@ -152,10 +154,10 @@ describe("AnalysisService", () => {
       Array.from({ length: 20 }, (_, n) => `${prefix}${n}`.padEnd(60_000, "x"));
     const callees = names("fmt.F");
     const stacks = names("main.f").flatMap((caller) => callees.map((callee) => `${caller};${callee} 1`));
-    const cells = [encodedColumns(...stacks)];
+    const data = { frames: [encodedFrames(...stacks)] };
     const analyze = (maxRows: number) =>
       encodeAnalysis(
-        { type: "profile", cells, options: { maxRows } },
+        { type: "profile", data, options: { maxRows } },
         "json",
         new ResponseLimit(32 * 2 ** 20),
       );

@@ -2,6 +2,7 @@ import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { buildProfileColumns, encodedTree } from "@hearth/testing";
+import { encodeTree, frameKeys, TreeBuilder } from "@hearth/tree";
 
 import type { Report } from "./fakes.ts";
 
@@ -27,4 +28,22 @@ export function encodedColumns(...lines: readonly string[]): Uint8Array {
 export function timeSeriesReport(series: MessageInitShape<typeof TimeSeriesReportSchema>["series"]): Report {
   const report = create(TimeSeriesReportSchema, { series: series ?? [] });
   return { case: "timeSeries", value: toBinary(TimeSeriesReportSchema, report) };
+}
+
+/** Encodes stacks such as `main;work 5` in `TREE_VIEW_FRAMES`, without a service or files. */
+export function encodedFrames(...stacks: string[]): Uint8Array {
+  const builder = new TreeBuilder();
+  for (const [path = "", value] of stacks.map((stack) => stack.split(" "))) {
+    const node = ["", ...path.split(";")].reduce(
+      (above, frame) => builder.child(above, builder.name(frame)),
+      0,
+    );
+    builder.addSelf(node, Number(value));
+  }
+  const tree = builder.build();
+  const name = tree.names.offsets.slice(1).map((_, i) => i);
+  return encodeTree({
+    ...tree,
+    names: frameKeys({ strings: tree.names, name, file: name.map(() => 0) }, ""),
+  });
 }

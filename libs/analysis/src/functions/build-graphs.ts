@@ -5,15 +5,21 @@
  */
 import { compareText } from "../compare-text.ts";
 import type { Owner } from "../names/known-code.ts";
+import { type CallNodes, childLinks, nodeTotals } from "../weighted-call-tree.ts";
 import type { FunctionIndex, FunctionSums } from "./function-index.ts";
+import type { FunctionTotals } from "./function-totals.ts";
 import { type Graph, type Graphs, OTHER_NAME, ROOT_NAME } from "./graph.ts";
 import { MaxHeap } from "./max-heap.ts";
 import type { AnalysisOptions } from "./options.ts";
 
 /** The values of one profile, or of both sides of a comparison. */
 interface Sides {
-  readonly a: FunctionSums;
-  readonly b?: FunctionSums;
+  readonly a: Pick<FunctionSums, "total" | "totalByNode">;
+  readonly b?: Sides["a"] | undefined;
+}
+
+interface GraphNodes extends Pick<FunctionIndex, "links" | "owners"> {
+  readonly tree: CallNodes;
 }
 
 /**
@@ -70,7 +76,40 @@ export function buildGraphs(index: FunctionIndex, sides: Sides, options: Analysi
   };
 }
 
-function childrenOf({ links }: FunctionIndex, parent: number): Member[] {
+/**
+ * Builds a graph from the top of a tree that already has the graph's shape.
+ *
+ * @param tree - nodes with the name {@link FOLDED_NAME} stand for all that was left out.
+ * @param sides - the totals of each whole profile, and its self value on each node.
+ */
+export function graphOfTop(
+  tree: CallNodes,
+  sides: readonly { readonly totals: FunctionTotals; readonly self: Float64Array }[],
+  maxNodes: number | undefined,
+): Graph {
+  const ownerOf = new Map(
+    sides.flatMap(({ totals }) => totals.functions.map(({ name, owner }) => [name, owner] as const)),
+  );
+  const nodes = {
+    tree,
+    links: childLinks(tree.parent),
+    owners: tree.names.map((name) => ownerOf.get(name) ?? "runtime"),
+  };
+  const [a, b] = sides.map(({ totals, self }) => ({
+    total: totals.total,
+    totalByNode: nodeTotals(tree.parent, self),
+  }));
+  const group = (members: readonly Member[]): Frame[] => framesOf(nodes, { a: a!, b }, members);
+  const frames = grow(
+    childrenOf(nodes, 0),
+    ({ node }) => childrenOf(nodes, node),
+    group,
+    maxNodes || Infinity,
+  );
+  return layOut(nodes, frames, b !== undefined);
+}
+
+function childrenOf({ links }: GraphNodes, parent: number): Member[] {
   const children = [];
   for (let node = links.firstChild[parent]!; node !== 0; node = links.nextSibling[node]!) {
     children.push({ node, source: node });
@@ -115,18 +154,21 @@ function grow(
 ): Frame[] {
   const roots = group(members);
   const waiting = new MaxHeap<Frame>();
-  for (const frame of roots) waiting.push(frame);
+  const wait = (frames: readonly Frame[]): void => {
+    for (const frame of frames) if (frame.name !== FOLDED_NAME) waiting.push(frame);
+  };
+  wait(roots);
   for (let count = 0; count < maxNodes; count++) {
     const frame = waiting.pop();
     if (!frame) break;
     frame.children = group(frame.members.flatMap(expand));
     frame.members = [];
-    for (const child of frame.children) waiting.push(child);
+    wait(frame.children);
   }
   return roots;
 }
 
-function framesOf({ tree }: FunctionIndex, sides: Sides, all: readonly Member[]): Frame[] {
+function framesOf({ tree }: GraphNodes, sides: Sides, all: readonly Member[]): Frame[] {
   const frames: Frame[] = [];
   for (const [name, members] of Map.groupBy(all, ({ node }) => tree.name[node]!)) {
     let a = 0;
@@ -138,7 +180,7 @@ function framesOf({ tree }: FunctionIndex, sides: Sides, all: readonly Member[])
     const weight = Math.max(a / (sides.a.total || 1), b / (sides.b?.total || 1));
     if (weight > 0) frames.push({ name, a, b, weight, members });
   }
-  return frames.sort((x, y) => compareText(tree.names[x.name]!, tree.names[y.name]!));
+  return frames.sort((x, y) => compareText(tree.names[x.name] ?? "", tree.names[y.name] ?? ""));
 }
 
 /**
@@ -146,14 +188,14 @@ function framesOf({ tree }: FunctionIndex, sides: Sides, all: readonly Member[])
  * up the siblings beyond the node limit.
  */
 const ROOT = -1;
-const OTHER = -2;
+export const FOLDED_NAME = -2;
 
-function layOut(index: FunctionIndex, roots: Frame[], isComparison: boolean): Graph {
+function layOut(index: GraphNodes, roots: Frame[], isComparison: boolean): Graph {
   const names = ["total", "other"];
   const owners: Owner[] = ["runtime", "runtime"];
   const nameIndexes = new Map([
     [ROOT, ROOT_NAME],
-    [OTHER, OTHER_NAME],
+    [FOLDED_NAME, OTHER_NAME],
   ]);
   const columns: Record<"parent" | "name" | "self" | "selfB", number[]> = {
     parent: [],
@@ -169,13 +211,13 @@ function layOut(index: FunctionIndex, roots: Frame[], isComparison: boolean): Gr
       owners.push(index.owners[name]!);
     }
     const node = columns.parent.push(parent) - 1;
-    const below = combined(OTHER, children);
+    const below = combined(FOLDED_NAME, children);
     columns.name.push(nameIndexes.get(name)!);
     // Rounding can make the difference negative if the totals exceed 2^53.
     columns.self.push(Math.max(0, a - below.a));
     if (isComparison) columns.selfB.push(Math.max(0, b - below.b));
     const omitted = children.filter((child) => !child.children);
-    if (omitted.length > 0) stack.push([combined(OTHER, omitted), node]);
+    if (omitted.length > 0) stack.push([combined(FOLDED_NAME, omitted), node]);
     for (const child of children.toReversed()) if (child.children) stack.push([child, node]);
   }
   return { names, owners, ...columns };

@@ -1,9 +1,5 @@
-import { type CellProfile, sumCells } from "../cells/cell-profile.ts";
 import { NO_PROFILES } from "../usage/no-profiles.ts";
-import { compareText } from "../compare-text.ts";
-import { identifyFunctions, selfByFunctionNode } from "../names/identify-functions.ts";
 import type { TimeGrid } from "../usage/usage.ts";
-import { indexFunctions } from "./function-index.ts";
 
 /** Values in each step of a grid. */
 export interface StepSums {
@@ -55,46 +51,6 @@ export function reportHistory(steps: StepSums, times: HistoryTimes, isGauge: boo
     })),
     totalPoints: levels(steps.totals),
   };
-}
-
-/**
- * Sums the `count` largest functions in each step. A stack counts toward its deepest own function,
- * or else toward the callee of its call pair, so the functions never add up to more than the total.
- *
- * @param profile - its cells must start where steps of the grid start.
- */
-export function topFunctionSums(
-  { tree, cells }: CellProfile,
-  { startMs, stepMs, stepCount }: TimeGrid,
-  { count, prefixes }: { readonly count: number; readonly prefixes: readonly string[] },
-): StepSums {
-  const identified = identifyFunctions(tree);
-  const self = selfByFunctionNode(identified, sumCells(tree, cells));
-  const { pairs, pairOf } = indexFunctions({ ...identified, self }, { prefixes });
-  const nameOfPair = pairs.map(({ caller, callee }) => caller || callee);
-  const totalByName = new Map<string, number>();
-  for (let node = 1; node < self.length; node++) {
-    const name = nameOfPair[pairOf[node]!]!;
-    if (self[node]! > 0) totalByName.set(name, (totalByName.get(name) ?? 0) + self[node]!);
-  }
-  const functions = [...totalByName]
-    .sort(([a, totalA], [b, totalB]) => totalB - totalA || compareText(a, b))
-    .slice(0, count)
-    .map(([name]) => ({ name, sums: new Float64Array(stepCount) }));
-  const sumsByName = new Map(functions.map(({ name, sums }) => [name, sums]));
-  const sumsOfPair = nameOfPair.map((name) => sumsByName.get(name));
-  const [profileCounts, totals] = [new Float64Array(stepCount), new Float64Array(stepCount)];
-  for (const { nodes, values, ...cell } of cells) {
-    const step = Math.round((cell.startMs - startMs) / stepMs);
-    profileCounts[step]! += cell.profileCount;
-    for (let i = 0; i < nodes.length; i++) {
-      const node = identified.nodeOf[nodes[i]!]!;
-      const sums = node === 0 ? undefined : sumsOfPair[pairOf[node]!];
-      totals[step]! += values[i]!;
-      if (sums) sums[step]! += values[i]!;
-    }
-  }
-  return { profileCounts, totals, functions };
 }
 
 /**

@@ -1,3 +1,5 @@
+import { PairInterner } from "@hearth/symbols";
+
 import {
   type WeightedCallTree,
   childLinks,
@@ -25,24 +27,33 @@ export interface CallPair {
  * Maps the nodes of a tree to functions and call pairs. In a comparison, both sides use the same
  * index.
  */
-export interface FunctionIndex extends Ownership {
+export interface FunctionIndex extends Ownership, NodeIndex {}
+
+export interface NodeIndex extends CallPairs, Pick<Ownership, "owners"> {
   readonly tree: WeightedCallTree;
   readonly links: ChildLinks;
   readonly isOutermost: Uint8Array;
-  readonly pairs: readonly CallPair[];
-  /** The index of the call pair that gets each node's self value. */
-  readonly pairOf: Uint32Array;
-  /** Tells whether a name matches the search. Without a search, every name matches. */
-  readonly matches: (name: string) => boolean;
-  /** Flags the nodes at or below a search match. Without a search, no node is flagged. */
+  /** Flags the nodes at or below a search match. Without a search, it is empty. */
   readonly isMatched: Uint8Array;
 }
 
-/** One profile's values, summed by node, function name, owner and call pair. */
+export interface CallPairs {
+  readonly pairs: readonly CallPair[];
+  /** The index of the call pair that gets each node's self value. */
+  readonly pairOf: Uint32Array;
+  /** Whether stacks without own code count toward their leaves. See {@link MIN_OWN_SHARE}. */
+  readonly usesLeaves: boolean;
+}
+
+/** The owners of a tree's names. If `usesLeaves` is missing, the tree's values decide it. */
+export interface KnownOwners extends Pick<Ownership, "owners" | "parsedNames"> {
+  readonly usesLeaves?: boolean;
+}
+
+/** One profile's values, summed by node, function name and call pair. */
 export interface FunctionSums {
   readonly total: number;
   readonly matched: number;
-  readonly selfByOwner: Readonly<Record<Owner, number>>;
   readonly totalByNode: Float64Array;
   readonly selfByName: Float64Array;
   readonly totalByName: Float64Array;
@@ -65,26 +76,35 @@ export function indexFunctions(
   parse = parseFunctionName,
 ): FunctionIndex {
   const ownership = findOwners(tree, options.prefixes ?? [], parse);
-  const callers = ownCallers(tree, ownership);
+  return { ...ownership, ...indexNodes(tree, ownership, options.search) };
+}
+
+/** Like {@link indexFunctions}, if the owners are known. */
+export function indexNodes(tree: WeightedCallTree, known: KnownOwners, search = ""): NodeIndex {
   const links = childLinks(tree.parent);
-  const search = options.search?.toLowerCase() ?? "";
-  // Each name is searched only once, because it can be part of thousands of call pairs.
-  const found = new Set(
-    search === "" ? [] : tree.names.filter((name) => name.toLowerCase().includes(search)),
-  );
-  const matches = (name: string): boolean => search === "" || found.has(name);
+  const matches = searchIn(tree.names, search);
   return {
-    ...ownership,
-    ...callPairs(tree, ownership.owners, callers),
+    ...callPairs(tree, known),
+    owners: known.owners,
     tree,
     links,
     isOutermost: outermostCalls(tree, links),
-    matches,
-    isMatched: atOrBelow(tree, search === "" ? [] : tree.names.map(matches)),
+    isMatched: search === "" ? new Uint8Array(0) : atOrBelow(tree, tree.names.map(matches)),
   };
 }
 
-export function sumFunctions(index: FunctionIndex, selfByNode: ArrayLike<number>): FunctionSums {
+/**
+ * Returns a test for the names that match a search, as all do without one. Each name is searched
+ * only once, because it can be part of thousands of call pairs.
+ */
+export function searchIn(names: readonly string[], search = ""): (name: string) => boolean {
+  if (search === "") return () => true;
+  const text = search.toLowerCase();
+  const found = new Set(names.filter((name) => name.toLowerCase().includes(text)));
+  return (name) => found.has(name);
+}
+
+export function sumFunctions(index: NodeIndex, selfByNode: ArrayLike<number>): FunctionSums {
   const { tree, isOutermost, pairOf } = index;
   const totalByNode = nodeTotals(tree.parent, selfByNode);
   const selfByName = new Float64Array(tree.names.length);
@@ -95,40 +115,38 @@ export function sumFunctions(index: FunctionIndex, selfByNode: ArrayLike<number>
     byPair[pairOf[node]!]! += selfByNode[node]!;
     if (isOutermost[node] === 1) totalByName[tree.name[node]!]! += totalByNode[node]!;
   }
-  const selfByOwner = { own: 0, library: 0, standard: 0, runtime: 0 };
-  for (const [name, owner] of index.owners.entries()) selfByOwner[owner] += selfByName[name]!;
   const matched = sumWhere(selfByNode, index.isMatched, 1);
-  return { total: totalByNode[0]!, matched, selfByOwner, totalByNode, selfByName, totalByName, byPair };
+  return { total: totalByNode[0]!, matched, totalByNode, selfByName, totalByName, byPair };
 }
 
-function callPairs(
-  tree: WeightedCallTree,
-  owners: readonly Owner[],
-  callers: Uint32Array,
-): { pairs: CallPair[]; pairOf: Uint32Array } {
+export function callPairs(tree: WeightedCallTree, known: KnownOwners): CallPairs {
   const { names, parent, name } = tree;
+  const { owners } = known;
+  const callers = ownCallers(tree, known);
   const pairs: CallPair[] = [];
-  const indexes = new Map<number, number>();
+  const indexes = new PairInterner(names.length);
   const pair = (caller: number, callee: number): number => {
-    const key = caller * (names.length + 1) + callee;
-    const known = indexes.get(key);
-    if (known !== undefined) return known;
-    indexes.set(key, pairs.length);
+    const index = indexes.intern(caller - NO_NAME, callee - NO_NAME);
+    if (index < pairs.length) return index;
     const owner = caller === NO_NAME ? owners[callee]! : "own";
     return pairs.push({ caller: names[caller] ?? "", callee: names[callee] ?? "", owner }) - 1;
   };
   const isOwn = owners.map((owner) => owner === "own");
-  const belowOwn = atOrBelow(tree, isOwn);
-  const ownValue = sumWhere(tree.self, belowOwn, 1);
-  const usesLeaves = ownValue < MIN_OWN_SHARE * (ownValue + sumWhere(tree.self, belowOwn, 0));
+  const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, isOwn);
   const pairOf = new Uint32Array(parent.length);
   for (let node = 1; node < parent.length; node++) {
     const above = parent[node]!;
     if (isOwn[name[node]!]) pairOf[node] = pair(name[callers[node]!]!, NO_NAME);
-    else if (above === 0 || (usesLeaves && belowOwn[node] === 0)) pairOf[node] = pair(NO_NAME, name[node]!);
+    else if (above === 0 || (usesLeaves && callers[node] === 0)) pairOf[node] = pair(NO_NAME, name[node]!);
     else pairOf[node] = isOwn[name[above]!] ? pair(name[callers[above]!]!, name[node]!) : pairOf[above]!;
   }
-  return { pairs, pairOf };
+  return { pairs, pairOf, usesLeaves };
+}
+
+function hasLittleOwnCode(tree: WeightedCallTree, isOwn: readonly boolean[]): boolean {
+  const belowOwn = atOrBelow(tree, isOwn);
+  const ownValue = sumWhere(tree.self, belowOwn, 1);
+  return ownValue < MIN_OWN_SHARE * (ownValue + sumWhere(tree.self, belowOwn, 0));
 }
 
 /** Flags the nodes whose stack contains a selected name. */

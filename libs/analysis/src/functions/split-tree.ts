@@ -1,6 +1,35 @@
-import type { FunctionTree } from "../names/identify-functions.ts";
+import type { Cell, CellProfile, LineTree } from "../cells/cell-profile.ts";
+import { type FunctionName, parseFunctionName } from "../names/function-name.ts";
+import { type FunctionTree, identifyFunctions } from "../names/identify-functions.ts";
 import type { WeightedCallTree } from "../weighted-call-tree.ts";
-import type { Cell, LineTree } from "../cells/cell-profile.ts";
+import { type FunctionIndex, indexFunctions } from "./function-index.ts";
+
+const MAX_REMEMBERED_NAMES = 100_000;
+
+/** Indexes the cells of each `service_name`. Own code is decided for each service by itself. */
+export function* indexServices(
+  { tree, cells }: CellProfile,
+  prefixes: readonly string[],
+): Generator<[service: string, index: FunctionIndex]> {
+  const treeOf = treeSplitter(tree, identifyFunctions(tree));
+  const parse = rememberingParser();
+  for (const [service, own] of Map.groupBy(cells, ({ labels }) => labels["service_name"] ?? ""))
+    yield [service, indexFunctions(treeOf(own), { prefixes }, parse)];
+}
+
+/** Parsing names is the largest cost, and services have their libraries' names in common. */
+function rememberingParser(): typeof parseFunctionName {
+  const known = new Map<string, { file: string; parsed: FunctionName }>();
+  return (name, givenFile) => {
+    const file = givenFile ?? "";
+    const entry = known.get(name);
+    if (entry?.file === file) return entry.parsed;
+    const parsed = parseFunctionName(name, file);
+    if (known.size === MAX_REMEMBERED_NAMES) known.clear();
+    known.set(name, { file, parsed });
+    return parsed;
+  };
+}
 
 /**
  * Returns a function that extracts the call tree of some cells from the tree that they share with
@@ -9,7 +38,7 @@ import type { Cell, LineTree } from "../cells/cell-profile.ts";
  *
  * @param functions - the result of `identifyFunctions` for `lines`.
  */
-export function treeSplitter(
+function treeSplitter(
   lines: LineTree,
   functions: FunctionTree,
 ): (cells: readonly Cell[]) => WeightedCallTree {

@@ -1,12 +1,9 @@
-import type { Cell, CellProfile } from "../cells/cell-profile.ts";
 import { compareText } from "../compare-text.ts";
-import { type FunctionName, parseFunctionName } from "../names/function-name.ts";
-import { identifyFunctions } from "../names/identify-functions.ts";
 import type { Owner } from "../names/known-code.ts";
 import { isGauge } from "../usage/gauge.ts";
 import type { LabeledUsage } from "../usage/usage.ts";
-import { type FunctionIndex, indexFunctions, sumFunctions } from "./function-index.ts";
-import { treeSplitter } from "./split-tree.ts";
+import { type FunctionTotals, ownValues } from "./function-totals.ts";
+import type { ServiceTotals } from "./totals-codec.ts";
 
 /** The JSON form of `hearth.v1.ListTopFunctionsResponse`, which documents the fields. */
 export interface TopFunctions {
@@ -41,7 +38,7 @@ export interface Prices {
 }
 
 export interface TopFunctionsOptions {
-  /** The type of the cells, or one of their types if these differ only in their period. */
+  /** The profile type, or one of the types if these differ only in their period. */
   readonly profileTypeId: string;
   /** The length of the time range. */
   readonly rangeMs: number;
@@ -49,8 +46,13 @@ export interface TopFunctionsOptions {
   readonly measure: "own" | "self" | "total";
   readonly maxFunctions: number;
   readonly search: string;
-  readonly prefixes: readonly string[];
   readonly prices: Prices;
+}
+
+type TypeTotals = readonly [profileTypeId: string, services: Iterable<ServiceTotals>];
+
+interface MeasuredService extends Omit<ServiceAmount, "amount"> {
+  readonly totals: FunctionTotals;
 }
 
 /** A function's amounts in the services that have been added so far. */
@@ -64,36 +66,31 @@ interface Row {
 }
 
 const MAX_SERVICES_PER_FUNCTION = 10;
-const MAX_REMEMBERED_NAMES = 100_000;
 /** Cloud providers bill for this many hours in an average month, and call 2^30 bytes a GB. */
 const HOURS_PER_MONTH = 730;
 const GB = 2 ** 30;
 
 /**
- * Ranks the functions of many services. Own code is decided for each service by itself.
+ * Ranks the functions of many services.
  *
- * @param profile - cells that are grouped by `service_name` and `__profile_type__`.
+ * @param byType - the totals of each service, for each profile type.
  * @param usage - the usage by `service_name`, which only gauges need.
  */
 export function reportTopFunctions(
-  { tree, cells }: CellProfile,
+  byType: readonly TypeTotals[],
   usage: readonly LabeledUsage[],
   options: TopFunctionsOptions,
 ): TopFunctions {
   const { unit, scaleOf } = amountsOf(usage, options);
-  const treeOf = treeSplitter(tree, identifyFunctions(tree));
-  const parse = rememberingParser();
   const rows = new Map<string, Row>();
   let totalAmount = 0;
-  for (const [serviceName, all] of Map.groupBy(cells, ({ labels }) => labels["service_name"] ?? "")) {
-    const { profileTypeId, own, total } = largestType(all);
+  for (const { serviceName, profileTypeId, totals } of largestTypes(byType)) {
     const scale = scaleOf(serviceName);
-    totalAmount += total * scale;
-    const index = indexFunctions(treeOf(own), { prefixes: options.prefixes }, parse);
-    for (const [i, value] of valuesOf(index, options.measure).entries()) {
-      if (value === 0) continue;
-      const service = { serviceName, profileTypeId, amount: value * scale };
-      addService(rows, index.tree.names[i]!, index.owners[i]!, service);
+    totalAmount += totals.total * scale;
+    const own = ownValues(totals);
+    for (const row of totals.functions) {
+      const value = options.measure === "own" ? own.get(row.name) : row[options.measure];
+      if (value) addService(rows, row.name, row.owner, { serviceName, profileTypeId, amount: value * scale });
     }
   }
   const search = options.search.toLowerCase();
@@ -111,20 +108,6 @@ export function reportTopFunctions(
     totalAmount,
     ...(price > 0 && { totalMonthlyCost: totalAmount * price }),
     currency: price > 0 ? currency : "",
-  };
-}
-
-/** Parsing names is the largest cost, and services have their libraries' names in common. */
-function rememberingParser(): typeof parseFunctionName {
-  const known = new Map<string, { file: string; parsed: FunctionName }>();
-  return (name, givenFile) => {
-    const file = givenFile ?? "";
-    const entry = known.get(name);
-    if (entry?.file === file) return entry.parsed;
-    const parsed = parseFunctionName(name, file);
-    if (known.size === MAX_REMEMBERED_NAMES) known.clear();
-    known.set(name, { file, parsed });
-    return parsed;
   };
 }
 
@@ -149,28 +132,17 @@ function amountsOf(
 }
 
 /** Two profilers may measure the same service, whose CPU time must not count twice. */
-function largestType(cells: readonly Cell[]): { profileTypeId: string; own: Cell[]; total: number } {
-  const byType = Map.groupBy(cells, ({ labels }) => labels["__profile_type__"] ?? "");
-  return Array.from(byType, ([profileTypeId, own]) => ({ profileTypeId, own, total: totalOf(own) })).reduce(
-    (best, next) => (next.total > best.total ? next : best),
-  );
-}
-
-function totalOf(cells: readonly Cell[]): number {
-  let sum = 0;
-  for (const { values } of cells) for (let i = 0; i < values.length; i++) sum += values[i]!;
-  return sum;
-}
-
-/** Returns the value of each of the tree's names. */
-function valuesOf(index: FunctionIndex, measure: TopFunctionsOptions["measure"]): Float64Array {
-  const { selfByName, totalByName, byPair } = sumFunctions(index, index.tree.self);
-  if (measure !== "own") return measure === "self" ? selfByName : totalByName;
-  const numbers = new Map(index.tree.names.map((name, i) => [name, i]));
-  const values = new Float64Array(selfByName.length);
-  for (const [i, { caller, callee }] of index.pairs.entries())
-    values[numbers.get(caller || callee)!]! += byPair[i]!;
-  return values;
+function* largestTypes(byType: readonly TypeTotals[]): Generator<MeasuredService> {
+  const largest = new Map<string, MeasuredService>();
+  for (const [profileTypeId, services] of byType) {
+    for (const [serviceName, totals] of services) {
+      const next = { serviceName, profileTypeId, totals };
+      // With only one type, each service can be dropped before the next is worked out.
+      if (byType.length === 1) yield next;
+      else if (totals.total > (largest.get(serviceName)?.totals.total ?? 0)) largest.set(serviceName, next);
+    }
+  }
+  yield* largest.values();
 }
 
 /** A function has the owner that it has in the service that spends the most in it. */
@@ -179,7 +151,9 @@ function addService(rows: Map<string, Row>, name: string, owner: Owner, service:
   if (!row) rows.set(name, (row = { name, owner, amount: 0, serviceCount: 0, services: [] }));
   row.amount += service.amount;
   row.serviceCount++;
-  const rank = row.services.findLastIndex(({ amount }) => amount >= service.amount) + 1;
+  const isBefore = ({ amount, serviceName }: ServiceAmount): boolean =>
+    amount > service.amount || (amount === service.amount && serviceName < service.serviceName);
+  const rank = row.services.findLastIndex(isBefore) + 1;
   if (rank === 0) row.owner = owner;
   row.services.splice(rank, 0, service);
   row.services.length = Math.min(row.services.length, MAX_SERVICES_PER_FUNCTION);

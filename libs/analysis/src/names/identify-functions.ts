@@ -5,6 +5,8 @@ import { functionIdentity, isNamedClosure, isTrampoline, isUnnamed } from "./fun
 
 /** A call tree whose names are function identities, together with the tree that it came from. */
 export interface FunctionTree extends CallNodes {
+  readonly parent: Uint32Array;
+  readonly name: Uint32Array;
   /** One of the stored files of each function. */
   readonly files: readonly string[];
   /**
@@ -22,11 +24,34 @@ type StoredTree = Pick<CallNodes, "names" | "files" | "parent" | "name">;
  * directly, since a compiler may inline those. Adjacent unnamed frames of a binary become one.
  */
 export function identifyFunctions(stored: StoredTree): FunctionTree {
+  const frames = stored.names.map((name, i) => identifyFrame(name, stored.files?.[i] ?? ""));
+  return identifyNodes(frames, stored);
+}
+
+/** A stored name and file, with all that {@link identifyFunctions} derives from them. */
+export interface IdentifiedFrame {
+  readonly name: string;
+  readonly file: string;
+  readonly identity: string;
+  readonly isSkipped: boolean;
+  /** Whether the frame is skipped if its caller has the same identity. */
+  readonly joinsCaller: boolean;
+}
+
+export function identifyFrame(name: string, file: string): IdentifiedFrame {
+  const identity = functionIdentity(name, file);
+  const joinsCaller = isNamedClosure(name) || isUnnamed(identity);
+  return { name, file, identity, isSkipped: isTrampoline(identity), joinsCaller };
+}
+
+/** Like {@link identifyFunctions}, for a caller that remembers the frames of many trees. */
+export function identifyNodes(
+  frames: readonly IdentifiedFrame[],
+  stored: Pick<CallNodes, "parent" | "name">,
+): FunctionTree {
   const indexes = new Map([["", 0]]);
   const files = [""];
-  const identityOf = Uint32Array.from(stored.names, (name, i) => {
-    const file = stored.files?.[i] ?? "";
-    const identity = functionIdentity(name, file);
+  const identityOf = Uint32Array.from(frames, ({ identity, file }) => {
     const index = indexes.get(identity) ?? indexes.size;
     indexes.set(identity, index);
     // Go attributes the wrappers that it generates to a file that doesn't exist.
@@ -34,11 +59,9 @@ export function identifyFunctions(stored: StoredTree): FunctionTree {
     return index;
   });
   const names = [...indexes.keys()];
-  const isSkipped = names.map(isTrampoline);
-  const joinsCaller = stored.names.map(
-    (name, i) => isNamedClosure(name) || isUnnamed(names[identityOf[i]!]!),
-  );
-  const nodes = new PrefixTree();
+  const isSkipped = frames.map((frame) => frame.isSkipped);
+  const joinsCaller = frames.map((frame) => frame.joinsCaller);
+  const nodes = new PrefixTree(stored.parent.length);
   const nodeOf = new Uint32Array(stored.parent.length);
   for (let node = 1; node < nodeOf.length; node++) {
     const caller = nodeOf[stored.parent[node]!]!;
@@ -46,7 +69,7 @@ export function identifyFunctions(stored: StoredTree): FunctionTree {
     const identity = identityOf[name]!;
     // The root cannot take over a frame's self value.
     const skips =
-      caller !== 0 && (isSkipped[identity] || (joinsCaller[name] && nodes.frame[caller] === identity));
+      caller !== 0 && (isSkipped[name] || (joinsCaller[name] && nodes.frame[caller] === identity));
     nodeOf[node] = skips ? caller : nodes.child(caller, identity);
   }
   const { parent, frame, count } = nodes;

@@ -2,7 +2,7 @@
  * Three rules decide which functions are the application's own, in this order: the tenant's
  * prefixes, the paths of source files, and the position of the code in the stacks.
  */
-import { type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
+import { type CallNodes, type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
 import { findApplication } from "./application.ts";
 import { codePrefixesOf, commonPrefixes, type Mark, markOf } from "./code-prefixes.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
@@ -22,22 +22,49 @@ export interface Ownership {
   /** The parts of each of the tree's names. Names without a value are parsed as empty. */
   readonly parsedNames: readonly FunctionName[];
   readonly ownCode: OwnCode;
+  readonly guess: OwnCodeGuess;
 }
 
-interface Described {
+/**
+ * All that a profile as a whole tells about its own code, as JSON data. With it, the owner of each
+ * function follows from its name and file.
+ */
+export interface OwnCodeGuess {
+  readonly prefixes: readonly string[];
+  readonly program: Program;
+  readonly rule: OwnCode["rule"];
+  /** By position, the organizations of the application. By files, the folders of frameworks. */
+  readonly organizations: readonly string[];
+}
+
+interface Program {
+  readonly isManaged: boolean;
+  readonly isJava: boolean;
+  readonly isGo: boolean;
+  /** Some Python profilers cut every path down to its module, so libraries look like own files. */
+  readonly hasShortPaths: boolean;
+  /** After `go install`, the main module has a version in its path, like its dependencies. */
+  readonly mainModule: string;
+  readonly goPackages: readonly (readonly [string, Owner])[];
+}
+
+/** A function without a value is treated as if it had neither a name nor a file. */
+interface Source {
+  readonly text: string;
   readonly name: FunctionName;
+  readonly file: string;
+  readonly isUsed: boolean;
+  readonly isInKernel: boolean;
+}
+
+interface Described extends Source {
   /** The owner, if the function's name or file tells it. */
   readonly known: Owner | undefined;
   readonly mark: Mark | undefined;
-  readonly isUsed: boolean;
-}
-
-interface Guess {
-  readonly owners: readonly Owner[];
-  readonly rule: OwnCode["rule"];
 }
 
 const CPP_FILE = /\.(?:cc|cpp|cxx|h|hh|hpp)$/u;
+const FULL_PYTHON_PATH = /^(?!\w[\w-]*\/|[\w-]+\.py$|<).*\.py$|-packages\//u;
 
 /**
  * Decides whose code each function is. A plain prefix replaces the guess in the profiles in which
@@ -50,71 +77,103 @@ export function findOwners(
   parse = parseFunctionName,
 ): Ownership {
   const totals = nodeTotals(tree.parent, tree.self);
-  const functions = describe(tree, totals, prefixes, parse);
-  const guess = functions.some(({ mark }) => mark === "only")
-    ? onlyMarked(functions)
-    : (byFiles(tree, totals, functions) ?? byPosition(tree, totals, functions));
-  const owners = functions.map(({ mark }, i): Owner => {
-    const owner = guess.owners[i]!;
-    if (mark === undefined) return owner;
-    return mark === "foreign" ? foreign(owner) : "own";
-  });
-  const guessed = functions.filter(
+  const used = new Uint8Array(tree.names.length);
+  for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
+  const sourceAt = sourcesIn(tree, parse);
+  const sources = tree.names.map((_, i) => sourceAt(i, used[i] === 1));
+  const program = programOf(sources);
+  const functions = describe(sources, { prefixes, program });
+  const guess = { prefixes, program, ...chooseRule(tree, totals, functions, program) };
+  const guessed = functions.map((each) => guessedOwner(each, guess));
+  const inferred = functions.filter(
     ({ isUsed, mark }, i) =>
-      isUsed && guess.rule !== "prefixes" && guess.owners[i] === "own" && mark !== "foreign",
+      isUsed && guess.rule !== "prefixes" && guessed[i] === "own" && mark !== "foreign",
   );
-  const inferredPrefixes = commonPrefixes(guessed.map(({ name }) => name));
-  const parsedNames = functions.map(({ name }) => name);
-  return { owners, parsedNames, ownCode: { prefixes, inferredPrefixes, rule: guess.rule } };
+  return {
+    owners: functions.map((each, i) => markedOwner(each, guessed[i]!)),
+    parsedNames: functions.map(({ name }) => name),
+    ownCode: {
+      prefixes,
+      inferredPrefixes: commonPrefixes(inferred.map(({ name }) => name)),
+      rule: guess.rule,
+    },
+    guess,
+  };
+}
+
+/**
+ * Applies a guess that was made from another part of the same profile.
+ *
+ * @param wanted - the indexes of the names whose owners are returned.
+ */
+export function ownersByGuess(
+  tree: CallNodes,
+  wanted: readonly number[],
+  guess: OwnCodeGuess,
+): { owner: Owner; parsed: FunctionName }[] {
+  const sourceAt = sourcesIn(tree, parseFunctionName);
+  const sources = wanted.map((i) => sourceAt(i, true));
+  const { program } = guess;
+  const goPackages = [...goPackageOwners(sources, program.mainModule), ...program.goPackages];
+  return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
+    owner: markedOwner(each, guessedOwner(each, guess)),
+    parsed: each.name,
+  }));
+}
+
+function chooseRule(
+  tree: WeightedCallTree,
+  totals: Float64Array,
+  functions: readonly Described[],
+  program: Program,
+): Pick<OwnCodeGuess, "rule" | "organizations"> {
+  if (functions.some(({ mark }) => mark === "only")) return { rule: "prefixes", organizations: [] };
+  const hasOwnFile = functions.some(
+    ({ name, file, known, mark }) => known === "own" && mark !== "foreign" && (name.file || file),
+  );
+  if (!hasOwnFile) {
+    const { own } = contest(tree, totals, functions, functions.map(contestantOf));
+    return { rule: "position", organizations: [...own] };
+  }
+  const folders = functions.map((each) => folderOf(each, program));
+  const frameworks = folders.some(Boolean) ? contest(tree, totals, functions, folders).frameworks : [];
+  return { rule: "files", organizations: [...frameworks] };
+}
+
+function guessedOwner(described: Described, { rule, organizations, program }: OwnCodeGuess): Owner {
+  const { name, known } = described;
+  if (rule === "prefixes") return name.package === "main" ? "own" : foreign(known);
+  if (rule === "files") {
+    const folder = folderOf(described, program);
+    return folder && (isPopularLibrary(name) || organizations.includes(folder))
+      ? "library"
+      : (known ?? "library");
+  }
+  if (organizations.includes(contestantOf(described))) return "own";
+  return known ?? (organizationOf(name) === "" ? "own" : "library");
+}
+
+function markedOwner({ mark }: Described, guessed: Owner): Owner {
+  if (mark === undefined) return guessed;
+  return mark === "foreign" ? foreign(guessed) : "own";
 }
 
 function foreign(owner: Owner | undefined): Owner {
   return owner === undefined || owner === "own" ? "library" : owner;
 }
 
-function onlyMarked(functions: readonly Described[]): Guess {
-  const owners = functions.map(({ name, known }) => (name.package === "main" ? "own" : foreign(known)));
-  return { owners, rule: "prefixes" };
+/** Returns the folder of a Python function that may be a library's, or else an empty string. */
+function folderOf({ name, known }: Described, { hasShortPaths }: Program): string {
+  return hasShortPaths && known === "own" ? (/^\w+\/(?=.*\.py$)/u.exec(name.file)?.[0] ?? "") : "";
 }
 
-/** Returns undefined if no file belongs to the application. */
-function byFiles(
-  tree: WeightedCallTree,
-  totals: Float64Array,
-  functions: readonly Described[],
-): Guess | undefined {
-  const hasOwnFile = functions.some(
-    ({ name, known, mark }, i) => known === "own" && mark !== "foreign" && (name.file || tree.files?.[i]),
-  );
-  if (!hasOwnFile) return undefined;
-  // Some Python profilers cut every path down to its module, so libraries look like own files.
-  const isShortened = !functions.some(({ name }) =>
-    /^(?!\w[\w-]*\/|[\w-]+\.py$|<).*\.py$|-packages\//u.test(name.file),
-  );
-  const folders = functions.map(({ name, known }) =>
-    isShortened && known === "own" ? (/^\w+\/(?=.*\.py$)/u.exec(name.file)?.[0] ?? "") : "",
-  );
-  const frameworks = folders.some(Boolean) ? contest(tree, totals, functions, folders).frameworks : undefined;
-  const owners = functions.map(({ name, known }, i) =>
-    folders[i] && (isPopularLibrary(name) || frameworks?.has(folders[i])) ? "library" : (known ?? "library"),
-  );
-  return { owners, rule: "files" };
-}
-
-function byPosition(tree: WeightedCallTree, totals: Float64Array, functions: readonly Described[]): Guess {
-  const organizations = functions.map(({ name, known, mark }) => {
-    if (mark === "foreign") return "";
-    // A Python application may be installed next to its dependencies.
-    if (name.file.includes("-packages/") && !isPopularLibrary(name))
-      return installedPackageOf(stablePath(name.file)) ?? "";
-    return known === undefined || known === "own" ? organizationOf(name) : "";
-  });
-  const { own } = contest(tree, totals, functions, organizations);
-  const owners = functions.map(({ name, known }, i): Owner => {
-    if (own.has(organizations[i]!)) return "own";
-    return known ?? (organizationOf(name) === "" ? "own" : "library");
-  });
-  return { owners, rule: "position" };
+/** Returns the organization of a function that may be own code, or else an empty string. */
+function contestantOf({ name, known, mark }: Described): string {
+  if (mark === "foreign") return "";
+  // A Python application may be installed next to its dependencies.
+  if (name.file.includes("-packages/") && !isPopularLibrary(name))
+    return installedPackageOf(stablePath(name.file)) ?? "";
+  return known === undefined || known === "own" ? organizationOf(name) : "";
 }
 
 function contest(
@@ -138,63 +197,70 @@ function organizationOf(name: FunctionName): string {
   return name.syntax === "script" || name.syntax === "plain" ? "" : (codePrefixesOf(name).at(-1) ?? "");
 }
 
-function describe(
-  tree: WeightedCallTree,
-  totals: Float64Array,
-  prefixes: readonly string[],
+function sourcesIn(
+  tree: CallNodes,
   parse: typeof parseFunctionName,
-): Described[] {
-  const used = new Uint8Array(tree.names.length);
-  for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
-  const fileOf = (i: number): string => (used[i] === 1 ? (tree.files?.[i] ?? "") : "");
-  const names = tree.names.map((text, i) => parse(used[i] === 1 ? text : "", fileOf(i)));
-  const isManaged = names.some((name) => !isNative(name) && revealsLanguage(name));
-  const isJava = names.some(({ syntax }) => syntax === "java");
-  const isGo = names.some((name) => name.package === "runtime" || name.package === "main");
+): (name: number, isUsed: boolean) => Source {
   const inKernel = kernelFunctions(tree);
-  const goPackages = goPackageOwners(names, fileOf);
-  const ownerOf = (name: FunctionName, i: number): Owner | undefined => {
-    if (tree.names[i]!.endsWith("_[k]")) return "runtime";
+  return (i, isUsed) => {
+    const [text, file] = [tree.names[i]!, isUsed ? (tree.files?.[i] ?? "") : ""];
+    return { text, file, name: parse(isUsed ? text : "", file), isUsed, isInKernel: inKernel[i] === 1 };
+  };
+}
+
+function programOf(sources: readonly Source[]): Program {
+  const main = sources.find((source) => isGoSource(source) && source.name.package === "main");
+  const mainModule = /^[^@]*@v[^/]*\//u.exec(main?.file ?? "")?.[0] ?? "";
+  return {
+    isManaged: sources.some(({ name }) => !isNative(name) && revealsLanguage(name)),
+    isJava: sources.some(({ name }) => name.syntax === "java"),
+    isGo: sources.some(({ name }) => name.package === "runtime" || name.package === "main"),
+    hasShortPaths: !sources.some(({ name }) => FULL_PYTHON_PATH.test(name.file)),
+    mainModule,
+    goPackages: [...goPackageOwners(sources, mainModule)],
+  };
+}
+
+function describe(
+  sources: readonly Source[],
+  { prefixes, program }: Pick<OwnCodeGuess, "prefixes" | "program">,
+): Described[] {
+  const { isManaged, isJava, isGo } = program;
+  const goPackages = new Map(program.goPackages);
+  const ownerOf = ({ text, name, file, isInKernel }: Source): Owner | undefined => {
+    if (text.endsWith("_[k]")) return "runtime";
     // The JVM's profiler puts the binary before a native function: `vdso.clock_gettime`.
     if (isJava && !revealsLanguage(name) && !isGo) return "runtime";
-    const known =
-      (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOwner(name, fileOf(i));
+    const known = (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOwner(name, file);
     if (known !== undefined || !isNative(name)) return known;
-    if (inKernel[i] === 1) return "runtime";
+    if (isInKernel) return "runtime";
     // A Java class in the default package has a plain name, such as `Main.run`.
     if (/^[A-Z][\w$]*\./u.test(name.short) && isJava) return "own";
-    const isOwnCpp = CPP_FILE.test(fileOf(i)) && !isPopularLibrary(name);
+    const isOwnCpp = CPP_FILE.test(file) && !isPopularLibrary(name);
     if (!isManaged) return organizationOf(name) === "" || isOwnCpp ? "own" : undefined;
     // In a managed language, native frames belong to the virtual machine or to an extension.
     return organizationOf(name) === "" || name.package.startsWith("java_") ? "runtime" : "library";
   };
   const marks = markOf(prefixes);
-  return names.map((name, i) => ({
-    name,
-    known: ownerOf(name, i),
-    mark: used[i] === 1 ? marks(tree.names[i]!, name, fileOf(i)) : undefined,
-    isUsed: used[i] === 1,
+  return sources.map((source) => ({
+    ...source,
+    known: ownerOf(source),
+    mark: source.isUsed ? marks(source.text, source.name, source.file) : undefined,
   }));
 }
 
 /** Decides for whole packages, because some functions of a package have no real file. */
-function goPackageOwners(
-  names: readonly FunctionName[],
-  fileOf: (index: number) => string,
-): Map<string, Owner> {
-  const sources = names.flatMap((name, i) =>
-    name.syntax === "go" && fileOf(i).endsWith(".go") ? [{ name, file: fileOf(i) }] : [],
-  );
-  // After `go install`, the main module has a version in its path, like its dependencies.
-  const mainModule = /^[^@]*@v[^/]*\//u.exec(
-    sources.find(({ name }) => name.package === "main")?.file ?? "",
-  )?.[0];
+function goPackageOwners(sources: readonly Source[], mainModule: string): Map<string, Owner> {
   return new Map(
-    sources.map(({ name, file }) => {
-      const isOwn = mainModule !== undefined && file.startsWith(mainModule);
+    sources.filter(isGoSource).map(({ name, file }) => {
+      const isOwn = mainModule !== "" && file.startsWith(mainModule);
       return [name.package, isOwn ? "own" : (knownOwner(name, file) ?? "library")];
     }),
   );
+}
+
+function isGoSource({ name, file }: Source): boolean {
+  return name.syntax === "go" && file.endsWith(".go");
 }
 
 function isNative({ syntax }: FunctionName): boolean {
@@ -207,7 +273,7 @@ function revealsLanguage(name: FunctionName): boolean {
 }
 
 /** Flags the names that appear below an entry point of the Linux kernel. */
-function kernelFunctions({ names, parent, name }: WeightedCallTree): Uint8Array {
+function kernelFunctions({ names, parent, name }: CallNodes): Uint8Array {
   const isEntry = names.map((text) =>
     /^(?:entry_SYSCALL|asm_(?:exc|sysvec|common)_|el0t?_|ret_from_fork)/u.test(text),
   );

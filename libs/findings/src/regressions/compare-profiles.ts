@@ -17,6 +17,11 @@ import {
   byCallPair,
   byName,
   topRows,
+  type FunctionTotals,
+  searchIn,
+  selfByOwner,
+  totalsOf,
+  TotalsSum,
 } from "@hearth/analysis";
 
 import { attribute } from "./attribution.ts";
@@ -69,6 +74,12 @@ export interface ComparisonStatistics {
   readonly sums: Sides<FunctionSums>;
 }
 
+interface WholeProfiles extends Graphs {
+  /** Those of side A, then those of side B. */
+  readonly totals: readonly FunctionTotals[];
+  readonly ownCode: OwnCode;
+}
+
 type ComparisonOptions = AnalysisOptions & Pick<FindingOptions, "profileTypeId" | "version">;
 
 interface ComparedLists {
@@ -102,15 +113,29 @@ export interface ComparedCallPair extends CallPair, RowChange {
 /**
  * Compares two profiles, and splits their difference into two parts: the change in load, and the
  * change in what the same work costs.
+ *
+ * @param whole - the exact sums and graphs, if the cells are only a sample.
  */
-export function compareProfiles(sides: ComparedProfiles, options: ComparisonOptions): Comparison {
+export function compareProfiles(
+  sides: ComparedProfiles,
+  options: ComparisonOptions,
+  whole?: WholeProfiles,
+): Comparison {
   const { overall, testRows, index, sums } = compareStatistics(sides, options);
-  return {
-    ...mapSides(sums, (side, key) => sideOf(side, sides[key], sides.isGauge)),
-    ...overall,
+  const { totals, ...rest } = whole ?? {
+    totals: [totalsOf(index, sums.a), totalsOf(index, sums.b)],
     ownCode: index.ownCode,
-    ...listsOf(index, sums, testRows(), options),
     ...buildGraphs(index, sums, options),
+  };
+  const both = { a: totals[0]!, b: totals[1]! };
+  return {
+    ...mapSides(both, (side, key) => ({
+      ...sideOf(side, sides[key], sides.isGauge),
+      selfByOwner: selfByOwner(side),
+    })),
+    ...overall,
+    ...listsOf(both, testRows(), options),
+    ...rest,
   };
 }
 
@@ -145,41 +170,51 @@ export function compareStatistics(sides: ComparedProfiles, options: ComparisonOp
 }
 
 function sideOf(
-  { total, matched, selfByOwner }: FunctionSums,
+  { total, matched }: Pick<FunctionSums, "total" | "matched">,
   coverage: Coverage,
   isGauge: boolean,
-): ComparedSide {
+): Omit<ComparedSide, "selfByOwner"> {
   const { profileCount, coveredMs } = coverage;
-  return { total, level: levelOf(total, coverage, isGauge), profileCount, coveredMs, matched, selfByOwner };
+  return { total, level: levelOf(total, coverage, isGauge), profileCount, coveredMs, matched };
 }
 
 function listsOf(
-  { tree, owners, pairs, matches }: FunctionIndex,
-  sums: Record<"a" | "b", FunctionSums>,
+  totals: Sides<FunctionTotals>,
   changes: RowChanges,
-  { maxRows }: AnalysisOptions,
+  { maxRows, search }: AnalysisOptions,
 ): ComparedLists {
-  const functions = tree.names
-    .map((name, i) => ({
-      name,
-      owner: owners[i]!,
-      selfA: sums.a.selfByName[i]!,
-      selfB: sums.b.selfByName[i]!,
-      totalA: sums.a.totalByName[i]!,
-      totalB: sums.b.totalByName[i]!,
-      ...changes.ofFunction(
+  // Both sides get all rows, in the same order.
+  const { a, b } = mapSides(totals, (_, key) => {
+    const sum = new TotalsSum();
+    sum.add(totals.a, Number(key === "a"));
+    sum.add(totals.b, Number(key === "b"));
+    return sum;
+  });
+  const matches = searchIn(
+    a.functions.map(({ name }) => name),
+    search,
+  );
+  const functions = a.functions
+    .map(({ name, owner, self: selfA, total: totalA }, i) => {
+      const { self: selfB, total: totalB } = b.functions[i]!;
+      return {
         name,
-        mapSides(sums, (side) => side.totalByName[i]!),
-      ),
-    }))
-    .filter(({ name, totalA, totalB }) => totalA + totalB > 0 && matches(name))
-    .sort(byName);
-  const calls = pairs
-    .map(({ caller, callee, owner }, i) => {
-      const [a, b] = [sums.a.byPair[i]!, sums.b.byPair[i]!];
-      return { caller, callee, owner, a, b, ...changes.ofPair({ caller, callee }, { a, b }) };
+        owner,
+        selfA,
+        selfB,
+        totalA,
+        totalB,
+        ...changes.ofFunction(name, { a: totalA, b: totalB }),
+      };
     })
-    .filter(({ caller, callee, a, b }) => a + b > 0 && (matches(caller) || matches(callee)))
+    .filter(({ name }) => matches(name))
+    .sort(byName);
+  const calls = a.calls
+    .map(({ caller, callee, owner, value }, i) => {
+      const values = { a: value, b: b.calls[i]!.value };
+      return { caller, callee, owner, ...values, ...changes.ofPair({ caller, callee }, values) };
+    })
+    .filter(({ caller, callee }) => matches(caller) || matches(callee))
     .sort(byCallPair);
   const change = (row: { sameWorkChange: number }): number => Math.abs(row.sameWorkChange);
   return {

@@ -40,10 +40,11 @@ export function settle(round: Round): Settlement {
   // All sides get all nodes in the same order, so that they have the same numbers.
   if (pinned) for (const sum of sums) sum.addNodes(pinned.tree);
   for (const [side, sketches] of round.sides.entries()) {
-    for (const sketch of sketches.values().map(decodeSketch))
-      for (const sum of sums)
-        if (sum === sums[side]) sum.add(sketch);
-        else sum.addNodes(sketch.tree);
+    for (const encoded of sketches) {
+      const sketch = decodeSketch(encoded);
+      sums[side]!.add(sketch);
+      for (const other of sums.toSpliced(side, 1)) other.addNodes(sketch.tree);
+    }
   }
   const measures = sums.map((sum) => sum.measure());
   const ranks = ranksOf(sums, measures, round.weights);

@@ -77,6 +77,23 @@ export function collectYoungBuffers(): void {
   collect({ type: "minor" });
 }
 
+/**
+ * Returns a function that collects this thread's garbage if its buffers have grown by
+ * `growthBytes`. Call it between steps that each leave large buffers behind.
+ */
+export function bufferCollector(growthBytes: number): () => void {
+  let leastBytes = 0;
+  return () => {
+    const arrayBytes = getHeapStatistics().external_memory;
+    leastBytes = Math.min(leastBytes, arrayBytes);
+    if (arrayBytes < leastBytes + Math.max(growthBytes, SHORT_GROWTH_BYTES)) return;
+    collect({ type: "major" });
+    // V8 frees buffers in the background, and counts them until the next collection begins.
+    collect({ type: "minor" });
+    leastBytes = getHeapStatistics().external_memory;
+  };
+}
+
 function shed(): void {
   for (const dropCaches of sheddings) dropCaches();
   collectIfGrown(sheddings.length > 0 ? 0 : SHORT_GROWTH_BYTES);

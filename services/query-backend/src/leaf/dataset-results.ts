@@ -9,7 +9,7 @@
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { type DatasetSource, partKey } from "./dataset-source.ts";
+import { type DatasetSource, estimateSizeBytes, partKey } from "./dataset-source.ts";
 import type { LeafRequest } from "./leaf-request.ts";
 import type { SectionCache } from "./section-cache.ts";
 import type { Selection } from "./selection.ts";
@@ -17,32 +17,32 @@ import type { Selection } from "./selection.ts";
 /** A dataset below both sizes takes hardly more memory in the cache than its result would. */
 const MIN_PROFILES = 8;
 const MIN_SAMPLES = 256;
-/** The memory of a result's objects, without the content of its arrays. */
-const RESULT_BYTES = 600;
+/** A larger result is cached as bulk, so that it doesn't push out many small ones. */
+const SMALL_RESULT_BYTES = 2 ** 20;
 
 /** Sums the samples of a query in two steps, so that the first can be cached. */
-export interface Summarizer<S extends Summary = Summary> {
-  /** Everything besides the dataset and its rows that a summary depends on, as JSON data. */
+export interface Reducer<Value extends object = object> {
+  /** Everything besides the dataset and its rows that a result depends on, as JSON data. */
   readonly identity: unknown;
-  /** Sums the samples of the selected rows. */
-  summarize(selection: Selection): S;
-  /** Adds a summary of `selection`, which may lack samples. Returns the number of sums read. */
-  add(selection: Selection, summary: S): number;
+  read(page: Selection): void;
+  /** Returns the result of the pages that were read since the last call, as plain data. */
+  take(lastPage: Selection): Value;
+  /** Adds the result of `selection`, which has no samples. Returns the number of sums read. */
+  add(selection: Selection, result: Value): number;
 }
-
-export type Summary = Readonly<Record<string, ArrayBufferView | undefined>>;
 
 interface Result {
   /** The rows that were summed. */
   readonly rows: Uint32Array;
   /** The checksum of the rows including repeats, which predicts whether `rows` will fit. */
   readonly checksum: number;
-  readonly summary: Summary;
+  readonly value: object;
 }
 
 /** The place of one dataset's result in the cache, and what was there when we looked. */
 export interface ResultSlot {
   readonly key: string;
+  readonly namingKey: string;
   readonly level: number;
   readonly checksum: number;
   readonly found: Result | undefined;
@@ -50,16 +50,14 @@ export interface ResultSlot {
 
 /** The cached results of one query. */
 export class DatasetResults {
-  readonly #summarizer: Summarizer;
   readonly #request: LeafRequest;
   readonly #cache: SectionCache;
   readonly #queryKey: string;
 
-  constructor(summarizer: Summarizer, request: LeafRequest, cache: SectionCache) {
-    this.#summarizer = summarizer;
+  constructor({ identity }: Reducer, request: LeafRequest, cache: SectionCache) {
     this.#request = request;
     this.#cache = cache;
-    this.#queryKey = hash("sha256", JSON.stringify(summarizer.identity), "base64url");
+    this.#queryKey = hash("sha256", JSON.stringify(identity), "base64url");
   }
 
   /**
@@ -78,30 +76,24 @@ export class DatasetResults {
     const key = partKey(block, meta, `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}`);
     const checksum = crc32(selected);
     const known = this.#cache.find(key) as Result | undefined;
-    return { key, level: block.level, checksum, found: known?.checksum === checksum ? known : undefined };
-  }
-
-  /** Tells whether the result that was found is the one for these rows. */
-  fits({ found }: ResultSlot, selected: Uint32Array): boolean {
-    return found !== undefined && Buffer.compare(bytesOf(found.rows), bytesOf(selected)) === 0;
-  }
-
-  /**
-   * Adds a dataset to the query's sums, and returns the number of sums read.
-   *
-   * @param selection - it must have samples, unless the slot {@link fits} its rows.
-   */
-  add(selection: Selection, slot: ResultSlot): number {
-    if (this.fits(slot, selection.selected)) return this.#summarizer.add(selection, slot.found!.summary);
-    const value = {
-      rows: selection.selected.slice(),
-      checksum: slot.checksum,
-      summary: this.#summarizer.summarize(selection),
+    return {
+      key,
+      namingKey,
+      level: block.level,
+      checksum,
+      found: known?.checksum === checksum ? known : undefined,
     };
-    const arrays = [value.rows, ...Object.values(value.summary)];
-    const sizeBytes = arrays.reduce((sum, array) => sum + (array?.byteLength ?? 0), RESULT_BYTES);
-    this.#cache.set(slot.key, { value, sizeBytes, isBulk: false, level: slot.level });
-    return this.#summarizer.add(selection, value.summary);
+  }
+
+  /** Returns the result that was found, if it is the one for these rows. */
+  resultFor({ found }: ResultSlot, selected: Uint32Array): object | undefined {
+    return found && Buffer.compare(bytesOf(found.rows), bytesOf(selected)) === 0 ? found.value : undefined;
+  }
+
+  keep({ key, checksum, level }: ResultSlot, selected: Uint32Array, result: object): void {
+    const value: Result = { rows: selected.slice(), checksum, value: result };
+    const sizeBytes = estimateSizeBytes(value);
+    this.#cache.set(key, { value, sizeBytes, isBulk: sizeBytes > SMALL_RESULT_BYTES, level });
   }
 }
 

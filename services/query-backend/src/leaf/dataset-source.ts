@@ -1,24 +1,18 @@
 import {
-  callTreeOf,
   decodeLogBatches,
   decodeLogRows,
   decodeNames,
   decodeProfiles,
-  decodeRollups,
   decodeSamples,
   decodeSeriesSection,
   decodeSummary,
   decodeSummaryHead,
   decodeSymbols,
-  decodeTree,
   fetchParts,
   fetchSections,
-  hasSection,
   isLog,
   type BlockMeta,
-  type DatasetCallTree,
   type DatasetMeta,
-  type DatasetRollups,
   type RangeReader,
   type SectionKind,
   type StoredRows,
@@ -29,7 +23,6 @@ import {
   summaryParts,
   type SummedType,
 } from "@hearth/block";
-import { Arena } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import {
   joinRows,
@@ -41,21 +34,16 @@ import {
 } from "@hearth/profile";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { throwIfAborted } from "@hearth/runtime";
-import type { StringColumn, Symbols } from "@hearth/symbols";
+import type { Symbols } from "@hearth/symbols";
 import { unnamedBinaries, type FrameNamer, type FrameNaming } from "./frame-naming.ts";
 import type { KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
 import { MAX_CACHED_PAGES, scanPages } from "./sample-pages.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
-import type { SharedSymbols } from "./shared-symbols.ts";
-import type { SharedTree } from "./shared-tree.ts";
 
 const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set(["series", "profiles", "rollup", "summary", "rows"]);
 /** The top of a summary is cached up to this compressed size. Whole ones would displace the tops. */
 const MAX_CACHED_SUMMARY_BYTES = 1 << 20;
-
-/** Memory for call trees that are only built in order to be merged into the shared tree. */
-const treeArena = new Arena({ keptBytes: 1 << 20 });
 
 /**
  * Provides access to one dataset in a block. Each part of the dataset is decoded on demand and then
@@ -74,7 +62,6 @@ export class DatasetSource {
   /** The batches of a log, from which both its samples and its stack traces are taken. */
   #batches: readonly ProfileColumns[] | undefined;
   /** These are kept until `release`, because several parts may be derived from them. */
-  #names: StringColumn | undefined;
   #symbols: readonly Symbols[] | undefined;
   readonly #namer: FrameNamer | undefined;
   #naming: FrameNaming | undefined;
@@ -113,7 +100,7 @@ export class DatasetSource {
    * once you have finished reading those datasets.
    */
   release(): void {
-    this.#batches = this.#names = this.#symbols = undefined;
+    this.#batches = this.#symbols = undefined;
     this.#reader.release(this.meta.offset + this.meta.sizeBytes);
   }
 
@@ -126,23 +113,16 @@ export class DatasetSource {
   }
 
   /** Finds the debug information for native frames. Call this before reading any stack traces. */
-  async findNaming(signal: AbortSignal): Promise<void> {
-    const { tenant } = this.meta;
-    // A dataset is stored with a tree only if all of its frames have names.
-    if (!this.#namer?.isEnabled(tenant) || hasSection(this.meta, "tree")) return;
-    const key = partKey(this.#block, this.meta, "binaries");
-    const load = async (stop: AbortSignal): Promise<Cacheable<string[]>> => {
-      const value = await this.#readBuildIds(key, stop);
-      return { value, sizeBytes: estimateSizeBytes(value), isBulk: false, level: this.#block.level };
-    };
-    const buildIds = await this.#cache.get(key, load, signal);
-    if (buildIds.length > 0) this.#naming = await this.#namer.namingFor(tenant, buildIds, signal);
+  findNaming(signal: AbortSignal): Promise<void> {
+    const load = async (stop: AbortSignal): Promise<string[]> => buildIdsOf(await this.#storedSymbols(stop));
+    return this.#findNaming(() => this.remember("binaries", load, signal), signal);
   }
 
-  /** Returns the build IDs of the binaries that have unnamed frames, in sorted order. */
-  async #readBuildIds(key: string, signal: AbortSignal): Promise<string[]> {
-    const all = await this.#read(key, this.#symbolKinds(), (sections) => this.#symbolsIn(sections), signal);
-    return [...new Set(all.flatMap((symbols) => [...unnamedBinaries(symbols).values()]))].sort();
+  async #findNaming(findBuildIds: () => Promise<string[]>, signal: AbortSignal): Promise<void> {
+    const { tenant } = this.meta;
+    if (!this.#namer?.isEnabled(tenant)) return;
+    const buildIds = await findBuildIds();
+    this.#naming = buildIds.length > 0 ? await this.#namer.namingFor(tenant, buildIds, signal) : undefined;
   }
 
   async series(signal: AbortSignal): Promise<SeriesIndex> {
@@ -219,7 +199,7 @@ export class DatasetSource {
       );
     } else {
       const rows = stored?.rows ?? (await this.rows(signal));
-      yield { rows, selected, samples: await this.samples(stacktraceCount, signal) };
+      yield { rows, selected, samples: await this.#samples(stacktraceCount, signal) };
     }
   }
 
@@ -229,7 +209,7 @@ export class DatasetSource {
    * @param stacktraces - the number of stack traces in the dataset, which is used to validate the
    *   samples.
    */
-  async samples(stacktraces: number, signal: AbortSignal): Promise<SampleColumns> {
+  async #samples(stacktraces: number, signal: AbortSignal): Promise<SampleColumns> {
     if (isLog(this.meta)) return this.#fromBatches("batches", joinSamples, signal);
     const stored = await this.#storedRows(signal);
     return this.#part(
@@ -240,112 +220,72 @@ export class DatasetSource {
     );
   }
 
-  /**
-   * Returns the dataset's precomputed sums for the given profile types, or undefined if any of the
-   * types has no rollup.
-   */
-  async rollups(profileTypes: readonly string[], signal: AbortSignal): Promise<DatasetRollups | undefined> {
-    const decode = (sections: Sections): DatasetRollups | undefined =>
-      decodeRollups(sections.get("rollup")!, profileTypes);
-    return this.#part(`rollup/${profileTypes.join("/")}`, ["rollup"], decode, signal);
+  /** Returns the symbols, of which a log has one set for each batch. They are not cached. */
+  symbols(signal: AbortSignal): Promise<readonly Symbols[]> {
+    return this.#namedIfPossible((naming) => this.#namedSymbols(naming, signal), signal);
   }
 
-  /**
-   * Returns the dataset's own call trees: one for each batch of a log, and otherwise just one. They
-   * are needed only for queries that filter by call site. Other queries should use {@link nodes}.
-   */
-  async trees(signal: AbortSignal): Promise<readonly DatasetCallTree[]> {
-    if (this.#usesStoredTree) return this.#fromTree("tree", (tree) => [tree], signal);
-    return this.#fromSymbols("tree", (all) => all.map((symbols) => callTreeOf(symbols)), signal);
+  /** Returns a part that is derived from the {@link symbols}, and caches it. */
+  fromSymbols<T>(part: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
+    return this.#namedIfPossible((naming) => {
+      const load = async (stop: AbortSignal): Promise<T> => take(await this.#namedSymbols(naming, stop));
+      return this.remember(`${part}/${naming?.key ?? ""}`, load, signal, true);
+    }, signal);
   }
 
-  /**
-   * Returns an array that maps each of the dataset's stack traces to its node in the shared tree.
-   * We cache this mapping rather than the dataset's own tree, which is much larger.
-   */
-  async nodes(shared: SharedTree, signal: AbortSignal): Promise<Uint32Array> {
-    const part = `nodes/${shared.id}`;
-    if (this.#usesStoredTree) return this.#fromTree(part, (tree) => sharedNodes(tree, shared), signal);
-    const nodesOf = (symbols: Symbols): Uint32Array => {
-      treeArena.reset();
-      return sharedNodes(callTreeOf(symbols, treeArena), shared);
+  /** Names the native frames of other symbols of this dataset's tenant, as far as possible. */
+  async named(symbols: Symbols, signal: AbortSignal): Promise<Symbols> {
+    await this.#findNaming(async () => buildIdsOf([symbols]), signal);
+    return this.#namedIfPossible(async (naming) => (await withNames([symbols], naming, signal))[0]!, signal);
+  }
+
+  /** Returns a cached value that belongs to this dataset, and loads it first if necessary. */
+  remember<T>(
+    part: string,
+    load: (signal: AbortSignal) => Promise<T>,
+    signal: AbortSignal,
+    isBulk = false,
+  ): Promise<T> {
+    const measured = async (stop: AbortSignal): Promise<Cacheable<T>> => {
+      const value = await load(stop);
+      return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.level };
     };
-    return this.#fromSymbols(part, (all) => concatenate(all.map(nodesOf)), signal);
+    return this.#cache.get(partKey(this.#block, this.meta, part), measured, signal);
   }
 
-  /**
-   * Returns an array that maps each of the dataset's stack traces to its index in the shared symbol
-   * table. We cache this mapping rather than the dataset's own symbols.
-   */
-  async stacktraces(shared: SharedSymbols, signal: AbortSignal): Promise<Uint32Array> {
-    const merge = (all: readonly Symbols[]): Uint32Array =>
-      concatenate(all.map((symbols) => shared.merge(symbols)));
-    return this.#fromSymbols(`stacktraces/${shared.id}`, merge, signal);
-  }
-
-  get #usesStoredTree(): boolean {
-    return !this.#naming && hasSection(this.meta, "tree");
-  }
-
-  #fromTree<T>(part: string, take: (tree: DatasetCallTree) => T, signal: AbortSignal): Promise<T> {
-    const names = this.#names;
-    const decode = (sections: Sections): T =>
-      take(decodeTree(sections.get("tree")!, names ?? this.#namesIn(sections)));
-    return this.#part(part, this.#missing(["names", "tree"]), decode, signal);
-  }
-
-  /**
-   * Returns a part that is derived from the symbols, of which a log has one set for each batch. If
-   * their native frames cannot be named, they keep their addresses.
-   */
-  async #fromSymbols<T>(part: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
-    const naming = this.#naming;
-    const kinds = this.#symbolKinds();
-    const known = this.#symbols;
-    const symbolsIn = (sections: Sections): readonly Symbols[] => known ?? this.#symbolsIn(sections);
-    if (!naming) return this.#part(part, kinds, (sections) => take(symbolsIn(sections)), signal);
-    const decode = async (sections: Sections, stop: AbortSignal): Promise<T> => {
-      const named: Symbols[] = [];
-      for (const symbols of symbolsIn(sections))
-        named.push(
-          await naming
-            .apply(symbols, stop)
-            .catch((cause: unknown) => Promise.reject(new NamingError("", { cause }))),
-        );
-      return take(named);
-    };
+  /** If native frames cannot be named, they keep their addresses. */
+  async #namedIfPossible<T>(
+    read: (naming: FrameNaming | undefined) => Promise<T>,
+    signal: AbortSignal,
+  ): Promise<T> {
     try {
-      return await this.#part(`${part}/${naming.key}`, kinds, decode, signal);
+      return await read(this.#naming);
     } catch (error) {
       throwIfAborted(signal);
       if (!(error instanceof NamingError)) throw error;
       this.#namer?.reportFailure(error.cause);
-      this.#naming = undefined;
-      return this.#fromSymbols(part, take, signal);
+      return read((this.#naming = undefined));
     }
   }
 
-  /** The sections that `#symbolsIn` needs. */
-  #symbolKinds(): readonly SectionKind[] {
-    if (this.#symbols) return [];
-    return isLog(this.meta) ? ["batches"] : ["names", "symbols"];
+  async #namedSymbols(naming: FrameNaming | undefined, signal: AbortSignal): Promise<readonly Symbols[]> {
+    return withNames(await this.#storedSymbols(signal), naming, signal);
   }
 
-  #symbolsIn(sections: Sections): readonly Symbols[] {
-    if (sections.has("batches")) {
+  async #storedSymbols(signal: AbortSignal): Promise<readonly Symbols[]> {
+    const decode = (sections: Sections): readonly Symbols[] => {
+      if (!isLog(this.meta))
+        return [decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!))];
       this.#batches = decodeLogBatches(sections.get("batches")!, this.meta);
-      this.#symbols = this.#batches.map(({ symbols }) => symbols);
-    } else if (sections.has("symbols"))
-      this.#symbols = [decodeSymbols(sections.get("symbols")!, this.#namesIn(sections))];
-    return this.#symbols!;
-  }
-
-  #missing(kinds: readonly SectionKind[]): readonly SectionKind[] {
-    return this.#names ? kinds.filter((kind) => kind !== "names") : kinds;
-  }
-
-  #namesIn(sections: Sections): StringColumn {
-    return (this.#names ??= decodeNames(sections.get("names")!));
+      return this.#batches.map(({ symbols }) => symbols);
+    };
+    const kinds: SectionKind[] = isLog(this.meta) ? ["batches"] : ["names", "symbols"];
+    return (this.#symbols ??= await this.#read(
+      partKey(this.#block, this.meta, "symbols"),
+      kinds,
+      decode,
+      signal,
+    ));
   }
 
   async #fromBatches<T>(
@@ -367,12 +307,8 @@ export class DatasetSource {
     signal: AbortSignal,
   ): Promise<T> {
     const key = partKey(this.#block, this.meta, part);
-    const load = async (loadSignal: AbortSignal): Promise<Cacheable<T>> => {
-      const value = await this.#read(key, kinds, decode, loadSignal);
-      const isBulk = !kinds.some((kind) => SMALL_SECTIONS.has(kind));
-      return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.level };
-    };
-    return this.#cache.get(key, load, signal);
+    const isBulk = !kinds.some((kind) => SMALL_SECTIONS.has(kind));
+    return this.remember(part, (stop) => this.#read(key, kinds, decode, stop), signal, isBulk);
   }
 
   #read<T>(key: string, kinds: readonly SectionKind[], decode: Decoder<T>, signal: AbortSignal): Promise<T> {
@@ -418,28 +354,31 @@ type Decoder<T> = (sections: Sections, signal: AbortSignal) => T | Promise<T>;
 /** Keeps a failure of the debug information from being taken for damage to the block. */
 class NamingError extends Error {}
 
-/** Returns the node in the shared tree for each stack trace of `tree`. */
-function sharedNodes(tree: DatasetCallTree, shared: SharedTree): Uint32Array {
-  const own = shared.merge(tree);
-  return tree.nodeOf.map((node) => own[node]!);
+async function withNames(
+  all: readonly Symbols[],
+  naming: FrameNaming | undefined,
+  signal: AbortSignal,
+): Promise<readonly Symbols[]> {
+  if (!naming) return all;
+  const named: Symbols[] = [];
+  try {
+    for (const symbols of all) named.push(await naming.apply(symbols, signal));
+  } catch (cause) {
+    throw new NamingError("", { cause });
+  }
+  return named;
 }
 
-function concatenate(parts: readonly Uint32Array[]): Uint32Array {
-  if (parts.length === 1) return parts[0]!;
-  const whole = new Uint32Array(parts.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
+/** Returns the build IDs of the binaries that have unnamed frames, in sorted order. */
+function buildIdsOf(all: readonly Symbols[]): string[] {
+  return [...new Set(all.flatMap((symbols) => [...unnamedBinaries(symbols).values()]))].sort();
 }
 
 /**
  * Estimates how much memory a value uses by adding up the sizes of its typed arrays and strings,
  * plus a fixed overhead per object.
  */
-function estimateSizeBytes(value: unknown): number {
+export function estimateSizeBytes(value: unknown): number {
   if (ArrayBuffer.isView(value)) return value.byteLength + 64;
   if (typeof value === "string") return value.length * 2 + 16;
   if (typeof value !== "object" || value === null) return 8;

@@ -1,26 +1,28 @@
-import { type DatasetRollups, isLog, type RangeReader } from "@hearth/block";
-import { InvalidArgumentError } from "@hearth/errors";
-import type { RowColumns } from "@hearth/profile";
+import { isLog, type RangeReader } from "@hearth/block";
+import { DataLossError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
-import { namedAsAsked, selectSeries } from "@hearth/labels";
 import { accumulatorOf } from "../queries/accumulators.ts";
-import { chooseRollups } from "./choose-rollups.ts";
-import { DatasetResults, type ResultSlot } from "./dataset-results.ts";
+import { chooseSummaries } from "./choose-summaries.ts";
+import { type ReadPlan, readRows } from "./dataset-reads.ts";
+import { DatasetResults } from "./dataset-results.ts";
 import { DatasetSource, partKey } from "./dataset-source.ts";
+import { DatasetStacks } from "./dataset-stacks.ts";
 import type { FrameNamer } from "./frame-naming.ts";
 import type { KnownFaults } from "./known-faults.ts";
 import type { LeafReport, LeafRequest, LeafUsage, Omission } from "./leaf-request.ts";
-import { visibleRows, visibleSeries, deletedSpansOf } from "./deleted-series.ts";
+import { LeafSums } from "./leaf-sums.ts";
 import { Omissions } from "./omissions.ts";
 import type { SectionCache } from "./section-cache.ts";
-import type { Needs, Selection } from "./selection.ts";
+import type { Needs, SummarySelection } from "./selection.ts";
 import type { SharedTables } from "./shared-tables.ts";
 import { type Run, RunBudget, RunReader } from "./run-reader.ts";
-import { RepeatFilter, selectRows } from "./select-rows.ts";
+import type { SummarySource } from "./summary-source.ts";
 import { wantedRuns } from "./wanted-runs.ts";
 
 /** The number of segments that a leaf fetches ahead of the one that it is reading. */
 const SEGMENTS_AHEAD = 24;
+/** Each unreadable summary restarts the leaf. After this many, it reads only samples. */
+const MAX_UNREADABLE_SUMMARIES = 3;
 
 export interface LeafDeps {
   /** Returns a reader for the block's object in the bucket. */
@@ -39,6 +41,8 @@ export interface LeafDeps {
    * datasets, so if it never yielded, other leaves and cancellation messages would be kept waiting.
    */
   readonly turns: Pick<Turns, "pass">;
+  /** Called between datasets. V8 would let the arrays of several large ones pile up. */
+  readonly collectGarbage?: () => void;
 }
 
 export interface LeafAnswer {
@@ -52,73 +56,108 @@ export interface LeafAnswer {
 }
 
 /**
- * Runs a leaf's queries over all of its datasets, counting duplicate profiles only once. Datasets
- * are prefetched concurrently but summed in request order, so that the result does not depend on
- * which read finishes first.
+ * Runs a leaf's queries over all of its datasets, counting duplicate profiles only once. Small
+ * datasets are prefetched concurrently, and large ones are read one at a time. All are summed in
+ * request order, so that the result does not depend on which read finishes first.
  */
 export async function executeLeaf(
   request: LeafRequest,
   deps: LeafDeps,
   signal: AbortSignal,
 ): Promise<LeafAnswer> {
+  const unreadable = new Set<string>();
+  for (;;) {
+    try {
+      return await attempt(request, deps, unreadable, signal);
+    } catch (error) {
+      // The samples have all that a summary has. If they are unreadable too, that is reported then.
+      if (!(error instanceof UnreadableSummary)) throw error;
+      unreadable.add(error.message);
+    }
+  }
+}
+
+/** The message is the summary's key. */
+class UnreadableSummary extends Error {}
+
+async function attempt(
+  request: LeafRequest,
+  deps: LeafDeps,
+  unreadable: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<LeafAnswer> {
+  const { tables, turns, readAhead } = deps;
+  const leafTables = { tables, calls: tables.calls(), symbols: tables.symbols() };
   const accumulators = request.queries.map((query) =>
-    accumulatorOf(query, deps.tables, request.blocks.length),
+    accumulatorOf(query, leafTables, request.blocks.length),
   );
-  const needs = combinedNeeds(accumulators.map((accumulator) => accumulator.needs));
-  const { turns } = deps;
+  const needs = combinedNeeds(
+    accumulators.map((accumulator) => accumulator.needs),
+    unreadable.size < MAX_UNREADABLE_SUMMARIES,
+  );
   const { sources, readers } = openBlocks(request, needs, deps);
-  const rollups = needs.rollups
-    ? await chooseRollups(
-        sources,
-        { ...request, acceptsRollups: needs.acceptsRollups },
-        { reads: deps.readAhead, turns },
-        signal,
-      )
-    : NO_ROLLUPS;
-  const repeats = new RepeatFilter();
+  const summaries = await findSummaries(sources, { request, needs, unreadable }, deps, signal);
+  // Several queries would all need a result before we could skip the samples. Frontends send one.
+  const reducer = accumulators.length === 1 ? accumulators[0]!.reducer : undefined;
+  const results = reducer && new DatasetResults(reducer, request, deps.cache);
+  const plan = { request, needs, results, stacks: new DatasetStacks(leafTables, needs) };
+  const sums = new LeafSums(accumulators, sources, plan);
   const omissions = new Omissions(request.omit, deps.faults);
   const prefetchAfter = segmentPrefetcher(request, readers, deps, signal);
-  // Several queries would all need a result before we could skip the samples. Frontends send one.
-  const summarizer = accumulators.length === 1 ? accumulators[0]!.summarizer : undefined;
-  const results = summarizer && new DatasetResults(summarizer, request, deps.cache);
-  const orOmit = <T>(source: DatasetSource, reading: Promise<T>): Promise<T | undefined> =>
-    reading.catch((error: unknown) => {
-      omissions.add(source, error);
-      return undefined;
-    });
   const reads = new PendingReads();
-  const selections = mapAhead(sources, deps.readAhead, async (source) => {
+  const steps = mapAhead(sources.entries(), readAhead, async ([position, source]) => {
     prefetchAfter(source.blockPosition);
-    const reading = read(source, { request, needs, rollups: rollups.get(source), results }, signal);
-    return { source, selection: await reads.track(orOmit(source, reading)) };
+    const omit = (error: unknown): undefined => void omissions.add(source, error);
+    const own = summaries.get(source);
+    if (own) return { source, add: await reads.track(startSummaries(source, own, { plan, sums }, signal)) };
+    const read = await reads.track(readRows(source, plan, signal).catch(omit));
+    return { source, add: () => read && sums.addRows(position, read, signal).catch(omit) };
   });
-  let profileCount = 0;
-  let sampleCount = 0;
-  for await (const { source, selection } of selections) {
-    source.release();
+  for await (const { source, add } of steps) {
     await turns.pass(() => reads.settled());
     throwIfAborted(signal);
-    if (!selection) continue;
-    let { slot } = selection;
-    let distinct = withoutRepeats(selection, source, repeats);
-    if (results && slot?.found && !results.fits(slot, distinct.selected)) {
-      // Other rows are repeats than when the result was made, so we need the samples after all.
-      const { namingKey } = source;
-      const stacks = await orOmit(source, readStacks(source, needs, signal));
-      if (source.namingKey !== namingKey) slot = undefined;
-      source.release();
-      if (!stacks) continue;
-      distinct = { ...distinct, ...stacks };
-    }
-    profileCount += distinct.rows ? distinct.selected.length : rowCountOf(distinct);
-    if (results && slot) sampleCount += results.add(distinct, slot);
-    else for (const accumulator of accumulators) sampleCount += accumulator.add(distinct);
+    await add();
+    source.release();
+    deps.collectGarbage?.();
   }
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   return {
     reports: accumulators.map((accumulator) => accumulator.report()),
-    usage: { fetchedBytes, profileCount, sampleCount },
+    usage: { fetchedBytes, profileCount: sums.profileCount, sampleCount: sums.sampleCount },
     omissions: omissions.all,
+  };
+}
+
+async function findSummaries(
+  sources: readonly DatasetSource[],
+  { request, needs, unreadable }: Pick<ReadPlan, "request" | "needs"> & { unreadable: ReadonlySet<string> },
+  { readAhead: reads, turns, tables }: LeafDeps,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<DatasetSource, readonly SummarySource[]>> {
+  if (!needs.summaryNodes) return new Map();
+  const maxSummaryNodes = needs.summaryNodes === Infinity ? tables.limits.maxNodes : Infinity;
+  const chosen = await chooseSummaries(sources, request, { reads, turns, maxSummaryNodes }, signal);
+  for (const { key, covered } of [...chosen.values()].flat())
+    if (unreadable.has(key)) for (const source of covered) chosen.delete(source);
+  return chosen;
+}
+
+/** Reads the small summaries of a dataset, and returns a function that adds all of them. */
+async function startSummaries(
+  source: DatasetSource,
+  summaries: readonly SummarySource[],
+  { plan: { stacks }, sums }: { plan: ReadPlan; sums: LeafSums },
+  signal: AbortSignal,
+): Promise<() => Promise<void>> {
+  const read = (summary: SummarySource): Promise<SummarySelection> =>
+    stacks.ofSummary(source, summary, signal).catch((cause: unknown) => {
+      const isUnreadable = cause instanceof DataLossError || cause instanceof NotFoundError;
+      throw isUnreadable ? new UnreadableSummary(summary.key, { cause }) : cause;
+    });
+  const small = await Promise.all(summaries.map(async (each) => stacks.isSmallSummary(each) && read(each)));
+  return async () => {
+    for (const [i, summary] of summaries.entries())
+      sums.addSummary(small[i] || (await read(summary)), summary.rowCount);
   };
 }
 
@@ -192,105 +231,15 @@ function segmentPrefetcher(
   };
 }
 
-const NO_ROWS = new Uint32Array(0);
-const NO_ROLLUPS: ReadonlyMap<DatasetSource, DatasetRollups> = new Map();
-
-interface ReadPlan {
-  readonly request: LeafRequest;
-  readonly needs: Needs;
-  readonly rollups: DatasetRollups | undefined;
-  readonly results: DatasetResults | undefined;
-}
-
-/**
- * Reads the parts of a dataset that the queries need. The series index is read first, and if no
- * series matches, the rest of the dataset is skipped. So are the samples if a result is cached.
- */
-async function read(
-  source: DatasetSource,
-  { request, needs, rollups, results }: ReadPlan,
-  signal: AbortSignal,
-): Promise<(Selection & { readonly slot?: ResultSlot | undefined }) | undefined> {
-  const stored = await source.series(signal);
-  const index = namedAsAsked(stored, request.matchers);
-  const block = source.blockPosition;
-  const matching = selectSeries(index, request.matchers);
-  const spans = deletedSpansOf(stored, source.meta, request.deletions.get(block) ?? []);
-  const loadRows = (): Promise<RowColumns> => source.rows(signal);
-  const series = spans ? await visibleSeries(matching, spans, source.meta, loadRows) : matching;
-  if (series.length === 0) return undefined;
-  if (!needs.rows) return { block, index, series, selected: NO_ROWS };
-  const readsStacks = needs.nodesIn !== undefined || needs.stacktracesIn !== undefined;
-  if (rollups) {
-    if (readsStacks) await source.findNaming(signal);
-    const stacks = await readStackNumbers(source, needs, signal);
-    const rollupsStartMs = source.meta.minTimeMs;
-    const summed = { block, index, series, rollups: rollups.types, rollupsStartMs, ...stacks };
-    if (!needs.rowsWithRollups) return { ...summed, selected: NO_ROWS };
-    const rows = await source.rows(signal);
-    return { ...summed, rows, selected: selectRows(rows, series, index.count, request) };
-  }
-  const rows = await source.rows(signal);
-  const inRange = selectRows(rows, series, index.count, request);
-  const selected = spans ? visibleRows(rows, inRange, spans) : inRange;
-  const selection = { block, index, series, rows, selected };
-  if (selected.length === 0) return selection;
-  if (readsStacks) await source.findNaming(signal);
-  const { namingKey } = source;
-  const slot = results?.lookUp(source, selection);
-  if (slot?.found) return { ...selection, slot };
-  const stacks = await readStacks(source, needs, signal);
-  // If the frames could not be named, the result must not be cached as if they had been.
-  return { ...selection, ...stacks, slot: source.namingKey === namingKey ? slot : undefined };
-}
-
-/**
- * Combines the data requirements of all queries in a leaf. The queries all share the same tables,
- * so we can take each table from the first query that asks for it.
- */
-function combinedNeeds(all: readonly Needs[]): Needs {
-  const nodesIn = all.find((needs) => needs.nodesIn)?.nodesIn;
-  const stacktracesIn = all.find((needs) => needs.stacktracesIn)?.stacktracesIn;
+/** Combines the data requirements of all queries in a leaf. */
+function combinedNeeds(all: readonly Needs[], usesSummaries: boolean): Needs {
+  const isSummarized = usesSummaries && all.every((needs) => needs.summaryNodes);
   return {
+    ...(all.length === 1 && all[0]),
     rows: all.some((needs) => needs.rows),
-    rollups: all.some((needs) => needs.rollups) && all.every((needs) => needs.rollups || !needs.rows),
-    rowsWithRollups: all.some((needs) => needs.rowsWithRollups),
-    acceptsRollups: (...dataset) => all.every((needs) => needs.acceptsRollups?.(...dataset) ?? true),
-    tree: all.some((needs) => needs.tree),
-    ...(nodesIn && { nodesIn }),
-    ...(stacktracesIn && { stacktracesIn }),
+    samples: all.some((needs) => needs.samples),
+    calls: all.some((needs) => needs.calls),
+    symbols: all.some((needs) => needs.symbols),
+    summaryNodes: isSummarized ? Math.max(...all.map((needs) => needs.summaryNodes!)) : 0,
   };
-}
-
-async function readStacks(
-  source: DatasetSource,
-  needs: Needs,
-  signal: AbortSignal,
-): Promise<Pick<Selection, "samples" | "nodes" | "stacktraces" | "trees">> {
-  const numbers = await readStackNumbers(source, needs, signal);
-  const count = (numbers.nodes ?? numbers.stacktraces)?.length;
-  if (count === undefined) return {};
-  const samples = await source.samples(count, signal);
-  return { samples, ...numbers, ...(needs.tree && { trees: await source.trees(signal) }) };
-}
-
-async function readStackNumbers(
-  source: DatasetSource,
-  needs: Needs,
-  signal: AbortSignal,
-): Promise<Pick<Selection, "nodes" | "stacktraces">> {
-  const nodes = needs.nodesIn && (await source.nodes(needs.nodesIn, signal));
-  const stacktraces = needs.stacktracesIn && (await source.stacktraces(needs.stacktracesIn, signal));
-  return { ...(nodes && { nodes }), ...(stacktraces && { stacktraces }) };
-}
-
-/** Returns the total number of rows that the selection's rollups summarize. */
-function rowCountOf({ rollups = [] }: Selection): number {
-  return rollups.reduce((sum, { rowCount }) => sum + rowCount, 0);
-}
-
-function withoutRepeats(selection: Selection, source: DatasetSource, repeats: RepeatFilter): Selection {
-  if (!selection.rows) return selection;
-  const selected = repeats.newRows(source.meta.tenant, selection.index, selection.rows, selection.selected);
-  return { ...selection, selected };
 }

@@ -1,7 +1,9 @@
+import type { PairRules } from "@hearth/analysis";
 import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/analysis/usage";
 import type { BlockMeta } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { LabelMatcher } from "@hearth/labels";
+import type { EncodedSketch, Pins } from "@hearth/tree";
 
 /**
  * A request to execute one leaf of a query plan. The request may contain several queries, which all
@@ -81,6 +83,8 @@ export interface TimeSeriesQuery {
   readonly selector?: SampleSelector;
   /** The functions that get sums of their own. See {@link TimeSeries.functionSums}. */
   readonly functions?: readonly string[];
+  /** With these, a stack counts only toward the function of its call pair. */
+  readonly rules?: PairRules | undefined;
 }
 
 export interface ProfilesQuery {
@@ -113,9 +117,23 @@ export interface HeatmapQuery extends Pick<TimeSeriesQuery, "originMs" | "stepMs
   readonly lowerBounds: readonly number[];
 }
 
+/** See `TreeQuery` in `query.proto`. */
 export interface TreeQuery {
   readonly type: "tree";
   readonly selector: SampleSelector;
+  readonly view?: "names" | "frames" | "functions" | "callees" | "callers" | "none";
+  readonly path?: readonly string[];
+  readonly maxNodes?: number;
+  readonly reportNodes?: number;
+  readonly pins?: Pins | undefined;
+  readonly byService?: boolean;
+  readonly totals?: TotalsQuery | undefined;
+}
+
+export interface TotalsQuery {
+  readonly rules: ReadonlyMap<string, PairRules>;
+  readonly prefixes: readonly string[];
+  readonly search: string;
 }
 
 export interface UsageQuery {
@@ -194,8 +212,8 @@ export type LeafReport =
   /** The series may be built one at a time, while they are encoded. */
   | { readonly type: "timeSeries"; readonly series: Iterable<TimeSeries> }
   | { readonly type: "valueRange"; readonly min: number; readonly max: number }
-  /** A tree encoded by `@hearth/tree`. */
-  | { readonly type: "tree"; readonly tree: Uint8Array }
+  /** See `TreeReport` in `query.proto`. */
+  | ({ readonly type: "tree"; readonly totals: Uint8Array } & EncodedSketch)
   | { readonly type: "usage"; readonly usage: UsageReport }
   | ({ readonly type: "profiles" } & ProfilesReport)
   | { readonly type: "cells"; readonly cells: CellsReport }

@@ -1,13 +1,8 @@
 import { FunctionMarks } from "./function-marks.ts";
 import type { SampleSelector } from "./leaf-request.ts";
 import { selectProfiles } from "./select-rows.ts";
-import {
-  idPredicate,
-  type SamplePredicate,
-  seriesWithIds,
-  stacktracesBelowCallSite,
-} from "./select-samples.ts";
-import type { Needs, Selection } from "./selection.ts";
+import { idPredicate, type SamplePredicate, seriesWithIds } from "./select-samples.ts";
+import { type Needs, readsSamples, type Selection } from "./selection.ts";
 import type { SharedTables } from "./shared-tables.ts";
 
 export const ALL_SAMPLES: SampleSelector = {
@@ -25,26 +20,27 @@ export class SampleFilter {
   readonly needs: Needs;
   /** Whether the filter can drop some of the samples of a row. */
   readonly dropsSamples: boolean;
-  /**
-   * Whether the filter can be applied to rollups. They hold a sum for each stack trace, so
-   * functions can be filtered, but IDs cannot.
-   */
-  readonly allowsRollups: boolean;
+  /** Summaries hold a sum for each stack, so functions can be filtered, but IDs cannot. */
+  readonly allowsSummaries: boolean;
   readonly selector: SampleSelector;
   readonly #marks: FunctionMarks | undefined;
+  readonly #callSite: FunctionMarks | undefined;
+  /** All pages of a dataset have the same stack traces. */
+  readonly #kept = new WeakMap<object, Uint8Array>();
 
   constructor(selector: SampleSelector, tables: SharedTables) {
     const { spanIds, traceIds, profileIds, callSite, withFunctions, withoutFunctions } = selector;
     const hasSpans = spanIds.length + traceIds.length > 0;
-    const hasCallSite = callSite.length > 0;
-    const stacktracesIn = withFunctions.length + withoutFunctions.length > 0 ? tables.symbols() : undefined;
     this.selector = selector;
-    this.#marks =
-      stacktracesIn &&
-      new FunctionMarks(stacktracesIn, [...withFunctions.map((name) => [name]), withoutFunctions]);
-    this.needs = { tree: hasCallSite, ...(stacktracesIn && { stacktracesIn }) };
-    this.dropsSamples = hasSpans || hasCallSite || stacktracesIn !== undefined;
-    this.allowsRollups = !hasSpans && !hasCallSite && profileIds.length === 0;
+    if (withFunctions.length + withoutFunctions.length > 0)
+      this.#marks = FunctionMarks.containing(
+        [...withFunctions.map((name) => [name]), withoutFunctions],
+        tables,
+      );
+    if (callSite.length > 0) this.#callSite = FunctionMarks.startingWith(callSite, tables);
+    this.needs = { samples: hasSpans, calls: Boolean(this.#marks ?? this.#callSite) };
+    this.dropsSamples = readsSamples(this.needs);
+    this.allowsSummaries = !hasSpans && profileIds.length === 0;
   }
 
   /** Returns the selected rows that belong to the wanted profiles. */
@@ -55,14 +51,17 @@ export class SampleFilter {
   }
 
   /** Returns a 1 for each stack trace of the dataset that passes, or undefined if all do. */
-  stacks({ trees, stacktraces }: Selection): Uint8Array | undefined {
-    const below = stacktracesBelowCallSite(trees, this.selector.callSite);
-    if (!this.#marks || !stacktraces) return below;
-    const marks = this.#marks.of(stacktraces);
+  stacks({ calls }: Pick<Selection, "calls">): Uint8Array | undefined {
+    if (!calls || !this.needs.calls) return undefined;
+    if (this.#kept.has(calls)) return this.#kept.get(calls);
+    const { withFunctions, callSite } = this.selector;
+    const [marks, matched] = [this.#marks?.of(calls), this.#callSite?.of(calls)];
     // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
-    const wanted = 2 ** this.selector.withFunctions.length - 1;
-    const kept = new Uint8Array(marks.length);
-    for (let i = 0; i < kept.length; i++) kept[i] = marks[i] === wanted && below?.[i] !== 0 ? 1 : 0;
+    const wanted = 2 ** withFunctions.length - 1;
+    const kept = new Uint8Array(calls.numberOf.length);
+    for (let i = 0; i < kept.length; i++)
+      kept[i] = (!marks || marks[i] === wanted) && (!matched || matched[i] === callSite.length) ? 1 : 0;
+    this.#kept.set(calls, kept);
     return kept;
   }
 

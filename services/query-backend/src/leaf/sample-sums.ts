@@ -1,8 +1,8 @@
-import { grown } from "@hearth/columns";
-import type { Rollup } from "@hearth/block";
-import { DataLossError } from "@hearth/errors";
+import { type ExactColumn, grown } from "@hearth/columns";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
+import type { SampleFilter } from "./sample-filter.ts";
 import type { SamplePredicate } from "./select-samples.ts";
+import type { Numbered, Selection } from "./selection.ts";
 
 /**
  * A local copy of `WORD` from `@hearth/columns`. Reading the imported binding for every
@@ -15,108 +15,80 @@ const LARGEST_HIGH = 2 ** 11 - 1;
 export interface SampledDataset {
   readonly rows: RowColumns;
   readonly samples: SampleColumns;
-  /** Maps each of the dataset's stack traces to its index in the shared table. */
+  /** Maps each of the dataset's stack traces to its entry in a table. */
   readonly numberOf: Uint32Array;
   /** Has a 1 for each stack trace that is summed. Undefined if all are. */
   readonly kept: Uint8Array | undefined;
   readonly inSpan: SamplePredicate;
 }
 
-/** Some sums, as parallel arrays: the index in the shared table, and the parts of the value. */
-export type TakenSums = {
+/** Some sums, and the entry of a table that each belongs to. */
+export interface TakenSums extends ExactColumn {
   readonly numbers: Uint32Array;
-  readonly low: Float64Array;
-  readonly high: Float64Array | undefined;
-};
+}
 
-/**
- * Accumulates the sample values for one query. It keeps one sum for each entry in a shared table,
- * where an entry is either a `SharedTree` node or a `SharedSymbols` stack trace.
- */
+/** Keeps one exact sum for each entry of a table: a node of a call tree, or a stack trace. */
 export class SampleSums {
   low: Float64Array = new Float64Array(0);
   high: Float64Array | undefined;
-  /** One flag per table entry, set to 1 once a value has been added to that entry. */
-  #touched = new Uint8Array(0);
+  /** The entries whose sum is not 0. */
+  #touched = new Uint32Array(0);
+  #touchedCount = 0;
 
-  /**
-   * Grows the arrays to hold `count` sums. Pass the current number of entries in the shared table.
-   */
+  /** Makes room for a table with `count` entries. */
   reserve(count: number): void {
     this.low = grown(this.low, count);
     this.#touched = grown(this.#touched, count);
     if (this.high) this.high = grown(this.high, count);
   }
 
-  /**
-   * Adds the matching samples from the `selected` rows. Call {@link reserve} first.
-   *
-   * @returns the number of samples read.
-   */
-  addRows(dataset: SampledDataset, selected: Uint32Array): number {
-    const { rows } = dataset;
-    let sampleCount = 0;
-    for (const row of selected) {
-      const start = rows.firstSample[row]!;
-      const end = rows.firstSample[row + 1]!;
-      addSamples(this, dataset, start, end);
-      sampleCount += end - start;
-    }
-    return sampleCount;
+  /** Adds the samples of a page that pass the filter. */
+  addPage(page: Selection, { table, numberOf }: Numbered<unknown>, filter: SampleFilter): void {
+    const rows = page.rows!;
+    const dataset = {
+      rows,
+      samples: page.samples!,
+      numberOf,
+      kept: filter.stacks(page),
+      inSpan: filter.spans(page),
+    };
+    this.reserve(table.count);
+    for (const row of filter.rows(page))
+      this.#addSamples(dataset, rows.firstSample[row]!, rows.firstSample[row + 1]!);
   }
 
   /**
-   * Adds a rollup's precomputed sums. Call {@link reserve} first.
+   * Adds sums, and returns their number. Call {@link reserve} first.
    *
-   * @param numberOf - maps each of the dataset's stack traces to its index in the shared table.
-   * @param kept - see {@link SampledDataset.kept}.
-   * @returns the number of sums read.
-   * @throws {DataLossError} if the rollup refers to a stack trace that is not in the dataset.
+   * @param kept - has a 0 for each sum that is left out.
    */
-  addRollup({ stacktrace, value: { low, high } }: Rollup, numberOf: Uint32Array, kept?: Uint8Array): number {
-    const count = stacktrace.length;
-    // The stack trace indexes are sorted in ascending order, so only the last one needs a bounds
-    // check.
-    if (count > 0 && stacktrace[count - 1]! >= numberOf.length)
-      throw new DataLossError("block is damaged: stack trace out of range: section=rollup");
-    for (let i = 0; i < count; i++) {
-      if (kept && kept[stacktrace[i]!] === 0) continue;
-      this.add(numberOf[stacktrace[i]!]!, low[i]!, high ? high[i]! : 0);
-    }
-    return count;
-  }
-
-  /** Adds sums that were taken earlier, and returns their number. Call {@link reserve} first. */
-  addTaken({ numbers, low, high }: TakenSums): number {
-    for (let i = 0; i < numbers.length; i++) this.add(numbers[i]!, low[i]!, high ? high[i]! : 0);
+  addTaken({ numbers, low, high }: TakenSums, kept?: Uint8Array): number {
+    for (let i = 0; i < numbers.length; i++)
+      if (!kept || kept[i] !== 0) this.#add(numbers[i]!, low[i]!, high ? high[i]! : 0);
     return numbers.length;
   }
 
-  /**
-   * Returns the sums that have been added, and starts again from zero.
-   *
-   * @param candidates - includes the index of every sum that has been added.
-   */
-  take(candidates: Uint32Array): TakenSums {
-    const touched = this.#touched;
-    const found = new Uint32Array(candidates.length);
-    let count = 0;
-    for (let i = 0; i < candidates.length; i++) {
-      const number = candidates[i]!;
-      if (touched[number] === 1) found[count++] = number;
-      touched[number] = 0;
-    }
-    const numbers = found.slice(0, count);
+  /** Returns the sums that are not 0, and starts again from zero. */
+  take(): TakenSums {
+    const numbers = this.#touched.slice(0, this.#touchedCount);
+    this.#touchedCount = 0;
     return { numbers, low: takeValues(this.low, numbers), high: this.high && takeValues(this.high, numbers) };
   }
 
-  /**
-   * Adds the value `high · 2^52 + low` to the sum at index `number`. As in `ExactSums`, the sum is
-   * clamped to the largest signed 64-bit integer. Call {@link reserve} first.
-   */
-  add(number: number, low: number, high: number): void {
-    this.#touched[number] = 1;
-    const sum = this.low[number]! + low;
+  #addSamples({ samples, numberOf, kept, inSpan }: SampledDataset, start: number, end: number): void {
+    const { low, high } = samples.value;
+    for (let sample = start; sample < end; sample++) {
+      const stacktrace = samples.stacktrace[sample]!;
+      if ((kept && kept[stacktrace] === 0) || (inSpan && !inSpan(sample))) continue;
+      this.#add(numberOf[stacktrace]!, low[sample]!, high ? high[sample]! : 0);
+    }
+  }
+
+  /** Adds `high · 2^52 + low`. As in `ExactSums`, the sum is clamped to 2^63 - 1. */
+  #add(number: number, low: number, high: number): void {
+    const before = this.low[number]!;
+    if (before === 0 && low + high > 0 && !this.high?.[number]) this.#touched[this.#touchedCount++] = number;
+    const sum = before + low;
     if (sum < WORD && high === 0) {
       this.low[number] = sum;
       return;
@@ -128,25 +100,6 @@ export class SampleSums {
     this.low[number] = isTooLarge ? WORD - 1 : carried ? sum - WORD : sum;
     this.high[number] = isTooLarge ? LARGEST_HIGH : sumHigh;
   }
-
-  /**
-   * Returns every node that has a value, along with all of its ancestors, in ascending order. The
-   * root is always included.
-   *
-   * @param parents - the parent of each node. A parent must have a lower index than its children.
-   */
-  usedNodes(parents: Uint32Array): Uint32Array {
-    const touched = this.#touched;
-    let count = 1;
-    for (let node = touched.length - 1; node > 0; node--) {
-      if (touched[node] === 0) continue;
-      touched[parents[node]!] = 1;
-      count++;
-    }
-    const used = new Uint32Array(count);
-    for (let node = 1, at = 1; node < touched.length; node++) if (touched[node] === 1) used[at++] = node;
-    return used;
-  }
 }
 
 function takeValues(values: Float64Array, numbers: Uint32Array): Float64Array {
@@ -156,14 +109,4 @@ function takeValues(values: Float64Array, numbers: Uint32Array): Float64Array {
     values[numbers[i]!] = 0;
   }
   return taken;
-}
-
-function addSamples(sums: SampleSums, dataset: SampledDataset, start: number, end: number): void {
-  const { samples, numberOf, kept, inSpan } = dataset;
-  const { low, high } = samples.value;
-  for (let sample = start; sample < end; sample++) {
-    const stacktrace = samples.stacktrace[sample]!;
-    if ((kept && kept[stacktrace] === 0) || (inSpan && !inSpan(sample))) continue;
-    sums.add(numberOf[stacktrace]!, low[sample]!, high ? high[sample]! : 0);
-  }
 }

@@ -1,4 +1,3 @@
-import type { DatasetCallTree } from "@hearth/block";
 import type { SeriesIndex } from "@hearth/labels";
 import { sameBytes } from "./select-rows.ts";
 
@@ -40,56 +39,6 @@ export function seriesWithIds(
   for (const { values, valueOf } of columns) {
     const isWanted = [false, ...values.map((value) => wanted.has(value.replaceAll("-", "").toLowerCase()))];
     for (let series = 0; series < mask.length; series++) if (isWanted[valueOf[series]!]) mask[series] = 1;
-  }
-  return mask;
-}
-
-/**
- * Finds the nodes at or below a call site, that is, the nodes whose path from the root starts with
- * the function names in `callSite`.
- *
- * @returns a mask with a 1 for each such node.
- */
-function nodesBelowCallSite(tree: DatasetCallTree, callSite: readonly string[]): Uint8Array {
-  const wanted = callSite.map((name) => new TextEncoder().encode(name));
-  const { parent, name, names } = tree;
-  /**
-   * For each node, how many names in `callSite` match the path from the root to that node, or -1 if
-   * the path has diverged from the call site.
-   */
-  const matched = new Int32Array(parent.length);
-  const below = new Uint8Array(parent.length);
-  for (let node = 1; node < parent.length; node++) {
-    const above = matched[parent[node]!]!;
-    if (above === wanted.length || above < 0) {
-      matched[node] = above;
-    } else {
-      const start = names.offsets[name[node]!]!;
-      const length = names.offsets[name[node]! + 1]! - start;
-      const target = wanted[above]!;
-      matched[node] =
-        target.length === length && sameBytes(names.bytes, start, target, 0, length) ? above + 1 : -1;
-    }
-    below[node] = matched[node] === wanted.length ? 1 : 0;
-  }
-  return below;
-}
-
-/**
- * Like {@link nodesBelowCallSite}, but returns a mask indexed by stack trace instead of by node.
- *
- * @param trees - the dataset's call trees, or undefined if the query does not filter by call site.
- */
-export function stacktracesBelowCallSite(
-  trees: readonly DatasetCallTree[] | undefined,
-  callSite: readonly string[],
-): Uint8Array | undefined {
-  if (!trees || callSite.length === 0) return undefined;
-  const mask = new Uint8Array(trees.reduce((count, { nodeOf }) => count + nodeOf.length, 0));
-  let stacktrace = 0;
-  for (const tree of trees) {
-    const below = nodesBelowCallSite(tree, callSite);
-    for (const node of tree.nodeOf) mask[stacktrace++] = below[node]!;
   }
   return mask;
 }

@@ -1,64 +1,71 @@
-import type { DatasetCallTree, Rollup } from "@hearth/block";
+import type { DatasetMeta } from "@hearth/block";
+import type { ExactColumn } from "@hearth/columns";
 import type { SeriesIndex } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
-import type { SharedSymbols } from "./shared-symbols.ts";
-import type { SharedTree } from "./shared-tree.ts";
-import type { RollupCheck } from "./usable-rollups.ts";
+import type { Symbols } from "@hearth/symbols";
+import type { CallTree } from "./call-table.ts";
 
 /** Specifies which parts of a dataset a query needs to read, besides the series. */
 export interface Needs {
   readonly rows?: boolean;
-  /**
-   * Whether the query can use rollups (precomputed sums for each profile type) instead of reading
-   * rows.
-   */
-  readonly rollups?: boolean;
-  /** Whether the query also needs the rows behind a rollup, in order to count their profiles. */
-  readonly rowsWithRollups?: boolean;
-  /** Restricts the use of rollups to the datasets that pass this check. */
-  readonly acceptsRollups?: RollupCheck;
-  /**
-   * The shared call tree that the dataset's stack traces should be mapped into, if the query needs
-   * that mapping.
-   */
-  readonly nodesIn?: SharedTree;
-  /**
-   * The shared symbol table that the dataset's stack traces should be mapped into. This field is
-   * set if the query sums values per stack trace, or looks for functions on the stacks.
-   */
-  readonly stacktracesIn?: SharedSymbols;
-  /** Whether the query needs the dataset's own call tree in order to filter by call site. */
-  readonly tree?: boolean;
+  /** Thins out the selected rows before anything else is read. Only for a leaf with one query. */
+  readonly chooseRows?: (
+    dataset: DatasetMeta,
+    index: SeriesIndex,
+    rows: RowColumns,
+    selected: Uint32Array,
+  ) => Uint32Array;
+  /** Whether the query reads samples. This is implied by `calls` and by `symbols`. */
+  readonly samples?: boolean;
+  /** Whether the query needs `Selection.calls`. */
+  readonly calls?: boolean;
+  /** Whether the query needs `Selection.stacks`. */
+  readonly symbols?: boolean;
+  /** If the query can use summaries instead of rows, how many of their heaviest nodes it needs. */
+  readonly summaryNodes?: number;
+}
+
+export function readsSamples({ samples, calls, symbols }: Needs): boolean {
+  return Boolean(samples || calls || symbols);
+}
+
+/** The stack traces of a dataset, as entries of a table. */
+export interface Numbered<View> {
+  readonly table: { readonly count: number; view(): View };
+  /** Whether it is the thread's table, and the same for the whole leaf, or the dataset's own. */
+  readonly isShared: boolean;
+  /** The entry of each stack trace. */
+  readonly numberOf: Uint32Array;
 }
 
 /**
- * The data that was selected from one dataset. An optional field is filled in only if at least one
- * query needs it.
+ * The data that was selected from one dataset, or from one page of it if samples are read. An
+ * optional field is filled in only if at least one query needs it.
  */
 export interface Selection {
   /** The position of the dataset's block in the request. */
   readonly block: number;
+  readonly service: string;
   readonly index: SeriesIndex;
   /** The indexes of the matching series, in ascending order. */
   readonly series: Uint32Array;
   readonly rows?: RowColumns;
   /**
    * The indexes of the rows that belong to a matching series and fall within the query's time
-   * range. Duplicate profiles are excluded.
+   * range, in ascending order. Duplicate profiles are excluded.
    */
   readonly selected: Uint32Array;
   readonly samples?: SampleColumns;
-  /** Precomputed sums. When present, they are used instead of `samples`. */
-  readonly rollups?: readonly Rollup[];
-  /** The time of the first profile in `rollups`. */
-  readonly rollupsStartMs?: number;
-  /** Maps each of the dataset's stack traces to its node in the shared tree, `Needs.nodesIn`. */
-  readonly nodes?: Uint32Array;
-  /**
-   * Maps each of the dataset's stack traces to its index in the shared symbol table,
-   * `Needs.stacktracesIn`.
-   */
-  readonly stacktraces?: Uint32Array;
-  /** The call trees of consecutive ranges of stack traces. A log has one for each batch. */
-  readonly trees?: readonly DatasetCallTree[];
+  /** The stack traces by function. */
+  readonly calls?: Numbered<CallTree>;
+  /** The stack traces with their lines and addresses. */
+  readonly stacks?: Numbered<Symbols>;
+}
+
+/** A summary, whose nodes take the place of stack traces. See `Summary` in `@hearth/block`. */
+export interface SummarySelection {
+  readonly service: string;
+  readonly calls: Numbered<CallTree>;
+  readonly self: ExactColumn;
+  readonly hidden: ExactColumn | undefined;
 }

@@ -1,13 +1,7 @@
-import { functionIdentity } from "@hearth/analysis";
 import { ExactSums } from "@hearth/columns";
 import { encodeProfileColumns, type ProfileColumns, type SampleColumns } from "@hearth/profile";
-import { pickSymbols, stringAt, SymbolsBuilder, type Symbols } from "@hearth/symbols";
+import { pickSymbols, SymbolsBuilder, type Symbols } from "@hearth/symbols";
 import type { SampleSums } from "./sample-sums.ts";
-
-export interface FunctionNames {
-  readonly stored: string;
-  readonly identity: string;
-}
 
 /**
  * A symbol table shared by all datasets that a worker thread reads. Each dataset's stack traces are
@@ -22,8 +16,6 @@ export class SharedSymbols {
   readonly id: number;
   readonly #builder = new SymbolsBuilder();
   #view: Symbols | undefined;
-  readonly #names = new Map<number, FunctionNames>();
-  #namesBytes = 0;
 
   constructor(id: number) {
     this.id = id;
@@ -36,9 +28,7 @@ export class SharedSymbols {
 
   /** The estimated memory usage of the table. */
   get sizeBytes(): number {
-    return (
-      this.#builder.strings.sizeBytes + this.#builder.locationCount * 64 + this.count * 16 + this.#namesBytes
-    );
+    return this.#builder.strings.sizeBytes + this.#builder.locationCount * 64 + this.count * 16;
   }
 
   /**
@@ -50,18 +40,6 @@ export class SharedSymbols {
     for (let i = 0; i < all.length; i++) all[i] = i;
     this.#view = undefined;
     return this.#builder.merge(symbols, all);
-  }
-
-  /** Returns the names of a function. They are kept, because an identity is costly to work out. */
-  namesOf(index: number): FunctionNames {
-    let names = this.#names.get(index);
-    if (names) return names;
-    const { functions, strings } = this.view();
-    const stored = stringAt(strings, functions.name[index]!);
-    names = { stored, identity: functionIdentity(stored, stringAt(strings, functions.filename[index]!)) };
-    this.#names.set(index, names);
-    this.#namesBytes += 128 + 2 * (stored.length + names.identity.length);
-    return names;
   }
 
   /** Returns all symbols without copying them. The result is valid until the next merge. */

@@ -1,33 +1,48 @@
+import { CallTable } from "./call-table.ts";
+import { FrameIdentities } from "./frame-identities.ts";
 import { SharedSymbols } from "./shared-symbols.ts";
-import { SharedTree } from "./shared-tree.ts";
+import { memoryLimitsOf, type MemoryLimits } from "./memory-limits.ts";
 
 /**
- * Holds the call tree and symbol table that are shared by all queries on a thread. A table cannot
- * forget single entries, so it is dropped as a whole. Queries that are already running keep using
- * the old table.
+ * The tables that all queries on a thread share. Most small datasets of a service have the same
+ * stacks. Once their numbers in a table are cached, a query sums samples without reading symbols.
+ *
+ * A table cannot forget single entries, so it is dropped as a whole, when it is full or the cache
+ * needs the room. Queries that are already running keep using the old table.
  */
 export class SharedTables {
+  readonly limits: MemoryLimits;
   #nextId = 0;
-  #tree: SharedTree | undefined;
-  #symbols: SharedSymbols | undefined;
+  readonly #tables: { calls?: CallTable; symbols?: SharedSymbols; identities?: FrameIdentities } = {};
 
-  get sizeBytes(): number {
-    return (this.#tree?.sizeBytes ?? 0) + (this.#symbols?.sizeBytes ?? 0);
+  constructor(limits = memoryLimitsOf()) {
+    this.limits = limits;
   }
 
-  tree(): SharedTree {
-    return (this.#tree ??= new SharedTree(this.#nextId++));
+  get sizeBytes(): number {
+    return Object.values(this.#tables).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  }
+
+  calls(): CallTable {
+    return (this.#tables.calls = this.#unlessFull(this.#tables.calls) ?? new CallTable(this.#nextId++));
   }
 
   symbols(): SharedSymbols {
-    return (this.#symbols ??= new SharedSymbols(this.#nextId++));
+    return (this.#tables.symbols =
+      this.#unlessFull(this.#tables.symbols) ?? new SharedSymbols(this.#nextId++));
   }
 
-  /** Drops tables, the larger one first, until the rest fits. */
+  identities(): FrameIdentities {
+    return (this.#tables.identities = this.#unlessFull(this.#tables.identities) ?? new FrameIdentities());
+  }
+
+  /** Drops tables, the largest first, until the rest fits. */
   shrinkTo(limitBytes: number): void {
-    while (this.sizeBytes > limitBytes) {
-      if ((this.#tree?.sizeBytes ?? 0) > (this.#symbols?.sizeBytes ?? 0)) this.#tree = undefined;
-      else this.#symbols = undefined;
-    }
+    const bySize = Object.entries(this.#tables).sort(([, a], [, b]) => b.sizeBytes - a.sizeBytes);
+    for (const [name] of bySize) if (this.sizeBytes > limitBytes) Reflect.deleteProperty(this.#tables, name);
+  }
+
+  #unlessFull<Table extends { readonly sizeBytes: number }>(table: Table | undefined): Table | undefined {
+    return table && table.sizeBytes < this.limits.tableBytes ? table : undefined;
   }
 }

@@ -1,15 +1,14 @@
 import {
   type BlockMeta,
   type DatasetMeta,
-  hasSection,
   INDEXED_LABELS,
   isLog,
   type Section,
   type SectionKind,
 } from "@hearth/block";
+import { maySumUp } from "./choose-summaries.ts";
 import type { LeafRequest } from "./leaf-request.ts";
-import type { Needs } from "./selection.ts";
-import { mayRollUp } from "./usable-rollups.ts";
+import { type Needs, readsSamples } from "./selection.ts";
 import { type Run, runsOf } from "./run-reader.ts";
 import { hasFewPages } from "./sample-pages.ts";
 
@@ -51,17 +50,15 @@ function mustMatch({ matchers }: RunRequest): boolean {
 
 function wantedKinds(dataset: DatasetMeta, request: RunRequest): ReadonlySet<SectionKind> {
   const { needs } = request;
-  const readsStacks = needs.nodesIn !== undefined || needs.stacktracesIn !== undefined;
+  const readsStacks = readsSamples(needs);
   // A log is small, so one request for all of it is better than looking at its series first.
   if (isLog(dataset)) return new Set(readsStacks ? ["rows", "batches"] : ["rows"]);
   const kinds = new Set<SectionKind>(["series"]);
   if (!needs.rows) return kinds;
-  const isRolledUp = needs.rollups === true && mustMatch(request) && mayRollUp(dataset, request);
-  if (isRolledUp) kinds.add("rollup");
-  if (!isRolledUp || needs.rowsWithRollups) kinds.add("profiles");
-  if (readsStacks) kinds.add("names");
-  if (readsStacks && !isRolledUp && hasFewPages(dataset)) kinds.add("samples");
-  if (needs.nodesIn || needs.tree) kinds.add(hasSection(dataset, "tree") ? "tree" : "symbols");
-  if (needs.stacktracesIn) kinds.add("symbols");
+  if (needs.summaryNodes && mustMatch(request) && maySumUp(dataset, request))
+    return kinds.add("summary").add("names");
+  kinds.add("profiles");
+  if (readsStacks && hasFewPages(dataset)) kinds.add("samples");
+  if (needs.calls || needs.symbols) kinds.add("names").add("symbols");
   return kinds;
 }

@@ -5,45 +5,32 @@ import type {
   CellsQuery,
   HeatmapQuery,
   LeafQuery,
-  LeafReport,
-  PprofQuery,
   ProfilesQuery,
   SampleSelector,
   TimeSeriesQuery,
-  TreeQuery,
   UsageQuery,
 } from "../leaf/leaf-request.ts";
+import type { Accumulator, LeafTables } from "./accumulator.ts";
 import { CellSums } from "./cells/cells-query.ts";
-import type { Summarizer } from "../leaf/dataset-results.ts";
 import { DistinctByBlock } from "./labels/distinct-by-block.ts";
-import { FunctionMarks } from "../leaf/function-marks.ts";
+import { pprofAccumulator } from "./pprof/pprof-query.ts";
 import { heatmapReport } from "./time-series/heatmap-query.ts";
 import { Observations, type ObservedDataset } from "./time-series/observations.ts";
 import { ProfileList } from "./profiles/profiles-query.ts";
-import { rowSummarizer } from "./time-series/row-sums.ts";
+import { RowReducer } from "./time-series/row-sums.ts";
 import { ALL_SAMPLES, SampleFilter } from "../leaf/sample-filter.ts";
-import type { Needs, Selection } from "../leaf/selection.ts";
 import type { SharedTables } from "../leaf/shared-tables.ts";
-import { StackSum } from "../leaf/stack-sum.ts";
 import { TimeSeriesSum } from "./time-series/time-series-query.ts";
+import { treeAccumulator } from "./trees/tree-query.ts";
 import { UsageSum } from "./usage/usage-query.ts";
-
-/** Collects the result of one query over several datasets. */
-export interface Accumulator {
-  readonly needs: Needs;
-  /** Adds one dataset's selected data to the result and returns the number of samples read. */
-  add(selection: Selection): number;
-  /** Replaces `add` where the result of a dataset can be cached. */
-  readonly summarizer?: Summarizer;
-  report(): LeafReport;
-}
 
 /**
  * Creates the accumulator for the given type of query.
  *
  * @param blockCount - the number of blocks in the request.
  */
-export function accumulatorOf(query: LeafQuery, tables: SharedTables, blockCount: number): Accumulator {
+export function accumulatorOf(query: LeafQuery, leafTables: LeafTables, blockCount: number): Accumulator {
+  const { tables } = leafTables;
   switch (query.type) {
     case "labelNames":
       return labelNamesAccumulator(blockCount);
@@ -54,17 +41,17 @@ export function accumulatorOf(query: LeafQuery, tables: SharedTables, blockCount
     case "timeSeries":
       return timeSeriesAccumulator(query, tables);
     case "heatmap":
-      return heatmapAccumulator(query, tables);
+      return heatmapAccumulator(query);
     case "tree":
-      return treeAccumulator(query, tables);
+      return treeAccumulator(query, leafTables);
     case "usage":
       return usageAccumulator(query, tables);
     case "profiles":
       return profilesAccumulator(query, tables);
     case "pprof":
-      return pprofAccumulator(query, tables);
+      return pprofAccumulator(query, leafTables);
     case "cells":
-      return cellsAccumulator(query, tables);
+      return cellsAccumulator(query, leafTables);
     default:
       return assertNever(query);
   }
@@ -113,63 +100,40 @@ function seriesAccumulator(names: readonly string[]): Accumulator {
 function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Accumulator {
   const sum = new TimeSeriesSum(query);
   const filter = new SampleFilter(query.selector ?? { ...ALL_SAMPLES, callSite: query.callSite }, tables);
-  const { functions = [] } = query;
-  const stacktracesIn = functions.length > 0 ? tables.symbols() : undefined;
-  const marks =
-    stacktracesIn &&
-    new FunctionMarks(
-      stacktracesIn,
-      functions.map((name) => [name]),
-    );
+  const hasFunctions = Boolean(query.functions?.length);
   const readsSpans = query.exemplars === "span";
-  const needs = stacktracesIn
-    ? { ...filter.needs, rows: true, stacktracesIn }
-    : rowNeeds(filter.dropsSamples || readsSpans, tables, filter);
-  const summarizer = rowSummarizer(sum, { filter, functions, marks });
-  const isSummarized = (filter.dropsSamples || marks !== undefined) && !readsSpans;
+  const reducer = new RowReducer(sum, query, filter, tables);
   return {
-    needs,
-    ...(isSummarized && { summarizer }),
+    needs: {
+      rows: true,
+      samples: filter.dropsSamples || readsSpans,
+      calls: filter.needs.calls || hasFunctions,
+    },
+    ...((filter.dropsSamples || hasFunctions) && !readsSpans && { reducer }),
     add(selection) {
       const { index, rows, samples, selected } = selection;
       if (!rows || selected.length === 0) return 0;
-      if (isSummarized) return summarizer.add(selection, summarizer.summarize(selection));
       const dataset = { index, rows, samples, includes: filter.samples(selection) };
-      sum.add(dataset, filter.rows(selection), marks && summarizer.summarize(selection).byFunction);
+      sum.add(
+        dataset,
+        filter.rows(selection),
+        hasFunctions ? reducer.sumsOf(selection).byFunction : undefined,
+      );
       return 0;
     },
     report: () => ({ type: "timeSeries", series: sum.report() }),
   };
 }
 
-function heatmapAccumulator(query: HeatmapQuery, tables: SharedTables): Accumulator {
+function heatmapAccumulator(query: HeatmapQuery): Accumulator {
   const observations = new Observations(query.kind, query.groupBy);
   return {
-    needs: rowNeeds(query.kind === "span", tables),
+    needs: { rows: true, samples: query.kind === "span" },
     add({ index, rows, selected, samples }) {
       if (rows) observations.add({ index, rows, samples, includes: undefined }, selected);
       return 0;
     },
     report: () => heatmapReport(observations, query),
-  };
-}
-
-function rowNeeds(readsSamples: boolean, tables: SharedTables, filter?: SampleFilter): Needs {
-  const needs = { ...filter?.needs, rows: true };
-  // We request `nodesIn` only to learn how many stack traces the dataset has. The samples cannot be
-  // decoded without that count.
-  return readsSamples && !needs.stacktracesIn ? { ...needs, nodesIn: tables.tree() } : needs;
-}
-
-function treeAccumulator({ selector }: TreeQuery, tables: SharedTables): Accumulator {
-  const nodesIn = tables.tree();
-  const filter = new SampleFilter(selector, tables);
-  const sum = new StackSum(nodesIn, "nodes", filter);
-  return {
-    needs: { ...filter.needs, rows: true, rollups: filter.allowsRollups, nodesIn },
-    add: (selection) => sum.add(selection),
-    summarizer: sum.summarizer(),
-    report: () => ({ type: "tree", tree: sum.encode() }),
   };
 }
 
@@ -197,7 +161,7 @@ function rowReader(
 ): Omit<Accumulator, "report"> {
   const filter = new SampleFilter(selector ?? ALL_SAMPLES, tables);
   return {
-    needs: rowNeeds(filter.dropsSamples, tables, filter),
+    needs: { ...filter.needs, rows: true },
     add(selection) {
       const { index, rows, samples } = selection;
       if (rows)
@@ -207,32 +171,11 @@ function rowReader(
   };
 }
 
-function pprofAccumulator({ selector }: PprofQuery, tables: SharedTables): Accumulator {
-  const stacktracesIn = tables.symbols();
-  const filter = new SampleFilter(selector, tables);
-  const sum = new StackSum(stacktracesIn, "stacktraces", filter);
-  return {
-    needs: { ...filter.needs, rows: true, rollups: filter.allowsRollups, stacktracesIn },
-    add: (selection) => sum.add(selection),
-    summarizer: sum.summarizer(),
-    report: () => ({ type: "pprof", columns: sum.hasDatasets ? sum.encode() : new Uint8Array(0) }),
-  };
-}
-
-function cellsAccumulator(query: CellsQuery, tables: SharedTables): Accumulator {
-  const stacktracesIn = tables.symbols();
+function cellsAccumulator(query: CellsQuery, { tables, symbols }: LeafTables): Accumulator {
   const filter = new SampleFilter(query.selector, tables);
-  const sums = new CellSums(query, stacktracesIn, filter);
+  const sums = new CellSums(query, symbols, filter);
   return {
-    needs: {
-      ...filter.needs,
-      rows: true,
-      // Datasets rarely hold only one instance or endpoint, so looking for rollups wouldn't pay.
-      rollups: filter.allowsRollups && !query.bySlot && query.optionalGroupBy.length === 0,
-      rowsWithRollups: !query.sumsOnly,
-      acceptsRollups: (dataset, index, series) => sums.isOneCell(dataset, index, series),
-      stacktracesIn,
-    },
+    needs: { ...filter.needs, rows: true, symbols: true },
     add: (selection) => sums.add(selection),
     report: () => ({ type: "cells", cells: sums.report() }),
   };

@@ -1,4 +1,5 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import type { PairRules } from "@hearth/analysis";
 import { blockMetaFromWire } from "@hearth/block";
 import {
   compileDeletion,
@@ -15,12 +16,14 @@ import {
   ProfilesReportSchema,
   ReportSchema,
   SeriesReportSchema,
+  TreeView,
   UsageReportSchema,
   type CellsQuery as WireCellsQuery,
   type InvokeRequest,
   type InvokeResponse,
   type Query,
   type SampleSelector as WireSelector,
+  type TreeQuery as WireTreeQuery,
   type UsageQuery as WireUsageQuery,
 } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
@@ -32,6 +35,7 @@ import type {
   LeafRequest,
   ProfilesReport,
   SampleSelector,
+  TreeQuery,
   UsageReport,
 } from "../leaf/leaf-request.ts";
 import { encodeTimeSeries } from "../queries/time-series/encode-time-series.ts";
@@ -112,7 +116,12 @@ function queryFromWire({ query }: Query): LeafQuery {
         callSite: query.value.callSite,
         exemplars: query.value.exemplars && (query.value.spanExemplars ? "span" : "profile"),
         ...(query.value.selector && { selector: selectorFromWire(query.value.selector) }),
-        functions: checkCount("functions", query.value.functions, MAX_MARKED_GROUPS),
+        functions: checkCount(
+          "functions",
+          query.value.functions,
+          query.value.pairRules ? Infinity : MAX_MARKED_GROUPS,
+        ),
+        rules: query.value.pairRules ? rulesFromWire(query.value.pairRules) : undefined,
       };
     case "heatmap":
       return {
@@ -123,7 +132,7 @@ function queryFromWire({ query }: Query): LeafQuery {
         lowerBounds: query.value.lowerBounds,
       };
     case "tree":
-      return { type: "tree", selector: selectorFromWire(query.value.selector) };
+      return treeQueryFromWire(query.value);
     case "usage":
       return usageQueryFromWire(query.value);
     case "profiles": {
@@ -140,6 +149,39 @@ function queryFromWire({ query }: Query): LeafQuery {
         "unknown query type: upgrade the query backends before the query frontends",
       );
   }
+}
+
+const VIEWS: Readonly<Record<TreeView, NonNullable<TreeQuery["view"]>>> = {
+  [TreeView.NAMES]: "names",
+  [TreeView.FRAMES]: "frames",
+  [TreeView.FUNCTIONS]: "functions",
+  [TreeView.CALLEES]: "callees",
+  [TreeView.CALLERS]: "callers",
+  [TreeView.NONE]: "none",
+};
+
+function treeQueryFromWire(wire: WireTreeQuery): TreeQuery {
+  const { path, reportNodes, pins, byService, totals } = wire;
+  const view = VIEWS[wire.view];
+  if (!view) throw new InvalidArgumentError(`unknown view of a tree: view=${wire.view}`);
+  const rules = Object.entries(totals?.pairRules ?? {}).map(
+    ([service, json]) => [service, rulesFromWire(json)] as const,
+  );
+  return {
+    type: "tree",
+    selector: selectorFromWire(wire.selector),
+    view,
+    path,
+    maxNodes: Math.max(0, Number(wire.maxNodes)),
+    reportNodes,
+    pins,
+    byService,
+    totals: totals && { ...totals, rules: new Map(rules) },
+  };
+}
+
+function rulesFromWire(json: string): PairRules {
+  return JSON.parse(json) as PairRules;
 }
 
 function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
@@ -202,7 +244,7 @@ function reportToWire(report: LeafReport, limit: ResponseLimit): MessageInitShap
     case "valueRange":
       return { report: { case: "valueRange", value: { min: report.min, max: report.max } } };
     case "tree":
-      return { report: { case: "tree", value: { tree: report.tree } } };
+      return { report: { case: "tree", value: report } };
     case "usage":
       return { report: { case: "usage", value: encodeUsage(report.usage) } };
     case "profiles":

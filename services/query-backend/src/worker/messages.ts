@@ -43,6 +43,7 @@ export interface QueryWorkerSettings {
   readonly budget: SharedBudget;
   /** The thread's place in `budget`. */
   readonly slot: number;
+  readonly workingBytes: number;
   readonly readAhead: number;
   readonly resolveTimeoutMs: number;
 }

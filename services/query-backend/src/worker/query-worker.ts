@@ -7,11 +7,12 @@ import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { assertNever } from "@hearth/errors";
 import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
 import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
-import { ResponseLimit, systemClock } from "@hearth/runtime";
+import { OwnerSemaphore, ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
-import { onMemoryShort, runPoolTask, serveCalls, transferring } from "@hearth/worker-pool";
+import { bufferCollector, onMemoryShort, runPoolTask, serveCalls, transferring } from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../leaf/execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
+import { memoryLimitsOf } from "../leaf/memory-limits.ts";
 import { SectionCache } from "../leaf/section-cache.ts";
 import { SharedTables } from "../leaf/shared-tables.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../rpc/leaf-codec.ts";
@@ -21,18 +22,21 @@ import { sampleBlocks } from "./sample-blocks.ts";
 import { CacheBudget } from "./cache-budget.ts";
 import { LeafTurns } from "./leaf-turns.ts";
 import type { LeafCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
+import { readsStacks } from "./split-leaf.ts";
 import { ThreadCaches } from "./thread-caches.ts";
 
 const settings = workerData as QueryWorkerSettings;
 
 const store = openBucketHandle(settings.bucket);
 const budget = new CacheBudget(settings.budget);
-const caches = new ThreadCaches(budget, settings.slot);
+const limits = memoryLimitsOf(settings.workingBytes);
+const caches = new ThreadCaches(budget, settings.slot, new SharedTables(limits));
 const deps: Omit<LeafDeps, "turns"> = {
   cache: caches.sections,
   faults: new KnownFaults(systemClock),
   tables: caches.tables,
   readAhead: settings.readAhead,
+  collectGarbage: bufferCollector(settings.workingBytes / 4),
   openBlock(block) {
     return {
       read: (offset, length, signal) => store.getRange(blockObjectKey(block), { offset, length }, signal),
@@ -41,6 +45,11 @@ const deps: Omit<LeafDeps, "turns"> = {
 };
 const catalog = new IndexCatalog(store, caches.sections, systemClock);
 const leafTurns = new LeafTurns(systemClock);
+/**
+ * A leaf with many stacks can fill the working memory, so it waits for the one before it. A second
+ * tenant may run too, since tenants take turns only between datasets, when a leaf holds little.
+ */
+const largeLeaves = new OwnerSemaphore({ perOwner: 1, total: 2 });
 
 serveCalls(async (call: WorkerCall, signal) => {
   switch (call.type) {
@@ -71,12 +80,23 @@ async function answerLeaf(
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
   const namer = new LeafNamer({ maxLocations, timeoutMs: settings.resolveTimeoutMs }, catalog, systemClock);
-  const answer = await leafTurns.run(
-    shareOf(leaf.tenants),
-    (turns) =>
-      executeLeaf({ ...leaf, blocks }, { ...deps, ...(objects && inMemory(objects)), namer, turns }, signal),
-    signal,
-  );
+  const owner = shareOf(leaf.tenants);
+  const run = () =>
+    leafTurns.run(
+      owner,
+      (turns) =>
+        executeLeaf(
+          { ...leaf, blocks },
+          { ...deps, ...(objects && inMemory(objects)), namer, turns },
+          signal,
+        ),
+      signal,
+    );
+  const stackCount = blocks
+    .flatMap(({ datasets }) => datasets)
+    .reduce((sum, each) => sum + each.stacktraceCount, 0);
+  const isLarge = stackCount > limits.smallStacks && wire.queries.some(readsStacks);
+  const answer = await (isLarge ? largeLeaves.run(owner, run, signal) : run());
   const limit = new ResponseLimit(Number(wire.maxResponseBytes) || Infinity);
   const response = toBinary(InvokeResponseSchema, {
     ...leafResponseToWire(answer, limit),

@@ -45,7 +45,7 @@ function request(
 
 function sumsOf({ reports }: InvokeResponse): Record<string, bigint>[] {
   return reports.flatMap(({ report }) =>
-    report.case === "tree" ? [Object.fromEntries(selfByPath({ type: "tree", tree: report.value.tree }))] : [],
+    report.case === "tree" ? [Object.fromEntries(selfByPath({ type: "tree", ...report.value }))] : [],
   );
 }
 

@@ -9,6 +9,7 @@ import {
 import { childController, type Clock, TaskGroup, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { StatefulThreads, type TaskThreads, type ThreadCall, type ThreadSetup } from "@hearth/worker-pool";
+import { DEFAULT_WORKING_BYTES } from "../leaf/memory-limits.ts";
 import { SWEEP_INTERVAL_MS } from "../leaf/section-cache.ts";
 import type { SampleBlock } from "./sample-blocks.ts";
 import { BlockSender } from "./block-exchange.ts";
@@ -22,6 +23,8 @@ export interface QueryWorkersSettings {
   readonly bucket: BucketSource;
   /** The memory for the caches of all threads together. */
   readonly cacheBytes: number;
+  /** The memory for the running queries of each thread. */
+  readonly workingBytes?: number;
   readonly readAhead: number;
   readonly resolveTimeoutMs: number;
   /** The maximum number of worker threads. Must be at least 1. */
@@ -175,7 +178,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
 const WHOLE_LEAF: LeafWork = { groups: [], data: [] };
 
 function setUpThread(
-  { bucket, readAhead, resolveTimeoutMs }: QueryWorkersSettings,
+  { bucket, workingBytes = DEFAULT_WORKING_BYTES, readAhead, resolveTimeoutMs }: QueryWorkersSettings,
   budget: CacheBudget,
   slot: number,
 ): ThreadSetup<Request> {
@@ -184,6 +187,7 @@ function setUpThread(
     bucket: handle,
     budget: budget.shared,
     slot,
+    workingBytes,
     readAhead,
     resolveTimeoutMs,
   };

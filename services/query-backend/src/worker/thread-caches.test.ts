@@ -52,9 +52,9 @@ describe("ThreadCaches", () => {
 
   it("keeps no table without a budget", () => {
     const caches = new ThreadCaches(CacheBudget.create(0, 1), 0);
-    const tree = caches.tables.tree();
+    const tree = caches.tables.calls();
     caches.fit();
-    expect(caches.tables.tree()).not.toBe(tree);
+    expect(caches.tables.calls()).not.toBe(tree);
   });
 
   it("keeps small entries while samples pass through", () => {

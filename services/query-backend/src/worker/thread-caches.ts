@@ -11,12 +11,13 @@ export const METADATA_SHARE = 1 / 4;
 /** Everything that a query thread keeps between queries. Sections take the room that is left. */
 export class ThreadCaches {
   readonly sections: SectionCache;
-  readonly tables = new SharedTables();
+  readonly tables: SharedTables;
   readonly blocks = new BlockReceiver();
   readonly #budget: CacheBudget;
   readonly #slot: number;
 
-  constructor(budget: CacheBudget, slot: number) {
+  constructor(budget: CacheBudget, slot: number, tables = new SharedTables()) {
+    this.tables = tables;
     this.#budget = budget;
     this.#slot = slot;
     this.sections = new SectionCache(budget.shared.totalBytes, () => this.#fitSections());

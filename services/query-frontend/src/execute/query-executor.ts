@@ -53,7 +53,20 @@ export interface QueryScope {
   readonly sections: readonly SectionKind[];
   /** Whether the query can read summaries in place of samples, including those of days. */
   readonly summaries?: boolean;
+  /** A lower limit than usual on the number of leaves, for a query with large reports. */
+  readonly maxLeaves?: number;
 }
+
+/** Runs queries over a fixed set of blocks. */
+export interface PlanReader {
+  readonly leafCount: number;
+  read(query: Query): Promise<Report[]>;
+}
+
+const NO_PLAN: PlanReader = { leafCount: 0, read: async () => [] };
+
+/** Debug information has changed between two reads of a plan, so their stacks don't match. */
+class FramesRenamed extends Error {}
 
 export type Query = NonNullable<MessageInitShape<typeof QuerySchema>["query"]>;
 
@@ -119,9 +132,34 @@ export class QueryExecutor {
    * the caller and record the block for the operator.
    */
   async run(scope: QueryScope, query: Query | QueryOfPlan, context: QueryContext): Promise<Report[]> {
-    return this.#running.run(scope.tenants, () =>
-      this.#withReplanning(context, (attempt) => this.#attempt(scope, query, attempt)),
+    return this.withPlans([scope], { ...context, tenants: scope.tenants }, ([plan]) =>
+      plan!.read(typeof query === "function" ? query(plan!.leafCount) : query),
     );
+  }
+
+  /**
+   * Like {@link run}, for work that takes several reads. All reads of a scope see the same profiles,
+   * whatever is pushed or compacted meanwhile. They share one time limit, and a retry repeats all.
+   *
+   * @param scopes - a scope that is undefined has no blocks.
+   */
+  async withPlans<T>(
+    scopes: readonly (QueryScope | undefined)[],
+    context: QueryContext & Pick<QueryScope, "tenants">,
+    work: (plans: PlanReader[], signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const run = async (outer: Attempt): Promise<T> => {
+      using stop = childController(outer.signal);
+      const attempt = { ...outer, signal: stop.signal };
+      try {
+        const plans = scopes.map(async (scope) => (scope ? this.#openPlan(scope, attempt) : NO_PLAN));
+        return await work(await Promise.all(plans), stop.signal);
+      } catch (error) {
+        stop.abort(error);
+        throw error;
+      }
+    };
+    return this.#running.run(context.tenants, () => this.#withReplanning(context, run));
   }
 
   /**
@@ -138,7 +176,8 @@ export class QueryExecutor {
   /** Returns the plan that {@link run} would execute, without reading any blocks. */
   async plan(scope: QueryScope, context: QueryContext): Promise<QueryPlan<PlannedBlock>> {
     const blocks = await this.#findBlocks(scope, context);
-    const plan = await this.#inTurns(planQuery(blocks, this.#settings), context.signal);
+    const maxLeaves = Math.min(this.#settings.maxLeaves, scope.maxLeaves ?? Infinity);
+    const plan = await this.#inTurns(planQuery(blocks, { ...this.#settings, maxLeaves }), context.signal);
     // Blocks can extend beyond the query's time range, so splitting them by time can produce leaves
     // that are entirely outside the range. Drop those leaves.
     const { startMs, endMs } = scope.range;
@@ -186,8 +225,9 @@ export class QueryExecutor {
     try {
       return await attempt({ ...context, allowedOmissions: AllowedOmissions.DAMAGED });
     } catch (error) {
-      if (!isMissingObject(error)) throw queryError(error, limit.signal);
-      this.#deps.logger.info("an object has vanished; planning the query again", { error });
+      if (isMissingObject(error))
+        this.#deps.logger.info("an object has vanished; planning the query again", { error });
+      else if (!(error instanceof FramesRenamed)) throw queryError(error, limit.signal);
     }
     try {
       return await attempt({ ...context, allowedOmissions: AllowedOmissions.DAMAGED_OR_MISSING });
@@ -213,12 +253,21 @@ export class QueryExecutor {
     return new Turns(this.#deps.clock).finish(steps, signal);
   }
 
-  async #attempt(scope: QueryScope, given: Query | QueryOfPlan, attempt: Attempt): Promise<Report[]> {
+  async #openPlan(scope: QueryScope, attempt: Attempt): Promise<PlanReader> {
     const plan = await this.plan(scope, attempt);
-    const query = typeof given === "function" ? given(plan.leaves.length) : given;
-    const responses = await this.#read(scope, query, plan, attempt);
-    await this.#reportOmissions(omittedBlocks(plan, responses), attempt);
-    return responses.flatMap(({ reports }) => reports);
+    let earlier = new Map<string, string>();
+    const read = async (query: Query): Promise<Report[]> => {
+      const responses = await this.#read(scope, query, plan, attempt);
+      const indexes = responses.flatMap(({ naming }) => Object.entries(naming?.indexes ?? {}));
+      if (indexes.some(([build, id]) => id !== (earlier.get(build) ?? id))) {
+        if (attempt.allowedOmissions === AllowedOmissions.DAMAGED) throw new FramesRenamed();
+        attempt.warnings.add('debug information changed during the query, so some frames may be in "other"');
+      }
+      earlier = new Map([...earlier, ...indexes]);
+      await this.#reportOmissions(omittedBlocks(plan, responses), attempt);
+      return responses.flatMap(({ reports }) => reports);
+    };
+    return { leafCount: plan.leaves.length, read };
   }
 
   async #attemptLabels(scope: QueryScope, query: LabelQuery, attempt: Attempt): Promise<string[]> {

@@ -1,15 +1,10 @@
 import { type DescMessage, fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
 import {
-  analyzeProfile,
-  identifyFunctions,
   isGauge,
   reportHistory,
   reportLabelTotals,
   reportLineCosts,
   reportTopFunctions,
-  selfByFunctionNode,
-  sumCells,
-  topFunctionSums,
 } from "@hearth/analysis";
 import { assertNever } from "@hearth/errors";
 import { compareProfiles, listFindings, type Regression } from "@hearth/findings";
@@ -17,6 +12,7 @@ import { encodeJson } from "@hearth/formats/output/message";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
+import { analyzeFunctions, decodeReduced, totalsByService } from "../queries/functions/function-data.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
 import { decodeCells } from "../queries/cells/decode-cells.ts";
 import { decodeComparison } from "../queries/cells/decode-comparison.ts";
@@ -51,27 +47,23 @@ export function encodeResult(
 function analyze(task: AnalysisTask): [DescMessage, unknown] {
   const { method } = AnalysisService;
   switch (task.type) {
-    case "profile": {
-      const { tree, cells } = decodeCells(task.cells);
-      const functions = identifyFunctions(tree);
-      const self = selfByFunctionNode(functions, sumCells(tree, cells));
-      return [method.analyzeProfile.output, analyzeProfile({ ...functions, self }, task.options)];
-    }
+    case "profile":
+      return [method.analyzeProfile.output, analyzeFunctions(task.data, task.options)];
     case "comparison": {
       const { profileTypeId, options, selections } = task;
-      const { finding, ...rest } = compareProfiles(decodeComparison(task), { ...options, profileTypeId });
+      const whole = task.whole && "totals" in task.whole ? decodeReduced(task.whole, options) : undefined;
+      const { finding, ...rest } = compareProfiles(
+        decodeComparison(task),
+        { ...options, profileTypeId },
+        whole,
+      );
       return [
         method.compareProfiles.output,
         { ...rest, ...(finding && { finding: { ...finding, ...selections } }) },
       ];
     }
-    case "history":
-    case "top-history": {
-      const { grid } = task.times;
-      const sums =
-        task.type === "history"
-          ? decodeHistory(task.reports, task.names, grid.stepCount)
-          : topFunctionSums(decodeCells(task.cells), grid, task);
+    case "history": {
+      const sums = decodeHistory(task.reports, task.names, task.times.grid.stepCount);
       return [method.getFunctionHistory.output, reportHistory(sums, task.times, isGauge(task.profileTypeId))];
     }
     case "profile-list":
@@ -81,11 +73,16 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
         method.getLineCosts.output,
         reportLineCosts(decodeCells(task.cells), task.functionName, decodeUsage(task.usage).groups),
       ];
-    case "top-functions":
+    case "top-functions": {
+      const byType = Array.from(
+        task.byType,
+        ([type, data]) => [type, totalsByService(data, task.prefixes)] as const,
+      );
       return [
         method.listTopFunctions.output,
-        reportTopFunctions(decodeCells(task.cells), decodeUsage(task.usage).groups, task.options),
+        reportTopFunctions(byType, decodeUsage(task.usage).groups, task.options),
       ];
+    }
     case "label-totals": {
       const { groups, tallies } = decodeUsage(task.usage);
       const byType = Map.groupBy(groups, ({ labels }) => labels["__profile_type__"] ?? "");

@@ -3,6 +3,7 @@ import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions } from "@hearth
 import type { TimeGrid } from "@hearth/analysis/usage";
 
 import type { EncodedCells } from "../queries/cells/decode-cells.ts";
+import type { FunctionData } from "../queries/functions/function-data.ts";
 
 /** A stored check or regression of a service, as JSON. */
 export interface KnownRecord {
@@ -30,35 +31,34 @@ export interface ComparisonInputs {
   readonly b: CellsAndUsage;
 }
 
-interface HistoryInputs {
-  readonly profileTypeId: string;
-  readonly times: HistoryTimes;
-}
-
 /** The computation that turns the backends' reports into a `hearth.v1.AnalysisService` response. */
 export type AnalysisTask =
-  | { readonly type: "profile"; readonly cells: EncodedCells; readonly options: AnalysisOptions }
+  | { readonly type: "profile"; readonly data: FunctionData; readonly options: AnalysisOptions }
   | ({
       readonly type: "comparison";
+      /** The sums of all profiles, if the cells have only a sample of them. */
+      readonly whole?: FunctionData | undefined;
       /** The request's selections, which the finding repeats. */
       readonly selections: Record<"a" | "b", JsonValue>;
       readonly options: AnalysisOptions & { readonly version: string | undefined };
     } & ComparisonInputs)
-  | ({
+  | {
       readonly type: "history";
+      readonly profileTypeId: string;
+      readonly times: HistoryTimes;
       readonly names: readonly string[];
       /** Encoded `TimeSeriesReport` messages. */
       readonly reports: readonly Uint8Array[];
-    } & HistoryInputs)
-  | ({
-      readonly type: "top-history";
-      readonly count: number;
-      readonly prefixes: readonly string[];
-      readonly cells: EncodedCells;
-    } & HistoryInputs)
+    }
   | { readonly type: "profile-list"; readonly reports: readonly Uint8Array[]; readonly maxProfiles: number }
   | ({ readonly type: "line-costs"; readonly functionName: string } & CellsAndUsage)
-  | ({ readonly type: "top-functions"; readonly options: TopFunctionsOptions } & CellsAndUsage)
+  | {
+      readonly type: "top-functions";
+      readonly byType: ReadonlyMap<string, FunctionData>;
+      readonly usage: UsageParts;
+      readonly prefixes: readonly string[];
+      readonly options: TopFunctionsOptions;
+    }
   | {
       readonly type: "label-totals";
       readonly profileTypeId: string;
@@ -72,6 +72,13 @@ export function analysisParts(task: AnalysisTask): readonly Uint8Array[] {
   if (task.type === "findings") return [];
   if (task.type === "comparison")
     return [task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]);
+  if (task.type === "profile") return functionParts(task.data);
+  if (task.type === "top-functions")
+    return [...[...task.byType.values()].flatMap(functionParts), ...task.usage.reports];
   if ("reports" in task) return task.reports;
   return [...("cells" in task ? task.cells : []), ...("usage" in task ? task.usage.reports : [])];
+}
+
+export function functionParts(data: FunctionData): readonly Uint8Array[] {
+  return "frames" in data ? data.frames : [data.totals, ...Object.values(data.graphs)].flat(2);
 }

@@ -1,6 +1,7 @@
 import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
+import { largestFunctions, overviewOf } from "../queries/functions/function-data.ts";
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
 import { finishCheck, hashVersions, review } from "../findings/findings-answers.ts";
@@ -28,3 +29,7 @@ export const reviewChanges = workerTask(({ task, maxBytes }: { task: ReviewTask;
 export const versions = workerTask(hashVersions);
 
 export const check = workerTask(finishCheck);
+
+export const overview = workerTask(overviewOf);
+
+export const largest = workerTask(largestFunctions);

@@ -1,4 +1,5 @@
 import { releaseBytes, ResponseLimit } from "@hearth/runtime";
+import { settle } from "@hearth/tree";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
@@ -15,3 +16,5 @@ export const merge = workerTask(({ name, input, maxBytes }: MergeRequest) => {
   for (const part of measureMergeTask(name, input).parts) releaseBytes(part);
   return transferring(merged, [merged.bytes.buffer]);
 });
+
+export const settleRound = workerTask(settle);

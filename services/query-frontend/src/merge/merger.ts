@@ -1,13 +1,15 @@
 import type { EncodedAnswer } from "@hearth/formats/output/message";
 import { type Clock, deadline, ResponseLimit, sizeOf, type Encoding } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
+import type { Round, Settlement } from "@hearth/tree";
 import { type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
 import type { PartialResults } from "../execute/partial-results.ts";
 import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
-import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
+import type { largestFunctions, Overview, overviewOf } from "../queries/functions/function-data.ts";
+import { analysisParts, type AnalysisTask, functionParts } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { CheckTask, EncodedRecord, Review, ReviewTask } from "../findings/findings-task.ts";
 import type { EncodedLabelSets } from "../queries/labels/label-sets-answer.ts";
@@ -127,6 +129,34 @@ export class Merger implements AsyncDisposable {
     const input = { task, format, maxBytes: this.#settings.maxResponseBytes };
     return this.#analyze(parts, call, (signal, share) =>
       this.#analysisPool.run("analyze", input, ownBuffers(parts), signal, share),
+    );
+  }
+
+  /** Finds out whether a round of sketches determines the answer. */
+  settle(round: Round, call: MergeCall): Promise<Settlement> {
+    const parts = round.sides.flat().flatMap(({ tree, bounds }) => [tree, bounds]);
+    const pool = sizeOf(parts) <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
+    return this.#analyze(parts, call, (signal, share) =>
+      pool.run("settleRound", round, ownBuffers(parts), signal, share),
+    );
+  }
+
+  /** Guesses the own code of a profile from its heavy nodes. */
+  overview(input: Parameters<typeof overviewOf>[0], call: MergeCall): Promise<Overview> {
+    const parts = input.frames.flat();
+    return this.#analyze(parts, call, (signal, share) =>
+      this.#analysisPool.run("overview", input, ownBuffers(parts), signal, share),
+    );
+  }
+
+  /** Chooses the functions of a history. */
+  largest(
+    input: Parameters<typeof largestFunctions>[0],
+    call: MergeCall,
+  ): Promise<ReturnType<typeof largestFunctions>> {
+    const parts = functionParts(input.data);
+    return this.#analyze(parts, call, (signal, share) =>
+      this.#analysisPool.run("largest", input, ownBuffers(parts), signal, share),
     );
   }
 

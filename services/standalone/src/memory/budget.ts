@@ -84,6 +84,9 @@ const TIGHT_BYTES = 1024 * MIB;
 /** A merge takes several times the size of its blocks. */
 const JOB_FRACTION = 1 / 8;
 
+/** The working memory of all query threads. Queues are rarely full, so it may overlap with them. */
+const WORKING_FRACTION = 1 / 3;
+
 /** What cannot be counted, such as garbage and the working memory of tasks, gets this weight. */
 const UNCOUNTED_WEIGHT = 2;
 
@@ -118,6 +121,10 @@ export function planBudget(
   }
   for (const { flag, service, fraction, unitBytes } of SINGLE_ITEMS)
     if (runs(service)) choose(flag, Math.min(wholeMib(dataBytes * fraction) / unitBytes, settings.get(flag)));
+  if (runs("query-backend")) {
+    const bytes = wholeMib((dataBytes * WORKING_FRACTION) / threads.get("query-backend.worker-threads")!);
+    choose("query-backend.working-memory", Math.min(bytes, settings.get("query-backend.working-memory")));
+  }
   // Only a metastore in the same process knows how much memory the worker has.
   if (runs("metastore") && runs("compaction-worker"))
     choose("metastore.compaction-max-job-size", wholeMib(dataBytes * JOB_FRACTION));

@@ -1,5 +1,4 @@
 import { INSTANCE_LABELS, InstanceSlots, SLOT_LABEL } from "@hearth/analysis/cell-layout";
-import type { DatasetMeta } from "@hearth/block";
 import { ExactSums, grown, LARGEST_HIGH, WORD } from "@hearth/columns";
 import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { encodeProfileColumns, ProfileCounter, type RowColumns } from "@hearth/profile";
@@ -40,6 +39,7 @@ export class CellSums {
   readonly #profiles = new ProfileCounter();
   /** The number of the cell that each set of `#profiles` belongs to. */
   readonly #cellOfSet: number[] = [];
+  readonly #merged = new WeakMap<object, Uint32Array>();
   #positions = new Uint32Array(0);
   /** The sum of `distinctCount` over all cells. */
   #sumCount = 0;
@@ -53,34 +53,16 @@ export class CellSums {
     this.#optionalValues = new Map(query.optionalGroupBy.map((name) => [name, new Set()]));
   }
 
-  /** Tells whether all rows of some series of a dataset belong to the same cell. */
-  isOneCell({ minTimeMs, maxTimeMs }: DatasetMeta, index: SeriesIndex, series: Uint32Array): boolean {
-    const names = new Set([...this.#labelNames, ...(this.#query.bySlot ? INSTANCE_LABELS : [])]);
-    return (
-      this.#bucketOf(minTimeMs) === this.#bucketOf(maxTimeMs) &&
-      index.columns.every(
-        ({ name, valueOf }) =>
-          !names.has(name) || series.every((one) => valueOf[one] === valueOf[series[0]!]),
-      )
-    );
-  }
-
-  /** Adds the samples or rollups that pass the filter, and returns how many were read. */
+  /** Adds the samples that pass the filter, and returns how many were read. */
   add(selection: Selection): number {
-    const { index, series, rows, samples, rollups, rollupsStartMs = 0, stacktraces: numberOf } = selection;
-    if (!numberOf) return 0;
+    const { index, rows, samples, stacks } = selection;
+    if (!rows || !samples || !stacks) return 0;
     const kept = this.#filter.stacks(selection);
-    if (rollups) {
-      const length = rollups.reduce((sum, { stacktrace }) => sum + stacktrace.length, 0);
-      const cell = this.#openCell(this.#groupOf(index, series[0]!), rollupsStartMs, length);
-      for (const rollup of rollups) cell?.sums.addRollup(rollup, numberOf, kept);
-      if (cell && rows) {
-        const service = this.#serviceOf(index, series[0]!);
-        for (const row of selection.selected) this.#count(cell, rows, row, service);
-      }
-      return length;
+    let numberOf = stacks.isShared ? stacks.numberOf : this.#merged.get(stacks);
+    if (!numberOf) {
+      const own = this.#symbols.merge(stacks.table.view());
+      this.#merged.set(stacks, (numberOf = stacks.numberOf.map((number) => own[number]!)));
     }
-    if (!rows || !samples) return 0;
     const dataset = { rows, samples, numberOf, kept, inSpan: this.#filter.spans(selection) };
     return this.#addRows(index, dataset, this.#filter.rows(selection));
   }

@@ -1,63 +1,112 @@
-import type { Summarizer } from "../../leaf/dataset-results.ts";
-import type { FunctionMarks } from "../../leaf/function-marks.ts";
-import { type ObservedDataset, rowValue, valueAt } from "./observations.ts";
+import { callPairs, type PairRules, PartOwners } from "@hearth/analysis";
+import type { CallTree } from "../../leaf/call-table.ts";
+import type { Reducer } from "../../leaf/dataset-results.ts";
+import { FunctionMarks } from "../../leaf/function-marks.ts";
+import type { TimeSeriesQuery } from "../../leaf/leaf-request.ts";
 import type { SampleFilter } from "../../leaf/sample-filter.ts";
+import type { Numbered, Selection } from "../../leaf/selection.ts";
+import type { SharedTables } from "../../leaf/shared-tables.ts";
+import { Subtrees } from "../../leaf/subtrees.ts";
+import { type ObservedDataset, rowValue, valueAt } from "./observations.ts";
 import type { TimeSeriesSum } from "./time-series-query.ts";
 
 /** What a time series query takes from the samples of each row. */
-type RowSums = {
+interface RowSums {
+  readonly rows: Uint32Array;
   readonly totals: Float64Array;
   /** For each row in turn, the sum of each of the query's functions. */
   readonly byFunction: Float64Array;
-};
-
-interface RowQuery {
-  readonly filter: SampleFilter;
-  readonly functions: readonly string[];
-  /** Marks the stack traces that contain `functions`, if there are any. */
-  readonly marks: FunctionMarks | undefined;
 }
 
+type Marker = (calls: Numbered<CallTree>) => Int32Array;
+
 /**
- * Adds filtered samples to time series. The summary has sums by row rather than by point, so it
- * stays valid when the next refresh has other time buckets.
+ * Adds filtered samples to time series. The result of a dataset has sums by row rather than by
+ * point, so it stays valid when the next refresh has other time buckets.
  */
-export function rowSummarizer(
-  target: TimeSeriesSum,
-  { filter, functions, marks }: RowQuery,
-): Summarizer<RowSums> {
-  return {
-    identity: ["rows", filter.selector, functions],
-    summarize(selection) {
-      const { index, rows, samples, stacktraces } = selection;
-      const dataset = { index, rows: rows!, samples, includes: filter.samples(selection) };
-      const selected = filter.rows(selection);
-      const totals = Float64Array.from(selected, (row) => rowValue(dataset, row));
-      const byFunction = new Float64Array(selected.length * functions.length);
-      const marked = stacktraces && marks?.of(stacktraces);
-      if (marked) {
-        for (const [i, row] of selected.entries())
-          addFunctions(byFunction.subarray(i * functions.length), dataset, row, marked);
-      }
-      return { totals, byFunction };
-    },
-    add(selection, { totals, byFunction }) {
-      const selected = filter.rows(selection);
-      const low = new Float64Array(selection.rows!.count);
-      for (let i = 0; i < selected.length; i++) low[selected[i]!] = totals[i]!;
-      const rows = { ...selection.rows!, total: { low, high: undefined } };
-      target.add(
-        { index: selection.index, rows, samples: undefined, includes: undefined },
-        selected,
-        byFunction,
-      );
-      return 0;
-    },
+export class RowReducer implements Reducer<RowSums[]> {
+  readonly identity: unknown;
+  readonly #target: TimeSeriesSum;
+  readonly #filter: SampleFilter;
+  readonly #functionCount: number;
+  readonly #marker: Marker;
+  readonly #addMarked: typeof addToEach;
+  readonly #marks = new WeakMap<object, Int32Array>();
+  readonly #pages: RowSums[] = [];
+
+  constructor(
+    target: TimeSeriesSum,
+    { functions = [], rules }: TimeSeriesQuery,
+    filter: SampleFilter,
+    tables: SharedTables,
+  ) {
+    this.identity = ["rows", filter.selector, functions, rules];
+    this.#target = target;
+    this.#filter = filter;
+    this.#functionCount = functions.length;
+    const containing = FunctionMarks.containing(rules ? [] : functions.map((name) => [name]), tables);
+    this.#marker = rules ? ownFunctionMarker(functions, rules, tables) : (calls) => containing.of(calls);
+    this.#addMarked = rules ? addToOne : addToEach;
+  }
+
+  read(page: Selection): void {
+    this.#pages.push(this.sumsOf(page));
+  }
+
+  take(): RowSums[] {
+    return this.#pages.splice(0);
+  }
+
+  add({ index, rows: stored }: Selection, pages: RowSums[]): number {
+    const low = new Float64Array(stored!.count);
+    const dataset = {
+      index,
+      rows: { ...stored!, total: { low, high: undefined } },
+      samples: undefined,
+      includes: undefined,
+    };
+    for (const { rows, totals, byFunction } of pages) {
+      for (let i = 0; i < rows.length; i++) low[rows[i]!] = totals[i]!;
+      this.#target.add(dataset, rows, byFunction);
+    }
+    return 0;
+  }
+
+  sumsOf(page: Selection): RowSums {
+    const { index, samples, calls } = page;
+    const dataset = { index, rows: page.rows!, samples, includes: this.#filter.samples(page) };
+    const rows = this.#filter.rows(page).slice();
+    const byFunction = new Float64Array(rows.length * this.#functionCount);
+    if (calls && byFunction.length > 0) {
+      const marks = this.#marks.get(calls) ?? this.#marker(calls);
+      this.#marks.set(calls, marks);
+      for (const [i, row] of rows.entries())
+        this.#addMarked(byFunction.subarray(i * this.#functionCount), dataset, row, marks);
+    }
+    return { rows, totals: Float64Array.from(rows, (row) => rowValue(dataset, row)), byFunction };
+  }
+}
+
+/** Marks a stack trace with 1 plus the index of the function that it counts toward, or with 0. */
+function ownFunctionMarker(functions: readonly string[], rules: PairRules, tables: SharedTables): Marker {
+  const markOf = new Map(functions.map((name, i) => [name, i + 1]));
+  const [owners, subtrees] = [new PartOwners(rules), new Subtrees()];
+  return ({ table, isShared, numberOf }) => {
+    const own = isShared ? subtrees.of(table.view(), numberOf) : { ...table.view(), nodeOf: numberOf };
+    const tree = tables.identities().functionsOf(own);
+    const { pairs, pairOf } = callPairs({ ...tree, self: [] }, owners.of(tree));
+    const byPair = Int32Array.from(pairs, ({ caller, callee }) => markOf.get(caller || callee) ?? 0);
+    const marks = new Int32Array(numberOf.length);
+    for (let i = 0; i < marks.length; i++) {
+      const node = tree.nodeOf[own.nodeOf[i]!]!;
+      if (node !== 0) marks[i] = byPair[pairOf[node]!]!;
+    }
+    return marks;
   };
 }
 
 /** @param marks - for each stack trace, bit `i` tells whether it has the query's function `i`. */
-function addFunctions(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Int32Array): void {
+function addToEach(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Int32Array): void {
   const { rows, includes } = dataset;
   const { stacktrace, value } = dataset.samples!;
   for (let sample = rows.firstSample[row]!; sample < rows.firstSample[row + 1]!; sample++) {
@@ -66,5 +115,15 @@ function addFunctions(sums: Float64Array, dataset: ObservedDataset, row: number,
     const amount = valueAt(value, sample);
     // Each round takes the lowest bit that is set.
     for (; bits !== 0; bits &= bits - 1) sums[31 - Math.clz32(bits & -bits)]! += amount;
+  }
+}
+
+/** @param marks - see {@link ownFunctionMarker}. */
+function addToOne(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Int32Array): void {
+  const { rows, includes } = dataset;
+  const { stacktrace, value } = dataset.samples!;
+  for (let sample = rows.firstSample[row]!; sample < rows.firstSample[row + 1]!; sample++) {
+    const mark = marks[stacktrace[sample]!]!;
+    if (mark !== 0 && includes?.(sample) !== false) sums[mark - 1]! += valueAt(value, sample);
   }
 }

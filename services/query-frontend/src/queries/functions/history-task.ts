@@ -4,7 +4,6 @@ import { InvalidArgumentError } from "@hearth/errors";
 import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
 
 import { PPROF_SECTIONS } from "../../execute/planned-blocks.ts";
-import { fetchCells } from "../cells/cells-query.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import { decodeUsage } from "../usage/decode-usage.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
@@ -17,6 +16,7 @@ import {
 } from "../../request/sample-filter.ts";
 import { NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
+import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { fetchUsage, halfOpenRange } from "../usage/usage-query.ts";
 
@@ -25,6 +25,12 @@ const MAX_TOP_FUNCTIONS = 100;
 
 interface Selection extends FilteredSelection {
   readonly range: QueryRange | undefined;
+}
+
+/** See `TimeSeriesQuery` in `query.proto`. */
+interface Followed {
+  readonly names: string[];
+  readonly pairRules?: string;
 }
 
 /** Fetches the inputs of `GetFunctionHistory`. */
@@ -46,16 +52,24 @@ export async function fetchHistoryTask(
     ...filteredSelection(matchers, request.filter),
   };
   const times = await fetchTimes(frontend, selection, stepMs, call);
-  if (names.length > 0) {
-    const reports = await fetchFunctionSums(frontend, selection, { names, times }, call);
-    return { type: "history", profileTypeId, times, names, reports };
-  }
-  const [cells, prefixes] = await Promise.all([
-    fetchCells(frontend, selection, { stepMs: times.grid.stepMs }, call),
-    fetchOwnCodePrefixes(frontend, call),
-  ]);
-  const count = maxFunctions || DEFAULT_TOP_FUNCTIONS;
-  return { type: "top-history", profileTypeId, times, count, prefixes, cells };
+  const followed =
+    names.length > 0
+      ? { names }
+      : await fetchLargest(frontend, selection, maxFunctions || DEFAULT_TOP_FUNCTIONS, call);
+  const reports = await fetchFunctionSums(frontend, selection, { ...followed, times }, call);
+  return { type: "history", profileTypeId, times, names: followed.names, reports };
+}
+
+/** Each stack counts toward one of these functions at most, so they never exceed the total. */
+async function fetchLargest(
+  frontend: QueryFrontend,
+  selection: Selection,
+  count: number,
+  call: QueryCall,
+): Promise<Followed> {
+  const prefixes = await fetchOwnCodePrefixes(frontend, call);
+  const data = await fetchFunctions(frontend, { sides: [selection], prefixes, omitGraph: true }, call);
+  return frontend.merger.largest({ data, prefixes, count }, call);
 }
 
 /** Measures when profiles were recorded, and lays out steps like those of the UI's chart. */
@@ -82,7 +96,7 @@ async function fetchTimes(
 async function fetchFunctionSums(
   frontend: QueryFrontend,
   { range, matchers, selector }: Selection,
-  { names, times: { grid } }: { names: string[]; times: HistoryTimes },
+  { names, pairRules = "", times: { grid } }: Followed & { times: HistoryTimes },
   call: QueryCall,
 ): Promise<Uint8Array[]> {
   if (!range) return [];
@@ -91,6 +105,7 @@ async function fetchFunctionSums(
     stepMs: BigInt(grid.stepMs),
     selector: selector ?? {},
     functions: names,
+    pairRules,
   };
   const reports = await frontend.executor.run(
     { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: PPROF_SECTIONS },

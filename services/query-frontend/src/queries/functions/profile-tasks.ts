@@ -16,7 +16,7 @@ import {
 } from "@hearth/proto/hearth/v1";
 
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
-import { type CellSelection, fetchCells } from "../cells/cells-query.ts";
+import type { CellSelection } from "../cells/cells-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
 import {
@@ -28,6 +28,7 @@ import {
 } from "../../request/selectors.ts";
 import type { RequestedTimes } from "../../request/time-range.ts";
 import { fetchComparison } from "../cells/comparison-query.ts";
+import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { fetchUsage, halfOpenRange } from "../usage/usage-query.ts";
 
@@ -46,12 +47,10 @@ export async function fetchProfileTask(
   request: AnalyzeProfileRequest,
   call: QueryCall,
 ): Promise<AnalysisTask> {
-  const options = optionsOf(frontend, call, request.options);
-  const [cells, prefixes] = await Promise.all([
-    fetchCells(frontend, selectionOf(frontend, request, call), { sumsOnly: true }, call),
-    fetchOwnCodePrefixes(frontend, call),
-  ]);
-  return { type: "profile", cells, options: { ...options, prefixes } };
+  const asked = optionsOf(frontend, call, request.options);
+  const sides = [selectionOf(frontend, request, call)];
+  const options = { ...asked, prefixes: await fetchOwnCodePrefixes(frontend, call) };
+  return { type: "profile", data: await fetchFunctions(frontend, { ...options, sides }, call), options };
 }
 
 /** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */
@@ -75,7 +74,10 @@ export async function fetchComparisonTask(
   ]);
   const selections = { a: selectionJson(request.a), b: selectionJson(request.b) };
   const version = newVersionOf(a.matchers, b.matchers);
-  return { type: "comparison", ...inputs, selections, options: { ...options, prefixes, version } };
+  const whole = inputs.isSampled
+    ? await fetchFunctions(frontend, { ...options, prefixes, sides: [a, b] }, call)
+    : undefined;
+  return { type: "comparison", ...inputs, whole, selections, options: { ...options, prefixes, version } };
 }
 
 function selectionJson(selection: ComparedSelection): JsonValue {

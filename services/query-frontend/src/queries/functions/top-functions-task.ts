@@ -4,7 +4,6 @@ import { briefQuote, formatProfileType } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListTopFunctionsRequest } from "@hearth/proto/hearth/v1";
 
-import { fetchCells } from "../cells/cells-query.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import {
@@ -15,6 +14,9 @@ import {
   profileSelection,
   SERVICE_NAME_LABEL,
 } from "../../request/selectors.ts";
+import { fetchLabelValues } from "../labels/label-queries.ts";
+import type { FunctionData } from "./function-data.ts";
+import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { checkSearch } from "./profile-tasks.ts";
 import { fetchUsage, halfOpenRange, oneStep } from "../usage/usage-query.ts";
@@ -34,18 +36,29 @@ export async function fetchTopFunctionsTask(
   const listed = listOptionsOf(request);
   const { profileTypeId, matchers } = typeSelectionOf(request);
   const range = halfOpenRange(frontend, request, call);
-  const groupBy = [SERVICE_NAME_LABEL, PROFILE_TYPE_LABEL];
   const usageQuery = {
     range: isGauge(profileTypeId) ? range : undefined,
     matchers: [...matchers, NOT_STRIPPED],
     grid: oneStep(range),
     groupBy: [SERVICE_NAME_LABEL],
   };
-  const [cells, usage, prefixes] = await Promise.all([
-    fetchCells(frontend, { range, matchers }, { groupBy, sumsOnly: true }, call),
+  const [types, usage, prefixes] = await Promise.all([
+    request.profileTypeId || !range
+      ? [profileTypeId]
+      : fetchLabelValues(frontend, { range, matchers, name: PROFILE_TYPE_LABEL }, call),
     fetchUsage(frontend, usageQuery, call),
     fetchOwnCodePrefixes(frontend, call),
   ]);
+  const byType = new Map<string, FunctionData>();
+  for (const value of new Set(types.toSorted())) {
+    const sides = [
+      { range, matchers: [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }] },
+    ];
+    byType.set(
+      value,
+      await fetchFunctions(frontend, { sides, prefixes, byService: true, omitGraph: true }, call),
+    );
+  }
   // The part of the range that lies in the future would lower the means.
   const elapsedMs = frontend.clock.nowMs() - usage.grid.startMs;
   const rangeMs = Math.min(usage.grid.stepMs, elapsedMs > 0 ? elapsedMs : Infinity);
@@ -57,9 +70,10 @@ export async function fetchTopFunctionsTask(
   const prices = { perCoreHour, perGbHour, currency };
   return {
     type: "top-functions",
-    cells,
+    byType,
     usage,
-    options: { ...listed, profileTypeId, rangeMs, prefixes, prices },
+    prefixes,
+    options: { ...listed, profileTypeId, rangeMs, prices },
   };
 }
 

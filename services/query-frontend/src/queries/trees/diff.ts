@@ -9,7 +9,7 @@ import {
 import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
-import { fetchTrees, type TreeQuery } from "./tree-query.ts";
+import { fetchDiffTrees } from "./tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { parseProfileType } from "../../request/selectors.ts";
 import { treeQuery } from "./select-merge-stacktraces.ts";
@@ -30,28 +30,18 @@ export async function diff(
   parseProfileType(left.profileTypeID);
   parseProfileType(right.profileTypeID);
   // Validate both queries before fetching any data.
-  const queries = [treeQuery(frontend, left, call), treeQuery(frontend, right, call)] as const;
-  const [leftTrees, rightTrees] = await Promise.all(queries.map((query) => fetchSide(frontend, query, call)));
-  const trees = { left: leftTrees ?? [], right: rightTrees ?? [] };
+  const sides = [
+    treeQuery(frontend, left, call) ?? TOO_OLD,
+    treeQuery(frontend, right, call) ?? TOO_OLD,
+  ] as const;
+  const trees = await fetchDiffTrees(frontend, { sides, maxNodes }, call);
   const draw = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("diff", { ...trees, maxNodes, format }, call);
   return { flamegraph: await writtenAnswer(FlameGraphDiffSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }
 
-/**
- * Fetches the trees for one side of the diff. The trees are not truncated, because a node that is
- * small on one side may be large on the other.
- *
- * If this side's time range is older than the lookback limit, `query` is undefined and the result
- * is empty.
- */
-async function fetchSide(
-  frontend: QueryFrontend,
-  query: TreeQuery | undefined,
-  call: QueryCall,
-): Promise<Uint8Array[]> {
-  return query ? fetchTrees(frontend, { ...query, maxNodes: 0 }, call) : [];
-}
+/** Stands for a side whose time range is older than the lookback limit. */
+const TOO_OLD = { range: undefined, matchers: [] };
 
 function larger(a: bigint | undefined, b: bigint | undefined): bigint {
   const left = a ?? 0n;

@@ -2,10 +2,10 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, formatProfileType } from "@hearth/labels";
 import { allowedMaxNodes } from "@hearth/limits";
 
-import { fetchTrees } from "./tree-query.ts";
+import { fetchDiffTrees } from "./tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { profileSelectionOfQuery } from "../../request/selectors.ts";
-import { queriedRange, type RequestedTimes } from "../../request/time-range.ts";
+import { queriedRange } from "../../request/time-range.ts";
 import { requestedMaxNodes } from "./render.ts";
 import type { QueryParameters } from "../../http/query-parameters.ts";
 
@@ -30,16 +30,13 @@ export async function renderDiff(
   parameters.accept("format", "json");
   const limits = frontend.limitsFor(call.tenants);
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
-  const fetchSide = async (matchers: typeof left.matchers, times: RequestedTimes): Promise<Uint8Array[]> => {
-    const range = queriedRange(times, limits, nowMs);
-    // Fetch the trees untruncated, because a node that is small on one side of the diff may be
-    // large on the other.
-    return range ? fetchTrees(frontend, { range, matchers, selector: {}, maxNodes: 0 }, call) : [];
-  };
-  const [leftTrees, rightTrees] = await Promise.all([
-    fetchSide(left.matchers, parameters.times(nowMs, { from: "leftFrom", until: "leftUntil" })),
-    fetchSide(right.matchers, parameters.times(nowMs, { from: "rightFrom", until: "rightUntil" })),
-  ]);
-  const parts = { profileType: left.profileType, left: leftTrees, right: rightTrees, maxNodes };
+  const rangeOf = (from: string, until: string) =>
+    queriedRange(parameters.times(nowMs, { from, until }), limits, nowMs);
+  const sides = [
+    { range: rangeOf("leftFrom", "leftUntil"), matchers: left.matchers },
+    { range: rangeOf("rightFrom", "rightUntil"), matchers: right.matchers },
+  ] as const;
+  const trees = await fetchDiffTrees(frontend, { sides, maxNodes }, call);
+  const parts = { profileType: left.profileType, ...trees, maxNodes };
   return frontend.merger.run("renderDiff", parts, call);
 }

@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiOQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDSKJBAoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIABIsCgVjZWxscxgLIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1F1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAki8gEKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCSJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEipwEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkSFQoNaWRzX2luX2xhYmVscxgHIAEoCCKeAQoKVXNhZ2VRdWVyeRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhIKCnN0ZXBfY291bnQYAyABKA0SEAoIZ3JvdXBfYnkYBCADKAkSFAoMdGFsbGllZF90eXBlGAUgASgJEjEKCHNlbGVjdG9yGAYgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIlEKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3IiigEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISGwoOa2VlcF9sb2NhdGlvbnMYAiABKANIAIgBARIZChFhZ2dyZWdhdGVfY2FsbGVlcxgDIAEoCEIRCg9fa2VlcF9sb2NhdGlvbnMi4wEKCkNlbGxzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEAoIZ3JvdXBfYnkYAiADKAkSGQoRb3B0aW9uYWxfZ3JvdXBfYnkYAyADKAkSGwoTbWF4X29wdGlvbmFsX3ZhbHVlcxgEIAEoDRIPCgdieV9zbG90GAUgASgIEg8KB3N0ZXBfbXMYBiABKAMSEQoJc3Vtc19vbmx5GAcgASgIEhEKCW1heF9jZWxscxgIIAEoDRIQCghtYXhfc3VtcxgJIAEoDSLVAQoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uEhAKCHdhcm5pbmdzGAUgAygJEiwKBm5hbWluZxgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZUoECAQQBSLaAQoLTmFtaW5nVXNhZ2USOgoHaW5kZXhlcxgBIAMoCzIpLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZS5JbmRleGVzRW50cnkSDwoHc2Vjb25kcxgCIAEoARIUCgxsaW1pdF9lcnJvcnMYAyABKA0SEwoLcmVhZF9lcnJvcnMYBCABKA0SDQoFcGFnZXMYBSABKA0SFAoMbG9hZGVkX3BhZ2VzGAYgASgNGi4KDEluZGV4ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIk4KCE9taXNzaW9uEg0KBWJsb2NrGAEgASgNEg8KB2RhdGFzZXQYAiABKA0SEgoKaXNfbWlzc2luZxgDIAEoCBIOCgZyZWFzb24YBCABKAkilQMKBlJlcG9ydBI4CgtsYWJlbF9uYW1lcxgBIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUmVwb3J0SAASOgoMbGFiZWxfdmFsdWVzGAIgASgLMiIuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUmVwb3J0SAASEAoGc2VyaWVzGAMgASgMSAASFQoLdGltZV9zZXJpZXMYBCABKAxIABIrCgR0cmVlGAUgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVSZXBvcnRIABItCgVwcHJvZhgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlJlcG9ydEgAEg8KBXVzYWdlGAcgASgMSAASMgoLdmFsdWVfcmFuZ2UYCiABKAsyGy5oZWFydGgucXVlcnkudjEuVmFsdWVSYW5nZUgAEi0KBWNlbGxzGAsgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUmVwb3J0SAASEgoIcHJvZmlsZXMYDCABKAxIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMi3gEKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhchIUCgxmdW5jdGlvbl9zdW0YByADKAEiWAoOUHJvZmlsZXNSZXBvcnQSLwoIcHJvZmlsZXMYASADKAsyHS5oZWFydGgucXVlcnkudjEuRm91bmRQcm9maWxlEhUKDXByb2ZpbGVfY291bnQYAiABKAEiiAEKDEZvdW5kUHJvZmlsZRISCgpwcm9maWxlX2lkGAEgASgMEg8KB3RpbWVfbXMYAiABKAESDQoFdmFsdWUYAyABKAESLgoGbGFiZWxzGAQgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISFAoMc3VtbWVkX2NvdW50GAUgASgBIjgKCkFubm90YXRpb24SDgoGYnVja2V0GAEgASgDEgsKA2tleRgCIAEoCRINCgV2YWx1ZRgDIAEoCSKhAQoIRXhlbXBsYXISDgoGYnVja2V0GAEgASgDEg8KB3RpbWVfbXMYAiABKAMSEgoKcHJvZmlsZV9pZBgDIAEoDBINCgV2YWx1ZRgEIAEoARIuCgZsYWJlbHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIPCgdzcGFuX2lkGAYgASgMEhAKCHRyYWNlX2lkGAcgASgMIhoKClRyZWVSZXBvcnQSDAoEdHJlZRgBIAEoDCJoCgtVc2FnZVJlcG9ydBIrCgZncm91cHMYASADKAsyGy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZRIsCgd0YWxsaWVzGAIgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVGFsbHkijgIKCkdyb3VwVXNhZ2USNwoGbGFiZWxzGAEgAygLMicuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2UuTGFiZWxzRW50cnkSDQoFdG90YWwYAiABKAESFQoNcHJvZmlsZV9jb3VudBgDIAEoARIQCghmaXJzdF9tcxgEIAEoARIPCgdsYXN0X21zGAUgASgBEhMKC2ludGVydmFsX21zGAYgASgBEgwKBHN1bXMYByADKAESDgoGY291bnRzGAggAygBEhwKFHVuc3VtbWVkX2ludGVydmFsX21zGAkgASgBGi0KC0xhYmVsc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiiAEKCkxhYmVsVGFsbHkSDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCRINCgV0b3RhbBgDIAEoARIVCg1wcm9maWxlX2NvdW50GAQgASgBEhAKCGZpcnN0X21zGAUgASgBEg8KB2xhc3RfbXMYBiABKAESFAoMc2hhcmVkX2NvdW50GAcgASgBIh4KC1Bwcm9mUmVwb3J0Eg8KB2NvbHVtbnMYASABKAwifgoLQ2VsbHNSZXBvcnQSDwoHY29sdW1ucxgBIAEoDBI3Cg9vcHRpb25hbF92YWx1ZXMYAiADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchISCgpjZWxsX2NvdW50GAMgASgNEhEKCXN1bV9jb3VudBgEIAEoDSJLCgVVc2FnZRIVCg1mZXRjaGVkX2J5dGVzGAEgASgEEhUKDXByb2ZpbGVfY291bnQYAiABKAQSFAoMc2FtcGxlX2NvdW50GAMgASgEKncKEEFsbG93ZWRPbWlzc2lvbnMSGgoWQUxMT1dFRF9PTUlTU0lPTlNfTk9ORRAAEh0KGUFMTE9XRURfT01JU1NJT05TX0RBTUFHRUQQARIoCiRBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEX09SX01JU1NJTkcQAjJiChNRdWVyeUJhY2tlbmRTZXJ2aWNlEksKBkludm9rZRIeLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXF1ZXN0Gh8uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiOQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDSKJBAoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIABIsCgVjZWxscxgLIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1F1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAkihgIKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCRISCgpwYWlyX3J1bGVzGAsgASgJIlgKDVByb2ZpbGVzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISFAoMbWF4X3Byb2ZpbGVzGAIgASgNInwKDEhlYXRtYXBRdWVyeRIRCglvcmlnaW5fbXMYASABKAMSDwoHc3RlcF9tcxgCIAEoAxIQCghncm91cF9ieRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSDQoFc3BhbnMYBSABKAgSFAoMbG93ZXJfYm91bmRzGAYgAygBIiYKClZhbHVlUmFuZ2USCwoDbWluGAEgASgBEgsKA21heBgCIAEoASKnAQoOU2FtcGxlU2VsZWN0b3ISEAoIc3Bhbl9pZHMYASADKAwSEQoJdHJhY2VfaWRzGAIgAygMEhMKC3Byb2ZpbGVfaWRzGAMgAygMEhEKCWNhbGxfc2l0ZRgEIAMoCRIWCg53aXRoX2Z1bmN0aW9ucxgFIAMoCRIZChF3aXRob3V0X2Z1bmN0aW9ucxgGIAMoCRIVCg1pZHNfaW5fbGFiZWxzGAcgASgIIp4BCgpVc2FnZVF1ZXJ5EhAKCHN0YXJ0X21zGAEgASgBEg8KB3N0ZXBfbXMYAiABKAESEgoKc3RlcF9jb3VudBgDIAEoDRIQCghncm91cF9ieRgEIAMoCRIUCgx0YWxsaWVkX3R5cGUYBSABKAkSMQoIc2VsZWN0b3IYBiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3IihQIKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISJwoEdmlldxgDIAEoDjIZLmhlYXJ0aC5xdWVyeS52MS5UcmVlVmlldxIMCgRwYXRoGAQgAygJEhQKDHJlcG9ydF9ub2RlcxgFIAEoDRIjCgRwaW5zGAYgASgLMhUuaGVhcnRoLnF1ZXJ5LnYxLlBpbnMSEgoKYnlfc2VydmljZRgHIAEoCBIsCgZ0b3RhbHMYCCABKAsyHC5oZWFydGgucXVlcnkudjEuVG90YWxzUXVlcnkiNAoEUGlucxIMCgR0cmVlGAEgASgMEg8KB2NsZWFyZWQYAiABKAwSDQoFd2lkdGgYAyABKAEiogEKC1RvdGFsc1F1ZXJ5Ej8KCnBhaXJfcnVsZXMYASADKAsyKy5oZWFydGgucXVlcnkudjEuVG90YWxzUXVlcnkuUGFpclJ1bGVzRW50cnkSEAoIcHJlZml4ZXMYAiADKAkSDgoGc2VhcmNoGAMgASgJGjAKDlBhaXJSdWxlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiigEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISGwoOa2VlcF9sb2NhdGlvbnMYAiABKANIAIgBARIZChFhZ2dyZWdhdGVfY2FsbGVlcxgDIAEoCEIRCg9fa2VlcF9sb2NhdGlvbnMi4wEKCkNlbGxzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEAoIZ3JvdXBfYnkYAiADKAkSGQoRb3B0aW9uYWxfZ3JvdXBfYnkYAyADKAkSGwoTbWF4X29wdGlvbmFsX3ZhbHVlcxgEIAEoDRIPCgdieV9zbG90GAUgASgIEg8KB3N0ZXBfbXMYBiABKAMSEQoJc3Vtc19vbmx5GAcgASgIEhEKCW1heF9jZWxscxgIIAEoDRIQCghtYXhfc3VtcxgJIAEoDSLVAQoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uEhAKCHdhcm5pbmdzGAUgAygJEiwKBm5hbWluZxgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZUoECAQQBSLaAQoLTmFtaW5nVXNhZ2USOgoHaW5kZXhlcxgBIAMoCzIpLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZS5JbmRleGVzRW50cnkSDwoHc2Vjb25kcxgCIAEoARIUCgxsaW1pdF9lcnJvcnMYAyABKA0SEwoLcmVhZF9lcnJvcnMYBCABKA0SDQoFcGFnZXMYBSABKA0SFAoMbG9hZGVkX3BhZ2VzGAYgASgNGi4KDEluZGV4ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIk4KCE9taXNzaW9uEg0KBWJsb2NrGAEgASgNEg8KB2RhdGFzZXQYAiABKA0SEgoKaXNfbWlzc2luZxgDIAEoCBIOCgZyZWFzb24YBCABKAkilQMKBlJlcG9ydBI4CgtsYWJlbF9uYW1lcxgBIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUmVwb3J0SAASOgoMbGFiZWxfdmFsdWVzGAIgASgLMiIuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUmVwb3J0SAASEAoGc2VyaWVzGAMgASgMSAASFQoLdGltZV9zZXJpZXMYBCABKAxIABIrCgR0cmVlGAUgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVSZXBvcnRIABItCgVwcHJvZhgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlJlcG9ydEgAEg8KBXVzYWdlGAcgASgMSAASMgoLdmFsdWVfcmFuZ2UYCiABKAsyGy5oZWFydGgucXVlcnkudjEuVmFsdWVSYW5nZUgAEi0KBWNlbGxzGAsgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUmVwb3J0SAASEgoIcHJvZmlsZXMYDCABKAxIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMi3gEKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhchIUCgxmdW5jdGlvbl9zdW0YByADKAEiWAoOUHJvZmlsZXNSZXBvcnQSLwoIcHJvZmlsZXMYASADKAsyHS5oZWFydGgucXVlcnkudjEuRm91bmRQcm9maWxlEhUKDXByb2ZpbGVfY291bnQYAiABKAEiiAEKDEZvdW5kUHJvZmlsZRISCgpwcm9maWxlX2lkGAEgASgMEg8KB3RpbWVfbXMYAiABKAESDQoFdmFsdWUYAyABKAESLgoGbGFiZWxzGAQgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISFAoMc3VtbWVkX2NvdW50GAUgASgBIjgKCkFubm90YXRpb24SDgoGYnVja2V0GAEgASgDEgsKA2tleRgCIAEoCRINCgV2YWx1ZRgDIAEoCSKhAQoIRXhlbXBsYXISDgoGYnVja2V0GAEgASgDEg8KB3RpbWVfbXMYAiABKAMSEgoKcHJvZmlsZV9pZBgDIAEoDBINCgV2YWx1ZRgEIAEoARIuCgZsYWJlbHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIPCgdzcGFuX2lkGAYgASgMEhAKCHRyYWNlX2lkGAcgASgMIjoKClRyZWVSZXBvcnQSDAoEdHJlZRgBIAEoDBIOCgZib3VuZHMYAiABKAwSDgoGdG90YWxzGAMgASgMImgKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseSKOAgoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAESHAoUdW5zdW1tZWRfaW50ZXJ2YWxfbXMYCSABKAEaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKIAQoKTGFiZWxUYWxseRIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEg0KBXRvdGFsGAMgASgBEhUKDXByb2ZpbGVfY291bnQYBCABKAESEAoIZmlyc3RfbXMYBSABKAESDwoHbGFzdF9tcxgGIAEoARIUCgxzaGFyZWRfY291bnQYByABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJ+CgtDZWxsc1JlcG9ydBIPCgdjb2x1bW5zGAEgASgMEjcKD29wdGlvbmFsX3ZhbHVlcxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhIKCmNlbGxfY291bnQYAyABKA0SEQoJc3VtX2NvdW50GAQgASgNIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACKpABCghUcmVlVmlldxITCg9UUkVFX1ZJRVdfTkFNRVMQABIUChBUUkVFX1ZJRVdfRlJBTUVTEAESFwoTVFJFRV9WSUVXX0ZVTkNUSU9OUxACEhUKEVRSRUVfVklFV19DQUxMRUVTEAMSFQoRVFJFRV9WSUVXX0NBTExFUlMQBBISCg5UUkVFX1ZJRVdfTk9ORRAFMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -334,6 +334,14 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
    * @generated from field: repeated string functions = 10;
    */
   functions: string[];
+
+  /**
+   * `PairRules` as in `TotalsQuery`. If set, a stack trace counts only toward the caller of its call
+   * pair, or else toward the callee, and there may be any number of `functions`.
+   *
+   * @generated from field: string pair_rules = 11;
+   */
+  pairRules: string;
 };
 
 /**
@@ -562,12 +570,13 @@ export const UsageQuerySchema: GenMessage<UsageQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 11);
 
 /**
+ * Sums the samples by function, and reports a sketch of that tree. See docs/long-ranges.md.
+ *
  * @generated from message hearth.query.v1.TreeQuery
  */
 export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
   /**
-   * The maximum number of nodes in the final, merged tree, or 0 for no limit. This is a hint that
-   * lets the backend collapse nodes that are too small to appear in the final tree.
+   * The number of nodes in the final answer. With 0, the backend reports the whole tree.
    *
    * @generated from field: int64 max_nodes = 1;
    */
@@ -577,6 +586,46 @@ export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
    * @generated from field: hearth.query.v1.SampleSelector selector = 2;
    */
   selector?: SampleSelector | undefined;
+
+  /**
+   * @generated from field: hearth.query.v1.TreeView view = 3;
+   */
+  view: TreeView;
+
+  /**
+   * The identities of the functions that the view refers to.
+   *
+   * @generated from field: repeated string path = 4;
+   */
+  path: string[];
+
+  /**
+   * The number of nodes to report, besides pinned ones and ties. With 0, the backend decides.
+   *
+   * @generated from field: uint32 report_nodes = 5;
+   */
+  reportNodes: number;
+
+  /**
+   * Absent in the first round.
+   *
+   * @generated from field: hearth.query.v1.Pins pins = 6;
+   */
+  pins?: Pins | undefined;
+
+  /**
+   * Whether to keep services apart. Otherwise, all count as one service with an empty name.
+   *
+   * @generated from field: bool by_service = 7;
+   */
+  byService: boolean;
+
+  /**
+   * If set, the report also has totals. They cover all selected samples, whatever the view.
+   *
+   * @generated from field: hearth.query.v1.TotalsQuery totals = 8;
+   */
+  totals?: TotalsQuery | undefined;
 };
 
 /**
@@ -585,6 +634,69 @@ export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
  */
 export const TreeQuerySchema: GenMessage<TreeQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 12);
+
+/**
+ * See `Pins` in `@hearth/tree`.
+ *
+ * @generated from message hearth.query.v1.Pins
+ */
+export type Pins = Message<"hearth.query.v1.Pins"> & {
+  /**
+   * @generated from field: bytes tree = 1;
+   */
+  tree: Uint8Array;
+
+  /**
+   * @generated from field: bytes cleared = 2;
+   */
+  cleared: Uint8Array;
+
+  /**
+   * @generated from field: double width = 3;
+   */
+  width: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.Pins.
+ * Use `create(PinsSchema)` to create a new message.
+ */
+export const PinsSchema: GenMessage<Pins> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 13);
+
+/**
+ * Sums the samples of each service by function and by call pair.
+ *
+ * @generated from message hearth.query.v1.TotalsQuery
+ */
+export type TotalsQuery = Message<"hearth.query.v1.TotalsQuery"> & {
+  /**
+   * The `PairRules` of `@hearth/analysis` by service, as JSON. For any other service, the backend
+   * derives them from `prefixes` and from the first samples that it reads.
+   *
+   * @generated from field: map<string, string> pair_rules = 1;
+   */
+  pairRules: { [key: string]: string };
+
+  /**
+   * @generated from field: repeated string prefixes = 2;
+   */
+  prefixes: string[];
+
+  /**
+   * The stacks with a function whose name contains this text are summed too.
+   *
+   * @generated from field: string search = 3;
+   */
+  search: string;
+};
+
+/**
+ * Describes the message hearth.query.v1.TotalsQuery.
+ * Use `create(TotalsQuerySchema)` to create a new message.
+ */
+export const TotalsQuerySchema: GenMessage<TotalsQuery> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 14);
 
 /**
  * @generated from message hearth.query.v1.PprofQuery
@@ -614,7 +726,7 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
  * Use `create(PprofQuerySchema)` to create a new message.
  */
 export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 13);
+  messageDesc(file_hearth_query_v1_query, 15);
 
 /**
  * Sums the samples of each stack trace in cells. A cell holds the profiles that have the same
@@ -686,7 +798,7 @@ export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
  * Use `create(CellsQuerySchema)` to create a new message.
  */
 export const CellsQuerySchema: GenMessage<CellsQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 14);
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * @generated from message hearth.query.v1.InvokeResponse
@@ -734,7 +846,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 15);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * How a backend has named native frames.
@@ -787,7 +899,7 @@ export type NamingUsage = Message<"hearth.query.v1.NamingUsage"> & {
  * Use `create(NamingUsageSchema)` to create a new message.
  */
 export const NamingUsageSchema: GenMessage<NamingUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * A dataset that could not be read.
@@ -825,7 +937,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -913,7 +1025,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 20);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -943,7 +1055,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 21);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -970,7 +1082,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -987,7 +1099,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -1004,7 +1116,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -1058,7 +1170,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from message hearth.query.v1.ProfilesReport
@@ -1084,7 +1196,7 @@ export type ProfilesReport = Message<"hearth.query.v1.ProfilesReport"> & {
  * Use `create(ProfilesReportSchema)` to create a new message.
  */
 export const ProfilesReportSchema: GenMessage<ProfilesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * @generated from message hearth.query.v1.FoundProfile
@@ -1125,7 +1237,7 @@ export type FoundProfile = Message<"hearth.query.v1.FoundProfile"> & {
  * Use `create(FoundProfileSchema)` to create a new message.
  */
 export const FoundProfileSchema: GenMessage<FoundProfile> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -1152,7 +1264,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 26);
+  messageDesc(file_hearth_query_v1_query, 28);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -1201,18 +1313,30 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 27);
+  messageDesc(file_hearth_query_v1_query, 29);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
  */
 export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
   /**
-   * A tree encoded by `@hearth/tree`.
+   * A sketch encoded by `@hearth/tree`. Without pins and without bounds, it is the whole tree.
    *
    * @generated from field: bytes tree = 1;
    */
   tree: Uint8Array;
+
+  /**
+   * @generated from field: bytes bounds = 2;
+   */
+  bounds: Uint8Array;
+
+  /**
+   * See `encodeTotals` in `@hearth/analysis`.
+   *
+   * @generated from field: bytes totals = 3;
+   */
+  totals: Uint8Array;
 };
 
 /**
@@ -1220,7 +1344,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 28);
+  messageDesc(file_hearth_query_v1_query, 30);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -1242,7 +1366,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 29);
+  messageDesc(file_hearth_query_v1_query, 31);
 
 /**
  * See `Usage` in `@hearth/analysis/usage`.
@@ -1301,7 +1425,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 30);
+  messageDesc(file_hearth_query_v1_query, 32);
 
 /**
  * The profiles that have one value of one label.
@@ -1352,7 +1476,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 31);
+  messageDesc(file_hearth_query_v1_query, 33);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -1372,7 +1496,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 32);
+  messageDesc(file_hearth_query_v1_query, 34);
 
 /**
  * @generated from message hearth.query.v1.CellsReport
@@ -1412,7 +1536,7 @@ export type CellsReport = Message<"hearth.query.v1.CellsReport"> & {
  * Use `create(CellsReportSchema)` to create a new message.
  */
 export const CellsReportSchema: GenMessage<CellsReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 33);
+  messageDesc(file_hearth_query_v1_query, 35);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -1439,7 +1563,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 34);
+  messageDesc(file_hearth_query_v1_query, 36);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions
@@ -1477,6 +1601,62 @@ export type AllowedOmissions = (typeof AllowedOmissions)[keyof typeof AllowedOmi
  */
 export const AllowedOmissionsSchema: GenEnum<AllowedOmissions> = /*@__PURE__*/
   enumDesc(file_hearth_query_v1_query, 0);
+
+/**
+ * @generated from enum hearth.query.v1.TreeView
+ */
+export const TreeView = {
+  /**
+   * The stacks by stored name, as in a flame graph.
+   *
+   * @generated from enum value: TREE_VIEW_NAMES = 0;
+   */
+  NAMES: 0,
+
+  /**
+   * The stacks by stored name and file, below a node for their service. See `frameKeys`.
+   *
+   * @generated from enum value: TREE_VIEW_FRAMES = 1;
+   */
+  FRAMES: 1,
+
+  /**
+   * The stacks by the identities of their functions, if they start with `path`.
+   *
+   * @generated from enum value: TREE_VIEW_FUNCTIONS = 2;
+   */
+  FUNCTIONS: 2,
+
+  /**
+   * What the function in `path` calls, and what calls it.
+   *
+   * @generated from enum value: TREE_VIEW_CALLEES = 3;
+   */
+  CALLEES: 3,
+
+  /**
+   * @generated from enum value: TREE_VIEW_CALLERS = 4;
+   */
+  CALLERS: 4,
+
+  /**
+   * An empty tree, for callers that want only the totals.
+   *
+   * @generated from enum value: TREE_VIEW_NONE = 5;
+   */
+  NONE: 5,
+} as const;
+
+/**
+ * @generated from enum hearth.query.v1.TreeView
+ */
+export type TreeView = (typeof TreeView)[keyof typeof TreeView] | UnknownEnum;
+
+/**
+ * Describes the enum hearth.query.v1.TreeView.
+ */
+export const TreeViewSchema: GenEnum<TreeView> = /*@__PURE__*/
+  enumDesc(file_hearth_query_v1_query, 1);
 
 /**
  * @generated from service hearth.query.v1.QueryBackendService

@@ -1,0 +1,124 @@
+import { PairInterner } from "@hearth/symbols";
+
+import type { FunctionName } from "../names/function-name.ts";
+import type { Owner } from "../names/known-code.ts";
+import { type OwnCodeGuess, ownersByGuess } from "../names/own-code.ts";
+import type { CallNodes } from "../weighted-call-tree.ts";
+import type { CallPair, FunctionSums, KnownOwners, NodeIndex } from "./function-index.ts";
+
+/** A profile's values by function and by call pair. Those of the parts of a profile add up. */
+export interface FunctionTotals {
+  readonly total: number;
+  /** The value of the stacks that contain a match of the search. */
+  readonly matched: number;
+  /** Rows without a value are left out. */
+  readonly functions: readonly FunctionTotal[];
+  readonly calls: readonly CallPairTotal[];
+}
+
+export interface FunctionTotal {
+  readonly name: string;
+  readonly owner: Owner;
+  readonly self: number;
+  /** The value of all stacks that contain the function. A recursive stack counts once. */
+  readonly total: number;
+}
+
+export interface CallPairTotal extends CallPair {
+  readonly value: number;
+}
+
+/** All that the parts of a profile must agree on for their call pairs to add up, as JSON data. */
+export interface PairRules {
+  readonly guess: OwnCodeGuess;
+  readonly usesLeaves: boolean;
+}
+
+export function totalsOf({ tree, owners, pairs }: NodeIndex, sums: FunctionSums): FunctionTotals {
+  const functions = tree.names
+    .map((name, i) => ({ name, owner: owners[i]!, self: sums.selfByName[i]!, total: sums.totalByName[i]! }))
+    .filter(({ total }) => total > 0);
+  const calls = pairs
+    .map(({ caller, callee, owner }, i) => ({ caller, callee, owner, value: sums.byPair[i]! }))
+    .filter(({ value }) => value > 0);
+  return { total: sums.total, matched: sums.matched, functions, calls };
+}
+
+export function selfByOwner({ functions }: FunctionTotals): Record<Owner, number> {
+  const sums = { own: 0, library: 0, standard: 0, runtime: 0 };
+  for (const { owner, self } of functions) sums[owner] += self;
+  return sums;
+}
+
+/**
+ * Counts each stack toward its deepest own function, or else toward the callee of its call pair.
+ * These values add up to the total.
+ */
+export function ownValues({ calls }: FunctionTotals): Map<string, number> {
+  const values = new Map<string, number>();
+  for (const { caller, callee, value } of calls)
+    values.set(caller || callee, (values.get(caller || callee) ?? 0) + value);
+  return values;
+}
+
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
+
+/** Adds up the totals of the parts of a profile. */
+export class TotalsSum implements FunctionTotals {
+  total = 0;
+  matched = 0;
+  readonly functions: Mutable<FunctionTotal>[] = [];
+  readonly calls: Mutable<CallPairTotal>[] = [];
+  readonly #positions = new Map<string, number>();
+  readonly #pairs = new PairInterner();
+
+  /** @param factor - multiplies the values. With 0, only the rows are added. */
+  add({ total, matched, functions, calls }: FunctionTotals, factor = 1): void {
+    this.total += factor * total;
+    this.matched += factor * matched;
+    for (const row of functions) {
+      if (!this.#positions.has(row.name))
+        this.#positions.set(row.name, this.functions.push({ ...row, self: 0, total: 0 }));
+      const sum = this.functions[this.#positionOf(row.name) - 1]!;
+      sum.self += factor * row.self;
+      sum.total += factor * row.total;
+    }
+    for (const row of calls) {
+      const pair = this.#pairs.intern(
+        row.caller ? this.#positionOf(row.caller) : 0,
+        row.callee ? this.#positionOf(row.callee) : 0,
+      );
+      (this.calls[pair] ??= { ...row, value: 0 }).value += factor * row.value;
+    }
+  }
+
+  /** Returns the position of a function in `functions`, counted from 1, or 0 if it is missing. */
+  #positionOf(name: string): number {
+    return this.#positions.get(name) ?? 0;
+  }
+}
+
+/** Finds the owners in the parts of a profile, and examines each function only once. */
+export class PartOwners {
+  readonly #rules: PairRules;
+  readonly #known = new Map<string, { readonly owner: Owner; readonly parsed: FunctionName }>();
+
+  constructor(rules: PairRules) {
+    this.#rules = rules;
+  }
+
+  of(part: CallNodes): KnownOwners {
+    const { guess, usesLeaves } = this.#rules;
+    const unknown = [...part.names.keys()].filter((i) => !this.#known.has(part.names[i]!));
+    if (unknown.length > 0) {
+      for (const [i, found] of ownersByGuess(part, unknown, guess).entries())
+        this.#known.set(part.names[unknown[i]!]!, found);
+    }
+    const all = part.names.map((name) => this.#known.get(name)!);
+    return {
+      owners: all.map(({ owner }) => owner),
+      parsedNames: all.map(({ parsed }) => parsed),
+      usesLeaves,
+    };
+  }
+}

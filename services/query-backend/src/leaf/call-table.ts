@@ -1,0 +1,119 @@
+import {
+  binaryName,
+  frameName,
+  PairInterner,
+  PrefixTree,
+  type StringColumn,
+  StringInterner,
+  type Symbols,
+} from "@hearth/symbols";
+
+/** Functions, each with a name and a file as indexes into `strings`. Frame 0 is empty. */
+export interface Frames {
+  readonly strings: StringColumn;
+  readonly name: Uint32Array;
+  readonly file: Uint32Array;
+}
+
+/**
+ * Stack traces by function. Each inlined call is a frame, and a location without a function is
+ * named after its address. Node 0 is the root, and parents come before their children.
+ */
+export interface CallTree {
+  readonly frames: Frames;
+  readonly parent: Uint32Array;
+  readonly frame: Uint32Array;
+}
+
+/** A call tree into which the stack traces of datasets are merged. It only grows. */
+export class CallTable {
+  /** Identifies the table in cache keys, because the number of a node is valid only in it. */
+  readonly id: number;
+  readonly #strings = new StringInterner();
+  readonly #frames = new PairInterner();
+  readonly #nodes: PrefixTree;
+
+  constructor(id: number, expectedCount = 4096) {
+    this.id = id;
+    this.#nodes = new PrefixTree(expectedCount);
+    this.#frames.intern(0, 0);
+  }
+
+  /** The number of nodes, including the root. */
+  get count(): number {
+    return this.#nodes.count;
+  }
+
+  get sizeBytes(): number {
+    return this.#strings.sizeBytes + 24 * (this.#strings.count + this.#frames.count + this.count);
+  }
+
+  /** Adds all stack traces, and returns the node of each. */
+  merge(symbols: Symbols): Uint32Array {
+    const { parent, location } = symbols.stacktraces;
+    const { firstLine } = symbols.locations;
+    const [ofLine, ofAddress] = [this.#framesOfLines(symbols), this.#framesOfAddresses(symbols)];
+    const nodes = this.#nodes;
+    const nodeOf = new Uint32Array(parent.length);
+    for (let i = 1; i < parent.length; i++) {
+      const at = location[i]!;
+      const first = firstLine[at]!;
+      const end = firstLine[at + 1]!;
+      let node = nodeOf[parent[i]!]!;
+      if (first === end && at !== 0) node = nodes.child(node, ofAddress[at]!);
+      for (let line = end - 1; line >= first; line--) node = nodes.child(node, ofLine[line]!);
+      nodeOf[i] = node;
+    }
+    return nodeOf;
+  }
+
+  /** Returns the tree as it is now, without copying it. */
+  view(): CallTree {
+    const { parent, frame, count } = this.#nodes;
+    const { first, second, count: frameCount } = this.#frames;
+    const columns = { name: first.subarray(0, frameCount), file: second.subarray(0, frameCount) };
+    return {
+      frames: { strings: this.#strings.view(), ...columns },
+      parent: parent.subarray(0, count),
+      frame: frame.subarray(0, count),
+    };
+  }
+
+  #framesOfLines({ strings: { bytes, offsets }, functions, lines }: Symbols): Uint32Array {
+    const own = new Uint32Array(offsets.length);
+    const text = (i: number): number =>
+      (own[i] ||= this.#strings.intern(bytes, offsets[i]!, offsets[i + 1]!));
+    const frames = new Uint32Array(functions.name.length);
+    for (let i = 0; i < frames.length; i++)
+      frames[i] = this.#frames.intern(text(functions.name[i]!), text(functions.filename[i]!));
+    const ofLine = new Uint32Array(lines.functionIndex.length);
+    for (let i = 0; i < ofLine.length; i++) ofLine[i] = frames[lines.functionIndex[i]!]!;
+    return ofLine;
+  }
+
+  #framesOfAddresses({ strings: { bytes, offsets }, mappings, locations }: Symbols): Uint32Array {
+    const { mapping, firstLine, addressLow, addressHigh } = locations;
+    const binaries: string[] = [];
+    const frames = new Uint32Array(mapping.length);
+    for (let i = 1; i < frames.length; i++) {
+      if (firstLine[i] !== firstLine[i + 1]) continue;
+      const path = mappings.filename[mapping[i]!]!;
+      const binary = (binaries[mapping[i]!] ??= binaryName(bytes.subarray(offsets[path], offsets[path + 1])));
+      const name = frameName(binary, { low: addressLow[i]!, high: addressHigh[i]! });
+      frames[i] = this.#frames.intern(this.#strings.internString(name), 0);
+    }
+    return frames;
+  }
+}
+
+/** Views the symbols of a summary as a call tree. Each location must be exactly one function. */
+export function summaryTree({ strings, functions, locations, lines, stacktraces }: Symbols): CallTree {
+  const name = new Uint32Array(locations.mapping.length);
+  const file = new Uint32Array(name.length);
+  for (let i = 1; i < name.length; i++) {
+    const index = lines.functionIndex[locations.firstLine[i]!]!;
+    name[i] = functions.name[index]!;
+    file[i] = functions.filename[index]!;
+  }
+  return { frames: { strings, name, file }, parent: stacktraces.parent, frame: stacktraces.location };
+}

@@ -1,0 +1,114 @@
+import type { DatasetMeta } from "@hearth/block";
+import type { Symbols } from "@hearth/symbols";
+import type { LeafTables } from "../queries/accumulator.ts";
+import { CallTable, summaryTree } from "./call-table.ts";
+import type { SummarySource } from "./summary-source.ts";
+import type { DatasetSource } from "./dataset-source.ts";
+import type { Needs, Numbered, Selection, SummarySelection } from "./selection.ts";
+import { SharedSymbols } from "./shared-symbols.ts";
+
+/** A dataset with more samples has several pages, so it is not read ahead. */
+const SMALL_SAMPLES = 2 ** 18;
+/** Merging a larger summary into the shared table would cost more than reading its top. */
+const SMALL_SUMMARY_NODES = 2 ** 15;
+/** A table that belongs to one dataset appears in no cache key. */
+const NO_ID = -1;
+
+type Table = CallTable | SharedSymbols;
+
+/** Numbers the stack traces of datasets: in the shared tables if they fit, or else in their own. */
+export class DatasetStacks {
+  readonly #tables: LeafTables;
+  readonly #needs: Needs;
+
+  constructor(tables: LeafTables, needs: Needs) {
+    this.#tables = tables;
+    this.#needs = needs;
+  }
+
+  /** Tells whether a dataset takes so little memory that it may be read before its turn. */
+  isSmall({ stacktraceCount, sampleCount }: DatasetMeta): boolean {
+    return stacktraceCount <= this.#tables.tables.limits.smallStacks && sampleCount <= SMALL_SAMPLES;
+  }
+
+  isSmallSummary({ nodeCount }: SummarySource): boolean {
+    return nodeCount <= Math.min(SMALL_SUMMARY_NODES, this.#tables.tables.limits.smallStacks);
+  }
+
+  async of(source: DatasetSource, signal: AbortSignal): Promise<Pick<Selection, "calls" | "stacks">> {
+    const { calls, symbols } = this.#tables;
+    const own = (): Promise<readonly Symbols[]> => source.symbols(signal);
+    return {
+      ...(this.#needs.calls && {
+        calls: (await this.#shared(calls, source, signal)) ?? ownCalls(await own()),
+      }),
+      ...(this.#needs.symbols && {
+        stacks: (await this.#shared(symbols, source, signal)) ?? ownStacks(await own()),
+      }),
+    };
+  }
+
+  /** Reads a summary that stands for `source`, and possibly for other datasets too. */
+  async ofSummary(
+    source: DatasetSource,
+    summary: SummarySource,
+    signal: AbortSignal,
+  ): Promise<SummarySelection> {
+    const { service } = source.meta;
+    const table = this.#tables.calls;
+    if (this.isSmallSummary(summary) && this.#hasRoom(table) && !summary.hasUnnamedFrames) {
+      const merge = async (stop: AbortSignal) => {
+        const { symbols, self } = await summary.read(Infinity, stop);
+        return { numberOf: table.merge(symbols), self };
+      };
+      const { numberOf, self } = await source.remember(`${summary.key}/${table.id}`, merge, signal);
+      return { service, calls: { table, isShared: true, numberOf }, self, hidden: undefined };
+    }
+    const { symbols, self, hidden } = await summary.read(this.#needs.summaryNodes!, signal);
+    const calls = summary.hasUnnamedFrames
+      ? ownCalls([await source.named(symbols, signal)])
+      : asItIs(summaryTree(symbols), self.low.length);
+    return { service, calls, self, hidden };
+  }
+
+  /** We cache the numbers in a shared table rather than the symbols, which are much larger. */
+  async #shared<T extends Table>(table: T, source: DatasetSource, signal: AbortSignal) {
+    if (source.meta.stacktraceCount > this.#tables.tables.limits.smallStacks || !this.#hasRoom(table))
+      return undefined;
+    const numberOf = await source.fromSymbols(`numbers/${table.id}`, (all) => mergeAll(table, all), signal);
+    return { table, isShared: true, numberOf };
+  }
+
+  #hasRoom({ sizeBytes }: Table): boolean {
+    return sizeBytes < this.#tables.tables.limits.tableBytes;
+  }
+}
+
+function ownCalls(all: readonly Symbols[]): SummarySelection["calls"] {
+  const table = new CallTable(NO_ID, all[0]?.stacktraces.parent.length);
+  return { table, isShared: false, numberOf: mergeAll(table, all) };
+}
+
+function ownStacks(all: readonly Symbols[]): Numbered<Symbols> {
+  if (all.length === 1) return asItIs(all[0]!, all[0]!.stacktraces.parent.length);
+  const table = new SharedSymbols(NO_ID);
+  return { table, isShared: false, numberOf: mergeAll(table, all) };
+}
+
+function asItIs<View>(view: View, count: number): Numbered<View> {
+  const numberOf = new Uint32Array(count);
+  for (let i = 0; i < count; i++) numberOf[i] = i;
+  return { table: { count, view: () => view }, isShared: false, numberOf };
+}
+
+/** A log has one set of symbols for each batch. Their stack traces are numbered consecutively. */
+function mergeAll(table: Table, all: readonly Symbols[]): Uint32Array {
+  if (all.length === 1) return table.merge(all[0]!);
+  const whole = new Uint32Array(all.reduce((sum, { stacktraces }) => sum + stacktraces.parent.length, 0));
+  let at = 0;
+  for (const symbols of all) {
+    whole.set(table.merge(symbols), at);
+    at += symbols.stacktraces.parent.length;
+  }
+  return whole;
+}

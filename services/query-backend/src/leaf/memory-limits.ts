@@ -1,0 +1,30 @@
+/** The default of `-query-backend.working-memory`. */
+export const DEFAULT_WORKING_BYTES = 512 * 2 ** 20;
+
+/** How a query thread divides its working memory. */
+export interface MemoryLimits {
+  /** A shared table takes no more datasets once it has this size. */
+  readonly tableBytes: number;
+  /**
+   * A dataset with at most this many stack traces is small. Small datasets are read ahead and merged
+   * into the shared tables. Large ones are read one at a time, and have tables of their own.
+   */
+  readonly smallStacks: number;
+  /** The number of nodes or sums that a query keeps between datasets. */
+  readonly heldNodes: number;
+  /** The most nodes that a query can work on at once. */
+  readonly maxNodes: number;
+}
+
+/** A node takes about 80 bytes while it is worked on, in a table, with sums and with totals. */
+const NODE_BYTES = 80;
+
+export function memoryLimitsOf(workingBytes = DEFAULT_WORKING_BYTES): MemoryLimits {
+  const maxNodes = Math.ceil(workingBytes / NODE_BYTES);
+  return {
+    tableBytes: workingBytes / 8,
+    smallStacks: Math.ceil(maxNodes / 32),
+    heldNodes: Math.ceil(maxNodes / 4),
+    maxNodes,
+  };
+}

@@ -1,0 +1,30 @@
+import type { CallTable } from "../leaf/call-table.ts";
+import type { Reducer } from "../leaf/dataset-results.ts";
+import type { LeafReport } from "../leaf/leaf-request.ts";
+import type { Needs, Selection, SummarySelection } from "../leaf/selection.ts";
+import type { SharedSymbols } from "../leaf/shared-symbols.ts";
+import type { SharedTables } from "../leaf/shared-tables.ts";
+
+/** Collects the result of one query over several datasets. */
+export interface Accumulator {
+  readonly needs: Needs;
+  /**
+   * Adds a dataset, or each page of it if the query reads samples and rows are selected. Returns the
+   * number of samples read.
+   */
+  add?(selection: Selection): number;
+  /** Called after the last page of a dataset. */
+  endDataset?(): void;
+  /** Takes the pages in place of `add`, so that the result of a dataset can be cached. */
+  readonly reducer?: Reducer;
+  /** Required with `Needs.summaryNodes`. Returns the number of sums read. */
+  addSummary?(summary: SummarySelection): number;
+  report(): LeafReport;
+}
+
+/** The thread's tables, and the two that this leaf uses even if the thread drops them. */
+export interface LeafTables {
+  readonly tables: SharedTables;
+  readonly calls: CallTable;
+  readonly symbols: SharedSymbols;
+}

@@ -1,0 +1,38 @@
+import {
+  encodeTotals,
+  indexFunctions,
+  indexNodes,
+  PartOwners,
+  sumFunctions,
+  totalsOf,
+  TotalsSum,
+} from "@hearth/analysis";
+import { roughValues } from "@hearth/tree";
+import type { TotalsQuery } from "../../leaf/leaf-request.ts";
+import type { FunctionPart } from "../trees/tree-views.ts";
+
+/** Sums parts by service, function and call pair. See `TotalsQuery` in `query.proto`. */
+export class ServiceTotals {
+  readonly #query: TotalsQuery;
+  readonly #services = new Map<string, { readonly owners: PartOwners; readonly sum: TotalsSum }>();
+
+  constructor(query: TotalsQuery) {
+    this.#query = query;
+  }
+
+  add(part: FunctionPart, service: string): void {
+    const { rules, prefixes, search } = this.#query;
+    const tree = { ...part, self: roughValues(part.self) };
+    if (!this.#services.has(service)) {
+      const { guess, usesLeaves } = rules.get(service) ?? indexFunctions(tree, { prefixes });
+      this.#services.set(service, { owners: new PartOwners({ guess, usesLeaves }), sum: new TotalsSum() });
+    }
+    const { owners, sum } = this.#services.get(service)!;
+    const index = indexNodes(tree, owners.of(tree), search);
+    sum.add(totalsOf(index, sumFunctions(index, tree.self)));
+  }
+
+  encode(): Uint8Array {
+    return encodeTotals(Array.from(this.#services, ([service, { sum }]) => [service, sum]));
+  }
+}

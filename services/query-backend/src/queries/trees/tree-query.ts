@@ -1,0 +1,87 @@
+import { assertNever, InvalidArgumentError } from "@hearth/errors";
+import { encodeSketch, SKETCH_MARGIN, SketchBuilder, type SketchPart } from "@hearth/tree";
+import type { TreeQuery } from "../../leaf/leaf-request.ts";
+import { SampleFilter } from "../../leaf/sample-filter.ts";
+import type { Accumulator, LeafTables } from "../accumulator.ts";
+import { ServiceTotals } from "../functions/service-totals.ts";
+import { sumsByNode, type TreePart, TreeParts } from "./tree-parts.ts";
+import {
+  calleeView,
+  callerViews,
+  frameView,
+  type FunctionPart,
+  functionView,
+  nameView,
+} from "./tree-views.ts";
+
+/** Reduces the parts of a leaf to a sketch. See `TreeQuery` in `query.proto`. */
+export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables): Accumulator {
+  const { maxNodes = 0, reportNodes = 0, pins, byService = false } = query;
+  const { limits } = tables;
+  const heldNodes = Math.max(limits.heldNodes, 2 * maxNodes);
+  const sketch = new SketchBuilder({ maxNodes, reportNodes: reportNodes || heldNodes, heldNodes, pins });
+  const totals = query.totals && new ServiceTotals(query.totals);
+  const take = (part: TreePart, service: string): void => {
+    let known: FunctionPart | undefined;
+    const functions = (): FunctionPart => {
+      if (known) return known;
+      const tree = tables.identities().functionsOf(part);
+      return (known = { ...tree, self: sumsByNode(part.self, tree.nodeOf, tree.parent.length) });
+    };
+    totals?.add(functions(), service);
+    for (const view of viewsOf(query, { part, service, functions }, heldNodes)) sketch.add(view);
+    if (maxNodes === 0 && sketch.nodeCount > limits.maxNodes) throw tooManyNodes(limits.maxNodes);
+  };
+  const filter = new SampleFilter(query.selector, tables);
+  const parts = new TreeParts({ filter, shared: calls, byService, maxWaiting: 4 * limits.heldNodes, take });
+  return {
+    needs: {
+      rows: true,
+      calls: true,
+      ...(filter.allowsSummaries && { summaryNodes: summaryNodesOf(query, filter) }),
+    },
+    reducer: parts,
+    addSummary: (summary) => parts.addSummary(summary),
+    report() {
+      parts.flush();
+      return { type: "tree", ...encodeSketch(sketch.build()), totals: totals?.encode() ?? new Uint8Array(0) };
+    },
+  };
+}
+
+function viewsOf(
+  { view = "names", path = [] }: TreeQuery,
+  { part, service, functions }: { part: TreePart; service: string; functions: () => FunctionPart },
+  pieceNodes: number,
+): Iterable<SketchPart> {
+  switch (view) {
+    case "names":
+      return [nameView(part)];
+    case "frames":
+      return [frameView(part, service)];
+    case "functions":
+      return [functionView(functions(), path)];
+    case "callees":
+      return [calleeView(functions(), path[0] ?? "")];
+    case "callers":
+      return callerViews(functions(), path[0] ?? "", pieceNodes);
+    case "none":
+      return [];
+    default:
+      return assertNever(view);
+  }
+}
+
+/** Only a first round over unchanged stacks can do without the light nodes of a summary. */
+function summaryNodesOf({ view = "names", maxNodes, pins, totals }: TreeQuery, filter: SampleFilter): number {
+  const keepsStacks = (view === "names" || view === "frames") && !filter.dropsSamples;
+  // Many of the nodes that are read are light children of heavy ones.
+  return keepsStacks && maxNodes && !pins && !totals ? 2 * SKETCH_MARGIN * maxNodes : Infinity;
+}
+
+function tooManyNodes(limit: number): Error {
+  return new InvalidArgumentError(
+    `the whole tree has too many nodes: limit=${limit} (follows -query-backend.working-memory); ` +
+      "set max_nodes, or shorten the time range",
+  );
+}

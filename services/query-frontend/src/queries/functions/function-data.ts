@@ -1,0 +1,214 @@
+/* What `fetchFunctions` returns, and how the analysis thread reads it. */
+import {
+  type AnalysisOptions,
+  analyzeProfile,
+  analyzeTotals,
+  type Cell,
+  compareText,
+  decodeTotals,
+  FOLDED_NAME,
+  type FunctionIndex,
+  type FunctionTotals,
+  type Graphs,
+  graphOfTop,
+  identifyFunctions,
+  indexFunctions,
+  indexServices,
+  type LineTree,
+  type OwnCode,
+  ownValues,
+  type ProfileAnalysis,
+  selfByFunctionNode,
+  type ServiceTotals,
+  sumCells,
+  sumFunctions,
+  totalsOf,
+  TotalsSum,
+  type WeightedCallTree,
+} from "@hearth/analysis";
+import { stringAt } from "@hearth/symbols";
+import { decodeTree, FOLDED, roughValues, splitFrameKeys, TreeBuilder, type TreeNodes } from "@hearth/tree";
+
+/** For each side, one encoded item from each backend. */
+type Reports = readonly (readonly Uint8Array[])[];
+
+/** Either the whole tree of one selection, in `TREE_VIEW_FRAMES`, or what backends made of it. */
+export type FunctionData = { readonly frames: readonly Uint8Array[] } | ReducedFunctions;
+
+export interface ReducedFunctions {
+  readonly overview: Overview;
+  readonly totals: Reports;
+  readonly graphs: Partial<Record<keyof Graphs, Reports>>;
+}
+
+export interface Overview {
+  /** See `TotalsQuery.pair_rules`. */
+  readonly rules: Record<string, string>;
+  /** Absent if services are kept apart. */
+  readonly ownCode?: OwnCode;
+  /** The total of each side. */
+  readonly totals: readonly number[];
+}
+
+/** A service with fewer nodes in the overview is small, so a backend can make a better guess. */
+const MIN_SERVICE_NODES = 200;
+
+/** Guesses the own code from the heavy nodes. */
+export function overviewOf(input: {
+  frames: Reports;
+  prefixes: readonly string[];
+  byService: boolean;
+}): Overview {
+  const { tree, sides } = decodeFrames(input.frames);
+  const totals = sides.map((cells) => sumCells(tree, cells).reduce((sum, value) => sum + value, 0));
+  if (!input.byService) {
+    const index = indexFunctions(functionTreeOf({ tree, sides }), input);
+    return { rules: { "": rulesOf(index) }, ownCode: index.ownCode, totals };
+  }
+  const rules = new Map<string, string>();
+  for (const [service, index] of indexServices({ tree, cells: sides.flat() }, input.prefixes))
+    if (index.tree.parent.length >= MIN_SERVICE_NODES) rules.set(service, rulesOf(index));
+  return { rules: Object.fromEntries(rules), totals };
+}
+
+export function analyzeFunctions(data: FunctionData, options: AnalysisOptions): ProfileAnalysis {
+  if ("frames" in data) return analyzeProfile(functionTreeOf(decodeFrames([data.frames])), options);
+  const { totals, ...rest } = decodeReduced(data, options);
+  return { ...analyzeTotals(totals[0]!, options), ...rest };
+}
+
+/** Returns the totals of each side and the graphs, for a query that didn't keep services apart. */
+export function decodeReduced(
+  data: ReducedFunctions,
+  { maxNodes }: AnalysisOptions,
+): Graphs & { totals: FunctionTotals[]; ownCode: OwnCode } {
+  const totals = data.totals.map((reports) => sumTotals(reports).get("") ?? new TotalsSum());
+  const graphs = Object.entries(data.graphs).map(([key, reports]) => {
+    const { names: column, parent, name, selves } = alignTrees(reports);
+    const names = Array.from(column.offsets.subarray(1), (_, i) => stringAt(column, i));
+    const nodes = {
+      names,
+      parent,
+      name: Int32Array.from(name, (each) => (each === FOLDED ? FOLDED_NAME : each)),
+    };
+    return [
+      key,
+      graphOfTop(
+        nodes,
+        totals.map((side, i) => ({ totals: side, self: selves[i]! })),
+        maxNodes,
+      ),
+    ] as const;
+  });
+  return { totals, ownCode: data.overview.ownCode!, ...Object.fromEntries(graphs) };
+}
+
+export function* totalsByService(data: FunctionData, prefixes: readonly string[]): Generator<ServiceTotals> {
+  if (!("frames" in data)) return yield* sumTotals(data.totals.flat());
+  const { tree, sides } = decodeFrames([data.frames]);
+  for (const [service, index] of indexServices({ tree, cells: sides.flat() }, prefixes))
+    yield [service, totalsIn(index)];
+}
+
+/** Returns the functions with the largest `ownValues`, and the rules by which these were counted. */
+export function largestFunctions(input: { data: FunctionData; prefixes: readonly string[]; count: number }): {
+  names: string[];
+  pairRules: string;
+} {
+  const { data, count } = input;
+  const largest = (totals: FunctionTotals): string[] =>
+    [...ownValues(totals)]
+      .sort(([a, valueA], [b, valueB]) => valueB - valueA || compareText(a, b))
+      .slice(0, count)
+      .map(([name]) => name);
+  if (!("frames" in data))
+    return { names: largest(decodeReduced(data, {}).totals[0]!), pairRules: data.overview.rules[""]! };
+  const index = indexFunctions(functionTreeOf(decodeFrames([data.frames])), input);
+  return { names: largest(totalsIn(index)), pairRules: rulesOf(index) };
+}
+
+function rulesOf({ guess, usesLeaves }: FunctionIndex): string {
+  return JSON.stringify({ guess, usesLeaves });
+}
+
+function totalsIn(index: FunctionIndex): FunctionTotals {
+  return totalsOf(index, sumFunctions(index, index.tree.self));
+}
+
+function sumTotals(reports: readonly Uint8Array[]): Map<string, TotalsSum> {
+  const sums = new Map<string, TotalsSum>();
+  for (const report of reports) {
+    for (const [service, totals] of decodeTotals(report)) {
+      if (!sums.has(service)) sums.set(service, new TotalsSum());
+      sums.get(service)!.add(totals);
+    }
+  }
+  return sums;
+}
+
+/** Merges the trees of all sides, and keeps the values of each side apart. */
+function alignTrees(reports: Reports): TreeNodes & { selves: Float64Array[] } {
+  const builder = new TreeBuilder();
+  const sides = reports.map((side) =>
+    side.map((bytes) => {
+      const { names, parent, name, self } = decodeTree(bytes);
+      return { nodes: builder.mergeNodes(names, parent, name), values: roughValues(self) };
+    }),
+  );
+  const selves = sides.map((side) => {
+    const self = new Float64Array(builder.nodeCount);
+    for (const { nodes, values } of side)
+      for (let i = 0; i < nodes.length; i++) self[nodes[i]!]! += values[i]!;
+    return self;
+  });
+  return { ...builder.nodes(), selves };
+}
+
+interface FrameTree {
+  readonly tree: LineTree;
+  /** Each side has one cell for each service. */
+  readonly sides: readonly Cell[][];
+}
+
+/** Takes out the nodes of the services. The value of a folded node goes to its parent. */
+function decodeFrames(reports: Reports): FrameTree {
+  const aligned = alignTrees(reports);
+  const { names, files } = splitFrameKeys(aligned.names);
+  const [parent, name] = [[0], [0]];
+  const moved = new Uint32Array(aligned.parent.length);
+  const serviceOf = new Uint32Array(moved.length);
+  for (let node = 1; node < moved.length; node++) {
+    const [above, own] = [aligned.parent[node]!, aligned.name[node]!];
+    serviceOf[node] = above === 0 && own !== FOLDED ? own : serviceOf[above]!;
+    moved[node] = moved[above]!;
+    if (above === 0 || own === FOLDED) continue;
+    parent.push(moved[above]!);
+    moved[node] = name.push(own) - 1;
+  }
+  const sides = aligned.selves.map((self) => {
+    const byService = Map.groupBy(
+      [...self.keys()].filter((node) => self[node]! > 0),
+      (node) => names[serviceOf[node]!]!,
+    );
+    return Array.from(byService, ([service, nodes]) => ({
+      labels: { service_name: service },
+      slot: 0,
+      startMs: 0,
+      profileCount: 0,
+      nodes: nodes.map((node) => moved[node]!),
+      values: nodes.map((node) => self[node]!),
+    }));
+  });
+  return { tree: { names, files, parent, name, line: new Uint8Array(name.length) }, sides };
+}
+
+function functionTreeOf({ tree, sides }: FrameTree): WeightedCallTree {
+  const functions = identifyFunctions(tree);
+  const selfOf = (cells: readonly Cell[]): Float64Array =>
+    selfByFunctionNode(functions, sumCells(tree, cells));
+  return {
+    ...functions,
+    self: selfOf(sides.flat()),
+    baseline: sides.length > 1 ? selfOf(sides[0]!) : undefined,
+  };
+}

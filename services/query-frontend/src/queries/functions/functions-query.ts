@@ -1,0 +1,78 @@
+/*
+ * Call pairs depend on which code is the application's own, and that is guessed from the profile
+ * as a whole. So an analysis first fetches an overview: the heavy nodes with their files. If that
+ * is the whole tree, nothing else is needed. Otherwise, the guess is made from the overview, and
+ * the backends apply it to every part.
+ */
+import type { AnalysisOptions, Graphs } from "@hearth/analysis";
+import { TreeView } from "@hearth/proto/hearth/query/v1";
+
+import type { MergeCall } from "../../merge/merger.ts";
+import type { QueryFrontend } from "../../query-frontend.ts";
+import {
+  isWhole,
+  readTrees,
+  roundNodesOf,
+  type TreeQuestion,
+  type TreeReader,
+  type TreeSelection,
+} from "../trees/tree-query.ts";
+import type { FunctionData, Overview, ReducedFunctions } from "./function-data.ts";
+
+export interface FunctionsQuery extends AnalysisOptions {
+  /** One selection, or the two sides of a comparison. */
+  readonly sides: readonly TreeSelection[];
+  readonly byService?: boolean;
+}
+
+/** An overview has at least this many of the heaviest nodes. */
+const OVERVIEW_NODES = 4096;
+/** Trees with up to this many nodes in all reports together are analyzed in the frontend. */
+const WHOLE_NODES = 2 ** 18;
+
+/** Fetches the totals of functions and call pairs, and the graphs that the options ask for. */
+export function fetchFunctions(
+  frontend: QueryFrontend,
+  query: FunctionsQuery,
+  call: MergeCall,
+): Promise<FunctionData> {
+  const { sides, maxNodes = 0, byService = false, prefixes = [] } = query;
+  return readTrees(frontend, { sides, maxNodes }, call, async (reader) => {
+    const reports = await reader.round(
+      { view: TreeView.FRAMES, maxNodes: Math.min(OVERVIEW_NODES, roundNodesOf(frontend)), byService },
+      WHOLE_NODES,
+    );
+    const frames = reports.map((side) => side.map(({ tree }) => tree));
+    // A comparison gets here only if it is too large for its cells to hold all profiles.
+    if (sides.length === 1 && reports.flat().every(isWhole)) return { frames: frames[0]! };
+    const overview = await frontend.merger.overview({ frames, prefixes, byService }, call);
+    return reduce(reader, query, overview);
+  });
+}
+
+async function reduce(
+  reader: TreeReader,
+  query: FunctionsQuery,
+  overview: Overview,
+): Promise<ReducedFunctions> {
+  const { maxNodes = 0, byService = false, prefixes = [], search = "", focus = [], functionName } = query;
+  const views: [keyof Graphs, TreeView, string[]][] = [];
+  if (!query.omitGraph) views.push(["graph", TreeView.FUNCTIONS, [...focus]]);
+  if (functionName)
+    views.push(["callers", TreeView.CALLERS, [functionName]], ["callees", TreeView.CALLEES, [functionName]]);
+  const common = {
+    maxNodes,
+    byService,
+    dropsTies: true,
+    weights: overview.totals.map((total) => 1 / (total || 1)),
+  };
+  const [first, ...others] = views.map(([, view, path]): TreeQuestion => ({ ...common, view, path }));
+  const wanted = { pairRules: overview.rules, prefixes: [...prefixes], search };
+  const { trees, totals } = await reader.top({
+    ...(first ?? { ...common, view: TreeView.NONE }),
+    totals: wanted,
+  });
+  const all = [trees];
+  for (const question of others) all.push((await reader.top(question)).trees);
+  return { overview, totals, graphs: Object.fromEntries(views.map(([name], i) => [name, all[i]!])) };
+}

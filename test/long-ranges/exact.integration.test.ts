@@ -1,0 +1,176 @@
+import { fromBinary } from "@bufbuild/protobuf";
+import { analyzeProfile, compareText, ownValues } from "@hearth/analysis";
+import { drawDiff, drawFlameGraph } from "@hearth/formats/output/flame-graph";
+import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import { ResponseLimit } from "@hearth/runtime";
+import { encodedTree } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
+
+import { START_MS } from "../../services/query-frontend/test/fakes.ts";
+import {
+  anyCircumstances,
+  anyLayout,
+  anySelection,
+  BLOCK_MS,
+  contains,
+  CPU,
+  functionTreeOf,
+  type Selection,
+  selectStacks,
+  type Stack,
+} from "./model.ts";
+import { type Circumstances, openWorld } from "./world.ts";
+
+const WORK = "a.io/app.Work";
+const ROOT = ["a.io/app.Main", "b.io/lib.Serve"];
+const anyMaxNodes = fc.integer({ min: 1, max: 12 });
+
+interface Context extends ReturnType<typeof openWorld>, Circumstances {
+  readonly stacksOf: (selection: Selection) => Stack[];
+}
+
+/** Asks each question twice, so that the second answer meets the caches of other circumstances. */
+function holds<Question>(
+  anyQuestion: fc.Arbitrary<Question>,
+  check: (question: Question, context: Context) => Promise<void>,
+): Promise<void> {
+  const anyChange = fc.tuple(anyCircumstances, anyCircumstances);
+  return fc.assert(
+    fc.asyncProperty(anyLayout, anyChange, anyQuestion, async (layout, change, question) => {
+      let [now] = change;
+      const world = openWorld(layout, () => now);
+      const stacksOf = (selection: Selection): Stack[] => selectStacks(layout, now, selection);
+      for (now of change) await check(question, { ...world, ...now, stacksOf });
+    }),
+    { numRuns: Number(process.env["RUNS"] ?? 40), endOnFailure: true },
+  );
+}
+
+function requestOf({ range, labels }: Selection) {
+  const labelSelector = `{${Object.entries(labels)
+    .map(([name, value]) => `${name}="${value}"`)
+    .join()}}`;
+  return { profileTypeId: CPU, labelSelector, start: BigInt(range.startMs), end: BigInt(range.endMs) };
+}
+
+function querierRequestOf(selection: Selection, maxNodes: number) {
+  const { labelSelector, start, end } = requestOf(selection);
+  return { profileTypeID: CPU, labelSelector, start, end: end - 1n, maxNodes: BigInt(maxNodes) };
+}
+
+const treesOf = (stacks: readonly Stack[]): Uint8Array[] => [
+  encodedTree(...stacks.map(({ frames, value }) => `${frames.map(({ name }) => name).join(";")} ${value}`)),
+];
+const totalOf = (stacks: readonly Stack[]): number => stacks.reduce((sum, { value }) => sum + value, 0);
+
+describe("with tiny pages and budgets, the answer equals that of the whole tree", () => {
+  it("for flame graphs", () =>
+    holds(
+      fc.tuple(anySelection, anyMaxNodes, fc.constantFrom([], [], [...ROOT, WORK])),
+      async ([selection, maxNodes, path], { querier, stacksOf }) => {
+        const stackTraceSelector = { callSite: path.map((name) => ({ name })) };
+        const { flamegraph } = await querier.selectMergeStacktraces({
+          ...querierRequestOf(selection, maxNodes),
+          stackTraceSelector,
+        });
+        const stacks = stacksOf(selection).filter(({ frames }) =>
+          path.every((name, i) => frames[i]?.name === name),
+        );
+        const { bytes } = drawFlameGraph(treesOf(stacks), maxNodes, "binary", ResponseLimit.NONE);
+        expect(flamegraph).toEqual(fromBinary(FlameGraphSchema, bytes));
+      },
+    ));
+
+  it("for diffs", () =>
+    holds(
+      fc.tuple(anySelection, anySelection, anyMaxNodes),
+      async ([a, b, maxNodes], { querier, stacksOf }) => {
+        const { flamegraph } = await querier.diff({
+          left: querierRequestOf(a, maxNodes),
+          right: querierRequestOf(b, maxNodes),
+        });
+        const { bytes } = drawDiff(
+          treesOf(stacksOf(a)),
+          treesOf(stacksOf(b)),
+          maxNodes,
+          "binary",
+          ResponseLimit.NONE,
+        );
+        expect(flamegraph).toEqual(fromBinary(FlameGraphDiffSchema, bytes));
+      },
+    ));
+
+  const anyOptions = fc.record({
+    maxNodes: anyMaxNodes,
+    search: fc.constantFrom("", "parse"),
+    focus: fc.constantFrom<string[]>([], [...ROOT, WORK], ["missing"]),
+    functionName: fc.constantFrom("", WORK, "runtime.malloc"),
+    omitGraph: fc.constantFrom(false, false, true),
+  });
+
+  it("for analyses", () =>
+    holds(
+      fc.tuple(anySelection, anyOptions, fc.constantFrom<string[]>([], [], [WORK])),
+      async ([selection, options, withFunctions], { analysis, stacksOf, prefixes }) => {
+        const answer = await analysis.analyzeProfile({
+          ...requestOf(selection),
+          options,
+          filter: { withFunctions },
+        });
+        const stacks = stacksOf(selection).filter((stack) =>
+          withFunctions.every((name) => contains(stack, name)),
+        );
+        expect(answer).toMatchObject({ ...analyzeProfile(functionTreeOf(stacks), { ...options, prefixes }) });
+      },
+    ));
+
+  it("for top functions", () =>
+    holds(anySelection, async (selection, { analysis, stacksOf, prefixes }) => {
+      const { functions } = await analysis.listTopFunctions(requestOf(selection));
+      const nanos = 1e6 * (selection.range.endMs - selection.range.startMs);
+      const found = functions.flatMap(({ name, services }) =>
+        services.map(({ serviceName, amount }) => `${serviceName} ${name} ${Math.round(amount * nanos)}`),
+      );
+      const byService = Map.groupBy(stacksOf(selection), ({ row }) => row.labels["service_name"]);
+      const expected = [...byService].flatMap(([service, stacks]) =>
+        Array.from(
+          ownValues(analyzeProfile(functionTreeOf(stacks), { prefixes })),
+          ([name, value]) => `${service} ${name} ${value}`,
+        ),
+      );
+      expect(found.sort()).toEqual(expected.sort());
+    }));
+
+  it("for histories", () =>
+    holds(anySelection, async (selection, { analysis, stacksOf, prefixes }) => {
+      const ask = async (functionNames: string[]) => {
+        const { functions } = await analysis.getFunctionHistory({
+          ...requestOf(selection),
+          functionNames,
+          maxFunctions: 2,
+        });
+        return functions.map(({ name, total }) => [name, total]);
+      };
+      const stacks = stacksOf(selection);
+      const own = [...ownValues(analyzeProfile(functionTreeOf(stacks), { prefixes }))];
+      expect(await ask([])).toEqual(own.sort((a, b) => b[1] - a[1] || compareText(a[0], b[0])).slice(0, 2));
+      expect(await ask([WORK])).toEqual([[WORK, totalOf(stacks.filter((stack) => contains(stack, WORK)))]]);
+    }));
+
+  it("for time series of a call site", () =>
+    holds(anySelection, async ({ labels }, { querier, stacksOf }) => {
+      const selection = { labels, range: { startMs: 0, endMs: Infinity } };
+      const stacks = stacksOf(selection).filter(({ frames }) => frames[ROOT.length]?.name === WORK);
+      const range = { startMs: START_MS - BLOCK_MS, endMs: START_MS + 9 * BLOCK_MS };
+      const { series } = await querier.selectSeries({
+        ...querierRequestOf({ labels, range }, 0),
+        step: BLOCK_MS / 1000,
+        stackTraceSelector: { callSite: [...ROOT, WORK].map((name) => ({ name })) },
+      });
+      const byStep = Map.groupBy(stacks, ({ row }) => BigInt(Math.ceil(row.timeMs / BLOCK_MS) * BLOCK_MS));
+      expect(new Map(series[0]?.points.map(({ timestamp, value }) => [timestamp, value]))).toEqual(
+        new Map(Array.from(byStep, ([time, own]) => [time, totalOf(own)])),
+      );
+    }));
+});

@@ -85,7 +85,9 @@ function payloadRefusal(dataset: DatasetMeta): string | undefined {
   if (dataset.sections.length > BLOCK_LIMITS.sections) return "there are too many sections";
   if (!dataset.sections.every((section) => isSection(section, dataset))) return "a section is invalid";
   const { seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes } = dataset;
-  if (![seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes].every(isCount)) {
+  if (
+    ![seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes].every((count) => isCount(count))
+  ) {
     return "a count is out of range";
   }
   return undefined;

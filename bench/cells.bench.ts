@@ -5,7 +5,7 @@ import { bench, group } from "mitata";
 import type { CellsQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { ALL_SAMPLES } from "../services/query-backend/src/leaf/sample-filter.ts";
 import { decodeCells } from "../services/query-frontend/src/queries/cells/decode-cells.ts";
-import { depsOf, rolledUpBlocks, runQuery, SAMPLES } from "./rolled-up-blocks.ts";
+import { depsOf, summedBlocks, runQuery, SAMPLES } from "./summed-blocks.ts";
 
 const BLOCKS = 4;
 const PROFILES = 200;
@@ -46,7 +46,7 @@ const TOP_FUNCTIONS = {
 
 /** Benchmarks the cells query in the backend, and what the frontend does with its report. */
 export async function register(): Promise<void> {
-  const blocks = rolledUpBlocks({ blocks: BLOCKS, profiles: PROFILES });
+  const blocks = summedBlocks({ blocks: BLOCKS, profiles: PROFILES });
   const cached = depsOf(blocks, 1 << 30);
   const columnsOf = async (query: CellsQuery): Promise<Uint8Array> => {
     const [report] = (await runQuery(query, blocks, cached)).reports;

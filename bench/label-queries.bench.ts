@@ -19,7 +19,7 @@ const BLOCKS = 280;
 const DATASETS = 5;
 const PODS = Array.from({ length: 20 }, (_, i) => `pod-${i}`);
 const metrics = queryFrontendMetrics(new MetricRegistry());
-const { SERIES, PROFILES, NAMES, TREE, SAMPLES, SYMBOLS } = SectionKind;
+const { SERIES, PROFILES, NAMES, SAMPLES, SYMBOLS } = SectionKind;
 
 /**
  * Measures the time that label queries spend in the query frontend and on a query backend's main
@@ -103,7 +103,7 @@ function blockMeta(number: number): BlockMeta {
     maxTimeMs: 1_767_225_601_000n,
     offset: BigInt(n * 40_000),
     sizeBytes: 40_000n,
-    sections: [SERIES, PROFILES, NAMES, TREE, SAMPLES, SYMBOLS].map((kind, at) => ({
+    sections: [SERIES, PROFILES, NAMES, SAMPLES, SYMBOLS].map((kind, at) => ({
       $typeName: "hearth.block.v1.Section" as const,
       kind,
       offset: BigInt(n * 40_000 + at * 6_000),

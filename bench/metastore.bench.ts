@@ -28,7 +28,7 @@ const DAY_MS = 86_400_000;
 const START_MS = 1_767_225_600_000;
 const TENANTS = 50;
 const BATCH = 500;
-const KINDS: readonly SectionKind[] = ["series", "profiles", "names", "tree", "samples", "symbols"];
+const KINDS: readonly SectionKind[] = ["series", "profiles", "names", "samples", "symbols"];
 const TYPES = [
   "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
   "memory:inuse_space:bytes:space:bytes",

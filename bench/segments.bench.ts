@@ -8,7 +8,7 @@ import type { LeafDeps } from "../services/query-backend/src/leaf/execute-leaf.t
 import type { LeafQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { ALL_SAMPLES } from "../services/query-backend/src/leaf/sample-filter.ts";
 import { Program, segmentId, segmentsOf, sourceOf } from "./program-segments.ts";
-import { depsOf, readsOf, runQuery, SAMPLES, type StoredBlock } from "./rolled-up-blocks.ts";
+import { depsOf, readsOf, runQuery, SAMPLES, type StoredBlock } from "./summed-blocks.ts";
 
 const PROFILES = 120;
 const TREE: LeafQuery = { type: "tree", selector: ALL_SAMPLES };

@@ -55,7 +55,7 @@ function blocksOfService(): Uint8Array[] {
     for (let i = 0; i < profiles; i++) merger.add(decodeProfileColumns(program.profile(SAMPLES)));
     const sink = new MemoryPartSink();
     const identity = { tenant: "anonymous", shard: 1, level: 3, createdBy: "" };
-    const writer = new BlockWriter(identity, sink, { rollups: true });
+    const writer = new BlockWriter(identity, sink);
     writer.addDataset("anonymous", program.service, merger.build());
     writer.finish(`01J2VJQPYDC160REPAD2VN${String(number).padStart(4, "0")}`);
     return sink.build();

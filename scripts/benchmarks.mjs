@@ -43,7 +43,7 @@ export const MICRO = {
   placement: { about: "Chooses shards and segment writers." },
   pprof: { about: "Encodes and decodes pprof." },
   prepare: { about: "Prepares a pushed profile for storage." },
-  rollups: { about: "Queries blocks that hold sums." },
+  summaries: { about: "Queries blocks that hold sums." },
   rpc: { about: "Makes concurrent calls over each transport." },
   segments: { about: "Builds, merges and queries segments, as logs and merged." },
   "segment-writer": { about: "Plans a flush and builds a segment." },

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
-import { exactToBigInt, heap } from "@hearth/columns";
+import { exactToBigInt } from "@hearth/columns";
 import { detectFormat } from "@hearth/formats";
 import type * as LocalFiles from "@hearth/formats/local-file";
 import { FORMATS } from "@hearth/formats/table";
@@ -13,10 +13,10 @@ import { buildPprof, type PprofSketch, type SampleSketch } from "@hearth/testing
 import { beforeAll, describe, expect, it } from "@jest/globals";
 import { build, stop } from "esbuild";
 
-import { buildCallTree, functionNames } from "../libs/block/src/dataset-call-tree.ts";
 import { realFile, realFileNames } from "../libs/formats/test/real-files.ts";
 import { testBench } from "../services/distributor/test/support/fakes.ts";
 import { upload } from "../services/distributor/test/support/upload.ts";
+import { CallTable } from "../services/query-backend/src/leaf/call-table.ts";
 import { readFile as readAdHoc, treeOf } from "../services/tenant-api/src/ad-hoc/read-file.ts";
 
 /** The values by stack, for one sample type. A stack looks like `root;caller;leaf`. */
@@ -141,12 +141,14 @@ async function ingested(file: Uint8Array): Promise<Stacks[]> {
   if (response.statusCode !== 200) throw new Error(response.json<{ message: string }>().message);
   const byType: Record<string, Stacks> = {};
   for (const { series, rows, samples, symbols } of bench.writer.columns) {
-    const tree = buildCallTree(symbols, functionNames(symbols, heap), heap);
-    const paths = pathsOf(tree, (name) => stringAt(tree.names, name));
+    const table = new CallTable(0);
+    const nodeOf = table.merge(symbols);
+    const { parent, frame, frames } = table.view();
+    const paths = pathsOf({ parent, name: frame }, (at) => stringAt(frames.strings, frames.name[at]!));
     for (let row = 0; row < rows.count; row++) {
       const stacks = (byType[labelValue(series[rows.series[row]!]!.labels, "__profile_type__")] ??= {});
       for (let at = rows.firstSample[row]!; at < rows.firstSample[row + 1]!; at++) {
-        const path = paths[tree.nodeOf[samples.stacktrace[at]!]!]!;
+        const path = paths[nodeOf[samples.stacktrace[at]!]!]!;
         stacks[path] = (stacks[path] ?? 0) + Number(exactToBigInt(samples.value, at));
       }
     }

@@ -25,7 +25,7 @@ import {
 import { queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
 import { planQuery } from "../../services/query-frontend/src/plan/plan-query.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
-import { plannedBlocks, TREE_SECTIONS } from "../../services/query-frontend/src/execute/planned-blocks.ts";
+import { plannedBlocks, SAMPLE_SECTIONS } from "../../services/query-frontend/src/execute/planned-blocks.ts";
 import { BLOCK_COST_BYTES } from "../../services/query-frontend/src/service.ts";
 import { segmentOf } from "./place-load.ts";
 import { outputsOf, POLL, type ShardLoad } from "./run-shard.ts";
@@ -138,7 +138,7 @@ export function planFlameGraph(
     return toBinary(QueryMetadataResponseSchema, yield* blocksResponse(blocks, new PackedBlockList()));
   }
   function* plan(response: Uint8Array): Stepwise<number[]> {
-    const blocks = yield* plannedBlocks(fromBinary(QueryMetadataResponseSchema, response), TREE_SECTIONS);
+    const blocks = yield* plannedBlocks(fromBinary(QueryMetadataResponseSchema, response), SAMPLE_SECTIONS);
     return [blocks.length, (yield* planQuery(blocks, bounds)).leaves.length];
   }
   const found = timed(() => longestStep(lookUp()));

@@ -24,7 +24,7 @@ export const MINUTE_MS = 60_000;
 export const DOWNSAMPLED = 5;
 
 export interface Storage {
-  /** 0 keeps the segments. From 2 on, blocks have rollups. */
+  /** 0 keeps the segments. From 2 on, blocks have summaries. */
   readonly level: number;
   /** With 1, each block is read by a backend of its own if possible. */
   readonly leafBytes: number;
@@ -40,7 +40,7 @@ export const STORAGES: readonly Storage[] = [
   { level: DOWNSAMPLED, leafBytes: 1 },
 ];
 
-/** Draws samples from a small pool, because compaction writes rollups only if stacks repeat. */
+/** Draws samples from a small pool, because compaction writes summaries only if stacks repeat. */
 export function anySamples(stacks: readonly string[]): fc.Arbitrary<[stack: string, value: bigint][]> {
   return fc.array(fc.tuple(fc.constantFrom(...stacks), fc.bigInt(1n, 10n ** 10n)), {
     minLength: 1,

@@ -32,10 +32,9 @@ export async function storedData(folder: string): Promise<StoredData> {
       const columns = await readDataset(bytes, dataset);
       for (const { labels } of columns.series)
         series.add(`${tenant}/${service}/${labelValue(labels, "pod")}`);
-      const { names } = columns.tree;
-      for (let name = 0; name < names.offsets.length - 1; name++) {
-        functions.add(`${tenant}/${stringAt(names, name)}`);
-      }
+      const { symbols } = columns;
+      for (const name of symbols.functions.name)
+        functions.add(`${tenant}/${stringAt(symbols.strings, name)}`);
     }
   }
   return { series: [...series].sort(), functions: [...functions].sort() };

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 
 import {
   BlockWriter,
@@ -9,16 +10,19 @@ import {
   decodeLogRows,
   decodeNames,
   decodeProfiles,
-  decodeRollups,
   decodeSamples,
   decodeSeriesSection,
+  decodeSummary,
+  decodeSummaryHead,
   decodeSymbols,
-  decodeTree as decodeCallTree,
   fetchSections,
   MemoryPartSink,
   type DatasetMeta,
   type SectionKind,
   type StoredRows,
+  type StoredSection,
+  type SummaryHead,
+  type SummaryPage,
 } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { decodeOtlpExport, decodeOtlpExportJson } from "@hearth/formats/otlp";
@@ -76,7 +80,7 @@ export async function loadDecoders(): Promise<Decoder[]> {
     { name: "tree", corpus: [encodeTree(smallTree())], decode: decodeTree },
     { name: "block metadata", corpus: [segment.meta], decode: decodeBlockMeta },
     { name: "block", corpus: [segment.bytes], decode: readBlockMeta },
-    ...(await sectionDecoders(blockWithRollups(profile))),
+    ...(await sectionDecoders(settledBlock(profile))),
     ...(await logDecoders(segment.bytes)),
     {
       name: "selector",
@@ -111,10 +115,29 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
     profiles: (bytes) =>
       decodeSamples(sections.get("samples")!, { stored: decodeRows(bytes), stacktraceCount }),
     names: decodeNames,
-    tree: (bytes) => decodeCallTree(bytes, names),
     samples: (bytes) => decodeSamples(bytes, { stored, stacktraceCount }),
     symbols: (bytes) => decodeSymbols(bytes, names),
-    rollup: (bytes) => decodeRollups(bytes, [PROFILE_TYPE]),
+    summary: (bytes) => readSummary(decodeSummaryHead(bytes), sections.get("sums")!, sections),
+    sums: (bytes) => readSummary(decodeSummaryHead(sections.get("summary")!), bytes, sections),
+  });
+}
+
+/** Decodes the pages of all types. They get fresh checksums, so that damage reaches the decoders. */
+function readSummary({ types, frames }: SummaryHead, sums: Uint8Array, sections: Sections): unknown {
+  const part = (stored: Uint8Array, page?: SummaryPage): StoredSection => {
+    const plain = {
+      offset: 0,
+      sizeBytes: stored.length,
+      rawSizeBytes: stored.length,
+      codec: "none",
+    } as const;
+    return { section: { ...plain, ...page, kind: "sums", crc: crc32(stored) }, stored };
+  };
+  return types.map((type) => {
+    const pages = [frames, ...type.pages].map((page) =>
+      part(sums.subarray(page.offset, page.offset + page.sizeBytes), page),
+    );
+    return decodeSummary([part(sections.get("names")!), ...pages], type, "fuzz");
   });
 }
 
@@ -150,10 +173,10 @@ function namedDecoders(
 }
 
 /** Builds a block with a single dataset that contains every kind of section. */
-function blockWithRollups(profile: ReturnType<typeof profileColumns>): Uint8Array {
+function settledBlock(profile: ReturnType<typeof profileColumns>): Uint8Array {
   const sink = new MemoryPartSink();
   const identity = { tenant: "acme", shard: 1, level: 2, createdBy: "" };
-  const writer = new BlockWriter(identity, sink, { rollups: true });
+  const writer = new BlockWriter(identity, sink);
   const merger = new ProfileMerger();
   merger.add(profile);
   writer.addDataset("acme", "api", merger.build());

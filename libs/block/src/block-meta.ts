@@ -89,10 +89,8 @@ export type SectionKind =
   | "series"
   | "profiles"
   | "names"
-  | "tree"
   | "samples"
   | "symbols"
-  | "rollup"
   | "summary"
   | "sums"
   | "rows"
@@ -102,7 +100,7 @@ export type SectionCodec = "none" | "zstd";
 /**
  * Sections that a dataset may lack, because their content can be derived from the other sections.
  */
-export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["rollup", "summary", "sums"];
+export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["summary", "sums"];
 
 /**
  * Returns whether a dataset is a log: the batches of its pushes, stored as they arrived. All other

@@ -17,23 +17,21 @@ import {
   type Section,
   type SectionKind,
 } from "./block-meta.ts";
-import { buildCallTree, functionNames, hasUnnamedFrames } from "./dataset-call-tree.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { compressSection, type Effort } from "./codec/section-codec.ts";
 import { encodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
 import { depthFirst, renumbered } from "./depth-first.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
+import { functionNames } from "./function-names.ts";
 import { indexedLabelSets } from "./indexed-labels.ts";
 import type { PartSink } from "./part-sink.ts";
 import { profileEnds } from "./profile-ends.ts";
-import { rollUp } from "./roll-up.ts";
 import { encodeLogSection, countsOf } from "./sections/log-sections.ts";
+import { encodeNames } from "./sections/names-section.ts";
 import { encodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
-import { encodeRollups } from "./sections/rollup-section.ts";
 import { SamplesWriter } from "./sections/samples-writer.ts";
 import { encodeSeriesSection } from "./sections/series-section.ts";
 import { encodeSymbols, symbolCounts } from "./sections/symbols-section.ts";
-import { encodeNames, encodeTree } from "./sections/tree-section.ts";
 import { encodeSummary, sumByFunction } from "./summary/write-summary.ts";
 import { TypeSums } from "./type-sums.ts";
 
@@ -53,8 +51,6 @@ const PADDING = new Uint8Array(ALIGNMENT);
 export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "level" | "createdBy"> {}
 
 export interface BlockWriterOptions {
-  /** Whether to write a rollup section for each dataset. */
-  readonly rollups?: boolean;
   /** The number of nodes in the first page of a summary. Tests make it small. */
   readonly firstPageNodes?: number;
   /** The newest version of the format that the block may have. By default, any. */
@@ -142,10 +138,7 @@ export class BlockWriter {
       this.#write(bytes);
     };
     const samples = new SamplesWriter({ write }, memory, this.#options.pageValues);
-    const sums =
-      this.#options.rollups || this.#identity.level >= SETTLED_LEVEL
-        ? new TypeSums(stacktraceCount, memory)
-        : undefined;
+    const sums = this.#identity.level >= SETTLED_LEVEL ? new TypeSums(stacktraceCount, memory) : undefined;
     return {
       add: (page, series, keys) => {
         samples.add(page, keys);
@@ -287,14 +280,14 @@ function* encodeSections(
   columns: DatasetTables,
   { stored, sums }: { stored: StoredRows; sums: TypeSums | undefined },
   memory: Memory,
-  { rollups, firstPageNodes }: BlockWriterOptions,
+  { firstPageNodes }: BlockWriterOptions,
 ): Generator<EncodedSection> {
   yield { kind: "series", raw: encodeSeriesSection(columns.series, memory), compression: "normal" };
   yield { kind: "profiles", raw: encodeProfiles(stored), compression: "own" };
   const names = functionNames(columns.symbols, memory);
   const nameCount = names.interner.count;
   const functionsOnly = names.interner.view();
-  const types = sums ? rollUp(sums, memory) : [];
+  const types = sums?.worthStoring() ?? [];
   const summary =
     types.length > 0 &&
     encodeSummary(
@@ -304,17 +297,8 @@ function* encodeSections(
     );
   // A query reads `series` together with `summary`, and `names` together with the start of `sums`.
   if (summary) yield { kind: "summary", raw: summary.head, compression: "normal" };
-  // A name for every address would be larger than the symbols, and may be replaced by a better one
-  // later. Readers therefore build the tree of such a dataset themselves.
-  const tree = hasUnnamedFrames(columns.symbols) ? undefined : buildCallTree(columns.symbols, names, memory);
-  yield { kind: "names", raw: encodeNames(tree?.names ?? functionsOnly, memory), compression: "normal" };
+  yield { kind: "names", raw: encodeNames(functionsOnly, memory), compression: "normal" };
   if (summary) yield { kind: "sums", raw: summary.sums, compression: "own" };
-  if (tree) yield { kind: "tree", raw: encodeTree(tree, memory), compression: "normal" };
-  // Write the rollup section right after the tree section, because queries read the two together.
-  if (rollups && types.length > 0) {
-    const ends = profileEnds(columns.rows, memory);
-    yield { kind: "rollup", raw: encodeRollups({ types, ends }, memory), compression: "normal" };
-  }
   const symbols = arrangeSymbols(columns.symbols, { names: functionsOnly, nameOf: names.nameOf }, memory);
   yield { kind: "symbols", raw: encodeSymbols(symbols, nameCount, memory), compression: "normal" };
 }

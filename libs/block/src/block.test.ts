@@ -1,7 +1,6 @@
 import { Arena } from "@hearth/columns";
 import { describe, expect, it } from "@jest/globals";
 import { encodeProfileColumns, ProfileMerger, type ProfileColumns } from "@hearth/profile";
-import { stringAt } from "@hearth/symbols";
 import { buildProfileColumns, sketchRows, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import { readDataset } from "../test/support/read-dataset.ts";
@@ -9,10 +8,8 @@ import {
   type BlockMeta,
   BlockWriter,
   buildSegment,
-  type DatasetCallTree,
   decodeBlockMeta,
   encodeBlockMeta,
-  hasSection,
   MemoryPartSink,
 } from "./index.ts";
 import { readBlockMeta } from "../test/support/read-block-meta.ts";
@@ -61,16 +58,6 @@ function blockOf(datasets: readonly ProfileColumns[]): { bytes: Uint8Array; meta
   return { bytes: sink.build(), meta };
 }
 
-/**
- * Returns the function names on the path from the root to `node`, joined by semicolons. Inlined
- * calls appear as separate frames.
- */
-function nodePath({ names, parent, name }: DatasetCallTree, node: number): string {
-  const frames: string[] = [];
-  for (let at = node; at !== 0; at = parent[at]!) frames.unshift(stringAt(names, name[at]!));
-  return frames.join(";");
-}
-
 const withoutSpanZero = (rows: readonly RowSketch[]): RowSketch[] =>
   rows.map((row) => ({
     ...row,
@@ -78,7 +65,7 @@ const withoutSpanZero = (rows: readonly RowSketch[]): RowSketch[] =>
   }));
 
 describe("block", () => {
-  it("restores every dataset, with the call tree of its stack traces", async () => {
+  it("restores every dataset", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.array(anyRow, { minLength: 1, maxLength: 6 }), { minLength: 1, maxLength: 3 }),
@@ -89,13 +76,6 @@ describe("block", () => {
           for (const [i, columns] of written.entries()) {
             const read = await readDataset(bytes, meta.datasets[i]!);
             expect(sketchRows(read)).toEqual(withoutSpanZero(sketchRows(columns)));
-            const paths = Array.from(read.tree.nodeOf, (node) => nodePath(read.tree, node));
-            const stacks = sketchRows(read).flatMap((row) => row.samples.map(([stack]) => stack));
-            expect(paths).toEqual(
-              expect.arrayContaining(
-                stacks.map((stack) => stack.replaceAll("+", ";").replace("0x", "app!0x")),
-              ),
-            );
           }
         },
       ),
@@ -225,20 +205,6 @@ describe("buildSegment", () => {
       ),
       { numRuns: 50 },
     );
-  });
-
-  it.each([
-    { stack: "main;0x7f01", want: { formatVersion: 4, hasTree: false } },
-    { stack: "main;work", want: { formatVersion: 4, hasTree: true } },
-  ])("leaves it to readers to name addresses: $stack", ({ stack, want }) => {
-    const encoded = encodeProfileColumns(buildProfileColumns([{ ...row, samples: [[stack, 1n]] }]));
-    const batches = Array.from({ length: 16 }, () => encoded);
-    const { bytes } = buildSegment({
-      ...SEGMENT,
-      datasets: [{ tenant: "acme", service: "shop", batches }],
-    });
-    const { formatVersion, datasets } = readBlockMeta(bytes);
-    expect({ formatVersion, hasTree: hasSection(datasets[0]!, "tree") }).toEqual(want);
   });
 
   it("leaves out a dataset whose profile types are too long for the index", () => {

@@ -7,7 +7,7 @@ import type { DatasetMeta, SectionKind } from "./block-meta.ts";
 import { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
 import { decodeSeriesSection } from "./sections/series-section.ts";
 import { decodeSymbols } from "./sections/symbols-section.ts";
-import { decodeNames } from "./sections/tree-section.ts";
+import { decodeNames } from "./sections/names-section.ts";
 
 /** The sections that {@link decodeDataset} needs. */
 export const DATASET_SECTIONS: readonly SectionKind[] = ["series", "profiles", "names", "symbols"];

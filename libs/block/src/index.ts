@@ -9,7 +9,6 @@ export type {
 export { hasSection, INDEXED_LABELS, isLog } from "./block-meta.ts";
 export { BlockWriter, type BlockIdentity } from "./block-writer.ts";
 export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput } from "./build-segment.ts";
-export { callTreeOf, type DatasetCallTree } from "./dataset-call-tree.ts";
 export {
   blockMetaFromWire,
   blockMetaMemoryBytes,
@@ -56,16 +55,14 @@ export {
   profileMarks,
   type TimeSpan,
 } from "./profile-ends.ts";
-export { PROFILE_TYPE_LABEL, type Rollup } from "./roll-up.ts";
 export { type PageSource, readSamplePages } from "./read-sample-pages.ts";
 export { decodeLogBatches, decodeLogRows } from "./sections/log-sections.ts";
 export { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
-export { type DatasetRollups, decodeRollups } from "./sections/rollup-section.ts";
 export { decodeSamples } from "./sections/samples-section.ts";
 export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
 export { decodeSymbols } from "./sections/symbols-section.ts";
-export { decodeNames, decodeTree } from "./sections/tree-section.ts";
+export { decodeNames } from "./sections/names-section.ts";
 export { decodeSummary, nodeCountOf, type Summary, summaryParts } from "./summary/read-summary.ts";
 export {
   decodeSummaryHead,
@@ -74,3 +71,4 @@ export {
   type SummedType,
 } from "./summary/summary-head.ts";
 export { type Tier, TIERS, tierOfLevel } from "./tiers.ts";
+export { PROFILE_TYPE_LABEL } from "./type-sums.ts";

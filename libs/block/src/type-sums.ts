@@ -2,18 +2,25 @@ import { ExactSums, grown, type ExactColumn, type Memory } from "@hearth/columns
 import { labelValue } from "@hearth/labels";
 import type { SampleColumns, SamplePage, Series } from "@hearth/profile";
 
+export const PROFILE_TYPE_LABEL = "__profile_type__";
+
+/**
+ * A type gets a summary only if each of its sums replaces at least this many samples on average.
+ * Otherwise, reading the summary would cost almost as much as reading the samples.
+ */
+const MIN_SAMPLES_PER_SUM = 2;
+
 /** The exact sum of all rows of one profile type in a dataset. */
 export interface TypeSum {
   /** The label `__profile_type__`, or an empty string for series without it. */
   readonly profileType: string;
   readonly rowCount: number;
-  readonly sampleCount: number;
-  /** One sum for each stack trace of the dataset. */
-  readonly sums: ExactColumn;
+  /** Returns one sum for each stack trace of the dataset. For a rare type, it allocates them. */
+  byStacktrace(): ExactColumn;
 }
 
 /** Adds up the samples of a dataset by profile type and stack trace, page by page. */
-export class TypeSums implements Iterable<TypeSum> {
+export class TypeSums {
   readonly #types = new Map<string, RunningSum>();
   readonly #stacktraceCount: number;
   readonly #memory: Memory;
@@ -26,27 +33,32 @@ export class TypeSums implements Iterable<TypeSum> {
   /** Adds the selected rows, which refer to `series`. */
   add({ rows, selected, samples }: SamplePage, series: readonly Series[]): void {
     for (const row of selected) {
-      const type = labelValue(series[rows.series[row]!]!.labels, "__profile_type__");
+      const type = labelValue(series[rows.series[row]!]!.labels, PROFILE_TYPE_LABEL);
       let sum = this.#types.get(type);
-      if (!sum) this.#types.set(type, (sum = new RunningSum(this.#stacktraceCount, this.#memory)));
+      if (!sum) this.#types.set(type, (sum = new RunningSum(type, this.#stacktraceCount, this.#memory)));
       sum.addRow(samples, rows.firstSample[row]!, rows.firstSample[row + 1]!);
     }
   }
 
-  /** Yields the sums, sorted by profile type. */
-  *[Symbol.iterator](): Generator<TypeSum> {
-    for (const profileType of [...this.#types.keys()].sort()) {
-      const sum = this.#types.get(profileType)!;
-      yield { profileType, rowCount: sum.rowCount, sampleCount: sum.sampleCount, sums: sum.byStacktrace() };
-    }
+  /** Returns the types that should get a summary, sorted by name. */
+  worthStoring(): TypeSum[] {
+    const types = [...this.#types.keys()].sort().map((name) => this.#types.get(name)!);
+    return types.filter((type) => countSums(type.byStacktrace()) * MIN_SAMPLES_PER_SUM <= type.sampleCount);
   }
+}
+
+function countSums({ low, high }: ExactColumn): number {
+  let count = 0;
+  for (let i = 0; i < low.length; i++) if (low[i] !== 0 || high?.[i]) count++;
+  return count;
 }
 
 /**
  * A service can have thousands of types. So that rare ones don't take a sum for every stack trace,
  * a type's samples are merely listed as long as that takes much less memory.
  */
-class RunningSum {
+class RunningSum implements TypeSum {
+  readonly profileType: string;
   rowCount = 0;
   sampleCount = 0;
   readonly #stacktraceCount: number;
@@ -55,7 +67,8 @@ class RunningSum {
   #list: Float64Array = new Float64Array();
   #sums: ExactSums | undefined;
 
-  constructor(stacktraceCount: number, memory: Memory) {
+  constructor(profileType: string, stacktraceCount: number, memory: Memory) {
+    this.profileType = profileType;
     this.#stacktraceCount = stacktraceCount;
     this.#memory = memory;
   }

@@ -3,15 +3,14 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { exactToBigInt, LARGEST } from "@hearth/columns";
 import { type RowSketch, sketchRows, stackOf } from "@hearth/testing";
-import { decodeRollups, fetchSections } from "../src/index.ts";
+import { decodeSummary, decodeSummaryHead, fetchParts, fetchSections, summaryParts } from "../src/index.ts";
 import { readBlockMeta } from "./support/read-block-meta.ts";
 import {
   fiveMinuteRows,
   gatheredRows,
   goldenRows,
-  namedRows,
   oneHourRows,
-  rolledUpRows,
+  repeatedRows,
   sharedRows,
 } from "./support/golden-rows.ts";
 import { blockId } from "./support/merge-fixture.ts";
@@ -24,7 +23,7 @@ const golden = [
     file: "large-sums-v4.bin",
     level: 2,
     tenants: ["acme"],
-    rows: rolledUpRows,
+    rows: repeatedRows,
     origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
   // In the next three blocks, rows reuse the stack traces and values of earlier rows.
@@ -37,16 +36,15 @@ const golden = [
     origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
   {
-    file: "rolled-up-v4.bin",
+    file: "summarized-v4.bin",
     level: 2,
     tenants: ["acme"],
     rows: sharedRows,
     origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
-  { file: "with-tree-v4.bin", level: 0, tenants: ["acme"], rows: namedRows, origin: undefined },
   { file: "log-v4.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
   {
-    file: "without-tree-v4.bin",
+    file: "merged-log-v4.bin",
     level: 1,
     tenants: ["acme"],
     rows: goldenRows,
@@ -101,21 +99,23 @@ describe("a stored block", () => {
       read: (offset: number, length: number) => Promise.resolve(object.subarray(offset, offset + length)),
     };
     const signal = new AbortController().signal;
-    const sections = await fetchSections(dataset!, ["rollup"], { reader, block: "b" }, signal);
-    const { symbols } = await readDataset(object, dataset!);
-    const { types, ends } = decodeRollups(sections.get("rollup")!, TYPES)!;
-    const read = types.map(({ rowCount, stacktrace, value }) => {
-      const samples = Array.from(stacktrace, (stack, i): [string, bigint] => [
-        stackOf(symbols, stack),
-        exactToBigInt(value, i),
-      ]);
-      return { rowCount, sums: sumByStack(samples) };
-    });
+    const sections = await fetchSections(dataset!, ["summary"], { reader, block: "b" }, signal);
+    const { types, frames, ends } = decodeSummaryHead(sections.get("summary")!);
+    const read = [];
+    for (const type of types) {
+      const parts = await fetchParts(summaryParts(dataset!, [frames, ...type.pages], "b"), reader, signal);
+      const { symbols, self, rowCount } = decodeSummary(parts, type, "b");
+      const nodes = Array.from(
+        self.low,
+        (_, node) => [stackOf(symbols, node), exactToBigInt(self, node)] as const,
+      );
+      read.push({ rowCount, sums: sumByStack(nodes.filter(([, value]) => value > 0n)) });
+    }
     expect(read).toEqual(TYPES.map((type) => sumsOf(type)));
     // A mark is a 32-bit hash of a profile ID. In these test IDs only the last byte is non-zero,
     // and the hash turns that byte into the most significant byte of the mark.
     const marks = Uint32Array.from([1, 2, 11, 12, 21, 22], (id) => id * 2 ** 24);
-    const times = rolledUpRows["acme"]!.map(({ timeMs }) => timeMs);
+    const times = repeatedRows["acme"]!.map(({ timeMs }) => timeMs);
     const range = { startMs: Math.min(...times), endMs: Math.max(...times) + 1 };
     expect(ends.head).toEqual({ ...range, marks });
     expect(ends.tail).toEqual({ startMs: range.endMs, endMs: range.endMs, marks: new Uint32Array(0) });
@@ -129,19 +129,20 @@ describe("a stored block", () => {
 const TYPES = ["process_cpu:cpu:nanoseconds:cpu:nanoseconds", "process_cpu:samples:count:cpu:nanoseconds"];
 
 function sumsOf(type: string): { rowCount: number; sums: Record<string, bigint> } {
-  const rows: readonly RowSketch[] = rolledUpRows["acme"]!.filter(
+  const rows: readonly RowSketch[] = repeatedRows["acme"]!.filter(
     ({ labels }) => labels["__profile_type__"] === type,
   );
   return { rowCount: rows.length, sums: sumByStack(rows.flatMap(({ samples }) => samples)) };
 }
 
 /**
- * Sums the sample values, grouped by the text of their stack traces. Stack traces that differ only
- * in their addresses are therefore combined. Sums saturate at the largest signed 64-bit integer.
+ * Sums the sample values, grouped by the text of their stack traces. An inlined call counts as a frame
+ * of its own. Sums saturate at the largest signed 64-bit integer.
  */
 function sumByStack(samples: readonly (readonly [string, bigint, ...unknown[]])[]): Record<string, bigint> {
   const sums: Record<string, bigint> = {};
-  for (const [stack, value] of samples) {
+  for (const [text, value] of samples) {
+    const stack = text.replaceAll("+", ";");
     const sum = (sums[stack] ?? 0n) + value;
     sums[stack] = sum < LARGEST ? sum : LARGEST;
   }

@@ -178,7 +178,7 @@ class StacktraceSums {
     for (let i = 0; i < count; i++) {
       const at = stacktrace[i]!;
       low[i] = this.#sums.low[at]!;
-      if (high) high[i] = this.#sums.high![at]!;
+      if (high) high[i] = this.#sums.high[at]!;
       this.#sums.clear(at);
       this.#isTouched[at] = 0;
     }

@@ -223,7 +223,6 @@ export function blockMeta(overrides: MessageInitShape<typeof BlockMetaSchema> = 
     SectionKind.SERIES,
     SectionKind.PROFILES,
     SectionKind.NAMES,
-    SectionKind.TREE,
     SectionKind.SAMPLES,
     SectionKind.SYMBOLS,
   ];

@@ -215,11 +215,7 @@ export class BlockMerge<Sink extends PartSink> {
   #openOutput(tenant: string): WrittenOutput<Sink> {
     const { shard, level } = this.#plan;
     const sink = this.#openSink(tenant);
-    const options = {
-      rollups: level >= SETTLED_LEVEL,
-      maxFormatVersion: this.#maxFormatVersion,
-      pageValues: this.#pageValues,
-    };
+    const options = { maxFormatVersion: this.#maxFormatVersion, pageValues: this.#pageValues };
     return { tenant, sink, writer: new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, options) };
   }
 

@@ -4,7 +4,7 @@ import { StringInterner, stringAt } from "@hearth/symbols";
 import type { Series } from "@hearth/profile";
 import { type LabelColumn, type SeriesIndex, buildSeriesIndex } from "@hearth/labels";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
-import { readStrings, writeStrings } from "./tree-section.ts";
+import { readStrings, writeStrings } from "./names-section.ts";
 
 /**
  * Encodes the `series` section, which contains a string table, the number of series, one column per

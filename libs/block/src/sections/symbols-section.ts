@@ -11,7 +11,7 @@ import {
 } from "@hearth/symbols";
 import type { DatasetMeta } from "../block-meta.ts";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
-import { readStrings, writeStrings } from "./tree-section.ts";
+import { readStrings, writeStrings } from "./names-section.ts";
 
 /*
  * Function names are stored at the start of the `names` section, and all other symbol data in the

@@ -5,7 +5,7 @@ import type { DatasetMeta, Section } from "../block-meta.ts";
 import { openSection } from "../codec/section-codec.ts";
 import { sectionOf, type StoredSection } from "../dataset-reader.ts";
 import { decodeSymbols } from "../sections/symbols-section.ts";
-import { decodeNames } from "../sections/tree-section.ts";
+import { decodeNames } from "../sections/names-section.ts";
 import type { SummaryPage, SummedType } from "./summary-head.ts";
 import { TreePageDecoder } from "./tree-pages.ts";
 

@@ -5,9 +5,9 @@ import { PrefixTree, type StringInterner, type Symbols } from "@hearth/symbols";
 import { arrangeSymbols } from "../arrange-symbols.ts";
 import { SectionWriter } from "../codec/section-bytes.ts";
 import { compressSection } from "../codec/section-codec.ts";
-import { functionNames, hasUnnamedFrames } from "../dataset-call-tree.ts";
-import type { Rollup } from "../roll-up.ts";
+import { functionNames, hasUnnamedFrames } from "../function-names.ts";
 import { encodeSymbols } from "../sections/symbols-section.ts";
+import type { TypeSum } from "../type-sums.ts";
 import { FrameTable } from "./frame-table.ts";
 import { encodeSummaryHead, type SummaryHead, type SummaryPage } from "./summary-head.ts";
 import { encodeTreePages, type TreePage } from "./tree-pages.ts";
@@ -21,7 +21,7 @@ export interface SummedTrees {
   readonly types: Iterable<SummedTree>;
 }
 
-export interface SummedTree extends Pick<Rollup, "profileType" | "rowCount"> {
+export interface SummedTree extends Pick<TypeSum, "profileType" | "rowCount"> {
   readonly tree: PrefixTree;
   /** The value of each node. Encoding overwrites it. */
   readonly self: ExactColumn;
@@ -34,18 +34,18 @@ export interface SummaryOptions extends Pick<SummaryHead, "ends" | "covers"> {
 }
 
 /** Turns sums by stack trace into trees by function. Each type is valid until the next is taken. */
-export function sumByFunction(symbols: Symbols, rollups: readonly Rollup[], memory: Memory): SummedTrees {
+export function sumByFunction(symbols: Symbols, sums: readonly TypeSum[], memory: Memory): SummedTrees {
   const frames = new FrameTable(memory);
   const tree = new PrefixTree(symbols.stacktraces.parent.length, memory);
   const nodeOf = frames.addStacks(symbols, tree);
   const self = new ExactSums(tree.count, memory);
   function* types(): Generator<SummedTree> {
-    for (const { profileType, rowCount, stacktrace, value } of rollups) {
-      const { low, high } = value;
+    for (const type of sums) {
+      const { low, high } = type.byStacktrace();
       self.low.fill(0);
       self.high?.fill(0);
-      for (let i = 0; i < stacktrace.length; i++) self.add(nodeOf[stacktrace[i]!]!, low[i]!, high?.[i]);
-      yield { profileType, rowCount, tree, self };
+      for (let i = 0; i < nodeOf.length; i++) self.add(nodeOf[i]!, low[i]!, high?.[i]);
+      yield { profileType: type.profileType, rowCount: type.rowCount, tree, self };
     }
   }
   return { frames, types: types() };

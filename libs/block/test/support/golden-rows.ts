@@ -62,9 +62,9 @@ export const goldenRows: Readonly<Record<string, readonly RowSketch[]>> = {
 
 /**
  * The golden rows repeated three times, so that each stack trace occurs often enough for the writer
- * to store rollups.
+ * to store summaries.
  */
-export const rolledUpRows: Readonly<Record<string, readonly RowSketch[]>> = {
+export const repeatedRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: goldenRows["acme"]!.flatMap((row) =>
     [0, 1, 2].map((again) => ({ ...row, timeMs: row.timeMs + again * 60_000, id: row.id + again * 10 })),
   ),
@@ -172,11 +172,3 @@ function tierRow(pod: string, seconds: number, id: number, samples: RowSketch["s
     samples,
   };
 }
-
-/** {@link sharedRows} without the samples that have unnamed frames. */
-export const namedRows: Readonly<Record<string, readonly RowSketch[]>> = {
-  acme: sharedRows["acme"]!.map((row) => ({
-    ...row,
-    samples: row.samples.filter(([stack]) => !stack.includes("0x")),
-  })),
-};

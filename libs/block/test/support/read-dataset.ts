@@ -4,13 +4,9 @@ import { PageCollector } from "@hearth/testing";
 import { OPTIONAL_SECTIONS } from "../../src/block-meta.ts";
 import { decodeDataset } from "../../src/decode-dataset.ts";
 import {
-  callTreeOf,
-  type DatasetCallTree,
   type DatasetMeta,
   decodeLogBatches,
   decodeLogRows,
-  decodeNames,
-  decodeTree,
   fetchSections,
   isLog,
   type RangeReader,
@@ -22,24 +18,18 @@ const never = new AbortController().signal;
 
 /**
  * Decodes all required sections of a dataset from a block in memory. The batches of a log are
- * merged, and the tree is built if the dataset stores none.
+ * merged.
  */
-export async function readDataset(
-  object: Uint8Array,
-  dataset: DatasetMeta,
-): Promise<ProfileColumns & { tree: DatasetCallTree }> {
+export async function readDataset(object: Uint8Array, dataset: DatasetMeta): Promise<ProfileColumns> {
   const kinds = dataset.sections.map(({ kind }) => kind).filter((kind) => !OPTIONAL_SECTIONS.includes(kind));
   const reader = {
     read: (offset: number, length: number) => Promise.resolve(object.subarray(offset, offset + length)),
   };
   const sections = await fetchSections(dataset, kinds, { reader, block: "b" }, never);
   if (isLog(dataset)) decodeLogRows(sections.get("rows")!, dataset);
-  const columns = isLog(dataset)
+  return isLog(dataset)
     ? ProfileMerger.merge(decodeLogBatches(sections.get("batches")!, dataset))
     : await readPages(dataset, sections, reader);
-  const stored = sections.get("tree");
-  const tree = stored ? decodeTree(stored, decodeNames(sections.get("names")!)) : callTreeOf(columns.symbols);
-  return { ...columns, tree };
 }
 
 async function readPages(

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { encodeProfileColumns } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { BLOCK_FORMATS, buildSegment } from "../../src/index.ts";
-import { goldenRows, namedRows, rolledUpRows, sharedRows, tierSources } from "./golden-rows.ts";
+import { goldenRows, repeatedRows, sharedRows, tierSources } from "./golden-rows.ts";
 import { blockId, blockOf, merge, type StoredBlock } from "./merge-fixture.ts";
 import { readBlockMeta } from "./read-block-meta.ts";
 
@@ -41,13 +41,12 @@ async function levelTwo(rows: readonly RowSketch[]): Promise<StoredBlock> {
 const tierSource = await levelTwo(tierSources);
 const fiveMinutes = await merged([tierSource], 5);
 const blocks = {
-  "large-sums": await levelTwo(rolledUpRows["acme"]!),
+  "large-sums": await levelTwo(repeatedRows["acme"]!),
   segment: segment(sharedRows["acme"]!),
   merged: await merged(halves(sharedRows["acme"]!)),
-  "rolled-up": await levelTwo(sharedRows["acme"]!),
-  "with-tree": segment(namedRows["acme"]!),
+  summarized: await levelTwo(sharedRows["acme"]!),
   log: log(),
-  "without-tree": await merged([log()]),
+  "merged-log": await merged([log()]),
   gathered: await merged([tierSource], 4),
   "summed-5m": fiveMinutes,
   "summed-1h": await merged([fiveMinutes], 6),

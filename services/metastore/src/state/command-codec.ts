@@ -31,9 +31,9 @@ import { checkPackedBlock, type CheckedBlock } from "../block-index/check-wire-b
  * effects, adding to the digest, and rewording text that is stored in the state, such as the reason
  * for refusing or quarantining a block.
  */
-export const STATE_VERSION = 9;
+export const STATE_VERSION = 10;
 /** The state versions whose commands this build can encode and apply. A number is never reused. */
-export const STATE_VERSIONS: VersionRange = { oldest: 9, newest: STATE_VERSION };
+export const STATE_VERSIONS: VersionRange = { oldest: 10, newest: STATE_VERSION };
 /**
  * The maximum size of an encoded command. The limit is checked before a command is proposed, and
  * again when it is applied.

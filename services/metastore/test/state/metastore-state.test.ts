@@ -111,8 +111,8 @@ describe("a command", () => {
 });
 
 describe("a block with optional sections", () => {
-  const rollup = {
-    kind: "rollup",
+  const summary = {
+    kind: "summary",
     offset: 0,
     sizeBytes: 40,
     rawSizeBytes: 90,
@@ -120,7 +120,7 @@ describe("a block with optional sections", () => {
     codec: "zstd",
   } as const;
   const plain = dataset();
-  const rolledUp = dataset({ sections: [...plain.sections, rollup] });
+  const summarized = dataset({ sections: [...plain.sections, summary] });
   const stateWith = (datasets: readonly DatasetMeta[]): MetastoreState => {
     const state = new MetastoreState();
     const envelope = { version: STATE_VERSION, stampNanos: NANOS };
@@ -129,8 +129,8 @@ describe("a block with optional sections", () => {
   };
 
   it("keeps them", () => {
-    const state = restored(stateWith([rolledUp]));
-    expect(state.index.get(first)?.datasets).toEqual([rolledUp]);
+    const state = restored(stateWith([summarized]));
+    expect(state.index.get(first)?.datasets).toEqual([summarized]);
   });
 
   it("also keeps them as the output of a job", () => {
@@ -144,7 +144,7 @@ describe("a block with optional sections", () => {
       const envelope = { version: STATE_VERSION, stampNanos: NANOS };
       return decodeCommand(encodePollJobs(request, defaultCompactionSettings, envelope));
     };
-    expect(JSON.stringify(pollOf([rolledUp]), bigintAsText)).toContain('"rollup"');
+    expect(JSON.stringify(pollOf([summarized]), bigintAsText)).toContain('"summary"');
   });
 
   const bigintAsText = (_: string, value: unknown): unknown =>

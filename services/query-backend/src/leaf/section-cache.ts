@@ -5,7 +5,7 @@ import { SharedLoads } from "./shared-loads.ts";
 export interface Cacheable<T> {
   readonly value: T;
   readonly sizeBytes: number;
-  /** Samples, trees and symbols are bulk. Series, rows, rollups and results are not. */
+  /** Samples and symbols are bulk. Series, rows, heads of summaries and results are not. */
   readonly isBulk: boolean;
   /** The compaction level of the value's block. */
   readonly level: number;

@@ -49,24 +49,24 @@ const labelIs = (name: string, wanted: string): LabelMatcher => ({
 
 describe("sections", () => {
   it.each<{ name: string; request: Partial<LeafRequest>; requests: number; bytes: number }>([
-    { name: "for a flame graph", request: {}, requests: 1, bytes: bytesOf("samples", "tree") },
+    { name: "for a flame graph", request: {}, requests: 1, bytes: bytesOf("samples", "symbols") },
     {
       name: "for a flame graph of one service and type",
       request: { matchers: [labelIs("service_name", "shop"), labelIs("__profile_type__", "cpu")] },
       requests: 1,
-      bytes: bytesOf("samples", "tree"),
+      bytes: bytesOf("samples", "symbols"),
     },
     {
       name: "for some pods, after the series, which may not match",
       request: { matchers: [labelIs("pod", "a")] },
       requests: 2,
-      bytes: sizeOf("series") + bytesOf("samples", "tree"),
+      bytes: sizeOf("series") + bytesOf("samples", "symbols"),
     },
     {
       name: "for all pods but one",
       request: { matchers: [{ name: "pod", matches: (value) => value !== "a" }] },
       requests: 1,
-      bytes: bytesOf("samples", "tree"),
+      bytes: bytesOf("samples", "symbols"),
     },
     {
       name: "for unknown pods",
@@ -112,7 +112,7 @@ describe("sections", () => {
     const { requestCount, usage } = await runQueries([one], { queries: [TREE] }, { cache });
     expect({ requestCount, bytes: usage.fetchedBytes }).toEqual({
       requestCount: 1,
-      bytes: bytesOf("samples", "tree"),
+      bytes: bytesOf("samples", "symbols"),
     });
   });
 });

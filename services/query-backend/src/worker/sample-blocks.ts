@@ -45,7 +45,7 @@ export function sampleBlocks(): SampleBlock[] {
   const { tenant } = SAMPLE;
   const origin = { shard: 1, createdBy: tenant };
   const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ ...origin, tenant, level: 2 }, sink, { rollups: true });
+  const writer = new BlockWriter({ ...origin, tenant, level: 2 }, sink);
   writer.addDataset(tenant, SERVICE, ProfileMerger.merge(profiles.slice(0, MERGED_PROFILES)));
   const merged = encodeBlockMeta(writer.finish("1".padStart(26, "0")));
   const batches = profiles.slice(MERGED_PROFILES).map((profile) => encodeProfileColumns(profile));

@@ -113,7 +113,7 @@ export interface Answer {
 }
 
 interface RunOptions {
-  /** If true, the rollups are removed from the metadata, so the queries have to read rows. */
+  /** If true, the summaries are removed from the metadata, so the queries have to read rows. */
   readonly hidden?: boolean;
   /** By default, nothing is cached. */
   readonly cache?: SectionCache;
@@ -158,7 +158,7 @@ export async function runQueries(
     endMs: Number.MAX_SAFE_INTEGER,
     matchers: [],
     queries: [TREE],
-    blocks: blocks.map(({ meta }) => (hidden ? withoutRollups(meta) : meta)),
+    blocks: blocks.map(({ meta }) => (hidden ? withoutSummaries(meta) : meta)),
     deletions: new Map(),
     omit: "nothing" as const,
     ...request,
@@ -178,10 +178,10 @@ export function damaged({ meta, bytes }: StoredBlock, kinds: readonly SectionKin
   return { meta, bytes: harmed };
 }
 
-const withoutRollups = (meta: BlockMeta): BlockMeta => ({
+const withoutSummaries = (meta: BlockMeta): BlockMeta => ({
   ...meta,
   datasets: meta.datasets.map((dataset: DatasetMeta) => ({
     ...dataset,
-    sections: dataset.sections.filter(({ kind }) => kind !== "rollup"),
+    sections: dataset.sections.filter(({ kind }) => kind !== "summary" && kind !== "sums"),
   })),
 });

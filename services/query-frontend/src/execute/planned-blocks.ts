@@ -34,19 +34,19 @@ const NO_DELETIONS: readonly DataDeletion[] = [];
 /** Sections read by each kind of query. */
 export const LABEL_SECTIONS: readonly SectionKind[] = [SectionKind.SERIES, SectionKind.ROWS];
 export const TIME_SERIES_SECTIONS: readonly SectionKind[] = [...LABEL_SECTIONS, SectionKind.PROFILES];
-export const TREE_SECTIONS: readonly SectionKind[] = [
+export const SAMPLE_SECTIONS: readonly SectionKind[] = [
   ...TIME_SERIES_SECTIONS,
   SectionKind.NAMES,
-  SectionKind.TREE,
+  SectionKind.SYMBOLS,
   SectionKind.SAMPLES,
   SectionKind.BATCHES,
 ];
-export const PPROF_SECTIONS: readonly SectionKind[] = [...TREE_SECTIONS, SectionKind.SYMBOLS];
 
 /** Returns the sections that a query reads to sum the selected samples of each profile. */
 export function sectionsFor(selector: Partial<SampleSelector> = {}): readonly SectionKind[] {
-  if (selector.withFunctions?.length || selector.withoutFunctions?.length) return PPROF_SECTIONS;
-  return selector.spanIds?.length || selector.traceIds?.length ? TREE_SECTIONS : TIME_SERIES_SECTIONS;
+  const { withFunctions, withoutFunctions, spanIds, traceIds } = selector;
+  const filtersSamples = [withFunctions, withoutFunctions, spanIds, traceIds].some((list) => list?.length);
+  return filtersSamples ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS;
 }
 
 /**
@@ -147,12 +147,7 @@ function datasetTimes({ datasets }: BlockMeta): Pick<PlannedBlock, "minTimeMs" |
 
 /** Returns how many bytes the given sections of a dataset occupy in object storage. */
 export function sectionBytes(dataset: Dataset, sections: readonly SectionKind[]): number {
-  const hasTree = dataset.sections.some(({ kind }) => kind === SectionKind.TREE);
   let sum = 0;
-  for (const { kind, sizeBytes } of dataset.sections) {
-    // If a dataset has no tree, a query builds it from the symbols.
-    const standsForTree = kind === SectionKind.SYMBOLS && !hasTree && sections.includes(SectionKind.TREE);
-    if (standsForTree || sections.includes(kind)) sum += Number(sizeBytes);
-  }
+  for (const { kind, sizeBytes } of dataset.sections) if (sections.includes(kind)) sum += Number(sizeBytes);
   return sum;
 }

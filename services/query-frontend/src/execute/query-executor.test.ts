@@ -11,7 +11,7 @@ import {
 import { AllowedOmissions } from "@hearth/proto/hearth/query/v1";
 
 import { blockMeta, callOf, END_MS, START_MS, testFrontend, type TestFrontend } from "../../test/fakes.ts";
-import { LABEL_SECTIONS, TREE_SECTIONS } from "./planned-blocks.ts";
+import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "./planned-blocks.ts";
 import type { Query } from "./query-executor.ts";
 
 const scope = {
@@ -84,7 +84,7 @@ describe("QueryExecutor.run", () => {
     test.metastore.blocks = [blocks];
     test.backend.answer = () => ({ case: "tree", value: { tree: new Uint8Array() } });
     const trees: Query = { case: "tree", value: {} };
-    const sections = TREE_SECTIONS;
+    const sections = SAMPLE_SECTIONS;
     await test.frontend.executor.run({ ...scope, sections }, trees, callOf());
     const requested = test.backend.requests.map(
       ({ startTimeMs, endTimeMs, wholeEndMs, blocks: read = [] }) => ({
@@ -111,7 +111,7 @@ describe("QueryExecutor.run", () => {
     const { frontend } = testFrontend();
     const sizeOf = async (sections = scope.sections): Promise<number> =>
       (await frontend.executor.plan({ ...scope, sections }, callOf())).readBytes;
-    expect([await sizeOf(), await sizeOf(TREE_SECTIONS)]).toEqual([10, 50]);
+    expect([await sizeOf(), await sizeOf(SAMPLE_SECTIONS)]).toEqual([10, 50]);
   });
 
   it("plans again if an object has vanished, and discards the first attempt", async () => {

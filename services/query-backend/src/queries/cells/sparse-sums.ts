@@ -1,6 +1,4 @@
-import type { Rollup } from "@hearth/block";
 import { grown, WORD } from "@hearth/columns";
-import { DataLossError } from "@hearth/errors";
 import type { SampledDataset } from "../../leaf/sample-sums.ts";
 
 /**
@@ -39,24 +37,6 @@ export class SparseSums {
     let { count } = this;
     for (let i = rows.firstSample[row]!, end = rows.firstSample[row + 1]!; i < end; i++) {
       if ((kept && kept[stacktrace[i]!] === 0) || (inSpan && !inSpan(i))) continue;
-      stacktraces[count] = numberOf[stacktrace[i]!]!;
-      values[count++] = high ? low[i]! + high[i]! * WORD : low[i]!;
-    }
-    this.count = count;
-  }
-
-  /**
-   * Appends the selected sums of a rollup. Call {@link reserve} first.
-   *
-   * @throws {DataLossError} if the rollup refers to a stack trace that is not in the dataset.
-   */
-  addRollup({ stacktrace, value: { low, high } }: Rollup, numberOf: Uint32Array, kept?: Uint8Array): void {
-    if (stacktrace.length > 0 && stacktrace.at(-1)! >= numberOf.length)
-      throw new DataLossError("block is damaged: stack trace out of range: section=rollup");
-    const { stacktraces, values } = this;
-    let { count } = this;
-    for (let i = 0; i < stacktrace.length; i++) {
-      if (kept && kept[stacktrace[i]!] === 0) continue;
       stacktraces[count] = numberOf[stacktrace[i]!]!;
       values[count++] = high ? low[i]! + high[i]! * WORD : low[i]!;
     }

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { CellsReport } from "@hearth/proto/hearth/query/v1";
 
-import { PPROF_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { EncodedCells } from "./decode-cells.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
@@ -102,7 +102,7 @@ async function fetchReports(
     maxCells: MAX_CELLS,
   };
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: PPROF_SECTIONS },
+    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS },
     (leafCount) => ({
       case: "cells",
       value: { ...query, maxSums: Math.ceil(MAX_SUMS * shareOf(leafCount)) },
@@ -149,7 +149,7 @@ export async function countSamples(
   call: MergeCall,
 ): Promise<number> {
   if (!range) return 0;
-  const scope = { tenants: call.tenants, range, matchers, sections: PPROF_SECTIONS };
+  const scope = { tenants: call.tenants, range, matchers, sections: SAMPLE_SECTIONS };
   const { leaves } = await frontend.executor.plan(scope, call);
   let count = 0;
   for (const { meta } of new Set(leaves.flatMap(({ blocks }) => blocks)))

@@ -3,7 +3,7 @@ import { mergeUsage, stepFor } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
 
-import { PPROF_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import { decodeUsage } from "../usage/decode-usage.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
@@ -108,7 +108,7 @@ async function fetchFunctionSums(
     pairRules,
   };
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: PPROF_SECTIONS },
+    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS },
     { case: "timeSeries", value: query },
     call,
   );

@@ -11,7 +11,7 @@ import {
 } from "@hearth/proto/hearth/v1";
 import { mapAhead, throwIfAborted } from "@hearth/runtime";
 
-import { PPROF_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import { columnsOf } from "./pprof-query.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
@@ -55,7 +55,7 @@ export async function listUnsymbolizedBinaries(
     NOT_STRIPPED,
     ...ofType,
   ];
-  const scope = { tenants, range, matchers, sections: PPROF_SECTIONS };
+  const scope = { tenants, range, matchers, sections: SAMPLE_SECTIONS };
   const reports = await frontend.executor.run(scope, { case: "pprof", value: { selector: {} } }, call);
   const task = {
     columns: columnsOf(reports),

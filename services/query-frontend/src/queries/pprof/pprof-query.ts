@@ -3,7 +3,7 @@ import type { Report, SampleSelectorSchema } from "@hearth/proto/hearth/query/v1
 import type { GoPGO } from "@hearth/proto/types/v1";
 import type { Encoding } from "@hearth/runtime";
 
-import { PPROF_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { GoPgo } from "./go-pgo.ts";
 import type { PprofHeader, PprofParts } from "./merge-pprof.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
@@ -45,7 +45,7 @@ export async function fetchColumns(
 ): Promise<PprofParts> {
   const { range, profileType, matchers, selector, maxNodes, goPgo } = query;
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: PPROF_SECTIONS },
+    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS },
     // Ignore the call site filter for profile-guided optimization. A call site matches frames
     // starting from the root, but PGO keeps only the frames nearest the leaf.
     { case: "pprof", value: { selector: goPgo ? { ...selector, callSite: [] } : selector } },

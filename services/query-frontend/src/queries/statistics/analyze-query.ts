@@ -6,7 +6,7 @@ import type {
   QueryScopeSchema,
 } from "@hearth/proto/querier/v1";
 
-import { PPROF_SECTIONS, sectionBytes, type PlannedBlock } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS, sectionBytes, type PlannedBlock } from "../../execute/planned-blocks.ts";
 import { queryError } from "../../execute/query-errors.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers, type Matcher } from "../../request/selectors.ts";
@@ -27,7 +27,7 @@ export async function analyzeQuery(
     tenants: call.tenants,
     range,
     matchers: analyzedMatchers(request.query),
-    sections: PPROF_SECTIONS,
+    sections: SAMPLE_SECTIONS,
   };
   const { leaves } = await planOf(frontend, scope, call);
   const segments = leaves.map(({ blocks }) => blocks.filter(({ meta: { level } }) => level === 0));
@@ -56,7 +56,7 @@ const PROFILE_SECTIONS: readonly SectionKind[] = [
   SectionKind.SAMPLES,
   SectionKind.BATCHES,
 ];
-const SYMBOL_SECTIONS: readonly SectionKind[] = [SectionKind.NAMES, SectionKind.TREE, SectionKind.SYMBOLS];
+const SYMBOL_SECTIONS: readonly SectionKind[] = [SectionKind.NAMES, SectionKind.SYMBOLS];
 
 async function planOf(
   frontend: QueryFrontend,

@@ -4,7 +4,7 @@ import { writtenAnswer } from "@hearth/rpc";
 
 import { halfOpenRange } from "../usage/usage-query.ts";
 import { UNREGISTERED_WARNING } from "../../answer-warnings.ts";
-import { PPROF_SECTIONS, TIME_SERIES_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../execute/planned-blocks.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
@@ -32,7 +32,7 @@ export async function getGroupTotals(
       tenants: call.tenants,
       range,
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
-      sections: selector ? PPROF_SECTIONS : TIME_SERIES_SECTIONS,
+      sections: selector ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     {
       case: "timeSeries",

@@ -9,7 +9,7 @@ import {
 import { ExemplarType } from "@hearth/proto/types/v1";
 import { writtenAnswer } from "@hearth/rpc";
 
-import { TIME_SERIES_SECTIONS, TREE_SECTIONS } from "../../execute/planned-blocks.ts";
+import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import { rowBounds } from "./heatmap-answer.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
@@ -40,7 +40,7 @@ export async function selectHeatmap(
     tenants: call.tenants,
     range: { startMs: range.startMs - stepMs, endMs: range.endMs },
     matchers: [...matchers, NOT_STRIPPED],
-    sections: spans ? TREE_SECTIONS : TIME_SERIES_SECTIONS,
+    sections: spans ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
   };
   const query = { originMs: BigInt(range.startMs), stepMs: BigInt(stepMs), groupBy, spans, exemplars };
   const run = (lowerBounds: number[]): Promise<Report[]> =>

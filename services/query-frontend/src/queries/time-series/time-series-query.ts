@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
-import { TIME_SERIES_SECTIONS, TREE_SECTIONS } from "../../execute/planned-blocks.ts";
+import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { TimeSeriesParts } from "./series-answer.ts";
 import type { Aggregation } from "./time-series.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
@@ -55,7 +55,7 @@ export async function fetchTimeSeries(
       tenants: call.tenants,
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
-      sections: callSite.length > 0 || exemplars === "span" ? TREE_SECTIONS : TIME_SERIES_SECTIONS,
+      sections: callSite.length > 0 || exemplars === "span" ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     (leafCount) => ({
       case: "timeSeries",

@@ -2,7 +2,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { SampleSelectorSchema, TreeQuerySchema, TreeReport } from "@hearth/proto/hearth/query/v1";
 import { type Round, SKETCH_MARGIN } from "@hearth/tree";
 
-import { TREE_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { PlanReader } from "../../execute/query-executor.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
@@ -77,7 +77,7 @@ export function readTrees<T>(
         tenants: call.tenants,
         range,
         matchers: [...matchers, NOT_STRIPPED],
-        sections: TREE_SECTIONS,
+        sections: SAMPLE_SECTIONS,
         summaries: true,
         maxLeaves,
       },

@@ -44,12 +44,12 @@ describe("a merged block", () => {
     { level: 1, has: false },
     { level: 2, has: true },
     { level: 3, has: true },
-  ])("of level $level has rollups: $has", async ({ level, has }) => {
-    expect(kindsOf(await mergedUp([row(1), row(2)], level)).includes("rollup")).toBe(has);
+  ])("of level $level has summaries: $has", async ({ level, has }) => {
+    expect(kindsOf(await mergedUp([row(1), row(2)], level)).includes("summary")).toBe(has);
   });
 
-  it("has no rollups unless a type has at least two samples per stack trace", async () => {
-    expect(kindsOf(await mergedUp([row(1), row(2, [["idle", 1n]])], 2))).not.toContain("rollup");
+  it("has no summaries unless a type has at least two samples per stack trace", async () => {
+    expect(kindsOf(await mergedUp([row(1), row(2, [["idle", 1n]])], 2))).not.toContain("summary");
   });
 
   it.each([1, 2, 3])("of level %i may contain values whose sum exceeds 64 bits", async (level) => {
@@ -70,7 +70,7 @@ describe("a merged block", () => {
     expect(blocks[0]!.meta.datasets[0]!.profileCount).toBe(2);
   });
 
-  it("has the same rows with and without rollups", async () => {
+  it("has the same rows with and without summaries", async () => {
     const placed = [row(1), row(2), row(3)];
     expect(await rowsOf(await mergedUp(placed, 3))).toEqual(await rowsOf(await mergedUp(placed, 1)));
   });
@@ -80,13 +80,13 @@ describe("optional sections", () => {
   it("are listed last in the object's metadata", async () => {
     const [block] = await mergedUp([row(1), row(2)], 2);
     expect(readBlockMeta(block!.bytes)).toEqual(block!.meta);
-    expect(kindsOf([block!]).at(-1)).toBe("rollup");
+    expect(kindsOf([block!]).slice(-2)).toEqual(["summary", "sums"]);
   });
 
-  it("are listed separately from those that every reader of version 1 knows", async () => {
+  it("are listed separately from those that every reader must know", async () => {
     const [block] = await mergedUp([row(1), row(2)], 2);
     const wire = fromBinary(BlockMetaSchema, encodeBlockMeta(block!.meta));
-    expect(wire.datasets[0]!.sections.map(({ kind }) => kind)).toEqual([5, 1, 2, 3, 4, 6]);
+    expect(wire.datasets[0]!.sections.map(({ kind }) => kind)).toEqual([5, 1, 2, 3, 6]);
     // Simulate a reader that predates the `optionalSections` field and therefore ignores it.
     const older = blockMetaFromWire({
       ...wire,
@@ -99,11 +99,11 @@ describe("optional sections", () => {
   it("are ignored if they are unknown", async () => {
     const [block] = await mergedUp([row(1), row(2)], 2);
     const wire = fromBinary(BlockMetaSchema, encodeBlockMeta(block!.meta));
-    const rollup = wire.datasets[0]!.optionalSections[0]!;
+    const summary = wire.datasets[0]!.optionalSections[0]!;
     const unknown = [
-      { ...rollup, kind: 99 as WireKind },
-      { ...rollup, codec: 99 as typeof rollup.codec },
-      { ...rollup, kind: WireKind.SERIES },
+      { ...summary, kind: 99 as WireKind },
+      { ...summary, codec: 99 as typeof summary.codec },
+      { ...summary, kind: WireKind.SERIES },
     ];
     wire.datasets[0]!.optionalSections.push(...unknown);
     expect(decodeBlockMeta(toBinary(BlockMetaSchema, wire))).toEqual(block!.meta);

@@ -90,10 +90,10 @@ export async function readsOf(
 }
 
 /**
- * Builds consecutive level 2 blocks with rollups. The blocks overlap slightly in time: the last
+ * Builds consecutive level 2 blocks with summaries. The blocks overlap slightly in time: the last
  * profile in each block is newer than the first profile in the next block.
  */
-export function rolledUpBlocks({ blocks, profiles }: { blocks: number; profiles: number }): StoredBlock[] {
+export function summedBlocks({ blocks, profiles }: { blocks: number; profiles: number }): StoredBlock[] {
   const program = new Program({ service: "service-0", seed: 1, stacks: STACKS, pods: PODS });
   const encoded = Array.from({ length: blocks * profiles }, () => program.profile(SAMPLES));
   for (let i = profiles; i < encoded.length; i += profiles)
@@ -104,24 +104,23 @@ export function rolledUpBlocks({ blocks, profiles }: { blocks: number; profiles:
       merger.add(decodeProfileColumns(each));
     const sink = new MemoryPartSink();
     const identity = { tenant: "anonymous", shard: 1, level: 2, createdBy: "" };
-    const writer = new BlockWriter(identity, sink, { rollups: true });
+    const writer = new BlockWriter(identity, sink);
     writer.addDataset("anonymous", program.service, merger.build());
     return { meta: writer.finish(`block-${number}`), bytes: sink.build() };
   });
 }
 
 /**
- * Returns the blocks with the rollup sections removed from their metadata. This simulates a reader
- * that does not support rollups.
+ * Returns the blocks with the summaries removed from their metadata, so that queries read samples.
  */
-export function withoutRollups(blocks: readonly StoredBlock[]): StoredBlock[] {
-  return blocks.map(({ meta, bytes }) => ({ meta: hideRollups(meta), bytes }));
+export function withoutSummaries(blocks: readonly StoredBlock[]): StoredBlock[] {
+  return blocks.map(({ meta, bytes }) => ({ meta: hideSummaries(meta), bytes }));
 }
 
-function hideRollups(meta: BlockMeta): BlockMeta {
+function hideSummaries(meta: BlockMeta): BlockMeta {
   const datasets = meta.datasets.map((dataset) => ({
     ...dataset,
-    sections: dataset.sections.filter(({ kind }) => kind !== "rollup"),
+    sections: dataset.sections.filter(({ kind }) => kind !== "summary" && kind !== "sums"),
   }));
   return { ...meta, datasets };
 }

@@ -1,7 +1,6 @@
 import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
-import { checkBelow, checkParents, type StringColumn } from "@hearth/symbols";
-import type { DatasetCallTree } from "../dataset-call-tree.ts";
+import type { StringColumn } from "@hearth/symbols";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 
 /** Encodes a dataset's `names` section. */
@@ -49,43 +48,4 @@ export function readStrings(reader: SectionReader, memory: Memory = heap): Strin
     offsets[i] = end;
   }
   return { bytes: reader.bytes(end), offsets };
-}
-
-/**
- * Encodes a dataset's `tree` section as three columns: each node's parent (as a relative index),
- * each node's name, and each stack trace's node (delta-encoded).
- */
-export function encodeTree(
-  { parent, name, nodeOf }: Omit<DatasetCallTree, "names">,
-  memory: Memory = heap,
-): Uint8Array {
-  const writer = new SectionWriter(memory);
-  writer.uint(parent.length);
-  for (let i = 1; i < parent.length; i++) writer.uint(i - parent[i]!);
-  for (let i = 1; i < parent.length; i++) writer.uint(name[i]!);
-  writer.uint(nodeOf.length);
-  for (let i = 1; i < nodeOf.length; i++) writer.int(nodeOf[i]! - nodeOf[i - 1]!);
-  return writer.written();
-}
-
-/**
- * Decodes a dataset's `tree` section.
- *
- * @param names - the dataset's decoded `names` section.
- * @throws {DataLossError} if the section is damaged, or an index is out of range.
- */
-export function decodeTree(bytes: Uint8Array, names: StringColumn): DatasetCallTree {
-  const reader = new SectionReader(bytes, "tree");
-  const nodeCount = reader.count();
-  const parent = new Uint32Array(nodeCount);
-  const name = new Uint32Array(nodeCount);
-  for (let i = 1; i < nodeCount; i++) parent[i] = i - reader.uint();
-  for (let i = 1; i < nodeCount; i++) name[i] = reader.uint();
-  const nodeOf = new Uint32Array(reader.count());
-  for (let i = 1; i < nodeOf.length; i++) nodeOf[i] = nodeOf[i - 1]! + reader.int();
-  reader.end();
-  checkParents("tree.parent", parent);
-  checkBelow("tree.name", name, names.offsets.length - 1);
-  checkBelow("tree.node_of", nodeOf, nodeCount);
-  return { names, parent, name, nodeOf };
 }

@@ -5,11 +5,11 @@ import {
   runQuery,
   depsOf,
   readsOf,
-  rolledUpBlocks,
+  summedBlocks,
   SAMPLES,
   type StoredBlock,
-  withoutRollups,
-} from "./rolled-up-blocks.ts";
+  withoutSummaries,
+} from "./summed-blocks.ts";
 
 const BLOCKS = 4;
 const PROFILES = 200;
@@ -42,19 +42,19 @@ const FILTERED_TREE: LeafQuery = {
 const HISTORY: LeafQuery = { ...TIME_SERIES, selector: SELECTOR, functions: FUNCTIONS };
 
 /**
- * Benchmarks queries with and without rollups. Each query covers the full time range of the
+ * Benchmarks queries with and without summaries. Each query covers the full time range of the
  * compacted blocks.
  */
 export async function register(): Promise<void> {
-  const blocks = rolledUpBlocks({ blocks: BLOCKS, profiles: PROFILES });
-  const without = withoutRollups(blocks);
+  const blocks = summedBlocks({ blocks: BLOCKS, profiles: PROFILES });
+  const without = withoutSummaries(blocks);
   const queries: readonly [string, LeafQuery, readonly StoredBlock[]][] = [
     ["flame graph, rows", TREE, without],
-    ["flame graph, rollups", TREE, blocks],
+    ["flame graph, summaries", TREE, blocks],
     ["filtered flame graph, rows", FILTERED_TREE, without],
-    ["filtered flame graph, rollups", FILTERED_TREE, blocks],
+    ["filtered flame graph, summaries", FILTERED_TREE, blocks],
     ["pprof, rows", PPROF, without],
-    ["pprof, rollups", PPROF, blocks],
+    ["pprof, summaries", PPROF, blocks],
     ["time series", TIME_SERIES, blocks],
     [`history of ${FUNCTIONS.length} functions`, HISTORY, blocks],
   ];

@@ -42,6 +42,11 @@ export function mixWithKey(keyLow: number, keyHigh: number, hash: number, value:
   return (product << 15) | (product >>> 17);
 }
 
+/** Like {@link mix} and {@link finish} together, but the same in every thread and process. */
+export function stableMix(hash: number, value: number): number {
+  return finish((Math.imul(hash, 31) + value) | 0);
+}
+
 /**
  * Finalizes a hash built with {@link mix}, using MurmurHash3's finalizer to spread its bits.
  * Returns a signed 32-bit number, which V8 can store without boxing.

@@ -11,7 +11,7 @@ export type {
   Symbols,
 } from "./columns.ts";
 export { withoutGoShapes } from "./go-names.ts";
-export { finish, mix } from "./hash.ts";
+export { finish, mix, stableMix } from "./hash.ts";
 export { GENERATED_NAME_MARK, stableJavaName } from "./java-names.ts";
 export { pickSymbols } from "./pick-symbols.ts";
 export { PairInterner } from "./pair-interner.ts";
@@ -19,5 +19,5 @@ export { PrefixTree } from "./prefix-tree.ts";
 export { SlotTable } from "./slot-table.ts";
 export { StringInterner } from "./string-interner.ts";
 export { stringAt } from "./string-at.ts";
-export { SymbolsBuilder } from "./symbols-builder.ts";
+export { SymbolsBuilder, withAncestors } from "./symbols-builder.ts";
 export { unsymbolizedMappings } from "./unsymbolized-mappings.ts";

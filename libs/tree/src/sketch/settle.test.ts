@@ -5,7 +5,7 @@ import fc from "fast-check";
 
 import { diffFlameGraph } from "../diff-flame-graph.ts";
 import { TreeBuilder } from "../tree-builder.ts";
-import { decodeTree } from "../tree-codec.ts";
+import { decodeTree, encodeTree } from "../tree-codec.ts";
 import { FOLDED, type Tree } from "../tree.ts";
 import { truncateTree } from "../truncate-tree.ts";
 import { type Round, settle } from "./settle.ts";
@@ -110,7 +110,10 @@ describe("rounds of sketches", () => {
   });
 
   it("find a node that is the lightest in every part, with small reports", () => {
-    const part = (n: number): Stack[] => [...times(40, (i): Stack => [[`f${n}.${i}`], 5n]), [["steady"], 1n]];
+    const part = (n: number): Stack[] => [
+      ...times(400, (i): Stack => [[`f${n}.${i}`], 5n]),
+      [["steady"], 1n],
+    ];
     const side = times(3, (leaf) => times(4, (i) => part(4 * leaf + i)));
     const { trees, largestReport } = inRounds([side], {
       maxNodes: 1,
@@ -118,8 +121,18 @@ describe("rounds of sketches", () => {
       heldNodes: 30,
       maxTiedNodes: 20,
     });
-    expect(selfByPath(trees[0]!)).toEqual({ "": 0n, ";steady": 12n, ";…": 2400n });
-    expect(largestReport).toBeLessThan(60);
+    expect(selfByPath(trees[0]!)).toEqual({ "": 0n, ";steady": 12n, ";…": 24_000n });
+    // A report has its own 30 nodes, and at most those of all three reports as pins.
+    expect(largestReport).toBeLessThan(150);
+  });
+
+  it("look at the same slice of a node's children in every thread", () => {
+    const tree = encodeTree(treeOf([]));
+    const pins = { tree, cleared: new Uint8Array(Float64Array.of(0.25).buffer), width: 0.25 };
+    const builder = new SketchBuilder({ maxNodes: 50, reportNodes: 50, heldNodes: 50, pins });
+    builder.add(treeOf(times(20, (i): Stack => [[`f${i}`], 1n])));
+    // A hash with a key for each thread would give another list in each run of this test.
+    expect(Object.keys(selfByPath(builder.build().tree))).toEqual(["", ";f10", ";f14", ";…"]);
   });
 
   it("take one round for parts that differ only in their light nodes", () => {

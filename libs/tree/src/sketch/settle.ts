@@ -116,7 +116,7 @@ function tooManyTies(limit: number): Error {
 
 interface Search {
   /** See `Pins`. */
-  readonly cleared: Float64Array<ArrayBufferLike>;
+  readonly cleared: Float64Array;
   readonly width: number;
 }
 

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { type ExactColumn, ExactSums, grown } from "@hearth/columns";
-import { finish, mix } from "@hearth/symbols";
+import { stableMix } from "@hearth/symbols";
 
 import { kthLargestOf } from "../kth-largest.ts";
 import type { TreeNodes } from "../tree-builder.ts";
@@ -143,12 +143,12 @@ export class SketchBuilder {
     }
   }
 
-  /** Returns a function that hashes the path to a pinned node's child, alike in every round. */
+  /** Returns a function that hashes the path to a pinned node's child, alike in all rounds and backends. */
   #hasher({ bytes, offsets }: TreeNodes["names"]): (pin: number, name: number) => number {
     const hashes = new Int32Array(offsets.length);
     return (pin, name) => {
       hashes[name] ||= crc32(bytes.subarray(offsets[name], offsets[name + 1]));
-      return finish(mix(this.#pathHashes[pin]!, hashes[name]));
+      return stableMix(this.#pathHashes[pin]!, hashes[name]);
     };
   }
 

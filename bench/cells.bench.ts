@@ -14,21 +14,18 @@ const SERVICES = 100;
 const ONE_CELL: CellsQuery = {
   type: "cells",
   selector: ALL_SAMPLES,
-  groupBy: [],
   optionalGroupBy: [],
   maxOptionalValues: 100,
   bySlot: false,
   stepMs: 0,
-  sumsOnly: true,
   maxCells: Infinity,
   maxSums: Infinity,
 };
 const LAYOUTS: Readonly<Record<string, CellsQuery>> = {
   "one cell": ONE_CELL,
-  "a long comparison": { ...ONE_CELL, sumsOnly: false, stepMs: 86_400_000 },
+  "a tenth of the profiles": { ...ONE_CELL, sample: { periodMs: 75_000, windowMs: 7500, share: 1 } },
   "a comparison": {
     ...ONE_CELL,
-    sumsOnly: false,
     stepMs: 300_000,
     bySlot: true,
     optionalGroupBy: ENDPOINT_LABELS,

@@ -4718,7 +4718,6 @@ components:
         a:
           $ref: "#/components/schemas/hearth.v1.ComparedSelection"
           description: The two sides. Given these selections, `CompareProfiles` returns the same numbers.
-            Those of a sample can move slightly when the profiles are compacted.
         b:
           $ref: "#/components/schemas/hearth.v1.ComparedSelection"
         isSampled:

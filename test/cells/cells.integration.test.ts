@@ -5,7 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { fetchComparison } from "../../services/query-frontend/src/queries/cells/comparison-query.ts";
-import { type CellLayout, fetchCells } from "../../services/query-frontend/src/queries/cells/cells-query.ts";
+import { fetchCells } from "../../services/query-frontend/src/queries/cells/cells-query.ts";
 import { decodeCells } from "../../services/query-frontend/src/queries/cells/decode-cells.ts";
 import { decodeComparison } from "../../services/query-frontend/src/queries/cells/decode-comparison.ts";
 import { callOf, START_MS, type TestFrontend } from "../../services/query-frontend/test/fakes.ts";
@@ -31,8 +31,10 @@ function sorted(labels: Record<string, string>): Record<string, string> {
   return Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-async function cellsOf({ frontend }: TestFrontend, layout: CellLayout): Promise<CellProfile> {
-  return decodeCells(await fetchCells(frontend, between(-1, 20), layout, callOf()));
+async function cellsOf({ frontend }: TestFrontend, stepMs: number): Promise<CellProfile> {
+  const selection = { ...between(-1, 20), sample: undefined };
+  const [cells] = await fetchCells(frontend, [selection], { stepMs, maxStepMs: stepMs }, callOf());
+  return decodeCells(cells!);
 }
 
 function stackOf(tree: LineTree, node: number): string {
@@ -48,25 +50,19 @@ describe("cells", () => {
     version: fc.constantFrom({}, { version: "1" }, { version: "1" }),
     spans: fc.array(anySamples(STACKS), { minLength: 1, maxLength: 2 }),
   });
-  const anyLayout = fc.record({
-    groupBy: fc.subarray(["version", "pod"]),
-    optionalGroupBy: fc.subarray(["span_name"]),
-    stepMs: fc.constantFrom(0, 5 * MINUTE_MS, 60 * MINUTE_MS),
-    bySlot: fc.boolean(),
-  });
+  const anyStepMs = fc.constantFrom(5 * MINUTE_MS, 60 * MINUTE_MS);
 
   it("agree with a slow model, however the profiles are stored", async () => {
     const anyProfiles = fc.array(anyProfile, { minLength: 1, maxLength: 10 });
-    const property = fc.asyncProperty(anyProfiles, anyLayout, async (given, layout) => {
+    const property = fc.asyncProperty(anyProfiles, anyStepMs, async (given, stepMs) => {
       const profiles = given.map(({ minute, pod, version, spans }, id) =>
         spans.map((samples, span) => ({
           ...row(id, minute, { ...version, pod, span_name: `s${span}` }),
           samples,
         })),
       );
-      const names = [...layout.groupBy, ...layout.optionalGroupBy];
       const keyOf = (labels: RowSketch["labels"], timeMs: number): string =>
-        `${names.map((name) => labels[name]).join()} ${layout.stepMs && timeMs - (timeMs % layout.stepMs)}`;
+        `${labels["span_name"]} ${timeMs - (timeMs % stepMs)}`;
       const rows = profiles.flat().map((one) => ({ ...one, key: keyOf(one.labels, one.timeMs) }));
       const values = rows.flatMap(({ key, samples }) =>
         samples.map(
@@ -75,9 +71,9 @@ describe("cells", () => {
         ),
       );
       const counted = new Map(rows.map(({ key, id }) => [`${key} ${id}`, [key, 1] as const]));
-      const places = new Set(rows.map(({ key, labels }) => `${key} ${layout.bySlot && labels["pod"]}`));
+      const places = new Set(rows.map(({ key, labels }) => `${key} ${labels["pod"]}`));
       for (const storage of STORAGES) {
-        const { tree, cells } = await cellsOf(await frontendOver(profiles, storage), layout);
+        const { tree, cells } = await cellsOf(await frontendOver(profiles, storage), stepMs);
         const actual = cells.flatMap(({ labels, startMs, nodes, values: own }) =>
           Array.from(
             nodes,
@@ -89,7 +85,7 @@ describe("cells", () => {
           sums(counted.values()),
         );
         expect(cells).toHaveLength(places.size);
-        expect(cells.filter(({ startMs }) => startMs % (layout.stepMs || Infinity) !== 0)).toEqual([]);
+        expect(cells.filter(({ startMs }) => startMs % stepMs !== 0)).toEqual([]);
       }
     });
     await fc.assert(property, { numRuns: 15 });
@@ -107,9 +103,10 @@ describe("cells", () => {
         row(id, id / 10, { [label]: `shop-${id % instances}` }),
       ]);
       const countsIn = async (leafBytes: number): Promise<number[][]> => {
-        const { cells } = await cellsOf(await frontendOver(profiles, { level: 0, leafBytes }), {
-          bySlot: true,
-        });
+        const { cells } = await cellsOf(
+          await frontendOver(profiles, { level: 0, leafBytes }),
+          1440 * MINUTE_MS,
+        );
         return cells.map(({ slot, profileCount }) => [slot, profileCount]);
       };
       const counts = await countsIn(2 ** 26);
@@ -121,8 +118,8 @@ describe("cells", () => {
 });
 
 describe("the cells of a comparison", () => {
-  async function compare({ frontend }: TestFrontend, minutes = 10) {
-    const query = { profileTypeId: CPU, a: between(-minutes, 5), b: between(5, 10) };
+  async function compare({ frontend }: TestFrontend) {
+    const query = { profileTypeId: CPU, a: between(-10, 5), b: between(5, 10) };
     return decodeComparison(await fetchComparison(frontend, query, callOf()));
   }
 
@@ -168,23 +165,5 @@ describe("the cells of a comparison", () => {
 
   it("are refused if even the coarsest are too many", async () => {
     await expect(compare(await limitedTo(0))).rejects.toThrow("too many stacks or groups");
-  });
-
-  it.each([
-    { name: "long", minutes: 600, samples: 1000n, labels: { route: "/pay" } },
-    { name: "large", minutes: 60, samples: 10n ** 9n, labels: { route: "/pay" } },
-    { name: "long and large", minutes: 600, samples: 10n ** 9n, labels: {} },
-  ])("of a $name side have the labels $labels", async ({ minutes, samples, labels }) => {
-    const test = await frontendOver(twoPods, UNCOMPACTED);
-    const plan = test.frontend.executor.plan.bind(test.frontend.executor);
-    // Only the estimate may see the inflated count, because the backend checks it against the data.
-    test.frontend.executor.plan = async (scope, context) => {
-      const planned = await plan(scope, context);
-      if ("allowedOmissions" in context) return planned;
-      const block = structuredClone(planned.leaves[0]!.blocks[0]!);
-      block.meta.datasets[0]!.sampleCount = samples;
-      return { ...planned, leaves: [{ ...planned.leaves[0]!, blocks: [block] }] };
-    };
-    expect((await compare(test, minutes)).b.cells[0]!.labels).toEqual(labels);
   });
 });

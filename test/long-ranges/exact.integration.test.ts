@@ -1,12 +1,15 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import { analyzeProfile, compareText, ownValues } from "@hearth/analysis";
+import { analyzeProfile, compareText, ownValues, reportLineCosts, sumLines } from "@hearth/analysis";
 import { drawDiff, drawFlameGraph } from "@hearth/formats/output/flame-graph";
+import { encodeProfileColumns } from "@hearth/profile";
+import { type Profile, ProfileSchema } from "@hearth/proto/google/v1";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import { ResponseLimit } from "@hearth/runtime";
-import { encodedTree } from "@hearth/testing";
+import { buildProfileColumns, encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
+import { mergePprof } from "../../services/query-frontend/src/queries/pprof/merge-pprof.ts";
 import { START_MS } from "../../services/query-frontend/test/fakes.ts";
 import {
   anyCircumstances,
@@ -16,6 +19,7 @@ import {
   contains,
   CPU,
   functionTreeOf,
+  lineTreeOf,
   type Selection,
   selectStacks,
   type Stack,
@@ -63,6 +67,28 @@ const treesOf = (stacks: readonly Stack[]): Uint8Array[] => [
   encodedTree(...stacks.map(({ frames, value }) => `${frames.map(({ name }) => name).join(";")} ${value}`)),
 ];
 const totalOf = (stacks: readonly Stack[]): number => stacks.reduce((sum, { value }) => sum + value, 0);
+
+const HEADER = { sampleType: "", sampleUnit: "", periodType: "", periodUnit: "", period: 1n, timeNanos: 0n };
+
+/** Sums the samples by their functions. Lines without a file are numbered differently in each block. */
+function samplesOf({ sample, location, function: functions, stringTable }: Profile): Map<string, bigint> {
+  const textsOf = new Map(
+    functions.map((each) => [each.id, [each.name, each.filename].map((i) => stringTable[Number(i)])]),
+  );
+  const frameOf = ({ functionId, line }: { functionId: bigint; line: bigint }): string => {
+    const [name, file] = textsOf.get(functionId)!;
+    return /^\/(?:src|go)\//u.test(file!) ? `${name} at ${file}:${line}` : name!;
+  };
+  const locations = new Map(
+    location.map(({ id, line, address }) => [id, line.map(frameOf).join("+") || address]),
+  );
+  const sums = new Map<string, bigint>();
+  for (const { locationId, value } of sample) {
+    const stack = locationId.map((id) => locations.get(id)).join(";");
+    sums.set(stack, (sums.get(stack) ?? 0n) + value[0]!);
+  }
+  return sums;
+}
 
 describe("with tiny pages and budgets, the answer equals that of the whole tree", () => {
   it("for flame graphs", () =>
@@ -157,6 +183,68 @@ describe("with tiny pages and budgets, the answer equals that of the whole tree"
       expect(await ask([])).toEqual(own.sort((a, b) => b[1] - a[1] || compareText(a[0], b[0])).slice(0, 2));
       expect(await ask([WORK])).toEqual([[WORK, totalOf(stacks.filter((stack) => contains(stack, WORK)))]]);
     }));
+
+  it("for pprof profiles", () =>
+    holds(
+      fc.tuple(anySelection, fc.nat(12), fc.constantFrom(0, 0, 0, 2, 2 ** 32 - 1)),
+      async ([selection, maxNodes, keepLocations], { querier, stacksOf }) => {
+        const profile = await querier.selectMergeProfile({
+          ...querierRequestOf(selection, maxNodes),
+          ...(keepLocations > 0 && { stackTraceSelector: { goPgo: { keepLocations } } }),
+        });
+        const samples = stacksOf(selection).map(({ text, value }): [string, bigint] => [
+          text.split(";").slice(-keepLocations).join(";"),
+          BigInt(value),
+        ]);
+        const whole = encodeProfileColumns(buildProfileColumns([{ labels: {}, timeMs: 0, id: 1, samples }]));
+        const options = {
+          header: HEADER,
+          maxNodes: keepLocations > 0 ? 0 : maxNodes,
+          aggregateCallees: false,
+        };
+        const { bytes } = mergePprof({ columns: [whole], options, format: "binary" }, ResponseLimit.NONE);
+        expect(samplesOf(profile)).toEqual(samplesOf(fromBinary(ProfileSchema, bytes)));
+      },
+    ));
+
+  it("for lines", () =>
+    holds(anySelection, async (selection, { analysis, stacksOf }) => {
+      const { versions } = await analysis.getLineCosts({ ...requestOf(selection), functionName: WORK });
+      const byVersion = Map.groupBy(stacksOf(selection), ({ row }) => row.labels["version"]!);
+      const parts = [...byVersion].flatMap(([version, stacks]) => {
+        const { tree, leaves } = lineTreeOf(stacks);
+        const values = stacks.map(({ value }) => value);
+        return sumLines(tree, [{ labels: { version }, nodes: leaves, values }], WORK);
+      });
+      const byName = (a: { version: string }, b: { version: string }) => compareText(a.version, b.version);
+      expect(versions.sort(byName)).toMatchObject(reportLineCosts(parts, []).versions.toSorted(byName));
+    }));
+
+  it("for the lists of comparisons, even if their statistics come from a sample", () =>
+    holds(
+      fc.tuple(anySelection, anySelection, fc.boolean()),
+      async ([a, b, isLarge], { analysis, stacksOf, prefixes, pretendLarge }) => {
+        pretendLarge(isLarge);
+        const answer = await analysis.compareProfiles({
+          profileTypeId: CPU,
+          a: requestOf(a),
+          b: requestOf(b),
+        });
+        const expected = [a, b].map((side) => {
+          const { total, functions } = analyzeProfile(functionTreeOf(stacksOf(side)), { prefixes });
+          return {
+            total,
+            functions: new Set(functions.map((row) => `${row.name} ${row.self} ${row.total}`)),
+          };
+        });
+        const found = (["A", "B"] as const).map((side) => {
+          const rows = answer.functions.filter((row) => row[`total${side}`] > 0);
+          const functions = rows.map((row) => `${row.name} ${row[`self${side}`]} ${row[`total${side}`]}`);
+          return { total: answer[side === "A" ? "a" : "b"]!.total, functions: new Set(functions) };
+        });
+        expect(found).toEqual(expected);
+      },
+    ));
 
   it("for time series of a call site", () =>
     holds(anySelection, async ({ labels }, { querier, stacksOf }) => {

@@ -103,6 +103,8 @@ export const anySelection: fc.Arbitrary<Selection> = fc.record({
 });
 
 export interface Stack {
+  /** The stack as in a `RowSketch`. */
+  readonly text: string;
   readonly frames: readonly { readonly name: string; readonly file: string; readonly line: number }[];
   readonly value: number;
   readonly row: RowSketch;
@@ -130,6 +132,7 @@ export function selectStacks(layout: Layout, now: Circumstances, selection: Sele
   };
   return selectRows(layout, now, selection).flatMap((row) =>
     row.samples.map(([stack, value]) => ({
+      text: now.hasDebugFile ? stack.replaceAll(/0x\w+/gu, NATIVE_NAME) : stack,
       frames: stack.split(/[;+]/u).map(frameOf),
       value: Number(value),
       row,

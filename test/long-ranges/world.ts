@@ -13,6 +13,7 @@ import { settle } from "@hearth/tree";
 
 import { executeLeaf, type LeafDeps } from "../../services/query-backend/src/leaf/execute-leaf.ts";
 import { KnownFaults } from "../../services/query-backend/src/leaf/known-faults.ts";
+import type { LeafReport } from "../../services/query-backend/src/leaf/leaf-request.ts";
 import type { MemoryLimits } from "../../services/query-backend/src/leaf/memory-limits.ts";
 import { SectionCache } from "../../services/query-backend/src/leaf/section-cache.ts";
 import { SharedTables } from "../../services/query-backend/src/leaf/shared-tables.ts";
@@ -69,12 +70,16 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
       deletions: now().deletions.map((deletion) => deletionToWire(deletion)),
       blockDeletions: blocks.map((_, block) => ({ block, deletions: [...now().deletions.keys()] })),
     });
+  let isLarge = false;
   test.backend.invoke = async (request, signal) => {
     const deps = backends[test.backend.requests.push(request) % backends.length]!;
     const answer = await executeLeaf(leafRequestFromWire(create(InvokeRequestSchema, request)), deps, signal);
+    const reports = answer.reports.map((report) =>
+      isLarge && report.type === "usage" ? enlarged(report) : report,
+    );
     return fromBinary(
       InvokeResponseSchema,
-      toBinary(InvokeResponseSchema, leafResponseToWire(answer, ResponseLimit.NONE)),
+      toBinary(InvokeResponseSchema, leafResponseToWire({ ...answer, reports }, ResponseLimit.NONE)),
     );
   };
   const { merger, settings } = test.frontend;
@@ -92,7 +97,14 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
     querier: querierClient({ ...test, frontend }),
     analysis: clientOf(AnalysisService, { ...test, frontend }),
     requests: test.backend.requests,
+    /** Makes selections seem so large that only a sample of them is read for statistics. */
+    pretendLarge: (value: boolean) => void (isLarge = value),
   };
+}
+
+function enlarged(report: LeafReport & { type: "usage" }): LeafReport {
+  const groups = report.usage.groups.map((group) => ({ ...group, profileCount: 300 }));
+  return { type: "usage", usage: { ...report.usage, groups, valueCount: 700_000 } };
 }
 
 function storedBlock({ level, rows }: Layout["blocks"][number], number: number): StoredBlock {

@@ -1,5 +1,7 @@
 export { sumCells, type Cell, type CellProfile, type LineTree } from "./cells/cell-profile.ts";
 export { joinRuns, withPathsOf, type Run } from "./cells/join-runs.ts";
+export { LineTreeBuilder } from "./cells/line-tree-builder.ts";
+export { isSampled, planSample, type ProfileSample } from "./cells/profile-sample.ts";
 export { compareText } from "./compare-text.ts";
 export { analyzeProfile, analyzeTotals, type ProfileAnalysis } from "./functions/analyze-profile.ts";
 export { buildGraphs, FOLDED_NAME, graphOfTop } from "./functions/build-graphs.ts";
@@ -32,7 +34,8 @@ export {
   TotalsSum,
 } from "./functions/function-totals.ts";
 export { OTHER_NAME, ROOT_NAME, type Graph, type Graphs } from "./functions/graph.ts";
-export { reportLineCosts, type LineCost, type LineCosts, type VersionLines } from "./functions/line-costs.ts";
+export { reportLineCosts, type LineCosts, type VersionLines } from "./functions/line-costs.ts";
+export { addLineSums, type LineCost, type LineSums, sumLines } from "./functions/line-sums.ts";
 export type { AnalysisOptions } from "./functions/options.ts";
 export { byCallPair, byName, topRows } from "./functions/rows.ts";
 export { indexServices } from "./functions/split-tree.ts";

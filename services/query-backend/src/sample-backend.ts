@@ -21,7 +21,7 @@ const QUERIES: readonly NonNullable<MessageInitShape<typeof QuerySchema>["query"
     case: "usage",
     value: { startMs: SAMPLE.startMs, stepMs: 60_000, stepCount: 60, talliedType: SAMPLE.profileType },
   },
-  { case: "cells", value: { groupBy: [SAMPLE.label], maxCells: 100, maxSums: 1_000_000 } },
+  { case: "cells", value: { bySlot: true, maxCells: 100, maxSums: 1_000_000 } },
 ];
 
 /**

@@ -10,7 +10,7 @@ import {
   fetchLabelTotalsTask,
   fetchProfileTask,
 } from "./queries/functions/profile-tasks.ts";
-import { fetchLineCostsTask } from "./queries/cells/line-costs-task.ts";
+import { fetchLineCostsTask } from "./queries/lines/line-costs-task.ts";
 import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";

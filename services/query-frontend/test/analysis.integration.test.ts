@@ -83,18 +83,18 @@ describe("AnalysisService", () => {
   });
 
   it.each([
-    { name: "stored", read: async () => '["a.io/"]', caller: "a.io/x.Run", warning: /^$/u },
-    { name: "malformed", read: async () => "[1]", caller: "b.io/y.Run", warning: /JSON array/u },
+    { name: "stored", read: async () => '["b.io/"]', caller: "b.io/y.Run", warning: /^$/u },
+    { name: "malformed", read: async () => "[1]", caller: "a.io/x.Run", warning: /JSON array/u },
     {
       name: "overlong",
-      read: async () => '["a.io/"]'.padEnd(40_000),
-      caller: "b.io/y.Run",
+      read: async () => '["b.io/"]'.padEnd(40_000),
+      caller: "a.io/x.Run",
       warning: /32768 characters/u,
     },
     {
       name: "unreadable",
       read: () => Promise.reject(new Error("down")),
-      caller: "b.io/y.Run",
+      caller: "a.io/x.Run",
       warning: /bucket/u,
     },
   ])("works with $name own-code prefixes", async ({ read, caller, warning }) => {

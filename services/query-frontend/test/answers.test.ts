@@ -158,9 +158,9 @@ describe("SelectMergeProfile", () => {
       value: { columns: encodedColumns("main;x 5", "init;x 1") },
     });
     const stackTraceSelector = { callSite: [{ name: "main" }], goPgo: { keepLocations: 1 } };
-    const profile = await client.selectMergeProfile({ ...profiles, stackTraceSelector });
-    expect(profile.sample).toMatchObject([{ locationId: [1n], value: [6n] }]);
-    expect(test.backend.query).toMatchObject({ value: { selector: { callSite: [] } } });
+    await client.selectMergeProfile({ ...profiles, stackTraceSelector });
+    const shortening = { case: "lastLocations", value: 1 };
+    expect(test.backend.query).toMatchObject({ value: { selector: { callSite: [] }, shortening } });
   });
 
   it("is empty without data", async () => {
@@ -283,7 +283,7 @@ describe("Diff", () => {
       rightTicks: 4n,
       total: 12n,
     });
-    expect(test.backend.query).toMatchObject({ value: { maxNodes: 0n } });
+    expect(test.backend.query).toMatchObject({ value: { maxNodes: 8192n } });
   });
 
   it("keeps the error code of the metastore", async () => {

@@ -3,6 +3,7 @@ import {
   identifyWeightedTree,
   joinRuns,
   reportLineCosts,
+  sumLines,
   sumCells,
   type CellProfile,
   type LineCosts,
@@ -78,7 +79,7 @@ export class FileSource implements Source {
   }
 
   async lines(functionName: string): Promise<LineCosts> {
-    return reportLineCosts(this.#profile, functionName, []);
+    return reportLineCosts(sumLines(this.#profile.tree, this.#profile.cells, functionName), []);
   }
 
   async labels(): Promise<LabelBreakdown[]> {

@@ -1,3 +1,4 @@
+import { grown } from "@hearth/columns";
 import {
   binaryName,
   frameName,
@@ -13,6 +14,8 @@ export interface Frames {
   readonly strings: StringColumn;
   readonly name: Uint32Array;
   readonly file: Uint32Array;
+  /** Has a 1 for each frame that is named after its address. It may end after the last of these. */
+  readonly isAddress: Uint32Array;
 }
 
 /**
@@ -32,6 +35,7 @@ export class CallTable {
   readonly #strings = new StringInterner();
   readonly #frames = new PairInterner();
   readonly #nodes: PrefixTree;
+  #isAddress = new Uint32Array(0);
 
   constructor(id: number, expectedCount = 4096) {
     this.id = id;
@@ -73,7 +77,7 @@ export class CallTable {
     const { first, second, count: frameCount } = this.#frames;
     const columns = { name: first.subarray(0, frameCount), file: second.subarray(0, frameCount) };
     return {
-      frames: { strings: this.#strings.view(), ...columns },
+      frames: { strings: this.#strings.view(), ...columns, isAddress: this.#isAddress },
       parent: parent.subarray(0, count),
       frame: frame.subarray(0, count),
     };
@@ -101,6 +105,7 @@ export class CallTable {
       const binary = (binaries[mapping[i]!] ??= binaryName(bytes.subarray(offsets[path], offsets[path + 1])));
       const name = frameName(binary, { low: addressLow[i]!, high: addressHigh[i]! });
       frames[i] = this.#frames.intern(this.#strings.internString(name), 0);
+      (this.#isAddress = grown(this.#isAddress, frames[i]! + 1))[frames[i]!] = 1;
     }
     return frames;
   }
@@ -115,5 +120,6 @@ export function summaryTree({ strings, functions, locations, lines, stacktraces 
     name[i] = functions.name[index]!;
     file[i] = functions.filename[index]!;
   }
-  return { frames: { strings, name, file }, parent: stacktraces.parent, frame: stacktraces.location };
+  const frames = { strings, name, file, isAddress: new Uint32Array(0) };
+  return { frames, parent: stacktraces.parent, frame: stacktraces.location };
 }

@@ -45,7 +45,7 @@ export async function readRows(
   const rows = await loadRows();
   const inRange = selectRows(rows, series, index.count, request);
   const visible = spans ? visibleRows(rows, inRange, spans) : inRange;
-  const selection = { ...head, rows, selected: needs.chooseRows?.(meta, index, rows, visible) ?? visible };
+  const selection = { ...head, rows, selected: needs.chooseRows?.(rows, visible) ?? visible };
   if (selection.selected.length === 0 || !readsSamples(needs) || !stacks.isSmall(meta)) return { selection };
   const slot = await findResult(source, selection, plan, signal);
   if (slot?.found) return { selection, slot };

@@ -24,6 +24,8 @@ const SMALL_RESULT_BYTES = 2 ** 20;
 export interface Reducer<Value extends object = object> {
   /** Everything besides the dataset and its rows that a result depends on, as JSON data. */
   readonly identity: unknown;
+  /** Tells whether a result is worth its memory. By default, all are. */
+  isCached?(result: Value): boolean;
   read(page: Selection): void;
   /** Returns the result of the pages that were read since the last call, as plain data. */
   take(lastPage: Selection): Value;
@@ -52,12 +54,14 @@ export interface ResultSlot {
 export class DatasetResults {
   readonly #request: LeafRequest;
   readonly #cache: SectionCache;
+  readonly #reducer: Reducer;
   readonly #queryKey: string;
 
-  constructor({ identity }: Reducer, request: LeafRequest, cache: SectionCache) {
+  constructor(reducer: Reducer, request: LeafRequest, cache: SectionCache) {
+    this.#reducer = reducer;
     this.#request = request;
     this.#cache = cache;
-    this.#queryKey = hash("sha256", JSON.stringify(identity), "base64url");
+    this.#queryKey = hash("sha256", JSON.stringify(reducer.identity), "base64url");
   }
 
   /**
@@ -91,6 +95,7 @@ export class DatasetResults {
   }
 
   keep({ key, checksum, level }: ResultSlot, selected: Uint32Array, result: object): void {
+    if (this.#reducer.isCached?.(result) === false) return;
     const value: Result = { rows: selected.slice(), checksum, value: result };
     const sizeBytes = estimateSizeBytes(value);
     this.#cache.set(key, { value, sizeBytes, isBulk: sizeBytes > SMALL_RESULT_BYTES, level });

@@ -107,7 +107,7 @@ async function attempt(
   const reads = new PendingReads();
   const steps = mapAhead(sources.entries(), readAhead, async ([position, source]) => {
     prefetchAfter(source.blockPosition);
-    const omit = (error: unknown): undefined => void omissions.add(source, error);
+    const omit = (error: unknown): undefined => omissions.add(source, error);
     const own = summaries.get(source);
     if (own) return { source, add: await reads.track(startSummaries(source, own, { plan, sums }, signal)) };
     const read = await reads.track(readRows(source, plan, signal).catch(omit));
@@ -119,6 +119,7 @@ async function attempt(
     await add();
     source.release();
     deps.collectGarbage?.();
+    if (accumulators.every((accumulator) => accumulator.hasGivenUp?.())) break;
   }
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   return {

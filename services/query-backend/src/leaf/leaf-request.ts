@@ -1,4 +1,4 @@
-import type { PairRules } from "@hearth/analysis";
+import type { LineSums, PairRules, ProfileSample } from "@hearth/analysis";
 import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/analysis/usage";
 import type { BlockMeta } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
@@ -59,7 +59,8 @@ export type LeafQuery =
   | UsageQuery
   | ProfilesQuery
   | PprofQuery
-  | CellsQuery;
+  | CellsQuery
+  | LinesQuery;
 
 export interface TimeSeriesQuery {
   readonly type: "timeSeries";
@@ -121,7 +122,7 @@ export interface HeatmapQuery extends Pick<TimeSeriesQuery, "originMs" | "stepMs
 export interface TreeQuery {
   readonly type: "tree";
   readonly selector: SampleSelector;
-  readonly view?: "names" | "frames" | "functions" | "callees" | "callers" | "none";
+  readonly view?: "names" | "named" | "frames" | "functions" | "callees" | "callers" | "none";
   readonly path?: readonly string[];
   readonly maxNodes?: number;
   readonly reportNodes?: number;
@@ -149,23 +150,37 @@ export interface UsageQuery {
 export interface UsageReport {
   readonly groups: readonly LabeledUsage[];
   readonly tallies: readonly LabelTally[];
+  readonly valueCount: number;
 }
 
+/** See `PprofQuery` in `query.proto`. */
 export interface PprofQuery {
   readonly type: "pprof";
   readonly selector: SampleSelector;
+  readonly maxStacks?: number;
+  readonly shortening?:
+    | { readonly case: "withinTree"; readonly value: Uint8Array }
+    | { readonly case: "lastLocations"; readonly value: number }
+    | { readonly case: "binaries" | undefined };
+}
+
+/** See `LinesQuery` in `query.proto`. */
+export interface LinesQuery {
+  readonly type: "lines";
+  readonly selector: SampleSelector;
+  readonly groupBy: readonly string[];
+  readonly functionName: string;
 }
 
 /** See `CellsQuery` in `query.proto`. */
 export interface CellsQuery {
   readonly type: "cells";
   readonly selector: SampleSelector;
-  readonly groupBy: readonly string[];
+  readonly sample?: ProfileSample | undefined;
   readonly optionalGroupBy: readonly string[];
   readonly maxOptionalValues: number;
   readonly bySlot: boolean;
   readonly stepMs: number;
-  readonly sumsOnly: boolean;
   readonly maxCells: number;
   readonly maxSums: number;
 }
@@ -217,11 +232,9 @@ export type LeafReport =
   | { readonly type: "usage"; readonly usage: UsageReport }
   | ({ readonly type: "profiles" } & ProfilesReport)
   | { readonly type: "cells"; readonly cells: CellsReport }
-  /**
-   * The merged profile, encoded by `@hearth/profile` as columns with a single row. `columns` is
-   * empty if no series matched.
-   */
-  | { readonly type: "pprof"; readonly columns: Uint8Array };
+  | { readonly type: "lines"; readonly groups: readonly LineSums[] }
+  /** See `PprofReport` in `query.proto`. */
+  | { readonly type: "pprof"; readonly columns: Uint8Array; readonly exceededStacks: number };
 
 export type LabelSet = readonly { readonly name: string; readonly value: string }[];
 

@@ -32,7 +32,7 @@ export class Omissions {
    * @throws {Error} rethrows `error` if it does not indicate damaged or missing data, or if the
    *   request does not allow such data to be skipped.
    */
-  add({ blockPosition, position, blockId }: DatasetSource, error: unknown): void {
+  add({ blockPosition, position, blockId }: DatasetSource, error: unknown): undefined {
     const isMissing = error instanceof NotFoundError;
     if (this.#omit === "nothing" || !(isMissing || error instanceof DataLossError)) throw error;
     // A missing object may simply have been replaced by compaction, so we fail and let the frontend

@@ -1,4 +1,3 @@
-import type { DatasetMeta } from "@hearth/block";
 import type { ExactColumn } from "@hearth/columns";
 import type { SeriesIndex } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
@@ -9,12 +8,7 @@ import type { CallTree } from "./call-table.ts";
 export interface Needs {
   readonly rows?: boolean;
   /** Thins out the selected rows before anything else is read. Only for a leaf with one query. */
-  readonly chooseRows?: (
-    dataset: DatasetMeta,
-    index: SeriesIndex,
-    rows: RowColumns,
-    selected: Uint32Array,
-  ) => Uint32Array;
+  readonly chooseRows?: ((rows: RowColumns, selected: Uint32Array) => Uint32Array) | undefined;
   /** Whether the query reads samples. This is implied by `calls` and by `symbols`. */
   readonly samples?: boolean;
   /** Whether the query needs `Selection.calls`. */

@@ -22,9 +22,14 @@ export class Subtrees {
     const nodeOf = picked(newNode, nodes);
     for (let i = 0; i < used.length; i++) newNode[used[i]!] = 0;
     for (const old of usedFrames) newFrame[old] = 0;
-    const { strings, name, file } = whole.frames;
+    const { strings, name, file, isAddress } = whole.frames;
     const kept = new Uint32Array(usedFrames);
-    return { frames: { strings, name: picked(name, kept), file: picked(file, kept) }, parent, frame, nodeOf };
+    const columns = {
+      name: picked(name, kept),
+      file: picked(file, kept),
+      isAddress: picked(isAddress, kept),
+    };
+    return { frames: { strings, ...columns }, parent, frame, nodeOf };
   }
 }
 
@@ -44,6 +49,6 @@ function numberWithAncestors(parent: Uint32Array, nodes: Uint32Array, position: 
 
 function picked(column: Uint32Array, indexes: Uint32Array): Uint32Array {
   const values = new Uint32Array(indexes.length);
-  for (let i = 0; i < values.length; i++) values[i] = column[indexes[i]!]!;
+  for (let i = 0; i < values.length; i++) values[i] = column[indexes[i]!] ?? 0;
   return values;
 }

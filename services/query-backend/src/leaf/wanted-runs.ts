@@ -12,6 +12,9 @@ import { type Needs, readsSamples } from "./selection.ts";
 import { type Run, runsOf } from "./run-reader.ts";
 import { hasFewPages } from "./sample-pages.ts";
 
+/** Fetching this much of summaries costs less than a second request for the wanted pages. */
+const SMALL_SUMS_BYTES = 256 * 1024;
+
 export interface RunRequest extends Pick<LeafRequest, "matchers" | "startMs" | "endMs"> {
   readonly needs: Needs;
 }
@@ -55,8 +58,12 @@ function wantedKinds(dataset: DatasetMeta, request: RunRequest): ReadonlySet<Sec
   if (isLog(dataset)) return new Set(readsStacks ? ["rows", "batches"] : ["rows"]);
   const kinds = new Set<SectionKind>(["series"]);
   if (!needs.rows) return kinds;
-  if (needs.summaryNodes && mustMatch(request) && maySumUp(dataset, request))
+  if (needs.summaryNodes && mustMatch(request) && maySumUp(dataset, request)) {
+    const isSmall = ({ kind, sizeBytes }: Section): boolean =>
+      kind === "sums" && sizeBytes <= SMALL_SUMS_BYTES;
+    if (dataset.sections.some(isSmall)) kinds.add("sums");
     return kinds.add("summary").add("names");
+  }
   kinds.add("profiles");
   if (readsStacks && hasFewPages(dataset)) kinds.add("samples");
   if (needs.calls || needs.symbols) kinds.add("names").add("symbols");

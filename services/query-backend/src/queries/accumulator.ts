@@ -19,6 +19,8 @@ export interface Accumulator {
   readonly reducer?: Reducer;
   /** Required with `Needs.summaryNodes`. Returns the number of sums read. */
   addSummary?(summary: SummarySelection): number;
+  /** Tells whether the query has exceeded a limit, so that further datasets would be of no use. */
+  hasGivenUp?(): boolean;
   report(): LeafReport;
 }
 

@@ -2,7 +2,6 @@ import { assertNever } from "@hearth/errors";
 import { labelNames, labelValues } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import type {
-  CellsQuery,
   HeatmapQuery,
   LeafQuery,
   ProfilesQuery,
@@ -11,8 +10,9 @@ import type {
   UsageQuery,
 } from "../leaf/leaf-request.ts";
 import type { Accumulator, LeafTables } from "./accumulator.ts";
-import { CellSums } from "./cells/cells-query.ts";
+import { cellsAccumulator } from "./cells/cells-query.ts";
 import { DistinctByBlock } from "./labels/distinct-by-block.ts";
+import { linesAccumulator } from "./lines/lines-query.ts";
 import { pprofAccumulator } from "./pprof/pprof-query.ts";
 import { heatmapReport } from "./time-series/heatmap-query.ts";
 import { Observations, type ObservedDataset } from "./time-series/observations.ts";
@@ -52,6 +52,8 @@ export function accumulatorOf(query: LeafQuery, leafTables: LeafTables, blockCou
       return pprofAccumulator(query, leafTables);
     case "cells":
       return cellsAccumulator(query, leafTables);
+    case "lines":
+      return linesAccumulator(query, leafTables);
     default:
       return assertNever(query);
   }
@@ -168,15 +170,5 @@ function rowReader(
         target.add({ index, rows, samples, includes: filter.samples(selection) }, filter.rows(selection));
       return 0;
     },
-  };
-}
-
-function cellsAccumulator(query: CellsQuery, { tables, symbols }: LeafTables): Accumulator {
-  const filter = new SampleFilter(query.selector, tables);
-  const sums = new CellSums(query, symbols, filter);
-  return {
-    needs: { ...filter.needs, rows: true, symbols: true },
-    add: (selection) => sums.add(selection),
-    report: () => ({ type: "cells", cells: sums.report() }),
   };
 }

@@ -140,7 +140,9 @@ function queryFromWire({ query }: Query): LeafQuery {
       return { type: "profiles", selector: selectorFromWire(selector), maxProfiles };
     }
     case "pprof":
-      return { type: "pprof", selector: selectorFromWire(query.value.selector) };
+      return { ...query.value, type: "pprof", selector: selectorFromWire(query.value.selector) };
+    case "lines":
+      return { ...query.value, type: "lines", selector: selectorFromWire(query.value.selector) };
     case "cells":
       return cellsQueryFromWire(query.value);
     case undefined:
@@ -153,6 +155,7 @@ function queryFromWire({ query }: Query): LeafQuery {
 
 const VIEWS: Readonly<Record<TreeView, NonNullable<TreeQuery["view"]>>> = {
   [TreeView.NAMES]: "names",
+  [TreeView.NAMED]: "named",
   [TreeView.FRAMES]: "frames",
   [TreeView.FUNCTIONS]: "functions",
   [TreeView.CALLEES]: "callees",
@@ -250,7 +253,9 @@ function reportToWire(report: LeafReport, limit: ResponseLimit): MessageInitShap
     case "profiles":
       return { report: { case: "profiles", value: encodeProfiles(report) } };
     case "pprof":
-      return { report: { case: "pprof", value: { columns: report.columns } } };
+      return { report: { case: "pprof", value: report } };
+    case "lines":
+      return { report: { case: "lines", value: new TextEncoder().encode(JSON.stringify(report.groups)) } };
     case "cells":
       return {
         report: {
@@ -263,10 +268,11 @@ function reportToWire(report: LeafReport, limit: ResponseLimit): MessageInitShap
   }
 }
 
-function encodeUsage({ groups, tallies }: UsageReport): Uint8Array<ArrayBuffer> {
+function encodeUsage({ groups, tallies, valueCount }: UsageReport): Uint8Array<ArrayBuffer> {
   const report = create(UsageReportSchema, {
     groups: groups.map((group) => ({ ...group, sums: [...group.sums], counts: [...group.counts] })),
     tallies: [...tallies],
+    valueCount,
   });
   return toBinary(UsageReportSchema, report);
 }

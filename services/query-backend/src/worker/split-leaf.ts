@@ -103,7 +103,7 @@ export function readsStacks({ query }: Query): boolean {
   if (selector?.withFunctions.length || selector?.withoutFunctions.length || selector?.callSite.length)
     return true;
   if (query.case === "timeSeries") return query.value.callSite.length + query.value.functions.length > 0;
-  return query.case === "tree" || query.case === "pprof" || query.case === "cells";
+  return query.case === "tree" || query.case === "pprof" || query.case === "cells" || query.case === "lines";
 }
 
 /** Only plain sums are split. The other queries have limits or lists that apply to a whole leaf. */

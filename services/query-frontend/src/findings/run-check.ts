@@ -1,9 +1,9 @@
-import { cellStepMs, ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
+import { cellStepMs } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
 import type { DueCheck, Side } from "@hearth/findings";
 
 import { fetchComparison } from "../queries/cells/comparison-query.ts";
-import { type CellSelection, fetchCells } from "../queries/cells/cells-query.ts";
+import { type CellSelection, fetchCells, fetchCellUsage, sampleOf } from "../queries/cells/cells-query.ts";
 import type { CheckTask, EncodedRecord } from "./findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
@@ -40,9 +40,10 @@ export async function runCheck(
   if (check.type === "scan") {
     const { side } = check;
     const stepMs = isGauge(profileTypeId) ? cellStepMs(side.end - side.start, true) : SCAN_STEP_MS;
-    const layout = { optionalGroupBy: ENDPOINT_LABELS, bySlot: true, stepMs };
-    const cells = await fetchCells(frontend, selectionOf(side), layout, fetching);
-    return frontend.merger.check({ ...task(), check, cells }, call);
+    const [selection, buckets] = [selectionOf(side), { stepMs, maxStepMs: stepMs }];
+    const { sample } = sampleOf(await fetchCellUsage(frontend, selection, fetching), buckets);
+    const [cells] = await fetchCells(frontend, [{ ...selection, sample }], buckets, fetching);
+    return frontend.merger.check({ ...task(), check, cells: cells! }, call);
   }
   const query = { profileTypeId, a: selectionOf(check.a), b: selectionOf(check.b) };
   const inputs = await fetchComparison(frontend, query, fetching);

@@ -1,6 +1,7 @@
 import { type DescMessage, fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
 import {
   isGauge,
+  type LineSums,
   reportHistory,
   reportLabelTotals,
   reportLineCosts,
@@ -14,7 +15,6 @@ import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { analyzeFunctions, decodeReduced, totalsByService } from "../queries/functions/function-data.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { decodeCells } from "../queries/cells/decode-cells.ts";
 import { decodeComparison } from "../queries/cells/decode-comparison.ts";
 import { decodeHistory } from "../queries/functions/decode-history.ts";
 import { decodeUsage } from "../queries/usage/decode-usage.ts";
@@ -51,7 +51,7 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
       return [method.analyzeProfile.output, analyzeFunctions(task.data, task.options)];
     case "comparison": {
       const { profileTypeId, options, selections } = task;
-      const whole = task.whole && "totals" in task.whole ? decodeReduced(task.whole, options) : undefined;
+      const whole = task.whole && decodeReduced(task.whole, options);
       const { finding, ...rest } = compareProfiles(
         decodeComparison(task),
         { ...options, profileTypeId },
@@ -68,11 +68,10 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
     }
     case "profile-list":
       return [method.listProfiles.output, mergeProfileLists(task.reports, task.maxProfiles)];
-    case "line-costs":
-      return [
-        method.getLineCosts.output,
-        reportLineCosts(decodeCells(task.cells), task.functionName, decodeUsage(task.usage).groups),
-      ];
+    case "line-costs": {
+      const parts = task.reports.flatMap((json) => JSON.parse(new TextDecoder().decode(json)) as LineSums[]);
+      return [method.getLineCosts.output, reportLineCosts(parts, decodeUsage(task.usage).groups)];
+    }
     case "top-functions": {
       const byType = Array.from(
         task.byType,

@@ -3,7 +3,7 @@ import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions } from "@hearth
 import type { TimeGrid } from "@hearth/analysis/usage";
 
 import type { EncodedCells } from "../queries/cells/decode-cells.ts";
-import type { FunctionData } from "../queries/functions/function-data.ts";
+import type { FunctionData, ReducedFunctions } from "../queries/functions/function-data.ts";
 
 /** A stored check or regression of a service, as JSON. */
 export interface KnownRecord {
@@ -21,12 +21,16 @@ export interface UsageParts {
 export interface CellsAndUsage {
   readonly cells: EncodedCells;
   readonly usage: UsageParts;
+  /** If the cells are only a sample, the total of all selected samples. */
+  readonly sampledTotal: number | undefined;
 }
 
 export interface ComparisonInputs {
   readonly profileTypeId: string;
-  /** Whether the cells are only a sample, so that their sums are estimates. */
-  readonly isSampled: boolean;
+  /** The length of the time buckets that was asked for. The cells may have longer ones. */
+  readonly stepMs: number;
+  /** The sums of all profiles, if a side is large and the caller needs them. */
+  readonly whole: ReducedFunctions | undefined;
   readonly a: CellsAndUsage;
   readonly b: CellsAndUsage;
 }
@@ -36,8 +40,6 @@ export type AnalysisTask =
   | { readonly type: "profile"; readonly data: FunctionData; readonly options: AnalysisOptions }
   | ({
       readonly type: "comparison";
-      /** The sums of all profiles, if the cells have only a sample of them. */
-      readonly whole?: FunctionData | undefined;
       /** The request's selections, which the finding repeats. */
       readonly selections: Record<"a" | "b", JsonValue>;
       readonly options: AnalysisOptions & { readonly version: string | undefined };
@@ -51,7 +53,8 @@ export type AnalysisTask =
       readonly reports: readonly Uint8Array[];
     }
   | { readonly type: "profile-list"; readonly reports: readonly Uint8Array[]; readonly maxProfiles: number }
-  | ({ readonly type: "line-costs"; readonly functionName: string } & CellsAndUsage)
+  /** Each report is a list of `LineSums`, as JSON. */
+  | { readonly type: "line-costs"; readonly reports: readonly Uint8Array[]; readonly usage: UsageParts }
   | {
       readonly type: "top-functions";
       readonly byType: ReadonlyMap<string, FunctionData>;
@@ -71,12 +74,15 @@ export type AnalysisTask =
 export function analysisParts(task: AnalysisTask): readonly Uint8Array[] {
   if (task.type === "findings") return [];
   if (task.type === "comparison")
-    return [task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]);
+    return [
+      ...[task.a, task.b].flatMap(({ cells, usage }) => [...cells, ...usage.reports]),
+      ...(task.whole ? functionParts(task.whole) : []),
+    ];
   if (task.type === "profile") return functionParts(task.data);
   if (task.type === "top-functions")
     return [...[...task.byType.values()].flatMap(functionParts), ...task.usage.reports];
   if ("reports" in task) return task.reports;
-  return [...("cells" in task ? task.cells : []), ...("usage" in task ? task.usage.reports : [])];
+  return task.usage.reports;
 }
 
 export function functionParts(data: FunctionData): readonly Uint8Array[] {

@@ -31,7 +31,7 @@ const options = {
     timeNanos: 0n,
   },
   maxNodes: 0,
-  goPgo: undefined,
+  aggregateCallees: false,
 } as const;
 
 function newMerger(workerMergeBytes: number): Merger {

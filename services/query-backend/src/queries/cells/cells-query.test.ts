@@ -18,12 +18,10 @@ const START = 19_676 * 1440 * MINUTE_MS;
 const ONE_CELL: CellsQuery = {
   type: "cells",
   selector: ALL,
-  groupBy: [],
   optionalGroupBy: [],
   maxOptionalValues: 10,
   bySlot: false,
   stepMs: 0,
-  sumsOnly: false,
   maxCells: 100,
   maxSums: 100,
 };
@@ -64,42 +62,30 @@ describe("the cells query", () => {
 
   it.each([
     { name: "one cell", query: {}, cells: ["4 × 88"] },
-    { name: "a label with one value", query: { groupBy: ["service_name"] }, cells: ["4 × 88"] },
     { name: "a bucket around the dataset", query: { stepMs: 5 * MINUTE_MS }, cells: ["4 × 88"] },
     {
       name: "a function filter",
       query: { selector: { ...ALL, withoutFunctions: ["work"] } },
       cells: ["4 × 8"],
     },
-  ])("needs no samples for $name", async ({ query, cells }) => {
-    const blocks = (await compacted()).map((block) => damaged(block, ["samples"]));
-    expect(described(await reportOf(blocks, query))).toEqual(cells);
-  });
-
-  it("needs no rows either if it counts no profiles", async () => {
-    const blocks = (await compacted()).map((block) => damaged(block, ["samples", "profiles"]));
-    expect(described(await reportOf(blocks, { sumsOnly: true }))).toEqual(["0 × 88"]);
-  });
-
-  it.each([
-    { name: "a sample label", query: { groupBy: ["route"] }, cells: ["4 × 44", "4 × 44"] },
-    { name: "instance", query: { bySlot: true }, cells: ["2 × 44", "2 × 44"] },
-    { name: "time", query: { stepMs: 2 * MINUTE_MS }, cells: ["2 × 44", "2 × 44"] },
+    { name: "a sample label", query: { optionalGroupBy: ["route"] }, cells: ["4 × 44", "4 × 44"] },
+    { name: "instances", query: { bySlot: true }, cells: ["2 × 44", "2 × 44"] },
+    { name: "time buckets", query: { stepMs: 2 * MINUTE_MS }, cells: ["2 × 44", "2 × 44"] },
     {
-      name: "span",
+      name: "a span",
       query: { selector: { ...ALL, spanIds: [Uint8Array.of(7, 0, 0, 0, 0, 0, 0, 0)] } },
       cells: ["4 × 80"],
     },
-  ])("divides a dataset that has rollups by $name", async ({ query, cells }) => {
+  ])("sums a dataset for $name", async ({ query, cells }) => {
     expect(described(await reportOf(await compacted(), query))).toEqual(cells);
   });
 
-  it("counts a profile once that is both in a rollup and in a segment", async () => {
+  it("counts a profile once that is both in a block and in a segment", async () => {
     const blocks = [...(await compacted()), segment(ROWS.slice(0, 2), 1)];
     expect(described(await reportOf(blocks, {}))).toEqual(["4 × 88"]);
   });
 
-  it("leaves out deleted profiles, although the rollup has them", async () => {
+  it("leaves out deleted profiles", async () => {
     const matchers = [{ name: "pod", operator: "=" as const, value: "p0" }];
     const deletion = compileDeletion({
       number: 1,

@@ -1,14 +1,32 @@
+import { isSampled, type ProfileSample } from "@hearth/analysis";
 import { INSTANCE_LABELS, InstanceSlots, SLOT_LABEL } from "@hearth/analysis/cell-layout";
-import { ExactSums, grown, LARGEST_HIGH, WORD } from "@hearth/columns";
+import { ExactSums, LARGEST_HIGH, WORD } from "@hearth/columns";
 import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
-import { encodeProfileColumns, ProfileCounter, type RowColumns } from "@hearth/profile";
+import { encodeProfileColumns, ProfileCounter } from "@hearth/profile";
 import { pickSymbols } from "@hearth/symbols";
+import { GroupSums, type StackPage, stackPageOf } from "../../leaf/group-sums.ts";
 import type { CellsQuery, CellsReport, LabelSet } from "../../leaf/leaf-request.ts";
-import type { SampleFilter } from "../../leaf/sample-filter.ts";
-import type { SampledDataset } from "../../leaf/sample-sums.ts";
-import type { Selection } from "../../leaf/selection.ts";
+import { SampleFilter } from "../../leaf/sample-filter.ts";
+import type { Needs, Selection } from "../../leaf/selection.ts";
 import type { SharedSymbols } from "../../leaf/shared-symbols.ts";
-import { SparseSums } from "./sparse-sums.ts";
+import type { Accumulator, LeafTables } from "../accumulator.ts";
+
+/** Sums samples by cell and stack trace. See `CellsQuery` in `query.proto`. */
+export function cellsAccumulator(query: CellsQuery, { tables, symbols }: LeafTables): Accumulator {
+  const filter = new SampleFilter(query.selector, tables);
+  const sums = new CellSums(query, symbols, filter);
+  return {
+    needs: { ...filter.needs, rows: true, symbols: true, chooseRows: query.sample && sampler(query.sample) },
+    add: (selection) => sums.add(selection),
+    endDataset: () => sums.endDataset(),
+    report: () => ({ type: "cells", cells: sums.report() }),
+  };
+}
+
+function sampler(sample: ProfileSample): Needs["chooseRows"] {
+  return ({ timeMs, profileId }, selected) =>
+    selected.filter((row) => isSampled(sample, timeMs[row]!, profileId, 16 * row));
+}
 
 /** The series that have the same grouping labels and slot. */
 interface Group {
@@ -21,15 +39,12 @@ interface Cell {
   readonly number: number;
   readonly group: Group;
   readonly startMs: number;
-  readonly sums: SparseSums;
 }
 
-/** Sums samples by cell and stack trace. See `CellsQuery` in `query.proto`. */
-export class CellSums {
+class CellSums {
   readonly #query: CellsQuery;
   readonly #symbols: SharedSymbols;
   readonly #filter: SampleFilter;
-  readonly #labelNames: readonly string[];
   readonly #optionalValues: ReadonlyMap<string, Set<string>>;
   readonly #keys = new LabelSetKeys();
   readonly #slots = new InstanceSlots();
@@ -39,52 +54,48 @@ export class CellSums {
   readonly #profiles = new ProfileCounter();
   /** The number of the cell that each set of `#profiles` belongs to. */
   readonly #cellOfSet: number[] = [];
-  readonly #merged = new WeakMap<object, Uint32Array>();
-  #positions = new Uint32Array(0);
-  /** The sum of `distinctCount` over all cells. */
-  #sumCount = 0;
+  /** The sums by the stack traces of `#symbols`. Each cell is a group. */
+  readonly #sums = new GroupSums();
+  /** The sums of the current dataset, if it has a table of its own. */
+  #own: { readonly table: StackPage["table"]; readonly sums: GroupSums } | undefined;
   #hasCrowdedLabel = false;
 
   constructor(query: CellsQuery, symbols: SharedSymbols, filter: SampleFilter) {
     this.#filter = filter;
     this.#query = query;
     this.#symbols = symbols;
-    this.#labelNames = [...new Set([...query.groupBy, ...query.optionalGroupBy])];
     this.#optionalValues = new Map(query.optionalGroupBy.map((name) => [name, new Set()]));
   }
 
   /** Adds the samples that pass the filter, and returns how many were read. */
   add(selection: Selection): number {
-    const { index, rows, samples, stacks } = selection;
-    if (!rows || !samples || !stacks) return 0;
-    const kept = this.#filter.stacks(selection);
-    let numberOf = stacks.isShared ? stacks.numberOf : this.#merged.get(stacks);
-    if (!numberOf) {
-      const own = this.#symbols.merge(stacks.table.view());
-      this.#merged.set(stacks, (numberOf = stacks.numberOf.map((number) => own[number]!)));
-    }
-    const dataset = { rows, samples, numberOf, kept, inSpan: this.#filter.spans(selection) };
-    return this.#addRows(index, dataset, this.#filter.rows(selection));
+    const page = stackPageOf(selection, this.#filter);
+    return page ? this.#addRows(selection.index, page, this.#filter.rows(selection)) : 0;
+  }
+
+  /** Of a dataset's own table, only the stack traces that have a sum are kept. */
+  endDataset(): void {
+    if (!this.#own) return;
+    const { table, sums } = this.#own;
+    this.#own = undefined;
+    this.#sums.addAll(sums, this.#symbols.merge(table.view(), sums.compact()), this.#symbols.count);
   }
 
   report(): CellsReport {
-    for (const { sums } of this.#cells) {
-      this.#sumCount -= sums.distinctCount;
-      sums.compact(this.#positions);
-      this.#sumCount += sums.distinctCount;
-    }
+    const used = this.#sums.compact();
     return {
-      columns: this.#isOverLimit() || this.#cells.length === 0 ? new Uint8Array(0) : this.#encode(),
+      columns: this.#isOverLimit() || this.#cells.length === 0 ? new Uint8Array(0) : this.#encode(used),
       optionalValues: [...this.#optionalValues].flatMap(([name, values]) =>
         Array.from(values, (value) => ({ name, value })),
       ),
       cellCount: this.#cells.length,
-      sumCount: this.#sumCount,
+      sumCount: this.#sums.count,
     };
   }
 
-  #addRows(index: SeriesIndex, dataset: SampledDataset, selected: Uint32Array): number {
-    const { rows } = dataset;
+  #addRows(index: SeriesIndex, page: StackPage, selected: Uint32Array): number {
+    const { rows, table } = page;
+    const sums = page.isShared ? this.#sums : (this.#own ??= { table, sums: new GroupSums() }).sums;
     const places = new Map<number, { group: Group | undefined; service: number }>();
     let sampleCount = 0;
     for (const row of selected) {
@@ -94,23 +105,18 @@ export class CellSums {
         place = { group: this.#groupOf(index, series), service: this.#serviceOf(index, series) };
         places.set(series, place);
       }
-      const length = rows.firstSample[row + 1]! - rows.firstSample[row]!;
-      const cell = this.#openCell(place.group, rows.timeMs[row]!, length);
-      if (!cell) continue;
-      cell.sums.addRow(dataset, row);
-      sampleCount += length;
-      this.#count(cell, rows, row, place.service);
+      if (!place.group || this.#isOverLimit()) continue;
+      const { number } = this.#cellOf(place.group, rows.timeMs[row]!);
+      sampleCount += sums.addRow(number, page, row);
+      this.#cellOfSet[this.#profiles.add(rows, row, place.service, number)] = number;
     }
     return sampleCount;
   }
 
-  #count({ number }: Cell, rows: RowColumns, row: number, service: number): void {
-    if (!this.#query.sumsOnly) this.#cellOfSet[this.#profiles.add(rows, row, service, number)] = number;
-  }
-
   #isOverLimit(): boolean {
     const { maxCells, maxSums } = this.#query;
-    return this.#hasCrowdedLabel || this.#cells.length > maxCells || this.#sumCount > maxSums;
+    const sumCount = Math.max(this.#sums.count, this.#own?.sums.count ?? 0);
+    return this.#hasCrowdedLabel || this.#cells.length > maxCells || sumCount > maxSums;
   }
 
   #bucketOf(timeMs: number): number {
@@ -123,7 +129,7 @@ export class CellSums {
    * so that the caller learns of all crowded labels at once.
    */
   #groupOf(index: SeriesIndex, series: number): Group | undefined {
-    const own = labelsOf(index, series, this.#labelNames);
+    const own = labelsOf(index, series, this.#query.optionalGroupBy);
     for (const { name, value } of own) {
       const values = this.#optionalValues.get(name);
       if (!values || values.size > this.#query.maxOptionalValues) continue;
@@ -149,32 +155,25 @@ export class CellSums {
     return this.#services.get(service)!;
   }
 
-  /** Returns a cell with room for `length` more values, unless a limit is exceeded. */
-  #openCell(group: Group | undefined, timeMs: number, length: number): Cell | undefined {
-    if (!group || this.#isOverLimit()) return undefined;
+  #cellOf(group: Group, timeMs: number): Cell {
     const startMs = this.#bucketOf(timeMs);
     let cell = group.cells.get(startMs);
     if (!cell) {
-      cell = { number: this.#cells.length, group, startMs, sums: new SparseSums() };
+      cell = { number: this.#cells.length, group, startMs };
       group.cells.set(startMs, cell);
       this.#cells.push(cell);
     }
-    this.#positions = grown(this.#positions, this.#symbols.count);
-    this.#sumCount -= cell.sums.distinctCount;
-    cell.sums.reserve(length, this.#positions);
-    this.#sumCount += cell.sums.distinctCount;
     return cell;
   }
 
-  #encode(): Uint8Array {
+  /** @param used - the stack traces of all cells in turn. It is overwritten. */
+  #encode(used: Uint32Array): Uint8Array {
     const cells = this.#cells;
     const firstSample = new Uint32Array(cells.length + 1);
-    const used = new Uint32Array(this.#sumCount);
-    const value = new ExactSums(this.#sumCount);
+    const value = new ExactSums(used.length);
     const total = new ExactSums(cells.length);
-    for (const { number, sums } of cells) {
+    for (const [number, sums] of this.#sums.groups) {
       const start = firstSample[number]!;
-      used.set(sums.stacktraces.subarray(0, sums.count), start);
       for (let i = 0; i < sums.count; i++) {
         const sum = sums.values[i]!;
         const high = Math.floor(sum / WORD);

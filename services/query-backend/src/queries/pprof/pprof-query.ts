@@ -1,32 +1,58 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { type ExactColumn, ExactSums } from "@hearth/columns";
+import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
+import { pickSymbols, PrefixTree, type Symbols, SymbolsBuilder } from "@hearth/symbols";
 import type { Reducer } from "../../leaf/dataset-results.ts";
 import type { PprofQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/sample-filter.ts";
 import { SampleSums, type TakenSums } from "../../leaf/sample-sums.ts";
 import type { Accumulator, LeafTables } from "../accumulator.ts";
+import { binariesOnly, lastLocations, type Shorten, withinTree } from "./shorten-stacks.ts";
 
-/** Sums the selected samples by stack trace. */
-export function pprofAccumulator({ selector }: PprofQuery, { tables, symbols }: LeafTables): Accumulator {
-  const filter = new SampleFilter(selector, tables);
-  const [ofDataset, ofLeaf] = [new SampleSums(), new SampleSums()];
+/** Sums by stack trace. A stack trace may occur several times. */
+interface StackSums extends TakenSums {
+  readonly symbols: Symbols;
+}
+
+/**
+ * Sums the selected samples by stack trace. Small datasets add up in the shared table. Each large
+ * one is shortened and added to the result, which therefore grows only with the answer.
+ */
+export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }: LeafTables): Accumulator {
+  const filter = new SampleFilter(query.selector, tables);
+  const maxStacks = Math.min(query.maxStacks || Infinity, tables.limits.maxNodes);
+  const shorten = shortenerOf(query.shortening);
+  const [ofDataset, ofShared, ofResult] = [new SampleSums(), new SampleSums(), new SampleSums()];
+  const result = new SymbolsBuilder();
   let hasDatasets = false;
-  const reducer: Reducer<TakenSums> = {
-    identity: [symbols.id, selector],
+  const shortened = (sums: StackSums): StackSums => (shorten ? shortenedBy(shorten, sums) : sums);
+  const addToResult = ({ symbols, numbers, ...values }: StackSums): number => {
+    const numberOf = result.merge(symbols, numbers);
+    ofResult.reserve(result.stacktraceCount);
+    return ofResult.addTaken({ ...values, numbers: numbers.map((number) => numberOf[number]!) });
+  };
+  const reducer: Reducer<TakenSums | StackSums> = {
+    identity: [shared.id, query.selector],
+    // With a table of its own, a result would hold all the symbols of its dataset.
+    isCached: (sums) => !("symbols" in sums),
     read: (page) => ofDataset.addPage(page, page.stacks!, filter),
-    take({ stacks }) {
-      const sums = ofDataset.take();
-      if (stacks!.isShared) return sums;
-      if (symbols.count > tables.limits.maxNodes)
-        throw new InvalidArgumentError("the profile has too many stacks; shorten the time range");
-      const numberOf = symbols.merge(stacks!.table.view());
-      return { ...sums, numbers: sums.numbers.map((number) => numberOf[number]!) };
-    },
+    take: ({ stacks }) => ({
+      ...ofDataset.take(),
+      ...(!stacks!.isShared && { symbols: stacks!.table.view() }),
+    }),
     add(_, sums) {
       hasDatasets = true;
-      ofLeaf.reserve(symbols.count);
-      return ofLeaf.addTaken(sums);
+      if ("symbols" in sums) return addToResult(shortened(sums));
+      ofShared.reserve(shared.count);
+      return ofShared.addTaken(sums);
     },
   };
+  const total = (): StackSums => {
+    const small = shortened({ ...ofShared.take(), symbols: shared.view() });
+    if (result.stacktraceCount === 1 && !shorten) return small;
+    addToResult(small);
+    return { ...ofResult.take(), symbols: result.view() };
+  };
+  const tooLarge = { type: "pprof", columns: new Uint8Array(0), exceededStacks: maxStacks } as const;
   return {
     needs: { ...filter.needs, rows: true, symbols: true },
     reducer,
@@ -34,6 +60,53 @@ export function pprofAccumulator({ selector }: PprofQuery, { tables, symbols }: 
       hasDatasets = true;
       return 0;
     },
-    report: () => ({ type: "pprof", columns: hasDatasets ? symbols.encode(ofLeaf) : new Uint8Array(0) }),
+    hasGivenUp: () => result.stacktraceCount > maxStacks,
+    report() {
+      if (!hasDatasets) return { ...tooLarge, exceededStacks: 0 };
+      const columns = result.stacktraceCount > maxStacks ? undefined : columnsOf(total());
+      if (!columns || columns.symbols.stacktraces.parent.length > maxStacks) return tooLarge;
+      return { type: "pprof", columns: encodeProfileColumns(columns), exceededStacks: 0 };
+    },
+  };
+}
+
+function shortenerOf(shortening: PprofQuery["shortening"]): Shorten | undefined {
+  if (shortening?.case === "withinTree") return withinTree(shortening.value);
+  if (shortening?.case === "lastLocations") return lastLocations(shortening.value);
+  return shortening?.case === "binaries" ? binariesOnly : undefined;
+}
+
+function shortenedBy(shorten: Shorten, sums: StackSums): StackSums {
+  const short = new PrefixTree();
+  const numbers = shorten(sums.symbols, sums.numbers, short);
+  const stacktraces = {
+    parent: short.parent.subarray(0, short.count),
+    location: short.frame.subarray(0, short.count),
+  };
+  return { ...sums, numbers, symbols: { ...sums.symbols, stacktraces } };
+}
+
+/** Makes one row without labels or time, which has only the symbols that it uses. */
+function columnsOf({ symbols: all, numbers, low, high }: StackSums): ProfileColumns {
+  const { symbols, remap } = pickSymbols(all, numbers);
+  const value: ExactColumn = { low, high };
+  const total = new ExactSums(1);
+  for (let i = 0; i < numbers.length; i++) total.add(0, low[i]!, high?.[i]);
+  const stacktrace = numbers.map((number) => remap[number]!);
+  return {
+    series: [{ labels: [], fingerprint: 0n }],
+    rows: {
+      count: 1,
+      series: new Uint32Array(1),
+      timeMs: new Float64Array(1),
+      timeRestNanos: new Uint32Array(1),
+      profileId: new Uint8Array(16),
+      total,
+      firstSample: Uint32Array.of(0, numbers.length),
+      period: new Float64Array(1),
+      durationNanos: new Float64Array(1),
+    },
+    samples: { count: numbers.length, stacktrace, value, spanId: undefined, traceId: undefined },
+    symbols,
   };
 }

@@ -94,10 +94,16 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
   }
 }
 
-/** Adds each value to its node. The root stays 0, because a sample without frames doesn't count. */
-export function sumsByNode({ low, high }: ExactColumn, nodeOf: Uint32Array, count: number): ExactColumn {
-  const sums = new ExactSums(count);
-  for (let i = 0; i < nodeOf.length; i++) sums.add(nodeOf[i]!, low[i]!, high ? high[i]! : 0);
+/** Like {@link movedSums}, but the root stays 0, because a sample without frames doesn't count. */
+export function sumsByNode(values: ExactColumn, nodeOf: Uint32Array, count: number): ExactColumn {
+  const sums = movedSums(values, nodeOf, count);
   sums.clear(0);
   return { low: sums.low, high: sums.high };
+}
+
+/** Adds each value to its node. */
+export function movedSums({ low, high }: ExactColumn, nodeOf: Uint32Array, count: number): ExactSums {
+  const sums = new ExactSums(count);
+  for (let i = 0; i < nodeOf.length; i++) sums.add(nodeOf[i]!, low[i]!, high ? high[i]! : 0);
+  return sums;
 }

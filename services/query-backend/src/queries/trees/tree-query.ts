@@ -11,6 +11,7 @@ import {
   frameView,
   type FunctionPart,
   functionView,
+  namedView,
   nameView,
 } from "./tree-views.ts";
 
@@ -57,6 +58,8 @@ function viewsOf(
   switch (view) {
     case "names":
       return [nameView(part)];
+    case "named":
+      return [namedView(part)];
     case "frames":
       return [frameView(part, service)];
     case "functions":
@@ -74,7 +77,7 @@ function viewsOf(
 
 /** Only a first round over unchanged stacks can do without the light nodes of a summary. */
 function summaryNodesOf({ view = "names", maxNodes, pins, totals }: TreeQuery, filter: SampleFilter): number {
-  const keepsStacks = (view === "names" || view === "frames") && !filter.dropsSamples;
+  const keepsStacks = ["names", "named", "frames"].includes(view) && !filter.dropsSamples;
   // Many of the nodes that are read are light children of heavy ones.
   return keepsStacks && maxNodes && !pins && !totals ? 2 * SKETCH_MARGIN * maxNodes : Infinity;
 }

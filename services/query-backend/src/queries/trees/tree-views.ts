@@ -3,7 +3,7 @@ import type { FunctionTree } from "@hearth/analysis";
 import type { ExactColumn } from "@hearth/columns";
 import { PrefixTree, type StringColumn } from "@hearth/symbols";
 import { frameKeys, GrowableSums, type SketchPart, treeTotals } from "@hearth/tree";
-import { sumsByNode, type TreePart } from "./tree-parts.ts";
+import { movedSums, sumsByNode, type TreePart } from "./tree-parts.ts";
 
 /** A part by the identities of its functions. */
 export interface FunctionPart extends FunctionTree {
@@ -14,6 +14,24 @@ export function nameView({ frames, frame, ...rest }: TreePart): SketchPart {
   const name = new Uint32Array(frame.length);
   for (let node = 1; node < name.length; node++) name[node] = frames.name[frame[node]!]!;
   return { ...rest, names: frames.strings, name };
+}
+
+/** The values and the callees of an address go to its caller. */
+export function namedView(part: TreePart): SketchPart {
+  const { frames, frame, self, hidden } = part;
+  const parent = new Uint32Array(frame.length);
+  const nodeOf = new Uint32Array(frame.length);
+  for (let node = 1; node < frame.length; node++) {
+    parent[node] = nodeOf[part.parent[node]!]!;
+    nodeOf[node] = frames.isAddress[frame[node]!] ? parent[node]! : node;
+  }
+  const movedSelf = sumsByNode(self, nodeOf, nodeOf.length);
+  return {
+    ...nameView(part),
+    parent,
+    self: movedSelf,
+    hidden: hidden && movedSums(hidden, nodeOf, nodeOf.length),
+  };
 }
 
 /** The service becomes the only child of the root, so all other nodes move up by one. */

@@ -61,6 +61,7 @@ export class UsageSum {
   readonly #shared = new SharedProfiles();
   readonly #tallies = new Map<string, LabelTally>();
   #talliesSize = 0;
+  #valueCount = 0;
 
   constructor(query: UsageQuery) {
     this.#query = query;
@@ -83,6 +84,7 @@ export class UsageSum {
       this.#rows.totals.push(total);
       this.#rows.sets.push(set);
       this.#rows.inRows.push(profilesInRow(rows, row));
+      this.#valueCount += rows.firstSample[row + 1]! - rows.firstSample[row]!;
     }
   }
 
@@ -103,7 +105,7 @@ export class UsageSum {
     });
     for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
       this.#tallySource(source);
-    return { groups, tallies: [...this.#tallies.values()] };
+    return { groups, tallies: [...this.#tallies.values()], valueCount: this.#valueCount };
   }
 
   /** Returns a function that finds or creates the series of a row. */

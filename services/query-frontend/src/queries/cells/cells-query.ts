@@ -1,13 +1,18 @@
+import { mergeUsage, planSample, type ProfileSample } from "@hearth/analysis";
+import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { CellsReport } from "@hearth/proto/hearth/query/v1";
 
 import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { EncodedCells } from "./decode-cells.ts";
+import type { UsageParts } from "../../merge/analysis-task.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
-import type { SampleSelector } from "../../request/sample-filter.ts";
+import { profilesOf, type SampleSelector } from "../../request/sample-filter.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
+import { decodeUsage } from "../usage/decode-usage.ts";
+import { fetchUsage } from "../usage/usage-query.ts";
 
 export interface CellSelection {
   /** Undefined if there is nothing to read. */
@@ -16,100 +21,135 @@ export interface CellSelection {
   readonly selector?: SampleSelector | undefined;
 }
 
-/** How profiles are divided into cells. By default, there is only one cell. */
-export interface CellLayout {
-  readonly groupBy?: readonly string[];
-  /** More labels to group by. Those that would make too many cells are left out. */
-  readonly optionalGroupBy?: readonly string[];
-  /** Keeps instances apart, unless that would make too many cells. */
-  readonly bySlot?: boolean;
-  /** Buckets start at multiples of the step. Without a step, there is one that starts at 0. */
-  readonly stepMs?: number;
+export interface SampledSelection extends CellSelection {
+  /** Undefined if all profiles are read. */
+  readonly sample: ProfileSample | undefined;
+}
+
+export interface TimeBuckets {
+  /** Buckets start at multiples of the step. */
+  readonly stepMs: number;
   /** Allows steps up to this length if there would be too many cells otherwise. */
-  readonly maxStepMs?: number;
-  /** Leaves all profile counts at 0, which saves the backends some reading. */
-  readonly sumsOnly?: boolean;
+  readonly maxStepMs: number;
+}
+
+/** How profiles are divided into cells. */
+interface CellLayout extends TimeBuckets {
+  readonly optionalGroupBy: readonly string[];
+  readonly bySlot: boolean;
 }
 
 /** A label with more values than this probably contains IDs. */
 const MAX_OPTIONAL_VALUES = 100;
 /**
  * If the reports of a selection together exceed one of these limits, its layout is made coarser. In
- * the coarsest layout, they apply to each report. A sum takes 12 bytes.
+ * the coarsest layout, they apply to each report.
  */
 const MAX_CELLS = 100_000;
 const MAX_SUMS = 8_000_000;
+/** With less memory, the limit on sums is lower, but it always leaves room for a sample. */
+const MIN_SUMS = 1_000_000;
+/** A sum takes 12 bytes in a report. A comparison has two sides, and must leave room for others. */
+const PARTIAL_BYTES_PER_SUM = 32;
+/** A sample is little work, and each report of it repeats the symbols. */
+const MAX_SAMPLE_LEAVES = 3;
 
-/** Fetches the cells of a selection, for `decodeCells` in the analysis thread. */
-export async function fetchCells(
+/** Fetches the usage of the profiles that the cells of a selection stand for. */
+export function fetchCellUsage(
   frontend: QueryFrontend,
-  selection: CellSelection,
-  layout: CellLayout,
+  { range, matchers, selector }: CellSelection,
   call: MergeCall,
-): Promise<EncodedCells> {
-  return (await fetchCellsOfSides(frontend, [selection], layout, call))[0]!;
+): Promise<UsageParts> {
+  const query = { range, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
+  return fetchUsage(frontend, query, call);
 }
 
 /**
- * Fetches the cells of several selections, all in the same layout. If one of them exceeds a limit,
- * all are fetched again in a coarser layout. Merging the cells here instead would count a profile
- * several times.
+ * Chooses the profiles to read, and returns the total of the selected samples in all profiles.
+ *
+ * @param filteredTotal - that total, if a filter selects only some samples. More profiles are read
+ *   then, to make up for it.
+ */
+export function sampleOf(
+  usage: UsageParts,
+  { stepMs }: TimeBuckets,
+  filteredTotal?: number,
+): { sample: ProfileSample | undefined; total: number } {
+  const { groups, valueCount } = decodeUsage(usage);
+  const whole = mergeUsage(groups, usage.grid);
+  const total = filteredTotal ?? whole.total;
+  const size = { ...whole, valueCount: valueCount * (total / (whole.total || 1)) };
+  return { sample: planSample(size, stepMs), total };
+}
+
+/**
+ * Fetches the cells of several selections, by endpoint, instance slot and time, for `decodeCells`
+ * in the analysis thread. If one of them exceeds a limit, all are fetched again in a coarser
+ * layout. Merging the cells here instead would count a profile several times.
  *
  * @throws {InvalidArgumentError} if even the coarsest layout exceeds a limit.
  */
-export async function fetchCellsOfSides(
+export async function fetchCells(
   frontend: QueryFrontend,
-  selections: readonly CellSelection[],
-  layout: CellLayout,
+  selections: readonly SampledSelection[],
+  buckets: TimeBuckets,
   call: MergeCall,
 ): Promise<EncodedCells[]> {
-  const sides = await Promise.all(
-    selections.map((selection) => fetchReports(frontend, selection, layout, call)),
-  );
-  const crowded = new Set(sides.flatMap(crowdedLabels));
-  const next =
-    crowded.size > 0
-      ? { ...layout, optionalGroupBy: (layout.optionalGroupBy ?? []).filter((name) => !crowded.has(name)) }
-      : sides.some(isTooLarge) && coarser(layout);
-  if (next) return fetchCellsOfSides(frontend, selections, next, call);
-  if (sides.flat().some(hasGivenUp)) {
-    throw new InvalidArgumentError(
-      `one read has too many stacks or groups to analyze: stack_limit=${MAX_SUMS} group_limit=${MAX_CELLS}; ` +
-        "shorten the time range, narrow the label selector, or lower -query-frontend.read-size",
+  const roomSums = Math.ceil(frontend.settings.maxPartialResultsBytes / PARTIAL_BYTES_PER_SUM);
+  const maxSums = Math.min(MAX_SUMS, Math.max(MIN_SUMS, roomSums));
+  for (let layout: CellLayout = { ...buckets, optionalGroupBy: ENDPOINT_LABELS, bySlot: true }; ;) {
+    const sides = await Promise.all(
+      selections.map((selection) => fetchReports(frontend, { ...selection, layout, maxSums }, call)),
     );
+    const crowded = new Set(sides.flatMap(crowdedLabels));
+    const next =
+      crowded.size > 0
+        ? { ...layout, optionalGroupBy: layout.optionalGroupBy.filter((name) => !crowded.has(name)) }
+        : sides.some((reports) => isTooLarge(reports, maxSums)) && coarser(layout);
+    if (next) layout = next;
+    else if (sides.flat().some(hasGivenUp)) throw tooManyStacks(maxSums);
+    else return sides.map((side) => side.map(({ columns }) => columns).filter(({ length }) => length > 0));
   }
-  return sides.map((reports) => reports.map(({ columns }) => columns).filter(({ length }) => length > 0));
 }
 
 async function fetchReports(
   frontend: QueryFrontend,
-  { range, matchers, selector }: CellSelection,
-  layout: CellLayout,
+  query: SampledSelection & { readonly layout: CellLayout; readonly maxSums: number },
   call: MergeCall,
 ): Promise<CellsReport[]> {
+  const { range, matchers, selector = {}, sample, layout, maxSums } = query;
   if (!range) return [];
-  const { groupBy = [], optionalGroupBy = [], bySlot = false, stepMs = 0, sumsOnly = false } = layout;
   // If a coarser layout is possible, the backends give up before their reports pile up here.
   const shareOf = (leafCount: number): number => (coarser(layout) ? Math.min(1, 3 / leafCount) : 1);
-  const query = {
-    selector: selector ?? {},
-    groupBy: [...groupBy],
-    optionalGroupBy: [...optionalGroupBy],
+  const cells = {
+    selector,
+    sample,
+    optionalGroupBy: [...layout.optionalGroupBy],
     maxOptionalValues: MAX_OPTIONAL_VALUES,
-    bySlot,
-    stepMs: BigInt(stepMs),
-    sumsOnly,
+    bySlot: layout.bySlot,
+    stepMs: BigInt(layout.stepMs),
     maxCells: MAX_CELLS,
   };
+  const scope = {
+    tenants: call.tenants,
+    range,
+    matchers: [...matchers, NOT_STRIPPED],
+    sections: SAMPLE_SECTIONS,
+  };
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS },
-    (leafCount) => ({
-      case: "cells",
-      value: { ...query, maxSums: Math.ceil(MAX_SUMS * shareOf(leafCount)) },
-    }),
+    { ...scope, ...(sample && { maxLeaves: MAX_SAMPLE_LEAVES }) },
+    (leafCount) => ({ case: "cells", value: { ...cells, maxSums: Math.ceil(maxSums * shareOf(leafCount)) } }),
     call,
   );
   return reports.flatMap(({ report }) => (report.case === "cells" ? [report.value] : []));
+}
+
+function tooManyStacks(maxSums: number): Error {
+  return new InvalidArgumentError(
+    `one read has too many stacks or groups to analyze: stack_limit=${maxSums} ` +
+      `(follows -query-frontend.max-partial-results-size) group_limit=${MAX_CELLS}; ` +
+      "shorten the time range, or narrow the label selector",
+  );
 }
 
 function crowdedLabels(reports: readonly CellsReport[]): string[] {
@@ -122,11 +162,11 @@ function crowdedLabels(reports: readonly CellsReport[]): string[] {
     .map(([name]) => name);
 }
 
-function isTooLarge(reports: readonly CellsReport[]): boolean {
+function isTooLarge(reports: readonly CellsReport[], maxSums: number): boolean {
   return (
     reports.some(hasGivenUp) ||
     reports.reduce((sum, { cellCount }) => sum + cellCount, 0) > MAX_CELLS ||
-    reports.reduce((sum, { sumCount }) => sum + sumCount, 0) > MAX_SUMS
+    reports.reduce((sum, { sumCount }) => sum + sumCount, 0) > maxSums
   );
 }
 
@@ -136,23 +176,8 @@ function hasGivenUp({ cellCount, columns }: CellsReport): boolean {
 
 /** Gives up detail: first in time, then the optional labels, and then the slots. */
 function coarser(layout: CellLayout): CellLayout | undefined {
-  const { stepMs = 0, maxStepMs = 0, optionalGroupBy = [], bySlot } = layout;
-  if (stepMs > 0 && 4 * stepMs <= maxStepMs) return { ...layout, stepMs: 4 * stepMs };
+  const { stepMs, maxStepMs, optionalGroupBy, bySlot } = layout;
+  if (4 * stepMs <= maxStepMs) return { ...layout, stepMs: 4 * stepMs };
   if (optionalGroupBy.length > 0) return { ...layout, optionalGroupBy: [] };
   return bySlot ? { ...layout, bySlot: false } : undefined;
-}
-
-/** Returns an upper bound on the samples of a selection. It asks only the metastore. */
-export async function countSamples(
-  frontend: QueryFrontend,
-  { range, matchers }: CellSelection,
-  call: MergeCall,
-): Promise<number> {
-  if (!range) return 0;
-  const scope = { tenants: call.tenants, range, matchers, sections: SAMPLE_SECTIONS };
-  const { leaves } = await frontend.executor.plan(scope, call);
-  let count = 0;
-  for (const { meta } of new Set(leaves.flatMap(({ blocks }) => blocks)))
-    for (const { sampleCount } of meta.datasets) count += Number(sampleCount);
-  return count;
 }

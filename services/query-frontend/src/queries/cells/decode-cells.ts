@@ -1,9 +1,7 @@
-import type { Cell, CellProfile, LineTree } from "@hearth/analysis";
+import { type Cell, type CellProfile, type LineTree, LineTreeBuilder } from "@hearth/analysis";
 import { finalSlots, SLOT_LABEL } from "@hearth/analysis/cell-layout";
 import { WORD } from "@hearth/columns";
 import { decodeProfileColumns, type ProfileColumns, profilesInRow } from "@hearth/profile";
-
-import { LineTreeBuilder } from "./line-tree-builder.ts";
 
 /** The `columns` of the backends' `CellsReport` messages for one selection. */
 export type EncodedCells = readonly Uint8Array[];

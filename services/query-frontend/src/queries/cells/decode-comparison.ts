@@ -1,22 +1,45 @@
-import { coverageOf, isGauge } from "@hearth/analysis";
-import { type Coverage, mergeUsage } from "@hearth/analysis/usage";
+import { type Cell, coverageOf, isGauge } from "@hearth/analysis";
+import { sum } from "@hearth/analysis/statistics";
+import { mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis/usage";
 import type { ComparedProfiles } from "@hearth/findings";
 
-import type { CellsAndUsage, ComparisonInputs } from "../../merge/analysis-task.ts";
+import type { ComparisonInputs } from "../../merge/analysis-task.ts";
 import { decodeCellsOfSides } from "./decode-cells.ts";
 import { decodeUsage } from "../usage/decode-usage.ts";
 
 /** Turns the result of `fetchComparison` into the input of `compareProfiles`. */
-export function decodeComparison({ profileTypeId, a, b }: ComparisonInputs): ComparedProfiles {
-  const { tree, sides } = decodeCellsOfSides([a.cells, b.cells]);
+export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
+  const { tree, sides } = decodeCellsOfSides([inputs.a.cells, inputs.b.cells]);
+  const [a, b] = [inputs.a, inputs.b].map(({ usage, sampledTotal }, i) => {
+    const whole = mergeUsage(decodeUsage(usage).groups, usage.grid);
+    const cells = sampledTotal === undefined ? sides[i]! : scaledTo(sampledTotal, sides[i]!);
+    return {
+      ...coverageOf(whole, usage.grid),
+      cells,
+      bucketsMs: bucketsOf(whole, usage.grid, inputs.stepMs),
+    };
+  });
+  const isSampled = inputs.a.sampledTotal !== undefined || inputs.b.sampledTotal !== undefined;
   return {
     tree,
-    a: { ...coverage(a), cells: sides[0]! },
-    b: { ...coverage(b), cells: sides[1]! },
-    isGauge: isGauge(profileTypeId),
+    a: a!,
+    b: b!,
+    isGauge: isGauge(inputs.profileTypeId),
+    ...(isSampled && { sampledBucketsMs: { a: a!.bucketsMs, b: b!.bucketsMs } }),
   };
 }
 
-function coverage({ usage }: CellsAndUsage): Coverage {
-  return coverageOf(mergeUsage(decodeUsage(usage).groups, usage.grid), usage.grid);
+/** All cells get the same factor, so that the smallest values still show what one sample weighs. */
+function scaledTo(total: number, cells: readonly Cell[]): Cell[] {
+  const factor = total / (sum(cells.map(({ values }) => sum(values))) || 1);
+  return cells.map((cell) => ({
+    ...cell,
+    profileCount: factor * cell.profileCount,
+    values: Float64Array.from(cell.values).map((value) => factor * value),
+  }));
+}
+
+function bucketsOf({ counts }: Usage, grid: TimeGrid, stepMs: number): number[] {
+  const timesMs = counts.flatMap((count, step) => (count > 0 ? grid.startMs + step * grid.stepMs : []));
+  return timesMs.map((timeMs) => Math.floor(timeMs / stepMs) * stepMs);
 }

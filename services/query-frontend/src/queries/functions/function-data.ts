@@ -104,7 +104,10 @@ export function decodeReduced(
 }
 
 export function* totalsByService(data: FunctionData, prefixes: readonly string[]): Generator<ServiceTotals> {
-  if (!("frames" in data)) return yield* sumTotals(data.totals.flat());
+  if (!("frames" in data)) {
+    yield* sumTotals(data.totals.flat());
+    return;
+  }
   const { tree, sides } = decodeFrames([data.frames]);
   for (const [service, index] of indexServices({ tree, cells: sides.flat() }, prefixes))
     yield [service, totalsIn(index)];

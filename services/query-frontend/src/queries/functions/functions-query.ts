@@ -5,7 +5,7 @@
  * the backends apply it to every part.
  */
 import type { AnalysisOptions, Graphs } from "@hearth/analysis";
-import { TreeView } from "@hearth/proto/hearth/query/v1";
+import { type TreeReport, TreeView } from "@hearth/proto/hearth/query/v1";
 
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
@@ -30,24 +30,48 @@ const OVERVIEW_NODES = 4096;
 /** Trees with up to this many nodes in all reports together are analyzed in the frontend. */
 const WHOLE_NODES = 2 ** 18;
 
-/** Fetches the totals of functions and call pairs, and the graphs that the options ask for. */
+/** Fetches the totals of the functions and call pairs of one side, and the graphs that it asks for. */
 export function fetchFunctions(
   frontend: QueryFrontend,
   query: FunctionsQuery,
   call: MergeCall,
 ): Promise<FunctionData> {
-  const { sides, maxNodes = 0, byService = false, prefixes = [] } = query;
-  return readTrees(frontend, { sides, maxNodes }, call, async (reader) => {
-    const reports = await reader.round(
-      { view: TreeView.FRAMES, maxNodes: Math.min(OVERVIEW_NODES, roundNodesOf(frontend)), byService },
-      WHOLE_NODES,
-    );
-    const frames = reports.map((side) => side.map(({ tree }) => tree));
-    // A comparison gets here only if it is too large for its cells to hold all profiles.
-    if (sides.length === 1 && reports.flat().every(isWhole)) return { frames: frames[0]! };
-    const overview = await frontend.merger.overview({ frames, prefixes, byService }, call);
-    return reduce(reader, query, overview);
+  return readTrees(frontend, query, call, async (reader) => {
+    const reports = await fetchOverview(frontend, reader, query);
+    if (reports.flat().every(isWhole)) return { frames: reports[0]!.map(({ tree }) => tree) };
+    return reduce(reader, query, await overviewOf(frontend, reports, query, call));
   });
+}
+
+/** Like {@link fetchFunctions}, for the sides of a comparison that is known to be large. */
+export function fetchReducedFunctions(
+  frontend: QueryFrontend,
+  query: FunctionsQuery,
+  call: MergeCall,
+): Promise<ReducedFunctions> {
+  return readTrees(frontend, query, call, async (reader) => {
+    const reports = await fetchOverview(frontend, reader, query);
+    return reduce(reader, query, await overviewOf(frontend, reports, query, call));
+  });
+}
+
+function fetchOverview(
+  frontend: QueryFrontend,
+  reader: TreeReader,
+  { byService = false }: FunctionsQuery,
+): Promise<TreeReport[][]> {
+  const maxNodes = Math.min(OVERVIEW_NODES, roundNodesOf(frontend));
+  return reader.round({ view: TreeView.FRAMES, maxNodes, byService }, WHOLE_NODES);
+}
+
+function overviewOf(
+  { merger }: QueryFrontend,
+  reports: readonly TreeReport[][],
+  { prefixes = [], byService = false }: FunctionsQuery,
+  call: MergeCall,
+): Promise<Overview> {
+  const frames = reports.map((side) => side.map(({ tree }) => tree));
+  return merger.overview({ frames, prefixes, byService }, call);
 }
 
 async function reduce(

@@ -65,19 +65,14 @@ export async function fetchComparisonTask(
     );
   }
   const { profileTypeId, filter } = request;
-  const options = optionsOf(frontend, call, request.options);
+  const asked = optionsOf(frontend, call, request.options);
   const a = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
   const b = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
-  const [inputs, prefixes] = await Promise.all([
-    fetchComparison(frontend, { profileTypeId, a, b }, call),
-    fetchOwnCodePrefixes(frontend, call),
-  ]);
+  const options = { ...asked, prefixes: await fetchOwnCodePrefixes(frontend, call) };
+  const inputs = await fetchComparison(frontend, { profileTypeId, a, b, options }, call);
   const selections = { a: selectionJson(request.a), b: selectionJson(request.b) };
   const version = newVersionOf(a.matchers, b.matchers);
-  const whole = inputs.isSampled
-    ? await fetchFunctions(frontend, { ...options, prefixes, sides: [a, b] }, call)
-    : undefined;
-  return { type: "comparison", ...inputs, whole, selections, options: { ...options, prefixes, version } };
+  return { type: "comparison", ...inputs, selections, options: { ...options, version } };
 }
 
 function selectionJson(selection: ComparedSelection): JsonValue {

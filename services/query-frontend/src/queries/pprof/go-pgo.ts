@@ -1,53 +1,7 @@
 import { ExactSums } from "@hearth/columns";
-import { PairInterner, SymbolsBuilder, type Symbols } from "@hearth/symbols";
+import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
 import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
-
-/** How to prepare a profile for Go's profile-guided optimization. */
-export interface GoPgo {
-  /**
-   * How many locations to keep in each stack, counting from the leaf, or 0 to keep the whole stack.
-   */
-  readonly keepLocations: number;
-  /**
-   * Whether to ignore the line number in each stack's leaf function (the callee), so that samples
-   * from different lines are merged.
-   */
-  readonly aggregateCallees: boolean;
-}
-
-/**
- * Applies the PGO options to a profile. Stacks that become identical as a result are merged and
- * their values summed.
- */
-export function prepareForPgo(sum: ProfileSum, { keepLocations, aggregateCallees }: GoPgo): ProfileSum {
-  const kept = keepLocations > 0 ? keepLeafMost(sum, keepLocations) : sum;
-  return aggregateCallees ? joinCallees(kept) : kept;
-}
-
-function keepLeafMost({ symbols, values }: ProfileSum, count: number): ProfileSum {
-  const { parent, location } = symbols.stacktraces;
-  const stacks = new PairInterner();
-  stacks.intern(0, 0);
-  const leafFirst = new Uint32Array(Math.min(count, parent.length));
-  const own = valuedStacktraces({ symbols, values }).map((stacktrace) => {
-    let depth = 0;
-    for (let stack = stacktrace; stack !== 0 && depth < count; stack = parent[stack]!) {
-      leafFirst[depth++] = location[stack]!;
-    }
-    let kept = 0;
-    while (depth > 0) kept = stacks.intern(kept, leafFirst[--depth]!);
-    return kept;
-  });
-  const stacktraces = {
-    parent: stacks.first.slice(0, stacks.count),
-    location: stacks.second.slice(0, stacks.count),
-  };
-  return {
-    symbols: { ...symbols, stacktraces },
-    values: movedValues({ symbols, values }, own, stacks.count),
-  };
-}
 
 /**
  * Clears the line number of every stack's leaf function, so that samples from different lines in
@@ -57,7 +11,7 @@ function keepLeafMost({ symbols, values }: ProfileSum, count: number): ProfileSu
  * stack, and the compiler needs the line of every call site. Each stack therefore gets a new leaf,
  * which is a copy of the location.
  */
-function joinCallees(sum: ProfileSum): ProfileSum {
+export function joinCallees(sum: ProfileSum): ProfileSum {
   const { parent, location } = sum.symbols.stacktraces;
   const valued = valuedStacktraces(sum);
   const locationCount = sum.symbols.locations.mapping.length;

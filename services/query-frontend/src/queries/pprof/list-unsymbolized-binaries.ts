@@ -11,11 +11,10 @@ import {
 } from "@hearth/proto/hearth/v1";
 import { mapAhead, throwIfAborted } from "@hearth/runtime";
 
-import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
-import { columnsOf } from "./pprof-query.ts";
+import { fetchStacks } from "./pprof-query.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
-import { NOT_STRIPPED, profileSelection, SERVICE_NAME_LABEL } from "../../request/selectors.ts";
+import { profileSelection, SERVICE_NAME_LABEL } from "../../request/selectors.ts";
 import { lastHour, queriedRange, type RequestedTimes } from "../../request/time-range.ts";
 
 export interface BinariesRequest extends RequestedTimes {
@@ -52,13 +51,11 @@ export async function listUnsymbolizedBinaries(
   if (!range) return create(ListUnsymbolizedBinariesResponseSchema);
   const matchers = [
     { name: SERVICE_NAME_LABEL, value: request.serviceName, type: MatchType.EQUAL },
-    NOT_STRIPPED,
     ...ofType,
   ];
-  const scope = { tenants, range, matchers, sections: SAMPLE_SECTIONS };
-  const reports = await frontend.executor.run(scope, { case: "pprof", value: { selector: {} } }, call);
+  const shortening = { case: "binaries", value: true } as const;
   const task = {
-    columns: columnsOf(reports),
+    columns: await fetchStacks(frontend, { range, matchers, maxNodes: 0, shortening }, call),
     hasShares: ofType.length > 0,
     includesNamed: request.includeNamed,
   };

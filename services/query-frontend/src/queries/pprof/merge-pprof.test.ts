@@ -26,7 +26,7 @@ function merged(parts: readonly (readonly string[])[], options: Partial<PprofOpt
  * profile, and returns that profile.
  */
 function mergedColumns(columns: readonly Uint8Array[], options: Partial<PprofOptions> = {}): Profile {
-  const all = { header, maxNodes: 0, goPgo: undefined, ...options };
+  const all = { header, maxNodes: 0, aggregateCallees: false, ...options };
   const binary = fromBinary(
     ProfileSchema,
     mergePprof({ columns, options: all, format: "binary" }, ResponseLimit.NONE).bytes,
@@ -144,34 +144,13 @@ describe("mergePprof", () => {
     expect(samplesOf(merged(parts, { maxNodes: 2 }))).toEqual(["a;b 5", "inlined<a;other 2", "other 1"]);
   });
 
-  it.each([
-    { keepLocations: 0, want: ["a;b;c 4", "d;b;c 3"] },
-    { keepLocations: 2, want: ["b;c 7"] },
-    { keepLocations: 9, want: ["a;b;c 4", "d;b;c 3"] },
-  ])("keeps $keepLocations locations for profile-guided optimization", ({ keepLocations, want }) => {
-    const goPgo = { keepLocations, aggregateCallees: false };
-    expect(samplesOf(merged([["a;b;c 4", "d;b;c 3"]], { goPgo, maxNodes: 1 }))).toEqual(want);
-  });
-
   // The test's symbols number their lines from 10, in order of first appearance.
   it.each([
     { name: "a leaf that also calls", stacks: ["a;b 4", "a;b;c 2"], want: ["a:10;b:0 4", "a:10;b:11;c:0 2"] },
     { name: "recursion", stacks: ["a;a;a 3"], want: ["a:10;a:10;a:0 3"] },
     { name: "an inlined leaf", stacks: ["a+b 1", "a+b;c 2"], want: ["a:11;b:0 1", "a:11;b:10;c:0 2"] },
-    {
-      name: "cut stacks",
-      keepLocations: 2,
-      stacks: ["a;b 4", "a;b;c 2", "b;c 1"],
-      want: ["a:10;b:0 4", "b:11;c:0 3"],
-    },
-    {
-      name: "the largest keep_locations",
-      keepLocations: 2 ** 32 - 1,
-      stacks: ["a;b 4"],
-      want: ["a:10;b:0 4"],
-    },
-  ])("clears the line of callees but not of call sites: $name", ({ stacks, keepLocations = 0, want }) => {
-    const profile = merged([stacks], { goPgo: { keepLocations, aggregateCallees: true } });
+  ])("clears the line of callees but not of call sites: $name", ({ stacks, want }) => {
+    const profile = merged([stacks], { aggregateCallees: true });
     const names = new Map(profile.function.map(({ id, name }) => [id, profile.stringTable[Number(name)]]));
     const lines = new Map(profile.location.map(({ id, line }) => [id, line]));
     const samples = profile.sample.map(({ locationId, value }) => {

@@ -3,7 +3,7 @@ import { encodePprof, encodePprofJson } from "@hearth/formats/pprof";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { truncateStacks } from "./truncate-stacks.ts";
-import { type GoPgo, prepareForPgo } from "./go-pgo.ts";
+import { joinCallees } from "./go-pgo.ts";
 import { sumProfiles } from "./profile-sum.ts";
 
 /** Fields that describe the whole profile. */
@@ -18,12 +18,10 @@ export interface PprofHeader {
 
 export interface PprofOptions {
   readonly header: PprofHeader;
-  /**
-   * The maximum number of call tree nodes to keep, or 0 for no limit. It is ignored if `goPgo` is
-   * set.
-   */
+  /** The maximum number of call tree nodes to keep, or 0 for no limit. */
   readonly maxNodes: number;
-  readonly goPgo: GoPgo | undefined;
+  /** Whether to ignore the line in each stack's last function, for profile-guided optimization. */
+  readonly aggregateCallees: boolean;
 }
 
 /** The profile columns that the backends reported, together with the merge options. */
@@ -42,13 +40,13 @@ export function mergePprof(
   { columns, options, format }: PprofParts & { readonly format: Encoding },
   limit: ResponseLimit,
 ): EncodedAnswer {
-  const { header, maxNodes, goPgo } = options;
+  const { header, maxNodes, aggregateCallees } = options;
   if (columns.length === 0) return { bytes: new TextEncoder().encode(EMPTY[format]), isCut: false };
   const whole = sumProfiles(columns);
-  const sum = goPgo ? prepareForPgo(whole, goPgo) : whole;
+  const sum = aggregateCallees ? joinCallees(whole) : whole;
   const encode = format === "json" ? encodePprofJson : encodePprof;
   const bytes = encode({
-    ...truncateStacks(sum, goPgo ? 0 : maxNodes),
+    ...truncateStacks(sum, maxNodes),
     sampleType: { type: header.sampleType, unit: header.sampleUnit },
     defaultSampleType: header.sampleType,
     periodType: { type: header.periodType, unit: header.periodUnit },

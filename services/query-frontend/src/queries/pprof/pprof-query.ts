@@ -1,13 +1,14 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { Report, SampleSelectorSchema } from "@hearth/proto/hearth/query/v1";
+import { InvalidArgumentError } from "@hearth/errors";
+import { type PprofQuerySchema, type SampleSelectorSchema, TreeView } from "@hearth/proto/hearth/query/v1";
 import type { GoPGO } from "@hearth/proto/types/v1";
 import type { Encoding } from "@hearth/runtime";
 
-import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
-import type { GoPgo } from "./go-pgo.ts";
+import type { MergeCall } from "../../merge/merger.ts";
+import { readTrees, roundNodesOf, type TreeSelection } from "../trees/tree-query.ts";
 import type { PprofHeader, PprofParts } from "./merge-pprof.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { type Matcher, NOT_STRIPPED, type ProfileType } from "../../request/selectors.ts";
+import type { Matcher, ProfileType } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 
 export interface PprofQuery {
@@ -43,32 +44,57 @@ export async function fetchColumns(
   query: PprofQuery,
   call: QueryCall,
 ): Promise<PprofParts> {
-  const { range, profileType, matchers, selector, maxNodes, goPgo } = query;
-  const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS },
-    // Ignore the call site filter for profile-guided optimization. A call site matches frames
-    // starting from the root, but PGO keeps only the frames nearest the leaf.
-    { case: "pprof", value: { selector: goPgo ? { ...selector, callSite: [] } : selector } },
-    call,
-  );
-  const columns = columnsOf(reports);
-  const header = pprofHeader(profileType, range);
-  return { columns, options: { header, maxNodes, goPgo: goPgo && plainPgo(goPgo) } };
+  const { range, profileType, goPgo } = query;
+  const maxNodes = goPgo ? 0 : query.maxNodes;
+  // Ignore the call site filter for profile-guided optimization. A call site matches frames
+  // starting from the root, but PGO keeps only the frames nearest the leaf.
+  const selector = goPgo ? { ...query.selector, callSite: [] } : query.selector;
+  const shortening = goPgo?.keepLocations
+    ? ({ case: "lastLocations", value: goPgo.keepLocations } as const)
+    : undefined;
+  const columns = await fetchStacks(frontend, { ...query, selector, maxNodes, shortening }, call);
+  const aggregateCallees = goPgo?.aggregateCallees ?? false;
+  return { columns, options: { header: pprofHeader(profileType, range), maxNodes, aggregateCallees } };
 }
 
-/** Returns the encoded profile columns of the reports that matched any series. */
-export function columnsOf(reports: readonly Report[]): Uint8Array[] {
-  return reports.flatMap(({ report }) =>
-    report.case === "pprof" && report.value.columns.length > 0 ? [report.value.columns] : [],
-  );
-}
+type Shortening = MessageInitShape<typeof PprofQuerySchema>["shortening"];
 
 /**
- * Copies the options from the protobuf message into a plain object that can be sent to a worker
- * thread.
+ * Fetches the encoded profile columns of each backend that matched any series. If they are too
+ * large and there is a node limit, we find the nodes that will be kept, and have the backends cut
+ * their stacks below these. Truncating the result gives the same profile as truncating the whole.
+ *
+ * @throws {InvalidArgumentError} if a backend has too many stacks even so.
  */
-function plainPgo({ keepLocations, aggregateCallees }: GoPGO): GoPgo {
-  return { keepLocations, aggregateCallees };
+export function fetchStacks(
+  frontend: QueryFrontend,
+  query: TreeSelection & { readonly maxNodes: number; readonly shortening: Shortening | undefined },
+  call: MergeCall,
+): Promise<Uint8Array[]> {
+  const { selector = {}, maxNodes } = query;
+  return readTrees(frontend, { sides: [query], maxNodes }, call, async (reader) => {
+    const plan = reader.plans[0]!;
+    const read = async (shortening: Shortening = { case: undefined }, maxStacks = 0) => {
+      const reports = await plan.read({ case: "pprof", value: { selector, shortening, maxStacks } });
+      return reports.flatMap(({ report }) => (report.case === "pprof" ? [report.value] : []));
+    };
+    const share = Math.ceil(roundNodesOf(frontend) / Math.max(1, plan.leafCount));
+    let reports = await read(query.shortening, maxNodes && share);
+    if (maxNodes > 0 && reports.some(({ exceededStacks }) => exceededStacks > 0)) {
+      const { trees } = await reader.top({ view: TreeView.NAMED, maxNodes }, { isSettled: true });
+      reports = await read({ case: "withinTree", value: trees[0]![0]! });
+    }
+    const limit = reports.find(({ exceededStacks }) => exceededStacks > 0)?.exceededStacks;
+    if (limit) throw tooManyStacks(limit);
+    return reports.map(({ columns }) => columns).filter(({ length }) => length > 0);
+  });
+}
+
+function tooManyStacks(limit: number): Error {
+  return new InvalidArgumentError(
+    `the profile has too many stacks: limit=${limit} (follows -query-backend.working-memory); ` +
+      "set or lower max_nodes, or shorten the time range",
+  );
 }
 
 function pprofHeader(type: ProfileType, range: QueryRange): PprofHeader {

@@ -65,7 +65,10 @@ export async function fetchDiffTrees(
 /** Lets `work` ask any number of questions about the same blocks. It may be started again. */
 export function readTrees<T>(
   frontend: QueryFrontend,
-  { sides, maxNodes }: { readonly sides: readonly TreeSelection[]; readonly maxNodes: number },
+  {
+    sides,
+    maxNodes = 0,
+  }: { readonly sides: readonly TreeSelection[]; readonly maxNodes?: number | undefined },
   call: MergeCall,
   work: (reader: TreeReader) => Promise<T>,
 ): Promise<T> {
@@ -111,10 +114,7 @@ export class TreeReader {
    *
    * @param roundNodes - a lower limit than usual on the nodes of all reports together.
    */
-  round(
-    { weights: _, dropsTies: __, ...question }: TreeQuestion,
-    roundNodes = Infinity,
-  ): Promise<TreeReport[][]> {
+  round(question: TreeQuestion, roundNodes = Infinity): Promise<TreeReport[][]> {
     const leafCount = this.plans.reduce((sum, plan) => sum + plan.leafCount, 0);
     const share = Math.ceil(Math.min(roundNodes, roundNodesOf(this.#frontend)) / Math.max(1, leafCount));
     const sizes = {
@@ -130,12 +130,19 @@ export class TreeReader {
     );
   }
 
-  /** Runs rounds until the heaviest nodes are exact. Returns the trees and totals of each side. */
-  async top(question: TreeQuestion): Promise<Record<"trees" | "totals", Uint8Array[][]>> {
+  /**
+   * Runs rounds until the heaviest nodes are exact. Returns the trees and totals of each side.
+   *
+   * @param options.isSettled - makes sure that each side has one tree, with only the heaviest nodes.
+   */
+  async top(
+    question: TreeQuestion,
+    { isSettled } = { isSettled: false },
+  ): Promise<Record<"trees" | "totals", Uint8Array[][]>> {
     let reports = await this.round(question);
     // These are copied, because the buffers of the reports may move to another thread.
     const totals = reports.map((side) => side.map((report) => new Uint8Array(report.totals)));
-    if (reports.flat().every(isWhole))
+    if (!isSettled && reports.flat().every(isWhole))
       return { trees: reports.map((side) => side.map(({ tree }) => tree)), totals };
     const { totals: _, ...rest } = question;
     const maxTiedNodes =

@@ -105,8 +105,7 @@ export type Finding = Message<"hearth.v1.Finding"> & {
   isSideBySide: boolean;
 
   /**
-   * The two sides. Given these selections, `CompareProfiles` returns the same numbers. Those
-   * of a sample can move slightly when the profiles are compacted.
+   * The two sides. Given these selections, `CompareProfiles` returns the same numbers.
    *
    * @generated from field: hearth.v1.ComparedSelection a = 12;
    */

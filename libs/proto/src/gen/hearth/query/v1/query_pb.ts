@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiOQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDSKJBAoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIABIsCgVjZWxscxgLIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1F1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAkihgIKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCRISCgpwYWlyX3J1bGVzGAsgASgJIlgKDVByb2ZpbGVzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISFAoMbWF4X3Byb2ZpbGVzGAIgASgNInwKDEhlYXRtYXBRdWVyeRIRCglvcmlnaW5fbXMYASABKAMSDwoHc3RlcF9tcxgCIAEoAxIQCghncm91cF9ieRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSDQoFc3BhbnMYBSABKAgSFAoMbG93ZXJfYm91bmRzGAYgAygBIiYKClZhbHVlUmFuZ2USCwoDbWluGAEgASgBEgsKA21heBgCIAEoASKnAQoOU2FtcGxlU2VsZWN0b3ISEAoIc3Bhbl9pZHMYASADKAwSEQoJdHJhY2VfaWRzGAIgAygMEhMKC3Byb2ZpbGVfaWRzGAMgAygMEhEKCWNhbGxfc2l0ZRgEIAMoCRIWCg53aXRoX2Z1bmN0aW9ucxgFIAMoCRIZChF3aXRob3V0X2Z1bmN0aW9ucxgGIAMoCRIVCg1pZHNfaW5fbGFiZWxzGAcgASgIIp4BCgpVc2FnZVF1ZXJ5EhAKCHN0YXJ0X21zGAEgASgBEg8KB3N0ZXBfbXMYAiABKAESEgoKc3RlcF9jb3VudBgDIAEoDRIQCghncm91cF9ieRgEIAMoCRIUCgx0YWxsaWVkX3R5cGUYBSABKAkSMQoIc2VsZWN0b3IYBiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3IihQIKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISJwoEdmlldxgDIAEoDjIZLmhlYXJ0aC5xdWVyeS52MS5UcmVlVmlldxIMCgRwYXRoGAQgAygJEhQKDHJlcG9ydF9ub2RlcxgFIAEoDRIjCgRwaW5zGAYgASgLMhUuaGVhcnRoLnF1ZXJ5LnYxLlBpbnMSEgoKYnlfc2VydmljZRgHIAEoCBIsCgZ0b3RhbHMYCCABKAsyHC5oZWFydGgucXVlcnkudjEuVG90YWxzUXVlcnkiNAoEUGlucxIMCgR0cmVlGAEgASgMEg8KB2NsZWFyZWQYAiABKAwSDQoFd2lkdGgYAyABKAEiogEKC1RvdGFsc1F1ZXJ5Ej8KCnBhaXJfcnVsZXMYASADKAsyKy5oZWFydGgucXVlcnkudjEuVG90YWxzUXVlcnkuUGFpclJ1bGVzRW50cnkSEAoIcHJlZml4ZXMYAiADKAkSDgoGc2VhcmNoGAMgASgJGjAKDlBhaXJSdWxlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiigEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISGwoOa2VlcF9sb2NhdGlvbnMYAiABKANIAIgBARIZChFhZ2dyZWdhdGVfY2FsbGVlcxgDIAEoCEIRCg9fa2VlcF9sb2NhdGlvbnMi4wEKCkNlbGxzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEAoIZ3JvdXBfYnkYAiADKAkSGQoRb3B0aW9uYWxfZ3JvdXBfYnkYAyADKAkSGwoTbWF4X29wdGlvbmFsX3ZhbHVlcxgEIAEoDRIPCgdieV9zbG90GAUgASgIEg8KB3N0ZXBfbXMYBiABKAMSEQoJc3Vtc19vbmx5GAcgASgIEhEKCW1heF9jZWxscxgIIAEoDRIQCghtYXhfc3VtcxgJIAEoDSLVAQoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uEhAKCHdhcm5pbmdzGAUgAygJEiwKBm5hbWluZxgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZUoECAQQBSLaAQoLTmFtaW5nVXNhZ2USOgoHaW5kZXhlcxgBIAMoCzIpLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZS5JbmRleGVzRW50cnkSDwoHc2Vjb25kcxgCIAEoARIUCgxsaW1pdF9lcnJvcnMYAyABKA0SEwoLcmVhZF9lcnJvcnMYBCABKA0SDQoFcGFnZXMYBSABKA0SFAoMbG9hZGVkX3BhZ2VzGAYgASgNGi4KDEluZGV4ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIk4KCE9taXNzaW9uEg0KBWJsb2NrGAEgASgNEg8KB2RhdGFzZXQYAiABKA0SEgoKaXNfbWlzc2luZxgDIAEoCBIOCgZyZWFzb24YBCABKAkilQMKBlJlcG9ydBI4CgtsYWJlbF9uYW1lcxgBIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUmVwb3J0SAASOgoMbGFiZWxfdmFsdWVzGAIgASgLMiIuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUmVwb3J0SAASEAoGc2VyaWVzGAMgASgMSAASFQoLdGltZV9zZXJpZXMYBCABKAxIABIrCgR0cmVlGAUgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVSZXBvcnRIABItCgVwcHJvZhgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlJlcG9ydEgAEg8KBXVzYWdlGAcgASgMSAASMgoLdmFsdWVfcmFuZ2UYCiABKAsyGy5oZWFydGgucXVlcnkudjEuVmFsdWVSYW5nZUgAEi0KBWNlbGxzGAsgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUmVwb3J0SAASEgoIcHJvZmlsZXMYDCABKAxIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMi3gEKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhchIUCgxmdW5jdGlvbl9zdW0YByADKAEiWAoOUHJvZmlsZXNSZXBvcnQSLwoIcHJvZmlsZXMYASADKAsyHS5oZWFydGgucXVlcnkudjEuRm91bmRQcm9maWxlEhUKDXByb2ZpbGVfY291bnQYAiABKAEiiAEKDEZvdW5kUHJvZmlsZRISCgpwcm9maWxlX2lkGAEgASgMEg8KB3RpbWVfbXMYAiABKAESDQoFdmFsdWUYAyABKAESLgoGbGFiZWxzGAQgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISFAoMc3VtbWVkX2NvdW50GAUgASgBIjgKCkFubm90YXRpb24SDgoGYnVja2V0GAEgASgDEgsKA2tleRgCIAEoCRINCgV2YWx1ZRgDIAEoCSKhAQoIRXhlbXBsYXISDgoGYnVja2V0GAEgASgDEg8KB3RpbWVfbXMYAiABKAMSEgoKcHJvZmlsZV9pZBgDIAEoDBINCgV2YWx1ZRgEIAEoARIuCgZsYWJlbHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIPCgdzcGFuX2lkGAYgASgMEhAKCHRyYWNlX2lkGAcgASgMIjoKClRyZWVSZXBvcnQSDAoEdHJlZRgBIAEoDBIOCgZib3VuZHMYAiABKAwSDgoGdG90YWxzGAMgASgMImgKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseSKOAgoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAESHAoUdW5zdW1tZWRfaW50ZXJ2YWxfbXMYCSABKAEaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKIAQoKTGFiZWxUYWxseRIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEg0KBXRvdGFsGAMgASgBEhUKDXByb2ZpbGVfY291bnQYBCABKAESEAoIZmlyc3RfbXMYBSABKAESDwoHbGFzdF9tcxgGIAEoARIUCgxzaGFyZWRfY291bnQYByABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJ+CgtDZWxsc1JlcG9ydBIPCgdjb2x1bW5zGAEgASgMEjcKD29wdGlvbmFsX3ZhbHVlcxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhIKCmNlbGxfY291bnQYAyABKA0SEQoJc3VtX2NvdW50GAQgASgNIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACKpABCghUcmVlVmlldxITCg9UUkVFX1ZJRVdfTkFNRVMQABIUChBUUkVFX1ZJRVdfRlJBTUVTEAESFwoTVFJFRV9WSUVXX0ZVTkNUSU9OUxACEhUKEVRSRUVfVklFV19DQUxMRUVTEAMSFQoRVFJFRV9WSUVXX0NBTExFUlMQBBISCg5UUkVFX1ZJRVdfTk9ORRAFMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiOQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDSK3BAoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIABIsCgVjZWxscxgLIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1F1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAEiwKBWxpbmVzGA0gASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLkxpbmVzUXVlcnlIAEIHCgVxdWVyeSIRCg9MYWJlbE5hbWVzUXVlcnkiIAoQTGFiZWxWYWx1ZXNRdWVyeRIMCgRuYW1lGAEgASgJIiIKC1Nlcmllc1F1ZXJ5EhMKC2xhYmVsX25hbWVzGAEgAygJIoYCCg9UaW1lU2VyaWVzUXVlcnkSDwoHc3RlcF9tcxgBIAEoAxIQCghncm91cF9ieRgCIAMoCRIRCgljYWxsX3NpdGUYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEhEKCW9yaWdpbl9tcxgFIAEoAxISCgptYXhfc2VyaWVzGAYgASgNEhYKDnNwYW5fZXhlbXBsYXJzGAcgASgIEhEKCXN1bXNfb25seRgIIAEoCBIxCghzZWxlY3RvchgJIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIRCglmdW5jdGlvbnMYCiADKAkSEgoKcGFpcl9ydWxlcxgLIAEoCSJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEipwEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkSFQoNaWRzX2luX2xhYmVscxgHIAEoCCKeAQoKVXNhZ2VRdWVyeRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhIKCnN0ZXBfY291bnQYAyABKA0SEAoIZ3JvdXBfYnkYBCADKAkSFAoMdGFsbGllZF90eXBlGAUgASgJEjEKCHNlbGVjdG9yGAYgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIoUCCglUcmVlUXVlcnkSEQoJbWF4X25vZGVzGAEgASgDEjEKCHNlbGVjdG9yGAIgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEicKBHZpZXcYAyABKA4yGS5oZWFydGgucXVlcnkudjEuVHJlZVZpZXcSDAoEcGF0aBgEIAMoCRIUCgxyZXBvcnRfbm9kZXMYBSABKA0SIwoEcGlucxgGIAEoCzIVLmhlYXJ0aC5xdWVyeS52MS5QaW5zEhIKCmJ5X3NlcnZpY2UYByABKAgSLAoGdG90YWxzGAggASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlRvdGFsc1F1ZXJ5IjQKBFBpbnMSDAoEdHJlZRgBIAEoDBIPCgdjbGVhcmVkGAIgASgMEg0KBXdpZHRoGAMgASgBIqIBCgtUb3RhbHNRdWVyeRI/CgpwYWlyX3J1bGVzGAEgAygLMisuaGVhcnRoLnF1ZXJ5LnYxLlRvdGFsc1F1ZXJ5LlBhaXJSdWxlc0VudHJ5EhAKCHByZWZpeGVzGAIgAygJEg4KBnNlYXJjaBgDIAEoCRowCg5QYWlyUnVsZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIqYBCgpQcHJvZlF1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhIKCm1heF9zdGFja3MYAiABKA0SFQoLd2l0aGluX3RyZWUYAyABKAxIABIYCg5sYXN0X2xvY2F0aW9ucxgEIAEoDUgAEhIKCGJpbmFyaWVzGAUgASgISABCDAoKc2hvcnRlbmluZyJoCgpMaW5lc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhAKCGdyb3VwX2J5GAIgAygJEhUKDWZ1bmN0aW9uX25hbWUYAyABKAki7gEKCkNlbGxzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISLgoGc2FtcGxlGAIgASgLMh4uaGVhcnRoLnF1ZXJ5LnYxLlByb2ZpbGVTYW1wbGUSGQoRb3B0aW9uYWxfZ3JvdXBfYnkYAyADKAkSGwoTbWF4X29wdGlvbmFsX3ZhbHVlcxgEIAEoDRIPCgdieV9zbG90GAUgASgIEg8KB3N0ZXBfbXMYBiABKAMSEQoJbWF4X2NlbGxzGAcgASgNEhAKCG1heF9zdW1zGAggASgNIkQKDVByb2ZpbGVTYW1wbGUSEQoJcGVyaW9kX21zGAEgASgBEhEKCXdpbmRvd19tcxgCIAEoARINCgVzaGFyZRgDIAEoASLVAQoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uEhAKCHdhcm5pbmdzGAUgAygJEiwKBm5hbWluZxgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZUoECAQQBSLaAQoLTmFtaW5nVXNhZ2USOgoHaW5kZXhlcxgBIAMoCzIpLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZS5JbmRleGVzRW50cnkSDwoHc2Vjb25kcxgCIAEoARIUCgxsaW1pdF9lcnJvcnMYAyABKA0SEwoLcmVhZF9lcnJvcnMYBCABKA0SDQoFcGFnZXMYBSABKA0SFAoMbG9hZGVkX3BhZ2VzGAYgASgNGi4KDEluZGV4ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIk4KCE9taXNzaW9uEg0KBWJsb2NrGAEgASgNEg8KB2RhdGFzZXQYAiABKA0SEgoKaXNfbWlzc2luZxgDIAEoCBIOCgZyZWFzb24YBCABKAkipgMKBlJlcG9ydBI4CgtsYWJlbF9uYW1lcxgBIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUmVwb3J0SAASOgoMbGFiZWxfdmFsdWVzGAIgASgLMiIuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUmVwb3J0SAASEAoGc2VyaWVzGAMgASgMSAASFQoLdGltZV9zZXJpZXMYBCABKAxIABIrCgR0cmVlGAUgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVSZXBvcnRIABItCgVwcHJvZhgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlJlcG9ydEgAEg8KBXVzYWdlGAcgASgMSAASMgoLdmFsdWVfcmFuZ2UYCiABKAsyGy5oZWFydGgucXVlcnkudjEuVmFsdWVSYW5nZUgAEi0KBWNlbGxzGAsgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUmVwb3J0SAASEgoIcHJvZmlsZXMYDCABKAxIABIPCgVsaW5lcxgNIAEoDEgAQggKBnJlcG9ydCIzChBMYWJlbE5hbWVzUmVwb3J0Eg0KBW5hbWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIjUKEUxhYmVsVmFsdWVzUmVwb3J0Eg4KBnZhbHVlcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSJBCgxTZXJpZXNSZXBvcnQSMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQiPwoQVGltZVNlcmllc1JlcG9ydBIrCgZzZXJpZXMYASADKAsyGy5oZWFydGgucXVlcnkudjEuVGltZVNlcmllcyLeAQoKVGltZVNlcmllcxIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIOCgZidWNrZXQYAiADKAMSCwoDc3VtGAMgAygBEg0KBWNvdW50GAQgAygDEjAKC2Fubm90YXRpb25zGAUgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkFubm90YXRpb24SLAoJZXhlbXBsYXJzGAYgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLkV4ZW1wbGFyEhQKDGZ1bmN0aW9uX3N1bRgHIAMoASJYCg5Qcm9maWxlc1JlcG9ydBIvCghwcm9maWxlcxgBIAMoCzIdLmhlYXJ0aC5xdWVyeS52MS5Gb3VuZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASKIAQoMRm91bmRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAwSDwoHdGltZV9tcxgCIAEoARINCgV2YWx1ZRgDIAEoARIuCgZsYWJlbHMYBCADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIUCgxzdW1tZWRfY291bnQYBSABKAEiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiOgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMEg4KBmJvdW5kcxgCIAEoDBIOCgZ0b3RhbHMYAyABKAwifQoLVXNhZ2VSZXBvcnQSKwoGZ3JvdXBzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2USLAoHdGFsbGllcxgCIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFRhbGx5EhMKC3ZhbHVlX2NvdW50GAMgASgBIo4CCgpHcm91cFVzYWdlEjcKBmxhYmVscxgBIAMoCzInLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlLkxhYmVsc0VudHJ5Eg0KBXRvdGFsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoARITCgtpbnRlcnZhbF9tcxgGIAEoARIMCgRzdW1zGAcgAygBEg4KBmNvdW50cxgIIAMoARIcChR1bnN1bW1lZF9pbnRlcnZhbF9tcxgJIAEoARotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIogBCgpMYWJlbFRhbGx5EgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSDQoFdG90YWwYAyABKAESFQoNcHJvZmlsZV9jb3VudBgEIAEoARIQCghmaXJzdF9tcxgFIAEoARIPCgdsYXN0X21zGAYgASgBEhQKDHNoYXJlZF9jb3VudBgHIAEoASI3CgtQcHJvZlJlcG9ydBIPCgdjb2x1bW5zGAEgASgMEhcKD2V4Y2VlZGVkX3N0YWNrcxgCIAEoDSJ+CgtDZWxsc1JlcG9ydBIPCgdjb2x1bW5zGAEgASgMEjcKD29wdGlvbmFsX3ZhbHVlcxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhIKCmNlbGxfY291bnQYAyABKA0SEQoJc3VtX2NvdW50GAQgASgNIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACKqUBCghUcmVlVmlldxITCg9UUkVFX1ZJRVdfTkFNRVMQABIUChBUUkVFX1ZJRVdfRlJBTUVTEAESFwoTVFJFRV9WSUVXX0ZVTkNUSU9OUxACEhUKEVRSRUVfVklFV19DQUxMRUVTEAMSFQoRVFJFRV9WSUVXX0NBTExFUlMQBBISCg5UUkVFX1ZJRVdfTk9ORRAFEhMKD1RSRUVfVklFV19OQU1FRBAGMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -201,6 +201,12 @@ export type Query = Message<"hearth.query.v1.Query"> & {
      */
     value: ProfilesQuery;
     case: "profiles";
+  } | {
+    /**
+     * @generated from field: hearth.query.v1.LinesQuery lines = 13;
+     */
+    value: LinesQuery;
+    case: "lines";
   } | { case: undefined; value?: undefined };
 };
 
@@ -699,6 +705,8 @@ export const TotalsQuerySchema: GenMessage<TotalsQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 14);
 
 /**
+ * Sums the samples by stack trace.
+ *
  * @generated from message hearth.query.v1.PprofQuery
  */
 export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
@@ -708,17 +716,43 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
   selector?: SampleSelector | undefined;
 
   /**
-   * If set, the result is prepared for profile-guided optimization: each stack trace is truncated
-   * to this many locations, counted from the leaf. A value of 0 keeps all locations.
+   * The backend gives up if it has more stack traces than this. With 0, it decides itself.
    *
-   * @generated from field: optional int64 keep_locations = 2;
+   * @generated from field: uint32 max_stacks = 2;
    */
-  keepLocations?: bigint | undefined;
+  maxStacks: number;
 
   /**
-   * @generated from field: bool aggregate_callees = 3;
+   * What is left of each stack trace. By default, all of it.
+   *
+   * @generated from oneof hearth.query.v1.PprofQuery.shortening
    */
-  aggregateCallees: boolean;
+  shortening: {
+    /**
+     * A tree in `TREE_VIEW_NAMED`. A stack trace ends with its first location that leaves this
+     * tree, followed by the empty location if it was longer.
+     *
+     * @generated from field: bytes within_tree = 3;
+     */
+    value: Uint8Array;
+    case: "withinTree";
+  } | {
+    /**
+     * The number of locations to keep, counted from the leaf.
+     *
+     * @generated from field: uint32 last_locations = 4;
+     */
+    value: number;
+    case: "lastLocations";
+  } | {
+    /**
+     * Keeps the sequence of binaries, and whether their frames have names.
+     *
+     * @generated from field: bool binaries = 5;
+     */
+    value: boolean;
+    case: "binaries";
+  } | { case: undefined; value?: undefined };
 };
 
 /**
@@ -729,13 +763,11 @@ export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 15);
 
 /**
- * Sums the samples of each stack trace in cells. A cell holds the profiles that have the same
- * values of the grouping labels, the same instance slot and the same time bucket. Without slots
- * and optional labels, the backend uses the rollups of each dataset that lies in a single cell.
+ * Splits the cost of a function by line, in groups of series.
  *
- * @generated from message hearth.query.v1.CellsQuery
+ * @generated from message hearth.query.v1.LinesQuery
  */
-export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
+export type LinesQuery = Message<"hearth.query.v1.LinesQuery"> & {
   /**
    * @generated from field: hearth.query.v1.SampleSelector selector = 1;
    */
@@ -747,7 +779,41 @@ export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
   groupBy: string[];
 
   /**
-   * More labels to group by. If one has more than `max_optional_values` values, the report has no
+   * The function's identity, or its stored name.
+   *
+   * @generated from field: string function_name = 3;
+   */
+  functionName: string;
+};
+
+/**
+ * Describes the message hearth.query.v1.LinesQuery.
+ * Use `create(LinesQuerySchema)` to create a new message.
+ */
+export const LinesQuerySchema: GenMessage<LinesQuery> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 16);
+
+/**
+ * Sums the samples of each stack trace in cells. A cell holds the profiles that have the same
+ * values of the grouping labels, the same instance slot and the same time bucket.
+ *
+ * @generated from message hearth.query.v1.CellsQuery
+ */
+export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
+  /**
+   * @generated from field: hearth.query.v1.SampleSelector selector = 1;
+   */
+  selector?: SampleSelector | undefined;
+
+  /**
+   * If set, only a sample of the profiles is read.
+   *
+   * @generated from field: hearth.query.v1.ProfileSample sample = 2;
+   */
+  sample?: ProfileSample | undefined;
+
+  /**
+   * The labels to group by. If one has more than `max_optional_values` values, the report has no
    * cells, and the caller asks again without that label.
    *
    * @generated from field: repeated string optional_group_by = 3;
@@ -774,21 +840,14 @@ export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
   stepMs: bigint;
 
   /**
-   * Saves the work of counting profiles. All counts are then 0.
-   *
-   * @generated from field: bool sums_only = 7;
-   */
-  sumsOnly: boolean;
-
-  /**
    * The backend gives up if it has more cells than this, or more sums in all cells together.
    *
-   * @generated from field: uint32 max_cells = 8;
+   * @generated from field: uint32 max_cells = 7;
    */
   maxCells: number;
 
   /**
-   * @generated from field: uint32 max_sums = 9;
+   * @generated from field: uint32 max_sums = 8;
    */
   maxSums: number;
 };
@@ -798,7 +857,36 @@ export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
  * Use `create(CellsQuerySchema)` to create a new message.
  */
 export const CellsQuerySchema: GenMessage<CellsQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 17);
+
+/**
+ * See `ProfileSample` in `@hearth/analysis`.
+ *
+ * @generated from message hearth.query.v1.ProfileSample
+ */
+export type ProfileSample = Message<"hearth.query.v1.ProfileSample"> & {
+  /**
+   * @generated from field: double period_ms = 1;
+   */
+  periodMs: number;
+
+  /**
+   * @generated from field: double window_ms = 2;
+   */
+  windowMs: number;
+
+  /**
+   * @generated from field: double share = 3;
+   */
+  share: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.ProfileSample.
+ * Use `create(ProfileSampleSchema)` to create a new message.
+ */
+export const ProfileSampleSchema: GenMessage<ProfileSample> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * @generated from message hearth.query.v1.InvokeResponse
@@ -846,7 +934,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * How a backend has named native frames.
@@ -899,7 +987,7 @@ export type NamingUsage = Message<"hearth.query.v1.NamingUsage"> & {
  * Use `create(NamingUsageSchema)` to create a new message.
  */
 export const NamingUsageSchema: GenMessage<NamingUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 20);
 
 /**
  * A dataset that could not be read.
@@ -937,7 +1025,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 21);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -1017,6 +1105,14 @@ export type Report = Message<"hearth.query.v1.Report"> & {
      */
     value: Uint8Array;
     case: "profiles";
+  } | {
+    /**
+     * A list of the `LineSums` of `@hearth/analysis`, as JSON.
+     *
+     * @generated from field: bytes lines = 13;
+     */
+    value: Uint8Array;
+    case: "lines";
   } | { case: undefined; value?: undefined };
 };
 
@@ -1025,7 +1121,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -1055,7 +1151,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -1082,7 +1178,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -1099,7 +1195,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -1116,7 +1212,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -1170,7 +1266,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * @generated from message hearth.query.v1.ProfilesReport
@@ -1196,7 +1292,7 @@ export type ProfilesReport = Message<"hearth.query.v1.ProfilesReport"> & {
  * Use `create(ProfilesReportSchema)` to create a new message.
  */
 export const ProfilesReportSchema: GenMessage<ProfilesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 26);
+  messageDesc(file_hearth_query_v1_query, 28);
 
 /**
  * @generated from message hearth.query.v1.FoundProfile
@@ -1237,7 +1333,7 @@ export type FoundProfile = Message<"hearth.query.v1.FoundProfile"> & {
  * Use `create(FoundProfileSchema)` to create a new message.
  */
 export const FoundProfileSchema: GenMessage<FoundProfile> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 27);
+  messageDesc(file_hearth_query_v1_query, 29);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -1264,7 +1360,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 28);
+  messageDesc(file_hearth_query_v1_query, 30);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -1313,7 +1409,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 29);
+  messageDesc(file_hearth_query_v1_query, 31);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -1344,7 +1440,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 30);
+  messageDesc(file_hearth_query_v1_query, 32);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -1359,6 +1455,13 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
    * @generated from field: repeated hearth.query.v1.LabelTally tallies = 2;
    */
   tallies: LabelTally[];
+
+  /**
+   * The number of values in the measured profiles, which tells what reading their samples costs.
+   *
+   * @generated from field: double value_count = 3;
+   */
+  valueCount: number;
 };
 
 /**
@@ -1366,7 +1469,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 31);
+  messageDesc(file_hearth_query_v1_query, 33);
 
 /**
  * See `Usage` in `@hearth/analysis/usage`.
@@ -1425,7 +1528,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 32);
+  messageDesc(file_hearth_query_v1_query, 34);
 
 /**
  * The profiles that have one value of one label.
@@ -1476,7 +1579,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 33);
+  messageDesc(file_hearth_query_v1_query, 35);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -1489,6 +1592,13 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
    * @generated from field: bytes columns = 1;
    */
   columns: Uint8Array;
+
+  /**
+   * If the backend gave up, the limit on stack traces that was exceeded. There are no columns then.
+   *
+   * @generated from field: uint32 exceeded_stacks = 2;
+   */
+  exceededStacks: number;
 };
 
 /**
@@ -1496,7 +1606,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 34);
+  messageDesc(file_hearth_query_v1_query, 36);
 
 /**
  * @generated from message hearth.query.v1.CellsReport
@@ -1536,7 +1646,7 @@ export type CellsReport = Message<"hearth.query.v1.CellsReport"> & {
  * Use `create(CellsReportSchema)` to create a new message.
  */
 export const CellsReportSchema: GenMessage<CellsReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 35);
+  messageDesc(file_hearth_query_v1_query, 37);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -1563,7 +1673,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 36);
+  messageDesc(file_hearth_query_v1_query, 38);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions
@@ -1645,6 +1755,13 @@ export const TreeView = {
    * @generated from enum value: TREE_VIEW_NONE = 5;
    */
   NONE: 5,
+
+  /**
+   * The stacks by stored name, without the frames that have only an address. See `PprofQuery`.
+   *
+   * @generated from enum value: TREE_VIEW_NAMED = 6;
+   */
+  NAMED: 6,
 } as const;
 
 /**

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { BlockWriter, MemoryPartSink } from "@hearth/block";
+import { BlockWriter, MemoryPartSink, type SectionKind } from "@hearth/block";
 import { compileDeletion } from "@hearth/block/deletions";
 import { DataLossError } from "@hearth/errors";
 import { ProfileMerger } from "@hearth/profile";
@@ -42,7 +42,7 @@ async function blocksOf(
   return (await Promise.all(merged)).flat();
 }
 
-describe("rollups", () => {
+describe("summaries", () => {
   it("do not change results, whatever was merged, repeated or queried", async () => {
     const seen = { used: 0, unused: 0 };
     const anyScenario = fc.record({
@@ -70,10 +70,10 @@ describe("rollups", () => {
         ];
         expect(with_.reports.map(contentOf)).toEqual(without.reports.map(contentOf));
         expect(with_.usage.profileCount).toBe(without.usage.profileCount);
-        seen[with_.usage.sampleCount < without.usage.sampleCount ? "used" : "unused"]++;
+        seen[with_.usage.sampleCount === without.usage.sampleCount ? "unused" : "used"]++;
       },
     );
-    // Few scenarios can use rollups, so 60 random ones sometimes include too few of them.
+    // Few scenarios can use summaries, so 60 random ones sometimes include too few of them.
     for (let round = 0; round < 5 && seen.used <= 4; round++) await fc.assert(property, { numRuns: 60 });
     expect(Math.min(seen.used, seen.unused)).toBeGreaterThan(4);
   }, 120_000);
@@ -90,25 +90,21 @@ describe("rollups", () => {
   });
   const cpu = [labelIs("__profile_type__", "cpu")];
   const one = (): StoredBlock =>
-    rolledUp(
+    summed(
       [1, 2, 3, 4].map((id) => row(id)),
       1,
     );
 
-  it.each([
-    { name: "a flame graph", query: TREE, want: ["names", "rollup", "series", "tree"] },
-    { name: "a pprof profile", query: PPROF, want: ["names", "rollup", "series", "symbols"] },
-  ])("replace rows and samples for $name", async ({ query, want }) => {
-    const block = damaged(one(), ["profiles", "samples"]);
-    const { read, usage, requestCount } = await runQueries([block], { matchers: cpu, queries: [query] });
-    expect([...read].filter((kind) => want.includes(kind)).sort()).toEqual(want);
-    expect(requestCount).toBe(1);
-    expect(usage).toMatchObject({ profileCount: 4, sampleCount: 2 });
+  it("replace rows, samples and symbols for a flame graph", async () => {
+    const block = damaged(one(), ["profiles", "samples", "symbols"]);
+    const { usage, requestCount } = await runQueries([block], { matchers: cpu });
+    expect({ requestCount, profileCount: usage.profileCount }).toEqual({ requestCount: 1, profileCount: 4 });
   });
 
   it.each([
     { filter: { withFunctions: ["work"] }, stack: "main;work", value: 20n },
     { filter: { withoutFunctions: ["work"] }, stack: "main", value: 4n },
+    { filter: { callSite: ["main", "work"] }, stack: "main;work", value: 20n },
   ])("are filtered by $filter", async ({ filter, stack, value }) => {
     const queries: LeafQuery[] = [{ type: "tree", selector: { ...ALL, ...filter } }];
     const filtered = await runQueries([damaged(one(), ["profiles", "samples"])], { queries });
@@ -137,10 +133,7 @@ describe("rollups", () => {
         queries: [{ type: "tree", selector: { ...ALL, profileIds: [new Uint8Array(16).fill(1)] } }],
       },
     },
-    {
-      name: "a call site",
-      request: { queries: [{ type: "pprof", selector: { ...ALL, callSite: ["main"] } }] },
-    },
+    { name: "a pprof profile, which has lines", request: { queries: [PPROF] } },
     {
       name: "a second query that needs rows",
       request: {
@@ -185,20 +178,20 @@ describe("rollups", () => {
 
   it("are used if only series of another type do not match", async () => {
     const other = row(5, { labels: { service_name: "shop", __profile_type__: "wall", pod: "a" } });
-    const block = rolledUp([...[1, 2, 3, 4].map((id) => row(id)), other], 1);
+    const block = summed([...[1, 2, 3, 4].map((id) => row(id)), other], 1);
     const { read } = await runQueries([block], { matchers: cpu });
     expect([...read]).not.toContain("samples");
-    // The type `wall` has no rollup, so a query for both types reads samples.
+    // The type `wall` has no summary, so a query for both types reads samples.
     expect([...(await runQueries([block], {})).read]).toContain("samples");
   });
 
   it("count a profile once if it was pushed again into the next block", async () => {
     const blocks = [
-      rolledUp(
+      summed(
         [1, 2, 3].map((id) => row(id)),
         1,
       ),
-      rolledUp(
+      summed(
         [3, 4, 5].map((id) => row(id)),
         2,
       ),
@@ -215,11 +208,11 @@ describe("rollups", () => {
 
   it("are used if overlapping blocks have different profiles", async () => {
     const blocks = [
-      rolledUp(
+      summed(
         [1, 2, 4].map((id) => row(id)),
         1,
       ),
-      rolledUp(
+      summed(
         [3, 5, 6].map((id) => row(id)),
         2,
       ),
@@ -231,47 +224,41 @@ describe("rollups", () => {
   describe("of datasets with more profiles than they mark", () => {
     const COUNT = 9_000;
     const LATE = 200;
-    const first = rolledUp(
+    const first = summed(
       Array.from({ length: COUNT }, (_, i) => row(i % 256, { timeMs: START + i })),
       1,
     );
 
-    it.each([
-      {
-        name: "are used if other blocks overlap only the marked start or end",
-        firstMs: COUNT - LATE,
-        stepMs: 1,
-        isRead: true,
-      },
-      { name: "are not used if other blocks overlap more than that", firstMs: 10, stepMs: 44, isRead: false },
-    ])("$name", async ({ firstMs, stepMs, isRead }) => {
+    it.each<{ name: string; firstMs: number; stepMs: number; unread?: SectionKind[] }>([
+      { name: "need no rows if other blocks overlap only the marked end", firstMs: COUNT - LATE, stepMs: 1 },
+      { name: "need the rows if other blocks overlap more than that", firstMs: 10, stepMs: 44, unread: [] },
+    ])("$name", async ({ firstMs, stepMs, unread = ["profiles" as const] }) => {
       const late = Array.from({ length: LATE }, (_, i) => row(i, { timeMs: START + firstMs + i * stepMs }));
-      const blocks = [first, rolledUp(late, 2, { firstIdByte: 1 })];
-      const { read, usage } = await runQueries(blocks, { matchers: cpu });
-      expect(read.has("samples")).toBe(!isRead);
+      const blocks = [damaged(first, ["samples", ...unread]), summed(late, 2, { firstIdByte: 1 })];
+      const { usage } = await runQueries(blocks, { matchers: cpu });
       expect(usage.profileCount).toBe(COUNT + LATE);
     });
 
     it("are used if the overlapping block is of another shard and has other series", async () => {
       const labels = { ...row(0).labels, pod: "other" };
       const others = Array.from({ length: LATE }, (_, i) => row(i, { labels, timeMs: START + i * 44 }));
-      const { read } = await runQueries([first, rolledUp(others, 2, { shard: 2 })], { matchers: cpu });
+      const { read } = await runQueries([first, summed(others, 2, { shard: 2 })], { matchers: cpu });
       expect(read.has("samples")).toBe(false);
     });
 
     it.each([1, 2])("count a profile once that was repeated in shard %i", async (shard) => {
       const late = Array.from({ length: LATE }, (_, i) => row(i, { timeMs: START + COUNT + i - 1 }));
       const again = row((COUNT - 1) % 256, { timeMs: START + COUNT - 1 });
-      const { usage } = await runQueries([first, rolledUp([again, ...late.slice(1)], 2, { shard })], {
+      const { usage } = await runQueries([first, summed([again, ...late.slice(1)], 2, { shard })], {
         matchers: cpu,
       });
       expect(usage.profileCount).toBe(COUNT + LATE - 1);
     });
   });
 
-  it("are not needed: if they are damaged, the rows are read", async () => {
+  it.each(["summary", "sums"])("are not needed: if %s is damaged, the rows are read", async (damagedKind) => {
     const { meta, bytes } = one();
-    const { offset } = meta.datasets[0]!.sections.find(({ kind }) => kind === "rollup")!;
+    const { offset } = meta.datasets[0]!.sections.find(({ kind }) => kind === damagedKind)!;
     const damaged = bytes.slice();
     damaged[offset + 5]! ^= 1;
     const [answer, whole] = await Promise.all([
@@ -283,11 +270,11 @@ describe("rollups", () => {
 });
 
 /**
- * Builds a level 2 block that contains a single dataset with rollups.
+ * Builds a level 2 block that contains a single dataset with summaries.
  *
  * @param options.firstIdByte - the first byte of every profile ID in the block.
  */
-function rolledUp(
+function summed(
   rows: readonly RowSketch[],
   number: number,
   { firstIdByte = 0, shard = 1 }: { firstIdByte?: number; shard?: number } = {},
@@ -298,7 +285,7 @@ function rolledUp(
   merger.add(columns);
   const sink = new MemoryPartSink();
   const identity = { tenant: "acme", shard, level: 2, createdBy: "" };
-  const writer = new BlockWriter(identity, sink, { rollups: true });
+  const writer = new BlockWriter(identity, sink);
   writer.addDataset("acme", "shop", merger.build());
   return { meta: writer.finish(`block-${number}`), bytes: sink.build() };
 }

@@ -1,5 +1,6 @@
-import type { LineTree } from "@hearth/analysis";
 import { addressName, PairInterner, stringAt, StringInterner, type Symbols } from "@hearth/symbols";
+
+import type { LineTree } from "./cell-profile.ts";
 
 const NO_PARENT = 0xffffffff;
 

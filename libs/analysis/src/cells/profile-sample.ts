@@ -1,0 +1,53 @@
+/*
+ * Beyond some hundred thousand samples, the noise floor of a comparison decides what it can show,
+ * not the number of samples. So a large side is judged by a sample of its profiles. Whether a
+ * profile is chosen follows from its time and ID alone, so the choice doesn't depend on blocks or
+ * backends. The chosen profiles lie in a few windows of time, so that most pages are never read.
+ */
+import { stableMix } from "@hearth/symbols";
+
+/** Each period has one window at a pseudorandom place. Of its profiles, `share` are chosen. */
+export interface ProfileSample {
+  readonly periodMs: number;
+  readonly windowMs: number;
+  readonly share: number;
+}
+
+export interface SelectionSize {
+  readonly valueCount: number;
+  readonly profileCount: number;
+  /** The usual time between two profiles of one instance. */
+  readonly intervalMs: number;
+}
+
+const SAMPLED_VALUES = 300_000;
+/** However large profiles are, the tests need enough of them to see how much they scatter. */
+const MIN_SAMPLED_PROFILES = 128;
+/** With several windows in a time bucket, a periodic job cannot decide what the bucket looks like. */
+const WINDOWS_PER_BUCKET = 4;
+
+/** Returns undefined if a selection is so small that leaving out profiles would gain little. */
+export function planSample(size: SelectionSize, bucketMs: number): ProfileSample | undefined {
+  const rate = Math.max(SAMPLED_VALUES / size.valueCount, MIN_SAMPLED_PROFILES / size.profileCount);
+  if (rate > 1 / 2) return undefined;
+  const periodMs = bucketMs / WINDOWS_PER_BUCKET;
+  // A window of whole intervals has the same number of profiles from every instance.
+  const intervalMs = size.intervalMs || periodMs;
+  const windowMs = Math.min(periodMs, Math.ceil((rate * periodMs) / intervalMs) * intervalMs);
+  return { periodMs, windowMs, share: (rate * periodMs) / windowMs };
+}
+
+/** Tells whether a sample has the profile of this time, whose 16-byte ID starts at `ids[at]`. */
+export function isSampled(sample: ProfileSample, timeMs: number, ids: Uint8Array, at: number): boolean {
+  const { periodMs, windowMs, share } = sample;
+  const period = Math.floor(timeMs / periodMs);
+  // A window that would pass the end of its period continues at the start.
+  if ((timeMs + fractionOf(stableMix(0, period)) * periodMs) % periodMs >= windowMs) return false;
+  let hash = stableMix(1, timeMs);
+  for (let i = at; i < at + 16; i++) hash = stableMix(hash, ids[i]!);
+  return fractionOf(hash) < share;
+}
+
+function fractionOf(hash: number): number {
+  return (hash >>> 0) / 2 ** 32;
+}

@@ -1,0 +1,43 @@
+import { SOURCE_LABELS, VERSION_LABELS } from "@hearth/analysis/usage";
+import { InvalidArgumentError } from "@hearth/errors";
+import type { GetLineCostsRequest } from "@hearth/proto/hearth/v1";
+
+import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
+import type { AnalysisTask } from "../../merge/analysis-task.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { NOT_STRIPPED } from "../../request/selectors.ts";
+import type { CellSelection } from "../cells/cells-query.ts";
+import { selectionOf } from "../functions/profile-tasks.ts";
+import { fetchUsage, oneStep } from "../usage/usage-query.ts";
+
+/** Fetches the inputs of `GetLineCosts`. The usage tells which version is the newest. */
+export async function fetchLineCostsTask(
+  frontend: QueryFrontend,
+  request: GetLineCostsRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  if (request.functionName === "") throw new InvalidArgumentError("function_name is required");
+  const selection = selectionOf(frontend, request, call);
+  const { range, matchers } = selection;
+  const [reports, usage] = await Promise.all([
+    fetchLines(frontend, selection, request.functionName, call),
+    fetchUsage(frontend, { range, matchers, grid: oneStep(range), groupBy: VERSION_LABELS }, call),
+  ]);
+  return { type: "line-costs", reports, usage };
+}
+
+async function fetchLines(
+  { executor }: QueryFrontend,
+  { range, matchers, selector }: CellSelection,
+  functionName: string,
+  call: QueryCall,
+): Promise<Uint8Array[]> {
+  if (!range) return [];
+  const groupBy = [...VERSION_LABELS, ...Object.values(SOURCE_LABELS)];
+  const reports = await executor.run(
+    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS },
+    { case: "lines", value: { selector: selector ?? {}, groupBy, functionName } },
+    call,
+  );
+  return reports.flatMap(({ report }) => (report.case === "lines" ? [report.value] : []));
+}

@@ -29,7 +29,7 @@ export interface ShardHour {
 export const POLL: Poll = {
   worker: "worker",
   jobCapacity: 100,
-  byteCapacity: Number.MAX_SAFE_INTEGER,
+  jobMemoryBytes: 512 << 20,
   held: [],
   reports: [],
   settings: defaultCompactionSettings,

@@ -35,6 +35,7 @@ export type StoredObject = BlockObject | LetterObject;
 export const TENANTS = ["acme", "globex", "umbrella"] as const;
 
 const ROW_BYTES = 1_000;
+const STACKTRACES_PER_ROW = 5_000;
 
 /**
  * Creates the metadata for a dataset that holds one tenant's rows.
@@ -59,7 +60,7 @@ export function datasetOf(tenant: string, rows: readonly number[], maker = ""): 
     seriesCount: 1,
     profileCount: rows.length,
     sampleCount: rows.length,
-    stacktraceCount: 1,
+    stacktraceCount: rows.length * STACKTRACES_PER_ROW,
     symbolBytes: 100,
   };
 }

@@ -75,6 +75,8 @@ export interface Swarm {
   readonly deadLetterIntervalMs: number;
   readonly pollIntervalMs: number;
   readonly workerJobs: number;
+  /** With the lower value, a job of blocks is cut after about 50 rows of a tenant. */
+  readonly jobMemoryBytes: number;
   readonly compaction: CompactionSettings;
   readonly orphans: OrphanSettings;
   readonly tiers: TierSettings;
@@ -243,6 +245,7 @@ function drawRun(dice: Dice): Swarm {
       includesOld: dice.chance(0.6),
     },
     shortageRate: dice.pick([0, 0, 0.2, 0.6]),
+    jobMemoryBytes: dice.pick([64 * MIB, 512 * MIB]),
   };
 }
 

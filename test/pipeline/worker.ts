@@ -29,7 +29,6 @@ import type { Metastore } from "./metastore.ts";
 import { Machine, wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 
-const MAX_SOURCE_BYTES = 1 << 20;
 const RESTART_MS = 60_000;
 
 interface RunningJob {
@@ -86,7 +85,7 @@ export class Worker {
     // upgrade.
     this.#maker = streams.workers.chance(swarm.newCodeRate) ? "next" : "";
     this.#lives++;
-    this.#held = noJobs({ maxJobs: swarm.workerJobs, maxSourceBytes: MAX_SOURCE_BYTES });
+    this.#held = noJobs({ maxJobs: swarm.workerJobs, jobMemoryBytes: swarm.jobMemoryBytes });
     this.#history = noPolls;
     this.#rest = noRest;
     this.#hasNews = false;

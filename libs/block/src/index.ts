@@ -17,9 +17,10 @@ export {
   encodeBlockMeta,
 } from "./codec/block-meta-codec.ts";
 export {
+  type DatasetCounts,
   type DatasetPayload,
+  decodeCounts,
   decodePayload,
-  decodeProfileCount,
   encodePayload,
 } from "./codec/dataset-payload.ts";
 export { fillTemplate, type LabelTemplate } from "./codec/label-template.ts";
@@ -45,6 +46,7 @@ export type {
 } from "./merge/block-merge.ts";
 export { FaultySourcesError, type SourceFault } from "./merge/faulty-sources-error.ts";
 export { mergeBlocks } from "./merge/merge-blocks.ts";
+export { MergeMemory, type ServiceCounts } from "./merge/merge-memory.ts";
 export { MemoryPartSink, type PartSink } from "./part-sink.ts";
 export {
   type MarkedProfiles,

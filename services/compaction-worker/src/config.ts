@@ -47,11 +47,11 @@ export const compactionWorkerSettings = defineSettings("Compaction worker", {
     default: "",
     doc: "Folder for compaction outputs that are too large to wait for their upload in memory. Empty: the system's folder for temporary files.",
   }),
-  maxSourceBytes: setting.sizeBytes({
-    flag: "compaction-worker.max-source-bytes",
-    default: 256 << 20,
-    min: 1 << 20,
-    doc: "Maximum total size of the blocks that are being compacted, over all jobs. A job that exceeds it runs alone.",
+  jobMemoryBytes: setting.sizeBytes({
+    flag: "compaction-worker.job-memory",
+    default: 512 << 20,
+    min: 64 << 20,
+    doc: "Memory that one job may take. A job merges only as many blocks as are predicted to fit, which also limits what a query needs to read one service of a block.",
   }),
   maxBytesPerSecond: setting.sizeBytes({
     flag: "compaction-worker.max-bytes-per-second",

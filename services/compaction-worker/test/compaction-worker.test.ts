@@ -297,14 +297,11 @@ describe("a running job", () => {
 });
 
 describe("a worker", () => {
-  it("respects the limit on source bytes", async () => {
-    const { pause, seen } = gate();
-    const harness = makeHarness({ pause, options: { maxJobs: 5, maxSourceBytes: 1500 } });
-    await storeSegments(harness, 16, 200);
+  it("tells the metastore how many jobs it takes, and how much memory each may use", async () => {
+    const harness = makeHarness({ options: { maxJobs: 5, jobMemoryBytes: 1500 } });
     await using _ = harness.runWorker();
-    await harness.clock.advance(6000);
-    expect(harness.metastore.requests[0]).toMatchObject({ jobCapacity: 5, byteCapacity: 1500n });
-    expect(seen.running).toBe(1);
+    await harness.clock.advance(1000);
+    expect(harness.metastore.requests[0]).toMatchObject({ jobCapacity: 5, jobMemoryBytes: 1500n });
   });
 
   it("finishes and reports running jobs when it is closed, and takes no more", async () => {

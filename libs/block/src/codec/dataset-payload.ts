@@ -8,10 +8,12 @@ import { DataLossError } from "@hearth/errors";
 
 import type { DatasetMeta, Section, SectionCodec, SectionKind } from "../block-meta.ts";
 
-export type DatasetPayload = Pick<
+export type DatasetCounts = Pick<
   DatasetMeta,
-  "sections" | "seriesCount" | "profileCount" | "sampleCount" | "stacktraceCount" | "symbolBytes"
+  "seriesCount" | "profileCount" | "sampleCount" | "stacktraceCount" | "symbolBytes"
 >;
+
+export type DatasetPayload = DatasetCounts & Pick<DatasetMeta, "sections">;
 
 /** Kinds and codecs are stored as indexes into these lists, so add new ones only at the end. */
 const SECTION_KINDS: readonly SectionKind[] = [
@@ -56,6 +58,25 @@ export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
 export function decodePayload(bytes: ByteReader, datasetOffset: number): DatasetPayload {
   const sections: Section[] = [];
   for (let left = bytes.integer(); left > 0; left--) sections.push(decodeSection(bytes, datasetOffset));
+  return { sections, ...readCounts(bytes) };
+}
+
+/**
+ * Reads only the counts from a payload. The result doesn't depend on which kinds of
+ * sections this version knows.
+ *
+ * @throws {DataLossError} if the payload is truncated, or has a count that is out of range.
+ */
+export function decodeCounts(bytes: ByteReader): DatasetCounts {
+  for (let left = bytes.integer(); left > 0; left--) {
+    for (let field = 0; field < 4; field++) bytes.integer();
+    bytes.skip(4);
+    bytes.integer();
+  }
+  return readCounts(bytes);
+}
+
+function readCounts(bytes: ByteReader): DatasetCounts {
   const seriesCount = bytes.integer();
   const profileCount = bytes.integer();
   const sampleCount = bytes.integer();
@@ -63,23 +84,7 @@ export function decodePayload(bytes: ByteReader, datasetOffset: number): Dataset
   const symbolBytes = bytes.integer();
   if (Math.max(seriesCount, profileCount, stacktraceCount, symbolBytes) > MAX_COUNT)
     throw new DataLossError("block: a dataset has a count that is out of range");
-  return { sections, seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes };
-}
-
-/**
- * Reads only the number of rows from a payload. The result doesn't depend on which kinds of
- * sections this version knows.
- *
- * @throws {DataLossError} if the payload is truncated.
- */
-export function decodeProfileCount(bytes: ByteReader): number {
-  for (let left = bytes.integer(); left > 0; left--) {
-    for (let field = 0; field < 4; field++) bytes.integer();
-    bytes.skip(4);
-    bytes.integer();
-  }
-  bytes.integer();
-  return bytes.integer();
+  return { seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes };
 }
 
 function decodeSection(bytes: ByteReader, datasetOffset: number): Section {

@@ -8,6 +8,11 @@ import { DATASET_SECTIONS } from "../decode-dataset.ts";
  */
 const WHOLE_READ_BYTES = 1 << 20;
 
+/** Returns whether a merge fetches the block in one request, and holds it until it ends. */
+export function isReadWhole(block: { sizeBytes: number; datasets: readonly unknown[] }): boolean {
+  return block.datasets.length > 1 && block.sizeBytes <= WHOLE_READ_BYTES;
+}
+
 /** Reads datasets from one source block and keeps track of how many bytes it has fetched. */
 export class SourceReader {
   readonly #meta: BlockMeta;
@@ -38,9 +43,8 @@ export class SourceReader {
    * @throws {DataLossError} if a required section is not listed in the metadata.
    */
   fetch(dataset: DatasetMeta, signal: AbortSignal): Promise<readonly StoredSection[]> {
-    const { id: block, datasets, sizeBytes } = this.#meta;
-    const readsWhole = datasets.length > 1 && sizeBytes <= WHOLE_READ_BYTES;
-    const reader = { read: readsWhole ? this.#readFromWhole : this.read };
+    const block = this.#meta.id;
+    const reader = { read: isReadWhole(this.#meta) ? this.#readFromWhole : this.read };
     return fetchStoredSections(dataset, this.#kindsOf(dataset), { reader, block }, signal);
   }
 

@@ -6,7 +6,7 @@ import { describe, expect, it } from "@jest/globals";
 import { invariant } from "@hearth/errors";
 import fc from "fast-check";
 
-import { blockMeta, compaction, failed } from "../../test/support/jobs.ts";
+import { compaction, failed } from "../../test/support/jobs.ts";
 import {
   applyAnswer,
   applyEnd,
@@ -20,19 +20,18 @@ import {
 } from "./held-jobs.ts";
 import { isSameClaim, type Job, type JobClaim } from "./job.ts";
 
-const limits = { maxJobs: 3, maxSourceBytes: 10 };
+const limits = { maxJobs: 3, jobMemoryBytes: 10 };
 
 type Step =
-  | { readonly type: "new job"; readonly sizeBytes: number }
+  | { readonly type: "new job" }
   | { readonly type: "poll"; readonly fate: "answered" | "request lost" | "answer lost" }
   | { readonly type: "end"; readonly pick: number; readonly sizeBytes: number }
   | { readonly type: "expire"; readonly pick: number; readonly isTaken: boolean }
   | { readonly type: "release" }
   | { readonly type: "lose leases" };
 
-const size = fc.integer({ min: 1, max: 12 });
 const step: fc.Arbitrary<Step> = fc.oneof(
-  fc.record({ type: fc.constant("new job" as const), sizeBytes: size }),
+  fc.record({ type: fc.constant("new job" as const) }),
   fc.record({
     type: fc.constant("poll" as const),
     fate: fc.constantFrom("answered", "answered", "answered", "request lost", "answer lost"),
@@ -49,7 +48,6 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 interface StoredJob {
   readonly job: number;
-  readonly sizeBytes: number;
   token: number;
   holder: "worker" | "other" | "nobody" | "done";
 }
@@ -60,15 +58,15 @@ class ModelMetastore {
   /** The names of the job runs whose reports the metastore accepted. */
   readonly accepted: string[] = [];
 
-  addJob(sizeBytes: number): void {
-    this.jobs.push({ job: this.jobs.length + 1, sizeBytes, token: 0, holder: "nobody" });
+  addJob(): void {
+    this.jobs.push({ job: this.jobs.length + 1, token: 0, holder: "nobody" });
   }
 
   heldByWorker(): StoredJob[] {
     return this.jobs.filter(({ holder }) => holder === "worker");
   }
 
-  poll({ held, reports, jobCapacity, byteCapacity }: Poll): PollAnswer {
+  poll({ held, reports, jobCapacity }: Poll): PollAnswer {
     const isCurrent = (claim: JobClaim): boolean =>
       this.heldByWorker().some(({ job, token }) => job === claim.job && token === claim.token);
     const refusals = reports.flatMap(({ claim, outcome }) => {
@@ -82,7 +80,7 @@ class ModelMetastore {
     const named = new Set(held.map(({ job }) => job));
     const offered = this.heldByWorker().filter(({ job }) => !named.has(job));
     return {
-      jobs: [...offered, ...this.assign(jobCapacity, byteCapacity)].map(toJob),
+      jobs: [...offered, ...this.assign(jobCapacity)].map(toJob),
       unreadable: [],
       revoked,
       refusals,
@@ -90,30 +88,27 @@ class ModelMetastore {
     };
   }
 
-  private assign(jobCapacity: number, byteCapacity: number): StoredJob[] {
+  private assign(jobCapacity: number): StoredJob[] {
     const assigned: StoredJob[] = [];
-    let bytes = byteCapacity;
     for (const job of this.jobs.filter(({ holder }) => holder === "nobody")) {
-      const isAlone = this.heldByWorker().length === 0;
-      if (assigned.length >= jobCapacity || (job.sizeBytes > bytes && !isAlone)) continue;
+      if (assigned.length >= jobCapacity) continue;
       job.holder = "worker";
       job.token++;
-      bytes -= job.sizeBytes;
       assigned.push(job);
     }
     return assigned;
   }
 }
 
-function toJob({ job, token, sizeBytes }: StoredJob): Job {
-  return compaction({ job, token }, { sources: [blockMeta({ id: `B${job}`, sizeBytes })] });
+function toJob({ job, token }: StoredJob): Job {
+  return compaction({ job, token });
 }
 
 /** Wraps the worker state under test and checks its invariants. */
 class CheckedWorker {
   held: HeldJobs = noJobs(limits);
   /** The job runs that are in progress, keyed by job number. */
-  readonly runs = new Map<number, { claim: JobClaim; name: string; sizeBytes: number; isStopped: boolean }>();
+  readonly runs = new Map<number, { claim: JobClaim; name: string; isStopped: boolean }>();
   /** The runs that finished on their own (without being stopped) and have not been reported yet. */
   readonly unreported = new Map<string, JobClaim>();
   #runCount = 0;
@@ -164,23 +159,17 @@ class CheckedWorker {
     for (const { job } of stop) this.runs.get(job)!.isStopped = true;
     for (const job of start) {
       invariant(!this.runs.has(job.claim.job), "a job runs once at a time");
-      const sizeBytes = job.type === "compaction" ? job.sources[0]!.sizeBytes : 0;
       const name = `run ${++this.#runCount}`;
-      this.runs.set(job.claim.job, { claim: job.claim, name, sizeBytes, isStopped: false });
+      this.runs.set(job.claim.job, { claim: job.claim, name, isStopped: false });
     }
-    const bytes = [...this.runs.values()].reduce((sum, run) => sum + run.sizeBytes, 0);
     invariant(this.runs.size <= limits.maxJobs, "the number of running jobs stays within the limit");
-    invariant(
-      bytes <= limits.maxSourceBytes || this.runs.size === 1,
-      "a job that exceeds the limit runs alone",
-    );
   }
 }
 
 function take(step: Step, metastore: ModelMetastore, worker: CheckedWorker): void {
   switch (step.type) {
     case "new job":
-      return metastore.addJob(step.sizeBytes);
+      return metastore.addJob();
     case "poll": {
       const poll = worker.plan();
       if (step.fate === "request lost") return undefined;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { blockMeta, compaction, failed, objectRemoval } from "../../test/support/jobs.ts";
+import { compaction, failed, objectRemoval } from "../../test/support/jobs.ts";
 import {
   applyAnswer,
   applyClosing,
@@ -17,7 +17,7 @@ import {
 } from "./held-jobs.ts";
 import type { Job } from "./job.ts";
 
-const limits = { maxJobs: 3, maxSourceBytes: 1000 };
+const limits = { maxJobs: 3, jobMemoryBytes: 1000 };
 const first = { job: 1, token: 5 };
 const again = { job: 1, token: 6 };
 const done = failed("merge failed");
@@ -36,20 +36,19 @@ describe("a poll", () => {
   it("states the free capacity", () => {
     expect(planPoll(noJobs(limits), false)).toEqual({
       jobCapacity: 3,
-      byteCapacity: 1000,
+      jobMemoryBytes: 1000,
       held: [],
       reports: [],
     });
-    const sources = [blockMeta({ id: "A", sizeBytes: 300 }), blockMeta({ id: "B", sizeBytes: 100 })];
-    const held = holding(compaction(first, { sources }), objectRemoval({ job: 2, token: 1 }));
-    expect(planPoll(held, false)).toMatchObject({ jobCapacity: 1, byteCapacity: 600 });
+    const held = holding(compaction(first), objectRemoval({ job: 2, token: 1 }));
+    expect(planPoll(held, false)).toMatchObject({ jobCapacity: 1, jobMemoryBytes: 1000 });
   });
 
   it.each([
     { name: "while the worker pauses after storage failures", held: noJobs(limits), isResting: true },
     { name: "when the worker is closing", held: applyClosing(noJobs(limits)), isResting: false },
   ])("asks for no jobs $name", ({ held, isResting }) => {
-    expect(planPoll(held, isResting)).toMatchObject({ jobCapacity: 0, byteCapacity: 0 });
+    expect(planPoll(held, isResting)).toMatchObject({ jobCapacity: 0 });
   });
 
   it("names running jobs and reports ended ones", () => {
@@ -116,12 +115,15 @@ describe("an offered job", () => {
   });
 
   it.each([
-    { name: "it exceeds the free capacity", held: holding(compaction(first)), why: "no room" },
+    {
+      name: "it exceeds the free capacity",
+      held: holding(...[1, 2, 3].map((job) => compaction({ job, token: 1 }))),
+      why: "no room",
+    },
     { name: "the worker is closing", held: applyClosing(holding(compaction(first))), why: "closing" },
   ])("is returned when $name", ({ held, why }) => {
     const claim = { job: 7, token: 1 };
-    const sources = [blockMeta({ id: "A", sizeBytes: 901 })];
-    const change = exchange(held, { jobs: [compaction(claim, { sources })] });
+    const change = exchange(held, { jobs: [compaction(claim)] });
     expect(change.start).toEqual([]);
     expect(planPoll(change.held, false).reports).toEqual([{ claim, outcome: { type: "returned", why } }]);
   });
@@ -131,11 +133,6 @@ describe("an offered job", () => {
     expect(planPoll(held, false).reports).toEqual([
       { claim: first, outcome: { ...failed("bad metadata"), failureClass: "transient" } },
     ]);
-  });
-
-  it("may exceed the size limit when it runs alone", () => {
-    const sources = [blockMeta({ id: "A", sizeBytes: 5000 })];
-    expect(exchange(noJobs(limits), { jobs: [compaction(first, { sources })] }).start).toHaveLength(1);
   });
 });
 

@@ -16,24 +16,13 @@
  * start and stop the jobs.
  */
 import { assertNever, invariant } from "@hearth/errors";
-import {
-  failure,
-  isSameClaim,
-  sourceBytesOf,
-  type Job,
-  type JobClaim,
-  type JobOutcome,
-  type JobReport,
-} from "./job.ts";
+import { failure, isSameClaim, type Job, type JobClaim, type JobOutcome, type JobReport } from "./job.ts";
 
 export interface WorkerLimits {
   /** Maximum number of concurrent jobs, at least 1. */
   readonly maxJobs: number;
-  /**
-   * The maximum combined size of the source blocks of all running jobs. A job that is larger than
-   * this can still run, but only on its own.
-   */
-  readonly maxSourceBytes: number;
+  /** The memory that one job may take. The metastore cuts jobs to fit. */
+  readonly jobMemoryBytes: number;
 }
 
 export interface HeldJobs {
@@ -46,7 +35,6 @@ export interface HeldJobs {
 
 interface HeldJob {
   readonly claim: JobClaim;
-  readonly sourceBytes: number;
   readonly stage: Stage;
 }
 
@@ -62,7 +50,7 @@ type Stage =
 /** The request that a worker sends when it polls the metastore. */
 export interface Poll {
   readonly jobCapacity: number;
-  readonly byteCapacity: number;
+  readonly jobMemoryBytes: number;
   /** The jobs that are still running, or whose reports did not fit in this poll. */
   readonly held: readonly JobClaim[];
   readonly reports: readonly JobReport[];
@@ -118,10 +106,9 @@ export function planPoll(held: HeldJobs, isResting: boolean): Poll {
   const reports = reportsThatFit(jobs);
   const reported = new Set(reports.map(({ claim }) => claim.job));
   const takesJobs = !held.isClosing && !isResting;
-  const { jobCount, sourceBytes } = load(held);
   return {
-    jobCapacity: takesJobs ? Math.max(0, held.limits.maxJobs - jobCount) : 0,
-    byteCapacity: takesJobs ? Math.max(0, held.limits.maxSourceBytes - sourceBytes) : 0,
+    jobCapacity: takesJobs ? Math.max(0, held.limits.maxJobs - runningCount(held)) : 0,
+    jobMemoryBytes: held.limits.jobMemoryBytes,
     held: jobs.filter((job) => !reported.has(job.claim.job) && !isForgotten(job)).map(({ claim }) => claim),
     reports,
   };
@@ -180,7 +167,7 @@ export function applyReturn(before: HeldJobs): Change {
 }
 
 export function isRunning(held: HeldJobs): boolean {
-  return load(held).jobCount > 0;
+  return runningCount(held) > 0;
 }
 
 /** Returns whether any job outcome is waiting to be reported. */
@@ -214,13 +201,12 @@ function takeOrLeave(
   // If the previous run of this job is still stopping, ignore the assignment. The metastore will
   // send it again later.
   if (jobs.has(job.claim.job)) return;
-  const sourceBytes = sourceBytesOf(job);
-  if (held.isClosing || !fits(held, sourceBytes)) {
+  if (held.isClosing || runningCount(held) >= held.limits.maxJobs) {
     const why = held.isClosing ? "closing" : "no room";
     jobs.set(job.claim.job, ended(job.claim, { type: "returned", why }));
     return;
   }
-  jobs.set(job.claim.job, { claim: job.claim, sourceBytes, stage: { type: "running" } });
+  jobs.set(job.claim.job, { claim: job.claim, stage: { type: "running" } });
   change.start.push(job);
 }
 
@@ -229,7 +215,7 @@ function takeOrLeave(
  * small that we count it as 0 bytes.
  */
 function ended(claim: JobClaim, outcome: JobOutcome): HeldJob {
-  return { claim, sourceBytes: 0, stage: { type: "ended", outcome, sizeBytes: 0 } };
+  return { claim, stage: { type: "ended", outcome, sizeBytes: 0 } };
 }
 
 /**
@@ -279,23 +265,7 @@ function isForgotten({ stage }: HeldJob): boolean {
   return stage.type === "stopping" && stage.whenStopped === "forget";
 }
 
-function fits(held: HeldJobs, bytes: number): boolean {
-  const { jobCount, sourceBytes } = load(held);
-  if (jobCount === 0) return true;
-  return jobCount < held.limits.maxJobs && sourceBytes + bytes <= held.limits.maxSourceBytes;
-}
-
-/**
- * Returns the number of jobs that are running or still stopping, and the total size of their source
- * blocks.
- */
-function load({ jobs }: HeldJobs): { readonly jobCount: number; readonly sourceBytes: number } {
-  let jobCount = 0;
-  let sourceBytes = 0;
-  for (const job of jobs.values()) {
-    if (job.stage.type === "ended") continue;
-    jobCount++;
-    sourceBytes += job.sourceBytes;
-  }
-  return { jobCount, sourceBytes };
+/** Returns the number of jobs that are running or still stopping. */
+function runningCount({ jobs }: HeldJobs): number {
+  return [...jobs.values()].filter(({ stage }) => stage.type !== "ended").length;
 }

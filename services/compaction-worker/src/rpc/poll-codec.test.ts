@@ -27,11 +27,11 @@ const deletion = {
 
 describe("encodePoll", () => {
   it("names the held jobs and the free capacity", () => {
-    const poll = { jobCapacity: 2, byteCapacity: 300, held: [claim], reports: [] };
+    const poll = { jobCapacity: 2, jobMemoryBytes: 300, held: [claim], reports: [] };
     expect(encodePoll("worker-1", poll)).toMatchObject({
       worker: "worker-1",
       jobCapacity: 2,
-      byteCapacity: 300n,
+      jobMemoryBytes: 300n,
       held: [wireClaim],
     });
   });
@@ -79,7 +79,7 @@ describe("encodePoll", () => {
       },
     },
   ])("reports a job that ended as $outcome.type", ({ outcome, want }) => {
-    const poll = { jobCapacity: 0, byteCapacity: 0, held: [], reports: [{ claim, outcome }] };
+    const poll = { jobCapacity: 0, jobMemoryBytes: 0, held: [], reports: [{ claim, outcome }] };
     const bytes = toBinary(PollJobsRequestSchema, encodePoll("worker-1", poll));
     const [report] = fromBinary(PollJobsRequestSchema, bytes).reports;
     expect(report).toMatchObject({ claim: wireClaim, outcome: want });
@@ -98,7 +98,7 @@ it("encodePoll includes the deletions that were applied to an output", () => {
   const outputs = [{ ...output, origin: { ...origin, deletionsApplied: 9 } }];
   const dropped = { repeatedRows: 0, deletedRows: new Map<string, number>(), summedRows: 0 };
   const outcome = { type: "compacted", outputs, ...dropped } as const;
-  const poll = { jobCapacity: 0, byteCapacity: 0, held: [], reports: [{ claim, outcome }] };
+  const poll = { jobCapacity: 0, jobMemoryBytes: 0, held: [], reports: [{ claim, outcome }] };
   expect(encodePoll("worker-1", poll)).toMatchObject({
     reports: [{ outcome: { value: { outputs: [{ origin: { sources: [], deletionsApplied: 9n } }] } } }],
   });

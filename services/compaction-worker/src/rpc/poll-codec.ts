@@ -32,7 +32,7 @@ export function encodePoll(worker: string, poll: Poll): PollJobsRequest {
   return create(PollJobsRequestSchema, {
     worker,
     jobCapacity: Math.min(poll.jobCapacity, MAX_UINT32),
-    byteCapacity: BigInt(poll.byteCapacity),
+    jobMemoryBytes: BigInt(poll.jobMemoryBytes),
     held: poll.held.map(encodeClaim),
     reports: poll.reports.map(encodeReport),
   });

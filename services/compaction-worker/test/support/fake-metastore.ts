@@ -108,7 +108,7 @@ export class FakeMetastore implements JobSource {
     return response;
   }
 
-  #answer({ worker, jobCapacity, byteCapacity, held, reports }: PollJobsRequest): PollJobsResponse {
+  #answer({ worker, jobCapacity, held, reports }: PollJobsRequest): PollJobsResponse {
     this.#endLeases();
     const refusals = reports.flatMap((report) => this.#take(worker, report));
     const revoked = held.filter((claim) => this.#find(worker, claim) === undefined);
@@ -118,7 +118,7 @@ export class FakeMetastore implements JobSource {
     }
     const named = new Set(held.map(({ job }) => Number(job)));
     const offered = this.#heldBy(worker).filter(({ number }) => !named.has(number));
-    const assigned = this.#assignNew(worker, jobCapacity, Number(byteCapacity));
+    const assigned = this.#assignNew(worker, jobCapacity);
     const jobs = [...offered, ...assigned];
     return create(PollJobsResponseSchema, {
       compactions: jobs.filter(({ type }) => type === "compaction").map(compactionOf),
@@ -167,16 +167,11 @@ export class FakeMetastore implements JobSource {
     return [...this.jobs.values()].filter(({ holder }) => holder === worker);
   }
 
-  #assignNew(worker: string, jobCapacity: number, byteCapacity: number): FakeJob[] {
+  #assignNew(worker: string, jobCapacity: number): FakeJob[] {
     this.#planJobs();
-    let bytes = byteCapacity;
     const assigned: FakeJob[] = [];
     for (const job of this.jobs.values()) {
-      if (job.holder !== undefined) continue;
-      const size = job.type === "object removal" ? 0 : sizeOf(job.blocks);
-      const isAlone = this.#heldBy(worker).length === 0;
-      if (assigned.length >= jobCapacity || (size > bytes && !isAlone)) continue;
-      bytes -= size;
+      if (job.holder !== undefined || assigned.length >= jobCapacity) continue;
       this.#assign(job, worker);
       assigned.push(job);
     }
@@ -218,8 +213,4 @@ function objectRemovalOf({ number, token, blocks }: FakeJob) {
 
 function claimOf(job: number, token: number): { job: bigint; token: bigint } {
   return { job: BigInt(job), token: BigInt(token) };
-}
-
-function sizeOf(blocks: readonly BlockMeta[]): number {
-  return blocks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }

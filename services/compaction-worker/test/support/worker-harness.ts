@@ -53,7 +53,7 @@ export function makeHarness({ options, storeFault, pollFault, pause }: HarnessOp
     );
     const limits = {
       maxJobs: 2,
-      maxSourceBytes: 1 << 20,
+      jobMemoryBytes: 1 << 28,
       startDelayMs: 0,
       jobPollIntervalMs: 5000,
       requestTimeoutMs: 5000,

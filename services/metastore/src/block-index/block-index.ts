@@ -1,7 +1,7 @@
 import { isUlid, ulidTimeMs } from "@hearth/runtime";
 import type { BlockMeta } from "@hearth/block";
 import type { BlockPlace, BlockSummary } from "./block-place.ts";
-import { type NewBlock, profileCountOf } from "./block-record.ts";
+import { countsOf, type NewBlock } from "./block-record.ts";
 import { Partition, type SearchRange } from "./partition.ts";
 
 /**
@@ -72,10 +72,8 @@ export class BlockIndex {
     const { partition, row } = found;
     const datasets: BlockSummary["datasets"][number][] = [];
     partition.forEachDataset(row, (kind, numbers) => {
-      datasets.push({
-        tenant: partition.vocabulary.kind(kind).tenant,
-        profileCount: profileCountOf(numbers),
-      });
+      const { tenant, service, labelSets } = partition.vocabulary.kind(kind);
+      datasets.push({ tenant, service, typeCount: labelSets.length, ...countsOf(numbers) });
     });
     const times = { minTimeMs: partition.minTimeOf(row), maxTimeMs: partition.maxTimeOf(row) };
     return { ...partition.place(row), ...times, datasets };

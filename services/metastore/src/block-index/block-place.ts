@@ -1,3 +1,5 @@
+import type { ServiceCounts } from "@hearth/block";
+
 /**
  * The ID, tenant, shard, level and size of a block. This is all that the compaction planner needs
  * to know about the block.
@@ -17,10 +19,11 @@ export function placeOf({ id, tenant, shard, level, sizeBytes }: BlockPlace): Bl
 }
 
 /**
- * What the state machine needs to know about a job's source in order to check the job's outputs.
+ * What the state machine needs to know about a job's source in order to size the job, and to
+ * check its outputs.
  */
 export interface BlockSummary extends BlockPlace {
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
-  readonly datasets: readonly { readonly tenant: string; readonly profileCount: number }[];
+  readonly datasets: readonly ServiceCounts[];
 }

@@ -1,9 +1,10 @@
 import {
   type BlockMeta,
+  type DatasetCounts,
   type DatasetMeta,
   type DatasetPayload,
+  decodeCounts,
   decodePayload,
-  decodeProfileCount,
   encodePayload,
   type OpaqueBlock,
 } from "@hearth/block";
@@ -159,13 +160,13 @@ export function decodeDataset(bytes: ByteReader, kind: DatasetKind, blockMinTime
   };
 }
 
-/** Reads the number of rows from a dataset's numeric fields, without decoding its sections. */
-export function profileCountOf(bytes: ByteReader): number {
+/** Reads the counts from a dataset's numeric fields, without decoding its sections. */
+export function countsOf(bytes: ByteReader): DatasetCounts {
   for (let field = 0; field < 4; field++) bytes.integer();
   try {
-    return decodeProfileCount(bytes);
+    return decodeCounts(bytes);
   } catch {
-    return NO_PAYLOAD.profileCount;
+    return NO_PAYLOAD;
   }
 }
 

@@ -3,6 +3,11 @@ import type { BlockSummary } from "../block-index/block-place.ts";
 import type { CompactionJob } from "./job-table.ts";
 import type { DroppedRows } from "./poll.ts";
 
+/** What is compared between the sources and the outputs. */
+interface CheckedRows extends Omit<BlockSummary, "datasets"> {
+  readonly datasets: readonly { readonly tenant: string; readonly profileCount: number }[];
+}
+
 /**
  * The context needed to validate a job's outputs: the job itself, and the tenants whose rows it was
  * allowed to delete.
@@ -28,7 +33,7 @@ export interface OutputTerms {
  * @returns the reason for refusing the outputs, or undefined if they are acceptable.
  */
 export function outputsRefusal(
-  sources: readonly BlockSummary[],
+  sources: readonly CheckedRows[],
   outputs: readonly BlockMeta[],
   { repeatedRows, deletedRows, summedRows }: DroppedRows,
   { job, deletingTenants }: OutputTerms,
@@ -72,7 +77,7 @@ export function outputsRefusal(
   return undefined;
 }
 
-function rowsByTenant(blocks: readonly BlockSummary[]): Map<string, number> {
+function rowsByTenant(blocks: readonly CheckedRows[]): Map<string, number> {
   const rows = new Map<string, number>();
   for (const { datasets } of blocks) {
     for (const { tenant, profileCount } of datasets) rows.set(tenant, (rows.get(tenant) ?? 0) + profileCount);
@@ -80,7 +85,7 @@ function rowsByTenant(blocks: readonly BlockSummary[]): Map<string, number> {
   return rows;
 }
 
-function timeRange(blocks: readonly BlockSummary[]): { minTimeMs: number; maxTimeMs: number } {
+function timeRange(blocks: readonly CheckedRows[]): { minTimeMs: number; maxTimeMs: number } {
   return {
     minTimeMs: blocks.reduce((min, block) => Math.min(min, block.minTimeMs), Infinity),
     maxTimeMs: blocks.reduce((max, block) => Math.max(max, block.maxTimeMs), 0),

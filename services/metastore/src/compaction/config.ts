@@ -40,11 +40,6 @@ export const compactionFields = {
     schema: z.array(level).max(defaultCompactionSettings.levels.length),
     doc: "Merge policy for each block level, starting at level 0: maximum number of blocks per job (maxblocks), maximum total size in bytes (maxbytes), and the age at which a smaller job is created (maxage, a duration or nanoseconds). Omitted values keep their defaults.",
   }),
-  maxJobBytes: setting.sizeBytes({
-    flag: "metastore.compaction-max-job-size",
-    default: 0,
-    doc: "Lowers the size of the blocks that one job merges, at all levels and tiers, to suit workers with little memory. 0: no such limit.",
-  }),
   jobLeaseMs: setting.durationMs({
     flag: "metastore.compaction-job-lease-duration",
     default: "15s",
@@ -114,8 +109,7 @@ export function compactionSettingsOf(settings: Settings): CompactionSettings {
   return {
     levels: defaultCompactionSettings.levels.map((byDefault, position) => {
       const given = settings.levels[position];
-      const chosen = given === undefined ? byDefault : levelOf(given, byDefault);
-      return { ...chosen, maxBytes: Math.min(chosen.maxBytes, settings.maxJobBytes || Infinity) };
+      return given === undefined ? byDefault : levelOf(given, byDefault);
     }),
     leaseMs: settings.jobLeaseMs,
     maxFailures: settings.maxFailures,

@@ -1,3 +1,4 @@
+import { MergeMemory, tierOfLevel } from "@hearth/block";
 import { backoffMs } from "@hearth/runtime";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
@@ -94,11 +95,13 @@ export class JobScheduler {
    * Assigns jobs to a worker until the worker has no capacity left. Existing unassigned jobs come
    * first, followed by new merges, rewrites, object removals, tier jobs, and finally the jobs that
    * were set aside. Now and then one of those goes first, so that a steady load cannot starve them.
+   * A merge takes only as many blocks as fit into the worker's memory.
    */
   assignJobs(poll: Poll, nowMs: number): void {
-    const { worker, settings } = poll;
-    const room = { jobs: poll.jobCapacity, bytes: poll.byteCapacity, isEmpty: poll.held.length === 0 };
+    const { worker, settings, jobMemoryBytes } = poll;
+    let room = poll.jobCapacity;
     const hold = (job: Job): void => {
+      room--;
       const token = ++this.lastNumber;
       this.#state.counts.note("assigned", levelOf(job));
       this.#state.counts.note(job.token === 0 ? "added" : "reassigned", levelOf(job));
@@ -107,7 +110,7 @@ export class JobScheduler {
       this.#state.jobs.set(held.type === "compaction" ? { ...held, deletionsUpTo } : held);
     };
     const holdFitting = (jobs: readonly Job[]): void => {
-      for (const job of jobs) if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
+      for (const job of jobs.slice(0, room)) hold(this.#cutToFit(job, jobMemoryBytes));
     };
     const all = [...this.#state.jobs.all()];
     const waiting = all.filter((job) => job.worker === "" && !job.setback);
@@ -120,20 +123,21 @@ export class JobScheduler {
     holdFitting(waiting.filter((job) => !isTierJob(job)));
     // `readyJobs` returns at most one job per queue, but a long queue may hold enough blocks for
     // several jobs. Repeat until no more jobs can be assigned.
-    for (let isNew = true; isNew && room.jobs > 0;) {
+    for (let isNew = true; isNew && room > 0;) {
       isNew = false;
       for (const ready of this.readyJobs(settings, nowMs)) {
-        if (!tryReserve(room, ready.sizeBytes)) continue;
-        hold(this.#beginCompaction(ready));
+        const ids = ready.blocks.map(({ id }) => id);
+        const blocks = ready.blocks.slice(0, this.#fittingCount(ids, jobMemoryBytes));
+        hold(this.#beginCompaction({ ...ready, blocks }));
         isNew = true;
-        if (room.jobs === 0) break;
+        if (room === 0) break;
       }
     }
-    const rewrites = room.jobs > 0 ? dueRewrites(this.#rewriteView(settings, nowMs)) : [];
-    for (const block of rewrites) if (tryReserve(room, block.sizeBytes)) hold(this.#beginRewrite(block));
-    if (room.jobs > 0) {
+    const rewrites = room > 0 ? dueRewrites(this.#rewriteView(settings, nowMs)) : [];
+    for (const block of rewrites.slice(0, room)) hold(this.#beginRewrite(block));
+    if (room > 0) {
       const removal = this.#beginRemoval(settings, nowMs);
-      if (removal && tryReserve(room, 0)) hold(removal);
+      if (removal) hold(removal);
     }
     // Tier jobs are not urgent, so they come after the rest.
     holdFitting(waiting.filter(isTierJob));
@@ -156,7 +160,7 @@ export class JobScheduler {
       failureClass === "too_large" ? i < job.blocks.length / 2 : faults.some(({ block }) => block === id),
     );
     if (count > 0 && job.type === "compaction" && parts.size > 1) {
-      this.#divide(job, parts.values(), { count, untilMs: nowMs, reason });
+      this.#divide({ ...job, setback: { count, untilMs: nowMs, reason } }, parts.values());
       return;
     }
     const untilMs = nowMs + backoffMs(PAUSES[failureClass], count);
@@ -168,18 +172,41 @@ export class JobScheduler {
     });
   }
 
-  #divide(job: CompactionJob, parts: Iterable<string[]>, setback: Setback): void {
+  /**
+   * Returns how many of the first blocks can be merged in the given memory. That is at least one,
+   * since a block cannot be divided.
+   */
+  #fittingCount(blocks: readonly string[], memoryBytes: number): number {
+    if (memoryBytes === 0) return blocks.length;
+    const memory = new MergeMemory();
+    const first = blocks.findIndex((id) => memory.add(this.#state.index.summary(id)!).bytes > memoryBytes);
+    return first === -1 ? blocks.length : Math.max(1, first);
+  }
+
+  /** Returns the part of a merge that fits into the given memory. The rest becomes another job. */
+  #cutToFit(job: Job, memoryBytes: number): Job {
+    const isMerge = job.type === "compaction" && (job.outputLevel === 0 || tierOfLevel(job.outputLevel));
+    if (!isMerge) return job;
+    const count = this.#fittingCount(job.blocks, memoryBytes);
+    if (count === job.blocks.length) return job;
+    return this.#divide(job, [job.blocks.slice(0, count), job.blocks.slice(count)])[0]!;
+  }
+
+  #divide(job: CompactionJob, parts: Iterable<string[]>): CompactionJob[] {
     const { counts, index, jobs } = this.#state;
     jobs.delete(job.number);
     counts.note("evicted", levelOf(job));
-    for (const blocks of parts) {
+    return Array.from(parts, (blocks) => {
       const sizeBytes = blocks.reduce((sum, id) => sum + (index.place(id)?.sizeBytes ?? 0), 0);
-      jobs.set({ ...job, ...UNASSIGNED, number: ++this.lastNumber, blocks, sizeBytes, setback });
-    }
+      const part = { ...job, ...UNASSIGNED, number: ++this.lastNumber, blocks, sizeBytes };
+      jobs.set(part);
+      return part;
+    });
   }
 
   #beginCompaction(ready: ReadyJob | DueTierJob): CompactionJob {
-    const { blocks, tenant, shard, level, sizeBytes } = ready;
+    const { blocks, tenant, shard, level } = ready;
+    const sizeBytes = blocks.reduce((sum, block) => sum + block.sizeBytes, 0);
     for (const block of blocks) this.#state.waiting.remove(block);
     const number = ++this.lastNumber;
     const ids = blocks.map(({ id }) => id);
@@ -216,16 +243,4 @@ const UNASSIGNED = { token: 0, worker: "", leaseEndsMs: 0, failures: 0 };
 
 function isAssignable({ worker, setback }: Job, nowMs: number): boolean {
   return worker === "" && (setback?.untilMs ?? 0) <= nowMs;
-}
-
-/**
- * Reserves part of a worker's capacity for a job, or returns false if the job does not fit. As an
- * exception, a worker that has no other jobs may take a job that exceeds its byte capacity.
- */
-function tryReserve(room: { jobs: number; bytes: number; isEmpty: boolean }, sizeBytes: number): boolean {
-  if (room.jobs === 0 || (sizeBytes > room.bytes && !room.isEmpty)) return false;
-  room.jobs--;
-  room.bytes -= Math.min(room.bytes, sizeBytes);
-  room.isEmpty = false;
-  return true;
 }

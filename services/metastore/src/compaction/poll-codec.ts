@@ -40,14 +40,14 @@ export function pollFromWire({ request, settings }: PollJobsCommand): Poll | str
   if (!plan) return "the compaction settings are out of range";
   const held = request.held.map(claimFromWire);
   const reports = request.reports.map(reportFromWire);
-  const byteCapacity = Number(request.byteCapacity);
-  if (held.includes(undefined) || reports.includes(undefined) || !Number.isSafeInteger(byteCapacity)) {
+  const jobMemoryBytes = Number(request.jobMemoryBytes);
+  if (held.includes(undefined) || reports.includes(undefined) || !Number.isSafeInteger(jobMemoryBytes)) {
     return "the poll has a number out of range";
   }
   return {
     worker: request.worker,
     jobCapacity: Math.min(request.jobCapacity, MAX_COUNT),
-    byteCapacity,
+    jobMemoryBytes,
     held: held.filter((claim) => claim !== undefined),
     reports: reports.filter((report) => report !== undefined),
     settings: plan,

@@ -8,11 +8,8 @@ export interface Poll {
   readonly worker: string;
   /** The number of additional jobs that the worker can take on. */
   readonly jobCapacity: number;
-  /**
-   * The worker's spare capacity in bytes. Each new job reduces this capacity by the total size of
-   * the job's source blocks.
-   */
-  readonly byteCapacity: number;
+  /** The memory that one job may take on this worker, or 0 for no limit. */
+  readonly jobMemoryBytes: number;
   /** Jobs that the worker is still working on. Their leases are renewed. */
   readonly held: readonly JobClaim[];
   readonly reports: readonly JobReport[];

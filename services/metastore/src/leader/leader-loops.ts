@@ -35,7 +35,7 @@ export interface LeaderLoopDeps {
 export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, settings: MetastoreSettings): void {
   const { metrics, stateMachine } = deps;
   const state = () => stateMachine.state;
-  const { cleanupIntervalMs, gatherDatasetBytes, maxJobBytes, orphanSweepIntervalMs } = settings;
+  const { cleanupIntervalMs, gatherDatasetBytes, orphanSweepIntervalMs } = settings;
   const onExpired = (blockCount: number): void => metrics.expiredBlocks.inc(blockCount);
   tasks.spawn("retention", (stop) => expireBlocksUntil({ ...deps, onExpired }, settings, stop));
   const debugInfo: DebugInfoRetentionDeps = {
@@ -46,7 +46,7 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
   tasks.spawn("debug information", (stop) => expireDebugInfoUntil(debugInfo, settings, stop));
   const tenantObjects = { ...debugInfo, lastDeletionNumber: () => state().deletions.table.lastNumber };
   tasks.spawn("tenant objects", (stop) => expireTenantObjectsUntil(tenantObjects, settings, stop));
-  const tiers = { ...deps, state, gatherDatasetBytes, maxJobBytes };
+  const tiers = { ...deps, state, gatherDatasetBytes };
   tasks.spawn("tiers", (stop) => planTiersUntil(tiers, cleanupIntervalMs, stop));
   if (orphanSweepIntervalMs > 0) {
     tasks.spawn("orphan sweep", (stop) => sweepUntil({ ...deps, state }, settings, stop));

@@ -18,8 +18,6 @@ export interface TierDeps {
    * GatherRule.maxDatasetBytes}.
    */
   readonly gatherDatasetBytes: number;
-  /** Lowers the size of jobs, unless it is 0 or absent. */
-  readonly maxJobBytes?: number;
 }
 
 export interface TierLoopDeps extends TierDeps {
@@ -100,8 +98,7 @@ export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<Ti
   const cutoffs = tierCutoffsOf(index.tenants(), { ...times, tierAgesMsOf });
   const gather = gatherRuleOf(times, { maxDatasetBytes: gatherDatasetBytes, ...GATHER_LIMITS });
   if (cutoffs.length === 0 && !gather) return NOTHING;
-  const maxBytes = Math.min(PLAN_LIMITS.maxBytes, deps.maxJobBytes || Infinity);
-  const plan = { cutoffs, ...PLAN_LIMITS, maxBytes, ...(gather && { gather }) };
+  const plan = { cutoffs, ...PLAN_LIMITS, ...(gather && { gather }) };
   const { due, isComplete } = dueTierJobs({ index, jobs: compaction.jobs, notes: compaction.notes }, plan);
   if (due.length === 0) return { jobCount: 0, isComplete };
   const result = await proposer.propose((envelope) => encodePlanTiers(plan, envelope), signal);

@@ -50,7 +50,6 @@ class Bench {
     const request = create(PollJobsRequestSchema, {
       worker: "w1",
       jobCapacity: 10,
-      byteCapacity: 1n << 40n,
       ...fields,
     });
     const result = this.state.apply(encodePollJobs(request, plan, this.#envelope()));
@@ -214,15 +213,12 @@ describe("a compaction job", () => {
     expect(bench.poll({ worker: "w2" }).assigned).toEqual([{ job: claim!.job, token: claim!.token + 1 }]);
   });
 
-  it("is only assigned if it fits the worker's capacity, or the worker has no other job", () => {
+  it("is only assigned if the worker has room for it", () => {
     const bench = new Bench();
     bench.segments(4);
     expect(bench.poll({ jobCapacity: 1 }).assigned.length).toBe(1);
-    expect(bench.poll({ worker: "w2", byteCapacity: 1n }).assigned.length).toBe(1);
-    bench.segments(4);
-    const held = bench.poll({ worker: "w3", byteCapacity: 1n }).assigned;
-    expect(held.length).toBe(1);
-    expect(bench.poll({ worker: "w3", byteCapacity: 1n, held: held.map(claimOf) }).assigned).toEqual([]);
+    expect(bench.poll({ worker: "w2", jobCapacity: 0 }).assigned).toEqual([]);
+    expect(bench.poll({ worker: "w2", jobCapacity: 1 }).assigned.length).toBe(1);
   });
 
   it("fails if its outputs lack rows, and the sources stay registered", () => {

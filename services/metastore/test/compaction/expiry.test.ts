@@ -98,7 +98,7 @@ describe("an expired block", () => {
       {
         worker: "w",
         jobCapacity: 2,
-        byteCapacity: 1e9,
+        jobMemoryBytes: 0,
         held: [],
         reports: [],
         settings: {

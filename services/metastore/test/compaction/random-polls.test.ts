@@ -117,7 +117,8 @@ class Run {
     const request = create(PollJobsRequestSchema, {
       worker: worker.name,
       jobCapacity: Math.floor(this.random.next() * 4),
-      byteCapacity: BigInt(Math.floor(this.random.next() * 500_000_000)),
+      // The lower value cuts every job down to one block.
+      jobMemoryBytes: this.random.next() < 0.1 ? 1n : 500_000_000n,
       held: held.map(({ job, token }) => ({ job: BigInt(job), token: BigInt(token) })),
       reports: done.map((claim) => this.#report(claim)),
     });

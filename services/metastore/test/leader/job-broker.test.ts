@@ -76,7 +76,6 @@ class Fixture {
     const request = create(PollJobsRequestSchema, {
       worker,
       jobCapacity: 2,
-      byteCapacity: 1n << 40n,
     });
     return this.broker.poll(request, signal);
   }

@@ -53,7 +53,7 @@ describe("a packed registration", () => {
     const state = new MetastoreState();
     state.apply(command(withDamagedPayload(block(id))));
     expect(state.index.get(id)?.datasets).toMatchObject([{ service: "shop", sections: [] }]);
-    expect(state.index.summary(id)?.datasets).toEqual([{ tenant: "acme", profileCount: 0 }]);
+    expect(state.index.summary(id)?.datasets).toMatchObject([{ tenant: "acme", profileCount: 0 }]);
     expect(state.compaction.giveUp([id], START_MS)).toBe(1);
   });
 });

@@ -75,7 +75,6 @@ export class DeletingState {
     const request = create(PollJobsRequestSchema, {
       worker: "w",
       jobCapacity: 100,
-      byteCapacity: 1_000_000_000_000n,
       ...sketch,
     });
     const result = this.#apply(encodePollJobs(request, this.settings, this.#envelope()));

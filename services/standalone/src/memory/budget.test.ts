@@ -6,7 +6,8 @@ import { planBudget, type Budget } from "./budget.ts";
 
 const MIB = 2 ** 20;
 const TARGETS = ["distributor", "segment-writer", "compaction-worker", "query-frontend", "query-backend"];
-const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|job-size|index-memory/u;
+const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|index-memory/u;
+const JOB_MEMORY = "compaction-worker.job-memory";
 const { byFlag } = buildCatalog(schemas);
 
 function budgetOf(memoryMib: number, cpus: number, ...argv: string[]): Budget {
@@ -36,7 +37,9 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
     (mib, cpus, names) => {
       const target = `-target=${names.join()}`;
       const { sizes, threads } = budgetOf(mib, cpus, target);
-      const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag));
+      const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag) && flag !== JOB_MEMORY);
+      const jobCount = threads.get("compaction-worker.job-concurrency") ?? 0;
+      expect(jobCount * (sizes.get(JOB_MEMORY) ?? 0)).toBeLessThan((mib - 128) * MIB);
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
       expect(heldBytes).toBeLessThan((mib - 128) * MIB);
       for (const [, bytes] of [...sizes].filter(([flag]) => LIMITS_ON_ONE_ITEM.test(flag)))
@@ -53,6 +56,14 @@ it("gives a service more when it runs alone", () => {
   const cacheOf = (target: string): number =>
     budgetOf(1024, 2, `-target=${target}`).settings.queryBackend.cacheBytes;
   expect(cacheOf("query-backend")).toBeGreaterThan(3 * cacheOf("all"));
+});
+
+it.each([
+  { mib: 512, target: "all", want: 224 },
+  { mib: 512, target: "compaction-worker", want: 308 },
+  { mib: 2048, target: "compaction-worker", want: 252 },
+])("gives a job $want MiB out of $mib, with many processors: $target", ({ mib, target, want }) => {
+  expect(budgetOf(mib, 64, `-target=${target}`).sizes.get(JOB_MEMORY)).toBe(want * MIB);
 });
 
 it("prefers -memory-limit to the container's limit", () => {

@@ -29,6 +29,8 @@ const MEMORY_PER_THREAD_BYTES = 160 * MIB;
 const MIN_DATA_BYTES = 64 * MIB;
 /** The index is not limited, so other services leave it this weight. */
 const METASTORE_WEIGHT = 1;
+/** Other services leave this weight to merges, which is what a usual one takes. */
+const COMPACTION_WEIGHT = 2;
 
 /** Each group's settings. The distributor and the segment writer share their threads. */
 const THREAD_GROUPS: readonly (readonly { readonly flag: string; readonly service: Target }[])[] = [
@@ -65,7 +67,6 @@ const SHARES: readonly Share[] = [
   },
   { flag: "scrape.max-buffer-memory", services: ["scraper"], weight: 1 },
   { flag: "scrape.max-baseline-memory", services: ["scraper"], weight: 1 },
-  { flag: "compaction-worker.max-source-bytes", services: ["compaction-worker"], weight: 2 },
   { flag: "query-backend.cache-size", services: ["query-backend"], weight: 3, grows: true },
   { flag: "query-frontend.max-partial-results-size", services: ["query-frontend"], weight: 2 },
 ];
@@ -81,8 +82,15 @@ const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; 
 /** Below this limit, heaps are kept small, although queries can then take twice the CPU time. */
 const TIGHT_BYTES = 1024 * MIB;
 
-/** A merge takes several times the size of its blocks. */
-const JOB_FRACTION = 1 / 8;
+/**
+ * The memory of all compaction jobs. It overlaps with the rest, because it is a bound: the largest
+ * jobs take about half of it, unless their blocks have no stack traces in common.
+ */
+const JOBS_FRACTION = 7 / 8;
+/** Below this, a job could hardly merge anything. */
+const MIN_JOB_BYTES = 96 * MIB;
+/** A compaction thread needs more than others, or the blocks of busy services would stay small. */
+const MEMORY_PER_JOB_BYTES = 288 * MIB;
 
 /** The working memory of all query threads. Queues are rarely full, so it may overlap with them. */
 const WORKING_FRACTION = 1 / 3;
@@ -113,7 +121,10 @@ export function planBudget(
   const choose = (flag: string, derived: number): void =>
     void sizes.set(flag, givenFlags.has(flag) || derived === Infinity ? settings.get(flag) : derived);
   const shares = SHARES.filter(({ services }) => services.some(runs));
-  const otherWeights = UNCOUNTED_WEIGHT + (runs("metastore") ? METASTORE_WEIGHT : 0);
+  const otherWeights =
+    UNCOUNTED_WEIGHT +
+    (runs("metastore") ? METASTORE_WEIGHT : 0) +
+    (runs("compaction-worker") ? COMPACTION_WEIGHT : 0);
   const weights = shares.reduce((sum, { weight }) => sum + weight, otherWeights);
   for (const { flag, weight, minBytes, grows } of shares) {
     const bytes = Math.max(wholeMib((dataBytes * weight) / weights), minBytes?.(given) ?? 0);
@@ -125,9 +136,11 @@ export function planBudget(
     const bytes = wholeMib((dataBytes * WORKING_FRACTION) / threads.get("query-backend.worker-threads")!);
     choose("query-backend.working-memory", Math.min(bytes, settings.get("query-backend.working-memory")));
   }
-  // Only a metastore in the same process knows how much memory the worker has.
-  if (runs("metastore") && runs("compaction-worker"))
-    choose("metastore.compaction-max-job-size", wholeMib(dataBytes * JOB_FRACTION));
+  if (runs("compaction-worker")) {
+    const flag = "compaction-worker.job-memory";
+    const bytes = wholeMib((dataBytes * JOBS_FRACTION) / threads.get("compaction-worker.job-concurrency")!);
+    choose(flag, Math.min(Math.max(bytes, MIN_JOB_BYTES), settings.get(flag)));
+  }
 
   const isTight = limits.memoryBytes < TIGHT_BYTES;
   const threadHeap = {
@@ -155,7 +168,7 @@ function planThreads(
   const cpusOf: Partial<Record<Target, number>> = {
     distributor: cpus,
     "segment-writer": cpus,
-    "compaction-worker": compactionCpus,
+    "compaction-worker": Math.min(compactionCpus, (memoryBytes - BASE_BYTES) / MEMORY_PER_JOB_BYTES),
   };
   const threads = new Map<string, number>();
   for (const { flag, service } of groups.flat()) {

@@ -254,7 +254,7 @@ describe("a registered block", () => {
       segmentAt(bench.nowMs),
     );
     for (const segment of segments) bench.register(segment);
-    const [claim] = bench.poll({ byteCapacity: 1n << 40n }).assigned;
+    const [claim] = bench.poll({}).assigned;
     const outputs = mergedBlocks(segments, random).map((one) => blockMetaToWire(one));
     const report = {
       claim: { job: BigInt(claim!.job), token: BigInt(claim!.token) },

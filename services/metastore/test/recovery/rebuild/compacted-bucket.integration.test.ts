@@ -117,7 +117,6 @@ class CompactedBucket {
     const request = create(PollJobsRequestSchema, {
       worker: "w1",
       jobCapacity: 100,
-      byteCapacity: 1n << 40n,
       reports,
     });
     const stampNanos = BigInt(START_MS) * 1_000_000n;

@@ -1,0 +1,101 @@
+/**
+ * Predicts the peak memory of a merge from the metadata of its sources. A merge works on one
+ * service at a time, and its samples only pass through. What counts is therefore the symbols, series
+ * and rows of the largest service.
+ *
+ * The metadata cannot tell which symbols the sources have in common, so we assume none. The output
+ * then never has a higher prediction than its merge, and whoever wrote it can also rewrite it.
+ *
+ * The metastore cuts jobs by this prediction, so changing it requires a new state version.
+ * docs/compaction.md has the measurements behind the numbers.
+ */
+import type { DatasetCounts } from "../codec/dataset-payload.ts";
+import { isReadWhole } from "./source-reader.ts";
+
+/** What the prediction needs to know about a source. */
+export interface SourceCounts {
+  readonly level: number;
+  readonly sizeBytes: number;
+  readonly datasets: readonly ServiceCounts[];
+}
+
+export interface ServiceCounts extends DatasetCounts {
+  readonly tenant: string;
+  readonly service: string;
+  /** The number of profile types. */
+  readonly typeCount: number;
+}
+
+type Totals = Omit<ServiceCounts, "tenant" | "service">;
+
+/** The pages that are being read and written, a tier's batch, and the start of the output. */
+const FIXED_BYTES = 48 << 20;
+const BYTES_PER_STACKTRACE = 68;
+const BYTES_PER_SYMBOL_BYTE = 7;
+const BYTES_PER_SERIES = 2_400;
+const BYTES_PER_ROW = 330;
+/** For its summary, a profile type has a sum for each stack trace. */
+const BYTES_PER_SUM = 12;
+/** A rare type has no such sums, so there are at most this many per sample. See `TypeSums`. */
+const MAX_SUMS_PER_SAMPLE = 32;
+
+/**
+ * Segments are the exception to the assumption above. Each profile in them repeats much of the
+ * others, so jobs would be many times smaller than they can be. We count only these shares.
+ */
+const SEGMENT_SHARES = { stacktraces: 1 / 4, series: 1 / 4, symbols: 1 / 16 };
+const WHOLE_SHARES = { stacktraces: 1, series: 1, symbols: 1 };
+
+const NOTHING: Totals = {
+  stacktraceCount: 0,
+  symbolBytes: 0,
+  seriesCount: 0,
+  profileCount: 0,
+  sampleCount: 0,
+  typeCount: 0,
+};
+
+/** The predicted memory of a merge, a rewrite or a tier job, as its sources are added one by one. */
+export class MergeMemory {
+  readonly #services = new Map<string, Totals>();
+  #largestServiceBytes = 0;
+  #heldBytes = 0;
+
+  get bytes(): number {
+    return FIXED_BYTES + this.#heldBytes + Math.ceil(this.#largestServiceBytes);
+  }
+
+  add(source: SourceCounts): this {
+    if (isReadWhole(source)) this.#heldBytes += source.sizeBytes;
+    const shares = source.level === 0 ? SEGMENT_SHARES : WHOLE_SHARES;
+    for (const dataset of source.datasets) {
+      const key = `${dataset.tenant}/${dataset.service}`;
+      const before = this.#services.get(key) ?? NOTHING;
+      const totals = {
+        stacktraceCount: before.stacktraceCount + dataset.stacktraceCount * shares.stacktraces,
+        symbolBytes: before.symbolBytes + dataset.symbolBytes * shares.symbols,
+        seriesCount: before.seriesCount + dataset.seriesCount * shares.series,
+        profileCount: before.profileCount + dataset.profileCount,
+        sampleCount: before.sampleCount + dataset.sampleCount,
+        typeCount: Math.max(before.typeCount, dataset.typeCount),
+      };
+      this.#services.set(key, totals);
+      this.#largestServiceBytes = Math.max(this.#largestServiceBytes, bytesOf(totals));
+    }
+    return this;
+  }
+}
+
+function bytesOf(totals: Totals): number {
+  const sumCount = Math.min(
+    totals.typeCount * totals.stacktraceCount,
+    MAX_SUMS_PER_SAMPLE * totals.sampleCount,
+  );
+  return (
+    BYTES_PER_STACKTRACE * totals.stacktraceCount +
+    BYTES_PER_SUM * sumCount +
+    BYTES_PER_SYMBOL_BYTE * totals.symbolBytes +
+    BYTES_PER_SERIES * totals.seriesCount +
+    BYTES_PER_ROW * totals.profileCount
+  );
+}

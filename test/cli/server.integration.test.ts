@@ -18,7 +18,7 @@ const folder = temporaryFolder("cli");
 let server: TestServer;
 
 beforeAll(async () => {
-  server = await startServer(longPushTimeouts);
+  server = await startServer([...longPushTimeouts, "-querier.max-query-length=1d"]);
   await pushShop(server.url);
 }, TIMEOUT_MS);
 

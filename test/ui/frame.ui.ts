@@ -14,12 +14,12 @@ const HOUR_MS = 3_600_000;
 browserTest("the time picker refuses invalid times, and applies valid ones with Enter", async (ui) => {
   const page = await ui.open("?unknown=kept");
   await choose(page, "Last 3 hours");
-  expect(await page.innerText(".menu")).not.toContain("days");
+  expect(await page.innerText(".menu")).toMatch(/Last 7 days\s+Last 30 days/u);
   const from = page.getByRole("textbox", { name: "From" });
   for (const [text, reason] of Object.entries({
     soon: "not a valid time",
     "23:00": "after the start",
-    "now-30d": "at most 24 h",
+    "now-32d": "at most 31 days",
   })) {
     await from.fill(text);
     await press(page, "Enter");

@@ -350,14 +350,14 @@ const querying = {
   maxQueryLookbackMs: setting.durationMs({
     flag: "querier.max-query-lookback",
     yaml: "limits.max_query_lookback",
-    default: "7d",
+    default: "31d",
     common: true,
     doc: "Maximum age of the data that queries can read. 0: no limit.",
   }),
   maxQueryLengthMs: setting.durationMs({
     flag: "querier.max-query-length",
     yaml: "limits.max_query_length",
-    default: "1d",
+    default: "31d",
     common: true,
     doc: "Maximum time range of a query. 0: no limit.",
   }),

@@ -31,6 +31,7 @@ const GENERAL_REMEDIES = {
   unavailable: "retry; if this continues, check /ready and the object storage",
   internal_error: "look for the cause in the server's log",
   canceled: "check the timeouts of the sender and of any proxy; the profile may have been stored",
+  query_too_slow: "query a shorter range or fewer series, or raise the limit",
 } as const;
 
 /** Reasons are also metric labels and part of the API, so they must not be renamed. */
@@ -48,6 +49,8 @@ export interface Rejection {
   readonly remedy: string;
   /** The system outside of Hearth that caused the failure, if any. */
   readonly dependency?: "object_storage";
+  /** For a query that is too slow, the length of a range with the same end that should work. */
+  readonly suggestedRangeMs?: number;
 }
 
 /** The facts that code provides when it raises an error. */

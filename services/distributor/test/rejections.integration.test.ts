@@ -357,8 +357,9 @@ const provoked = CASES.flatMap((each) =>
 );
 
 describe("a rejection", () => {
-  it("has a case for every reason", () => {
-    expect(new Set(provoked.map(({ reason }) => reason))).toEqual(new Set(REJECTION_REASONS));
+  it("has a case for every reason of a push", () => {
+    const reasons = REJECTION_REASONS.filter((reason) => reason !== "query_too_slow");
+    expect(new Set(provoked.map(({ reason }) => reason))).toEqual(new Set(reasons));
   });
 
   it.each(provoked)("says $reason for $name, by $protocol.name", async (each) => {

@@ -108,6 +108,8 @@ export class FakeBackend implements BackendClient {
   readonly requests: InvokeRequest[] = [];
   /** Datasets that the backend reports as unreadable. */
   omissions: MessageInitShape<typeof OmissionSchema>[] = [];
+  /** The run time that the backend reports for each leaf. */
+  runMs = 0;
   answer: (request: InvokeRequest, signal: AbortSignal) => Report | Promise<Report> = () => ({
     case: undefined,
   });
@@ -119,6 +121,7 @@ export class FakeBackend implements BackendClient {
       reports: [{ report }],
       usage: { fetchedBytes: 10n },
       omissions: this.omissions,
+      runMs: this.runMs,
     });
     return fromBinary(InvokeResponseSchema, toBinary(InvokeResponseSchema, response));
   }

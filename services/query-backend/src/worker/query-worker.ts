@@ -81,27 +81,24 @@ async function answerLeaf(
   const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
   const namer = new LeafNamer({ maxLocations, timeoutMs: settings.resolveTimeoutMs }, catalog, systemClock);
   const owner = shareOf(leaf.tenants);
-  const run = () =>
-    leafTurns.run(
-      owner,
-      (turns) =>
-        executeLeaf(
-          { ...leaf, blocks },
-          { ...deps, ...(objects && inMemory(objects)), namer, turns },
-          signal,
-        ),
-      signal,
-    );
+  const execute = async (turns: LeafDeps["turns"]) => {
+    const startMs = systemClock.monotonicMs();
+    const leafDeps = { ...deps, ...(objects && inMemory(objects)), namer, turns };
+    const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
+    return { answer, runMs: systemClock.monotonicMs() - startMs };
+  };
+  const run = () => leafTurns.run(owner, execute, signal);
   const stackCount = blocks
     .flatMap(({ datasets }) => datasets)
     .reduce((sum, each) => sum + each.stacktraceCount, 0);
   const isLarge = stackCount > limits.smallStacks && wire.queries.some(readsStacks);
-  const answer = await (isLarge ? largeLeaves.run(owner, run, signal) : run());
+  const { answer, runMs } = await (isLarge ? largeLeaves.run(owner, run, signal) : run());
   const limit = new ResponseLimit(Number(wire.maxResponseBytes) || Infinity);
   const response = toBinary(InvokeResponseSchema, {
     ...leafResponseToWire(answer, limit),
     warnings: [...namer.warnings],
     naming: namer.usage,
+    runMs,
   });
   return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
 }

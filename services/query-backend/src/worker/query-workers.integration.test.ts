@@ -98,6 +98,7 @@ describe("QueryWorkers", () => {
       { block: 3, dataset: 1 },
     ]);
     expect(response.usage?.profileCount).toBe(3n);
+    expect(response.runMs).toBeGreaterThan(0);
   });
 
   it("sends metadata again if the request that contained it could not be encoded", async () => {

@@ -95,6 +95,7 @@ export function joinResponses(
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
     warnings: parts.flatMap(({ response }) => response.warnings),
     naming: joinNamingUsage(parts.map(({ response }) => response.naming)),
+    runMs: Math.max(...parts.map(({ response }) => response.runMs)),
   });
 }
 

@@ -9,6 +9,11 @@ import {
 } from "@hearth/errors";
 import { abortReason } from "@hearth/rpc";
 
+/** Clients recognize a timeout by this text. */
+export const TIMEOUT_MESSAGE =
+  "request timed out, decrease the duration of the request or add more label matchers " +
+  "(prefer exact match over regex match) to reduce the amount of data processed";
+
 /** Returns the code of an error, or undefined if it has none. */
 function codeOf(error: unknown): Code | undefined {
   return error instanceof DomainError || error instanceof ConnectError ? error.code : undefined;
@@ -62,11 +67,7 @@ export function queryError(thrown: unknown, signal: AbortSignal): unknown {
     case Code.Canceled:
       return new CanceledError("the request was cancelled by the client", { cause: error });
     case Code.DeadlineExceeded:
-      return new DeadlineExceededError(
-        "request timed out, decrease the duration of the request or add more label matchers " +
-          "(prefer exact match over regex match) to reduce the amount of data processed",
-        { cause: error },
-      );
+      return new DeadlineExceededError(TIMEOUT_MESSAGE, { cause: error });
     default:
       return error;
   }

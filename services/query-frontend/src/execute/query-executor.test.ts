@@ -12,6 +12,7 @@ import { AllowedOmissions } from "@hearth/proto/hearth/query/v1";
 
 import { blockMeta, callOf, END_MS, START_MS, testFrontend, type TestFrontend } from "../../test/fakes.ts";
 import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "./planned-blocks.ts";
+import { TIMEOUT_MESSAGE } from "./query-errors.ts";
 import type { Query } from "./query-executor.ts";
 
 const scope = {
@@ -226,6 +227,77 @@ describe("QueryExecutor.run", () => {
         message: expect.stringContaining("request timed out"),
       },
     });
+  });
+
+  describe("over 60 hours, with a leaf for each", () => {
+    const HOUR_MS = 3_600_000;
+
+    /** Runs the query with a backend that takes `leafMs` for one leaf after the other. */
+    async function runSlowly(leafMs: number, reportedMs = leafMs) {
+      const test = testFrontend({}, { leafBytes: 1, maxConcurrentReads: 1 });
+      const startMs = END_MS + 1 - 60 * HOUR_MS;
+      test.metastore.blocks = [
+        Array.from({ length: 60 }, (_, hour) =>
+          blockMeta({
+            id: `B${hour}`,
+            minTimeMs: BigInt(startMs + hour * HOUR_MS),
+            maxTimeMs: BigInt(startMs + (hour + 1) * HOUR_MS - 1),
+          }),
+        ),
+      ];
+      test.backend.runMs = reportedMs;
+      test.backend.answer = async ({ blocks = [] }, signal) => {
+        await test.clock.sleep(leafMs, signal);
+        return { case: "labelNames", value: { names: [blocks[0]!.id!] } };
+      };
+      const outcome = test.frontend.executor
+        .run({ ...scope, range: { startMs, endMs: END_MS } }, query, callOf())
+        .catch((error: unknown) => error)
+        .then((result) => ({ result, endMs: test.clock.monotonicMs() }));
+      await test.clock.advance(30_000);
+      return outcome;
+    }
+
+    it("returns the reports in the order of the plan", async () => {
+      expect((await runSlowly(400)).result).toMatchObject(
+        Array.from({ length: 60 }, (_, hour) => ({ report: { value: { names: [`B${hour}`] } } })),
+      );
+    });
+
+    it("stops early if it cannot finish, and names the limit and a range", async () => {
+      expect(await runSlowly(4000)).toMatchObject({
+        endMs: 8000,
+        result: {
+          code: Code.DeadlineExceeded,
+          message:
+            `${TIMEOUT_MESSAGE}. The query needs about 3m56s or more, and the limit is 30s ` +
+            "(-query-backend.client-timeout); the last 1h of its range should work",
+          rejection: { reason: "query_too_slow", suggestedRangeMs: HOUR_MS },
+        },
+      });
+    });
+
+    it.each([
+      { leafMs: 900, suggestion: { suggestedRangeMs: 6 * HOUR_MS }, end: "6h of its range should work" },
+      { leafMs: 40_000, suggestion: {}, end: "the limit is 30s (-query-backend.client-timeout)" },
+    ])(
+      "says what it knows after a timeout with leaves of $leafMs ms",
+      async ({ leafMs, suggestion, end }) => {
+        const { endMs, result } = await runSlowly(leafMs, 0);
+        expect([endMs, (result as DomainError).message.slice(-end.length)]).toEqual([30_000, end]);
+        expect(result).toMatchObject({ rejection: { reason: "query_too_slow", ...suggestion } });
+      },
+    );
+  });
+
+  it("does not blame its limit for the caller's deadline", async () => {
+    const test = testFrontend();
+    const caller = new AbortController();
+    test.backend.answer = (_, signal) => {
+      caller.abort(new DeadlineExceededError("late"));
+      throw signal.reason;
+    };
+    await expect(run(test, caller.signal)).rejects.toMatchObject({ message: TIMEOUT_MESSAGE });
   });
 
   it("runs no more concurrent reads than allowed", async () => {

@@ -40,7 +40,9 @@ import { joinLabelLists } from "./join-label-lists.ts";
 import type { PartialResults } from "./partial-results.ts";
 import { leafDeletions, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
+import { QueryProgress } from "./query-progress.ts";
 import { RunningQueries } from "./running-queries.ts";
+import { spreadOrder } from "./time-estimate.ts";
 
 /** Selects the profiles that a query reads. */
 export interface QueryScope {
@@ -105,6 +107,7 @@ export interface QueryExecutorDeps {
 /** One attempt to answer a query. */
 interface Attempt extends QueryContext {
   readonly allowedOmissions: AllowedOmissions;
+  readonly progress: QueryProgress;
 }
 
 /**
@@ -221,18 +224,19 @@ export class QueryExecutor {
     attempt: (attempt: Attempt) => Promise<T>,
   ): Promise<T> {
     using limit = deadline(this.#settings.timeoutMs, this.#deps.clock, signal);
-    const context = { signal: limit.signal, warnings, usedIndexes };
+    const progress = new QueryProgress(this.#settings.timeoutMs, this.#deps.clock);
+    const context = { signal: limit.signal, warnings, usedIndexes, progress };
     try {
       return await attempt({ ...context, allowedOmissions: AllowedOmissions.DAMAGED });
     } catch (error) {
       if (isMissingObject(error))
         this.#deps.logger.info("an object has vanished; planning the query again", { error });
-      else if (!(error instanceof FramesRenamed)) throw queryError(error, limit.signal);
+      else if (!(error instanceof FramesRenamed)) throw progress.explain(queryError(error, limit.signal));
     }
     try {
       return await attempt({ ...context, allowedOmissions: AllowedOmissions.DAMAGED_OR_MISSING });
     } catch (error) {
-      throw queryError(error, limit.signal);
+      throw progress.explain(queryError(error, limit.signal));
     }
   }
 
@@ -293,13 +297,13 @@ export class QueryExecutor {
 
   /**
    * Sends every leaf in the plan to a backend and records how many bytes were fetched. If one leaf
-   * fails, the rest are canceled.
+   * fails, or the rest cannot finish in time, they are canceled.
    */
   async #read(
     scope: QueryScope,
     query: Query,
     plan: QueryPlan<PlannedBlock>,
-    { signal, warnings, usedIndexes, allowedOmissions }: Attempt,
+    { signal, warnings, usedIndexes, allowedOmissions, progress }: Attempt,
   ): Promise<InvokeResponse[]> {
     const { maxResponseBytes } = this.#settings;
     const limit = new ResponseLimit(maxResponseBytes);
@@ -330,10 +334,13 @@ export class QueryExecutor {
           stop.signal,
         ),
       );
+    const noteFinished = progress.beginRead(plan, scope.range);
+    const responses: InvokeResponse[] = [];
     try {
-      const responses = await Promise.all(
-        plan.leaves.map(async (leaf) => {
-          const response = await slots.run(() => readLeaf(leaf), stop.signal);
+      await Promise.all(
+        spreadOrder(plan.leaves.length).map(async (leaf) => {
+          const response = await slots.run(() => readLeaf(plan.leaves[leaf]!), stop.signal);
+          noteFinished(response.runMs);
           const sizeBytes = sizeOf(response.reports);
           limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
           held.add(sizeBytes);
@@ -341,7 +348,7 @@ export class QueryExecutor {
           for (const [build, id] of Object.entries(response.naming?.indexes ?? {}))
             // If the leaves disagree, a file has just changed. The lower ID is the outdated one.
             if (id <= (usedIndexes?.get(build) ?? id)) usedIndexes?.set(build, id);
-          return response;
+          responses[leaf] = response;
         }),
       );
       this.#countRead(scope.tenants, plan, responses);

@@ -15,8 +15,8 @@ const STACKS = "main.run;main.walk;main.walk;os.Read 300\nmain.run;main.walk 100
 const graph = (page: Page): Locator => page.getByRole("application", { name: "Flame graph" });
 const spoken = (page: Page): Promise<string | null> => graph(page).locator("[aria-live]").textContent();
 
-async function push(url: string, body: string): Promise<void> {
-  const response = await fetch(`${url}/ingest?name=app&from=${NOW_UNIX_MS / 1000 - 60}`, {
+async function push(url: string, body: string, name = "app"): Promise<void> {
+  const response = await fetch(`${url}/ingest?name=${name}&from=${NOW_UNIX_MS / 1000 - 60}`, {
     method: "POST",
     body,
   });
@@ -85,6 +85,26 @@ browserTest("a truncated graph loads the frames below its focus", async (ui) => 
   await press(page, "ArrowDown");
   expect(await spoken(page)).toMatch(/^regexp.MustCompile/u);
 });
+
+for (const view of ["service?", 'compare?a=pod="a"&b=pod="b"&']) {
+  browserTest(`a zoom and a click on what was left out both load its frames: ${view}`, async (ui) => {
+    const server = await ui.startServer();
+    const stacks = "main.big;main.x 500\nmain.big;main.y 400\nmain.small;main.u 60\nmain.small;main.v 40";
+    for (const pod of ["a", "b"]) await push(server.url, stacks, `app{pod=${pod}}`);
+    for (const keys of [["Enter"], ["ArrowDown", "Enter"]]) {
+      const page = await ui.open(`${view}service=app&nodes=4`, { server });
+      await graph(page).focus();
+      await press(page, "ArrowDown", "ArrowRight", "ArrowDown");
+      expect(await spoken(page)).toMatch(/^other/u);
+      await press(page, "ArrowUp", ...keys);
+      expect(paramOf(page, "focus")).toContain("main.small");
+      await press(page, "ArrowDown");
+      expect(await spoken(page)).toMatch(/^main\.u/u);
+      await press(page, "ArrowRight");
+      expect(await spoken(page)).toMatch(/^main\.v/u);
+    }
+  });
+}
 
 browserTest("a window changes the graph and the list", async (ui) => {
   const endSeconds = NOW_UNIX_MS / 1000 - 9000;

@@ -13,11 +13,14 @@ export class ApiError extends Error {
   readonly code: string;
   /** Identifies the request in the server's log. */
   readonly requestId: string | undefined;
+  /** For a query that was too slow, the length of a range that should work. */
+  readonly suggestedRangeMs: number | undefined;
 
-  constructor(message: string, details: { code: string; requestId?: string | undefined }) {
+  constructor(message: string, details: Pick<ApiError, "code"> & Partial<ApiError>) {
     super(message);
     this.code = details.code;
     this.requestId = details.requestId;
+    this.suggestedRangeMs = details.suggestedRangeMs;
   }
 }
 
@@ -51,10 +54,18 @@ export function serverUrl(): string {
   return document.baseURI.replace(/\/$/u, "");
 }
 
+/** A Connect error. The only detail of a timeout is a `google.rpc.ErrorInfo`. */
+interface ErrorBody {
+  readonly code?: string;
+  readonly message?: string;
+  readonly details?: { debug?: { metadata?: { suggestedRangeMs?: string } } }[];
+}
+
 async function errorOf(response: Response): Promise<ApiError> {
-  const body = (await response.json().catch(() => null)) as { code?: string; message?: string } | null;
+  const body = (await response.json().catch(() => null)) as ErrorBody | null;
   return new ApiError(body?.message ?? `The server responded with status ${response.status}.`, {
     code: body?.code ?? String(response.status),
     requestId: response.headers.get("X-Request-Id") ?? undefined,
+    suggestedRangeMs: Number(body?.details?.[0]?.debug?.metadata?.suggestedRangeMs) || undefined,
   });
 }

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useState } from "preact/hooks";
 
-import { every, nowMs } from "../browser/clock.ts";
+import { every, monotonicMs, nowMs } from "../browser/clock.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { QueryCache } from "./query-cache.ts";
 
@@ -15,6 +15,8 @@ export interface Query<T> {
 export interface QueryOptions {
   /** Repeats the query in the background at this interval. Such queries are not cached. */
   readonly refreshMs?: number | undefined;
+  /** Keeps the query out of {@link pendingLoads}, because the page is usable without it. */
+  readonly isBackground?: boolean;
 }
 
 interface Outcome<T> {
@@ -22,6 +24,9 @@ interface Outcome<T> {
   readonly data?: T;
   readonly error?: Error;
 }
+
+/** The queries that the user is waiting for, oldest first. */
+export const pendingLoads = new Store<readonly { readonly startMs: number }[]>([]);
 
 const cache = new QueryCache();
 const generation = new Store(0);
@@ -40,7 +45,7 @@ export function invalidateQueries(): void {
 export function useQuery<T>(
   key: readonly [name: string, ...inputs: unknown[]] | undefined,
   load: (signal: AbortSignal) => Promise<T>,
-  { refreshMs }: QueryOptions = {},
+  { refreshMs, isBackground }: QueryOptions = {},
 ): Query<T> {
   const [attempt, setAttempt] = useState(0);
   const [outcome, setOutcome] = useState<Outcome<T>>({});
@@ -56,12 +61,22 @@ export function useQuery<T>(
     });
   }, [id, refreshMs]);
 
+  const isLoading = key !== undefined && outcome.id !== id;
+  useLayoutEffect(() => (isLoading && !isBackground ? addPendingLoad() : undefined), [id, isLoading]);
+
   return {
     data: key && outcome.data,
     error: outcome.id === id ? outcome.error : undefined,
-    isLoading: key !== undefined && outcome.id !== id,
+    isLoading,
     retry: () => setAttempt(attempt + 1),
   };
+}
+
+/** Lists a load as pending, until the returned function is called. */
+function addPendingLoad(): () => void {
+  const load = { startMs: monotonicMs() };
+  pendingLoads.set([...pendingLoads.value, load]);
+  return () => pendingLoads.set(pendingLoads.value.filter((other) => other !== load));
 }
 
 /** Runs `load` once or repeatedly, until the returned function is called. Runs never overlap. */

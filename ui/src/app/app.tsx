@@ -14,6 +14,7 @@ import { Header } from "./header.tsx";
 import { ServerWarning } from "./server-warning.tsx";
 import { TenantRequired } from "./tenant.tsx";
 import { preloadCommonViews, VIEWS } from "./views.ts";
+import { WaitTimer } from "./wait-timer.tsx";
 import "./app.css";
 
 export function App(): VNode {
@@ -50,6 +51,7 @@ export function App(): VNode {
             return view === "status" && may("monitor") ? content : <NoAccess need="read" />;
           }}
         </Pane>
+        <WaitTimer />
       </main>
       <Toasts />
     </div>

@@ -7,6 +7,11 @@ export function nowMs(): number {
   return Date.now();
 }
 
+/** Returns a time that never jumps, for measuring durations. */
+export function monotonicMs(): number {
+  return performance.now();
+}
+
 /** Calls `action` once after the delay. Returns a function that cancels the call. */
 export function after(delayMs: number, action: () => void): () => void {
   const timer = setTimeout(action, delayMs);

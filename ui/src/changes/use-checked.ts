@@ -19,14 +19,18 @@ export function useChecked<T extends { readonly pendingChecks: number }>(
 ): CheckedQuery<T> {
   const stored = useQuery(key, (signal) => load(true, signal));
   const isIncomplete = !stored.isLoading && (stored.data?.pendingChecks ?? 0) > 0;
-  const checked = useQuery(key && isIncomplete ? [...key, "checked"] : undefined, async (signal) => {
-    // One request runs only so many checks. Repeat it for as long as that makes progress.
-    for (let pending = Infinity; ;) {
-      const result = await load(false, signal);
-      if (result.pendingChecks === 0 || result.pendingChecks >= pending) return result;
-      pending = result.pendingChecks;
-    }
-  });
+  const checked = useQuery(
+    key && isIncomplete ? [...key, "checked"] : undefined,
+    async (signal) => {
+      // One request runs only so many checks. Repeat it for as long as that makes progress.
+      for (let pending = Infinity; ;) {
+        const result = await load(false, signal);
+        if (result.pendingChecks === 0 || result.pendingChecks >= pending) return result;
+        pending = result.pendingChecks;
+      }
+    },
+    { isBackground: true },
+  );
   // While a new key is loading, the most complete result of the old key stays on screen.
   const latest = useRef<T | undefined>(undefined);
   if (!stored.isLoading) latest.current = (!checked.isLoading && checked.data) || stored.data;

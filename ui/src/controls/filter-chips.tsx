@@ -2,9 +2,10 @@ import { formatFilters, parseFilters, removeFilter, type Filter } from "@hearth/
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 
-import { FilterMenu, type FilterMenuProps } from "./filter-menu.tsx";
+import type { FilterMenuProps } from "./filter-menu.tsx";
 import { Icon, IconButton } from "./icon.tsx";
 import { MenuButton } from "./menu.tsx";
+import { FilterMenu } from "./on-demand-filter-menu.ts";
 
 const OPERATOR_WORDS = { "=": "is", "!=": "is not", "=~": "matches", "!~": "does not match" } as const;
 

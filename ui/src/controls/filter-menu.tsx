@@ -129,6 +129,8 @@ function FilterField({ value, onChange }: Pick<FilterMenuProps, "value" | "onCha
   const [draft, setDraft] = useState(value);
   const [submitted, setSubmitted] = useState(value);
   const close = useCloseMenu();
+  // The first time, this code arrives after the menu has opened and looked for a field to focus.
+  useLayoutEffect(() => ref.current?.focus({ preventScroll: true }), []);
   const onSubmit = (event: Event): void => {
     event.preventDefault();
     // Strip the braces from a selector that was pasted from Grafana. The opening brace becomes a

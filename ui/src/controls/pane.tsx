@@ -2,6 +2,11 @@ import type { ComponentChildren, VNode } from "preact";
 
 import { ApiError } from "../api/http.ts";
 import type { Query } from "../api/use-query.ts";
+import { onDemand } from "./on-demand.tsx";
+
+const ShorterRangeButton = onDemand(
+  async () => (await import("./shorter-range-button.tsx")).ShorterRangeButton,
+);
 
 export interface PaneProps<T> {
   readonly query: Query<T>;
@@ -54,6 +59,9 @@ export function ErrorState({
           Code: {error.code}
           {error.requestId && ` · Request ID: ${error.requestId}`}
         </p>
+      )}
+      {error instanceof ApiError && error.suggestedRangeMs && (
+        <ShorterRangeButton lengthMs={error.suggestedRangeMs} />
       )}
       <button class="button" onClick={onRetry}>
         Try again

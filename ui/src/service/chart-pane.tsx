@@ -1,7 +1,7 @@
 import { parseFunctionName } from "@hearth/analysis";
 import { formatFilters, parseFilters, removeFilter } from "@hearth/wording/filters";
 import { formatShare } from "@hearth/wording/numbers";
-import { fixedRange, rangeProblem, type TimeRange } from "@hearth/wording/time-range";
+import { fixedRange, formatWindow, rangeProblem, type TimeRange } from "@hearth/wording/time-range";
 import { formatDuration, formatRange } from "@hearth/wording/times";
 import { shortVersion, verdictLabel } from "@hearth/wording/verdicts";
 import type { ComponentChildren, VNode } from "preact";
@@ -19,7 +19,6 @@ import { filtersOf, findId, ID_LABELS, idNoun, labelFilters, PROFILE_ID } from "
 import { stackFilterParams } from "../selection/stack-filters.ts";
 import { setTimeRange, useNow } from "../time/use-time-range.ts";
 import type { Service, ServiceProps } from "./use-service.ts";
-import { formatWindow } from "./window.ts";
 
 const ProfileList = onDemand(async () => (await import("../samples/profile-list.tsx")).ProfileList);
 

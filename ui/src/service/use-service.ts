@@ -2,7 +2,7 @@ import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
 import { parseFilters, type Filter, selectorOf } from "@hearth/wording/filters";
 import { languageOf } from "@hearth/wording/names";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/wording/profile-types";
-import type { TimeRange } from "@hearth/wording/time-range";
+import { parseWindow, type TimeRange } from "@hearth/wording/time-range";
 import { useRef } from "preact/hooks";
 
 import { useAddress } from "../address/router.ts";
@@ -24,7 +24,6 @@ import type { Selection } from "../selection/selection.ts";
 import { stackFilterOf } from "../selection/stack-filters.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { splitLabel } from "./labels.ts";
-import { parseWindow } from "./window.ts";
 
 /**
  * Label totals together with their selection and profile type. Old totals stay on screen while

@@ -43,7 +43,8 @@ describe("charts", () => {
     [3, 300, 300],
     [8, 120, 360],
     [0.25, 10.02, 10],
-    [720, 15, 86_400],
+    [720, 15, 28_800],
+    [2160, 15, 86_400],
   ])("%d h of profiles every %d s have steps of %d s", (hours, intervalSeconds, want) => {
     expect(stepFor(hours * 3_600_000, intervalSeconds * 1000)).toBe(want * 1000);
   });

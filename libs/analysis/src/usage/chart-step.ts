@@ -1,6 +1,8 @@
 const MAX_STEP_COUNT = 100;
 const DAY_MS = 86_400_000;
-const STEPS_MS = [0.25, 0.5, 1, 2, 4, 5, 10, 15, 30, 60, 120, 240, 1440].map((minutes) => minutes * 60_000);
+const STEPS_MS = [0.25, 0.5, 1, 2, 4, 5, 10, 15, 30, 60, 120, 240, 480, 1440].map(
+  (minutes) => minutes * 60_000,
+);
 
 /**
  * Picks a chart's step. The step is a multiple of the interval between profiles. Otherwise, steps

@@ -4,7 +4,14 @@ import { toConnectError } from "@hearth/rpc";
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
 
-import { accessibilityFindings, browserTest, NOW_UNIX_MS, saveScreenshot, settle } from "./harness/index.ts";
+import {
+  accessibilityFindings,
+  browserTest,
+  NOW_UNIX_MS,
+  requestsOf,
+  saveScreenshot,
+  settle,
+} from "./harness/index.ts";
 import { choose, paramOf } from "./page-actions.ts";
 
 const HOUR_MS = 3_600_000;
@@ -48,6 +55,16 @@ browserTest("both sides of a comparison are shortened, and keep their ends", asy
     "now-1h",
   ]);
   expect(await page.getByRole("application", { name: "Flame graph" }).count()).toBe(1);
+});
+
+browserTest("a long range looks for binaries without symbols in only three hours", async (ui) => {
+  const endMs = NOW_UNIX_MS - 24 * HOUR_MS;
+  const window = `${endMs / 1000 - 600}-${endMs / 1000}`;
+  const page = await ui.open(`service?service=checkout&from=now-7d&window=${window}`);
+  const requests = requestsOf(page).filter((request) => request.url().endsWith("/ListUnsymbolizedBinaries"));
+  expect(requests.map((request) => request.postDataJSON() as Span)).toMatchObject([
+    { start: endMs - 3 * HOUR_MS, end: endMs - 1 },
+  ]);
 });
 
 browserTest("a slow query shows the time that it has taken, until it ends", async (ui) => {

@@ -13,6 +13,9 @@ import type { ServiceProps } from "./use-service.ts";
 
 const client = createClient<typeof BinariesService>("hearth.v1.BinariesService");
 
+/** The server merges all samples to find the binaries, which is too much work for a long range. */
+const MAX_LENGTH_MS = 3 * 3_600_000;
+
 const Binaries = onDemand(async () => (await import("./binaries.tsx")).Binaries);
 
 /** Shows a button such as "3 binaries without symbols", if the service has native binaries. */
@@ -20,15 +23,16 @@ export function MissingSymbols({ service: { name, range, selection } }: ServiceP
   // The dialog is open while there is a list of dropped files, even an empty one.
   const [dropped, setDropped] = useState<readonly File[]>();
   const isOneTenant = !useConfig().tenant.includes("|");
+  const toMs = Math.min(range.toMs, Math.max(selection.toMs, range.fromMs + MAX_LENGTH_MS));
   const request = {
     serviceName: name,
     profileTypeId: selection.typeId,
-    start: range.fromMs,
-    end: range.toMs - 1,
+    start: Math.max(range.fromMs, toMs - MAX_LENGTH_MS),
+    end: toMs - 1,
     includeNamed: true,
   };
   const load = (signal?: AbortSignal) => client("listUnsymbolizedBinaries", request, signal);
-  const { data } = useQuery(isOneTenant ? ["binaries", request] : undefined, load);
+  const { data } = useQuery(isOneTenant ? ["binaries", request] : undefined, load, { isBackground: true });
   const count = data?.totalCount;
   useLayoutEffect(() => {
     onElfDrop.set(count ? setDropped : undefined);

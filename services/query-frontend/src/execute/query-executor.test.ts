@@ -271,23 +271,21 @@ describe("QueryExecutor.run", () => {
           code: Code.DeadlineExceeded,
           message:
             `${TIMEOUT_MESSAGE}. The query needs about 3m56s or more, and the limit is 30s ` +
-            "(-query-backend.client-timeout); the last 1h of its range should work",
+            "(-query-backend.client-timeout); try the last 1h of its range",
           rejection: { reason: "query_too_slow", suggestedRangeMs: HOUR_MS },
         },
       });
     });
 
-    it.each([
-      { leafMs: 900, suggestion: { suggestedRangeMs: 6 * HOUR_MS }, end: "6h of its range should work" },
-      { leafMs: 40_000, suggestion: {}, end: "the limit is 30s (-query-backend.client-timeout)" },
-    ])(
-      "says what it knows after a timeout with leaves of $leafMs ms",
-      async ({ leafMs, suggestion, end }) => {
-        const { endMs, result } = await runSlowly(leafMs, 0);
-        expect([endMs, (result as DomainError).message.slice(-end.length)]).toEqual([30_000, end]);
-        expect(result).toMatchObject({ rejection: { reason: "query_too_slow", ...suggestion } });
-      },
-    );
+    it("suggests a range after a real timeout too", async () => {
+      expect(await runSlowly(900, 0)).toMatchObject({
+        endMs: 30_000,
+        result: {
+          message: expect.stringMatching(/needs more time, .* try the last 6h of its range$/u),
+          rejection: { reason: "query_too_slow", suggestedRangeMs: 6 * HOUR_MS },
+        },
+      });
+    });
   });
 
   it("does not blame its limit for the caller's deadline", async () => {

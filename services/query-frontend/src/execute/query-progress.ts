@@ -64,8 +64,7 @@ export class QueryProgress {
       reason: "query_too_slow",
       problem: `${TIMEOUT_MESSAGE}. The query needs ${need}, and the limit is ${durationText(this.#limitMs)} (${SETTING})`,
       setting: SETTING,
-      remedy:
-        rangeMs === undefined ? undefined : `the last ${durationText(rangeMs)} of its range should work`,
+      remedy: rangeMs === undefined ? undefined : `try the last ${durationText(rangeMs)} of its range`,
     });
     return new DeadlineExceededError(
       { ...stated, ...(rangeMs !== undefined && { suggestedRangeMs: rangeMs }) },

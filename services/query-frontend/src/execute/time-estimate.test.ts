@@ -96,7 +96,13 @@ describe("suggestedRangeMs", () => {
     { name: "ignores the time without profiles", plans: [days(28, 30)], want: 3 * HOUR_MS },
     { name: "follows the bytes", plans: [days(0, 30, (day) => (day < 29 ? 1 : 100))], want: 3 * HOUR_MS },
     { name: "covers both sides", plans: [days(0, 30), days(29, 30, () => 3000)], want: 3 * HOUR_MS },
-    { name: "is unknown before a leaf has finished", finishedCount: 0, want: undefined },
+    {
+      name: "is an eighth of a leaf if none has finished",
+      finishedCount: 0,
+      leafCount: 20,
+      want: 3 * HOUR_MS,
+    },
+    { name: "is unknown if the only leaf has not finished", finishedCount: 0, leafCount: 1, want: undefined },
     {
       name: "is unknown before a read has begun",
       plans: [],

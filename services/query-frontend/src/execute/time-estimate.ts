@@ -65,11 +65,14 @@ export function hopelessEndMs({ leafCount, finished }: ReadState, limitMs: numbe
  * Returns a round length to which each range of a query can be cut, keeping its end, so that the
  * query finishes well within `limitMs`.
  *
- * @returns undefined if no leaf has finished, or if so short a range would have no profiles.
+ * @returns undefined if the only leaf has not finished, or if so short a range has no profiles.
  */
 export function suggestedRangeMs(query: QueryState, limitMs: number): number | undefined {
   const { plans, leafCount, finishedCount, elapsedMs } = query;
-  const share = SUGGESTED_SHARE * (limitMs / elapsedMs) * (finishedCount / leafCount);
+  // The leaves of a huge plan can each take longer than the limit. If this guess is too high, the
+  // shorter range has smaller leaves, and gets a suggestion that is based on them.
+  const doneCount = finishedCount === 0 && leafCount > 1 ? 0.5 : finishedCount;
+  const share = SUGGESTED_SHARE * (limitMs / elapsedMs) * (doneCount / leafCount);
   const whole = plans.map((plan) => bytesOfLast(Infinity, plan));
   return SUGGESTED_LENGTHS_MS.find((lengthMs) => {
     const kept = plans.map((plan) => bytesOfLast(lengthMs, plan));

@@ -50,6 +50,7 @@ export const MUST_BE_SEEN = {
   "job without outputs": 20,
   "query skipped deleted rows": 200,
   "lone block merged": 100,
+  "block merged alone for lack of memory": 10,
   "tier jobs created": 100,
   "day block registered": 40,
   "gathered blocks summed": 20,

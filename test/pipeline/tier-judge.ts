@@ -1,4 +1,4 @@
-import { tierOfLevel, type BlockMeta } from "@hearth/block";
+import { MergeMemory, tierOfLevel, type BlockMeta } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 
 import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-settings.ts";
@@ -97,7 +97,7 @@ export class TierJudge {
 
   #judgeLone(
     { blocks, level, isRewrite, outputLevel }: CompactionJob,
-    { compaction, deletions, lastStampMs }: MetastoreState,
+    { compaction, deletions, index, lastStampMs }: MetastoreState,
   ): void {
     const [id, second] = blocks;
     if (id === undefined || second !== undefined || isRewrite || outputLevel > 0) return;
@@ -108,6 +108,8 @@ export class TierJudge {
     //   the preceding block in the queue with nothing to merge with.
     // - A deletion has to be applied to this block.
     if (compaction.notes.all().some(([, { type }]) => type === "solo") || deletions.touched.has(id)) return;
+    if (isTooLargeToPair(id, index, this.#world.swarm.jobMemoryBytes))
+      return this.#world.seen.note("block merged alone for lack of memory");
     const { loneAgeMs } = this.#world.swarm.compaction;
     const ageMs = lastStampMs - ulidTimeMs(id);
     if (loneAgeMs === 0 || ageMs < loneAgeMs)
@@ -134,4 +136,15 @@ export class TierJudge {
     if (made?.name === "5m") seen.note("1h block made from 5m blocks");
     if (made?.name === "day") seen.note("gathered blocks summed");
   }
+}
+
+/** Returns whether a later block of the same queue does not fit into one job with this block. */
+function isTooLargeToPair(id: string, index: MetastoreState["index"], memoryBytes: number): boolean {
+  const own = index.summary(id)!;
+  return [...index.places()]
+    .filter(({ tenant, shard, level }) => tenant === own.tenant && shard === own.shard && level === own.level)
+    .some(
+      (other) =>
+        other.id > id && new MergeMemory().add(own).add(index.summary(other.id)!).bytes > memoryBytes,
+    );
 }

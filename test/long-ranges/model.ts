@@ -41,6 +41,15 @@ export const anyLayout: fc.Arbitrary<Layout> = fc
   .record({
     pushes: fc.array(anyPush, { minLength: 6, maxLength: 14 }),
     levels: fc.array(fc.constantFrom(0, 1, 2, 3, 3), { minLength: BLOCKS + 1, maxLength: BLOCKS + 1 }),
+    days: fc.constantFrom(
+      [],
+      [[0, 1, 2, 3, 4]],
+      [[0, 1, 3]],
+      [
+        [0, 1],
+        [2, 3, 4],
+      ],
+    ),
     backendCount: fc.integer({ min: 1, max: 3 }),
     roundNodes: fc.constantFrom(8, 16, 10_000),
     limits: fc.record({
@@ -118,7 +127,7 @@ export function selectRows(
 ): RowSketch[] {
   const isDeleted = (row: RowSketch): boolean =>
     row.labels["pod"] === "a" &&
-    deletions.some(({ startMs, endMs }) => row.timeMs >= startMs && row.timeMs <= endMs);
+    deletions.some(({ startMs, endMs }) => row.timeMs >= startMs && row.timeMs < endMs);
   return [...new Set(blocks.flatMap(({ rows }) => rows))]
     .filter((row) => row.timeMs >= range.startMs && row.timeMs < range.endMs && !isDeleted(row))
     .filter((row) => Object.entries(labels).every(([name, value]) => row.labels[name] === value));

@@ -1,7 +1,9 @@
 /** A frontend and some backends in one thread, over blocks with tiny pages and with tiny budgets. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { blockMetaToWire, BlockWriter, MemoryPartSink } from "@hearth/block";
+import { blockMetaToWire, BlockWriter, MemoryPartSink, sumUpDay } from "@hearth/block";
 import { type DataDeletion, deletionToWire } from "@hearth/block/deletions";
+
+import { NotFoundError } from "@hearth/errors";
 import { ProfileMerger } from "@hearth/profile";
 import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
@@ -11,6 +13,7 @@ import type { Symbols } from "@hearth/symbols";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { settle } from "@hearth/tree";
 
+import { never, sourceOf } from "../../libs/block/test/support/merge-fixture.ts";
 import { executeLeaf, type LeafDeps } from "../../services/query-backend/src/leaf/execute-leaf.ts";
 import { KnownFaults } from "../../services/query-backend/src/leaf/known-faults.ts";
 import type { LeafReport } from "../../services/query-backend/src/leaf/leaf-request.ts";
@@ -28,6 +31,8 @@ import { clientOf, querierClient, testFrontend } from "../../services/query-fron
 
 export interface Layout {
   readonly blocks: readonly { readonly level: number; readonly rows: readonly RowSketch[] }[];
+  /** For each summary of a day, the positions of the blocks that were there when it was built. */
+  readonly days: readonly (readonly number[])[];
   readonly backendCount: number;
   readonly limits: MemoryLimits;
   /** How many nodes the reports of a round may have together. */
@@ -46,6 +51,9 @@ export const NATIVE_NAME = "native";
 
 export function openWorld(layout: Layout, now: () => Circumstances) {
   const blocks = layout.blocks.filter(({ rows }) => rows.length > 0).map(storedBlock);
+  const stored = new Map(blocks.map(({ meta, bytes }) => [meta.id, bytes]));
+  const days = daySummaries(layout, stored);
+  const reads: { id: string; offset: number; length: number }[] = [];
   const test = testFrontend({}, { leafBytes: 1, maxLeaves: layout.backendCount });
   const backends = Array.from({ length: layout.backendCount }, (): LeafDeps => ({
     cache: new SectionCache(2 ** 30),
@@ -54,8 +62,11 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
     readAhead: 2,
     turns: { pass: async () => {} },
     openBlock: ({ id }) => ({
-      read: async (offset, length) =>
-        blocks.find(({ meta }) => meta.id === id)!.bytes.slice(offset, offset + length),
+      read: async (offset, length) => {
+        reads.push({ id, offset, length });
+        if (!stored.has(id)) throw new NotFoundError(`no such object: block=${id}`);
+        return stored.get(id)!.slice(offset, offset + length);
+      },
     }),
     namer: {
       isEnabled: () => true,
@@ -64,9 +75,11 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
       reportFailure: () => {},
     },
   }));
-  test.metastore.queryMetadata = async () =>
+  test.metastore.queryMetadata = async (request) =>
     create(QueryMetadataResponseSchema, {
-      blocks: blocks.map(({ meta }) => blockMetaToWire(meta)),
+      blocks: [...blocks, ...(request.daySummaries ? await days : [])].map(({ meta }) =>
+        blockMetaToWire(meta),
+      ),
       deletions: now().deletions.map((deletion) => deletionToWire(deletion)),
       blockDeletions: blocks.map((_, block) => ({ block, deletions: [...now().deletions.keys()] })),
     });
@@ -97,6 +110,7 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
     querier: querierClient({ ...test, frontend }),
     analysis: clientOf(AnalysisService, { ...test, frontend }),
     requests: test.backend.requests,
+    bucket: { stored, reads, days, blockIds: blocks.map(({ meta }) => meta.id) },
     /** Makes selections seem so large that only a sample of them is read for statistics. */
     pretendLarge: (value: boolean) => void (isLarge = value),
   };
@@ -105,6 +119,26 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
 function enlarged(report: LeafReport & { type: "usage" }): LeafReport {
   const groups = report.usage.groups.map((group) => ({ ...group, profileCount: 300 }));
   return { type: "usage", usage: { ...report.usage, groups, valueCount: 700_000 } };
+}
+
+/** Builds the summaries of days, and adds their objects to `stored`. */
+async function daySummaries(layout: Layout, stored: Map<string, Uint8Array>): Promise<StoredBlock[]> {
+  const blocks = layout.blocks.filter(({ rows }) => rows.length > 0);
+  const days: StoredBlock[] = [];
+  for (const [number, positions] of layout.days.entries()) {
+    const sources = blocks.flatMap((block, i) =>
+      block.level === 3 && positions.includes(layout.blocks.indexOf(block))
+        ? sourceOf(storedBlock(block, i))
+        : [],
+    );
+    const limits = { least: { sizeBytes: 0, count: 2 }, memoryBytes: Infinity };
+    const input = { sources, ...limits, firstPageNodes: 2, entropy: new Uint8Array(10).fill(number + 1) };
+    const day =
+      sources.length > 0 && (await sumUpDay({ ...input, openSink: () => new MemoryPartSink() }, never));
+    if (day) days.push({ meta: day.meta, bytes: day.sink.build() });
+  }
+  for (const { meta, bytes } of days) stored.set(meta.id, bytes);
+  return days;
 }
 
 function storedBlock({ level, rows }: Layout["blocks"][number], number: number): StoredBlock {

@@ -1,4 +1,4 @@
-import type { SourceFault } from "@hearth/block";
+import { DAY_SUMMARY_LEVEL, type SourceFault } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 
 import {
@@ -11,7 +11,7 @@ import {
 import { problemOfOutputs } from "../../services/compaction-worker/src/run/check-outputs.ts";
 import { versionOf, type BlockObject } from "./blocks.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
-import { mergeObjects, type MergeCode } from "./merge.ts";
+import { mergeObjects, sumUpObjects, type MergeCode } from "./merge.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 
@@ -52,7 +52,12 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
     return failure("too_large", "out of memory");
   if ([...objects.values()].some(({ isPoisoned }) => isPoisoned))
     return failure("bad_input", "internal error");
-  const { outputs, ...dropped } = mergeObjects(job, objects, code);
+  const entropy = (): Uint8Array =>
+    Uint8Array.from({ length: 10 }, () => world.streams.tiers.integer(0, 255));
+  const { outputs, ...dropped } =
+    job.outputLevel === DAY_SUMMARY_LEVEL
+      ? sumUpObjects([...objects.values()], entropy())
+      : mergeObjects(job, objects, code);
   const metas = outputs.map(({ meta }) => ({ meta }));
   const problem = problemOfOutputs(job, { outputs: metas, ...dropped });
   if (problem !== undefined) return failure("bad_input", problem);

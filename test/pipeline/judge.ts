@@ -27,7 +27,7 @@ const CHANGE = 6;
 
 /**
  * Observes the replicated log and the bucket, and throws as soon as an invariant is violated. The
- * invariants P1 to P11 are listed in this folder's README.
+ * invariants P1 to P12 are listed in this folder's README.
  */
 export class Judge implements LogObserver, BucketObserver {
   readonly #world: World;
@@ -36,6 +36,7 @@ export class Judge implements LogObserver, BucketObserver {
   #bucket!: Bucket;
   #log!: ReplicatedLog;
   #sinceLook = 0;
+  #summaryIds: readonly string[] = [];
   /**
    * The compaction notes that have already been checked, as `<block ID> <note type>`. A note marks
    * a block as either quarantined or solo (to be compacted alone).
@@ -93,7 +94,12 @@ export class Judge implements LogObserver, BucketObserver {
       };
     }
     if (about.type === "orphans") return this.#sweeping(state, about.ids);
-    if (about.type === "tiers") return this.#tiers.planning(state, () => this.#look(state, true));
+    if (about.type === "tiers") {
+      return this.#tiers.planning(state, () => {
+        this.#changed(state, [], [], stampMs);
+        this.#look(state, true);
+      });
+    }
     const covered = Array.from(state.deletions.touched.all()).filter(({ isCovered }) => isCovered);
     const jobs = new Map(Array.from(compaction.jobs.all(), (job) => [job.number, job] as const));
     const { request } = about;
@@ -209,7 +215,12 @@ export class Judge implements LogObserver, BucketObserver {
     stampMs: number,
   ): void {
     const { gone, live } = this.#ledger;
-    const removed = removedIds.filter((id) => live.has(id) && !index.has(id));
+    const stale = this.#summaryIds.filter((id) => !index.has(id));
+    if (stale.length > 0)
+      this.#world.seen.note(
+        removedIds.length > 0 ? "summary left with a block" : "summary replaced after a late block",
+      );
+    const removed = [...removedIds, ...stale].filter((id) => live.has(id) && !index.has(id));
     const added: BlockObject[] = [];
     // If all rows in a job's output block have been deleted, the block is registered and then
     // immediately removed from the index. We collect such blocks here, so that the ledger records
@@ -238,6 +249,17 @@ export class Judge implements LogObserver, BucketObserver {
     const nowMs = Math.max(stampMs, lastStampMs);
     this.#ledger.changed({ added, removed }, nowMs);
     if (passing.length > 0) this.#ledger.changed({ added: [], removed: passing }, nowMs);
+    this.#judgeSummaries();
+  }
+
+  /** Checks that summaries cover only registered blocks, and each only once (invariant P12). */
+  #judgeSummaries(): void {
+    const summaries = this.#ledger.summaries();
+    this.#summaryIds = summaries.map(({ meta }) => meta.id);
+    const covered = summaries.flatMap(({ covers }) => covers!);
+    const gone = covered.find((id) => !this.#ledger.live.has(id));
+    if (gone !== undefined) throw new Violation("P12", `a summary has outlasted the block ${gone}`);
+    if (new Set(covered).size < covered.length) throw new Violation("P12", "two summaries cover one block");
   }
 
   /**

@@ -1,9 +1,11 @@
-import { tierOfLevel } from "@hearth/block";
+import { DAY_SUMMARY_LEVEL, MIN_COVERED_BYTES, MIN_COVERED_COUNT, tierOfLevel } from "@hearth/block";
 import { coversLabels, compileDeletion, deletedSpans, type CompiledDeletion } from "@hearth/block/deletions";
+import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 
 import { mergedBlockId } from "../../libs/block/src/merge/merged-block-id.ts";
 import { planMerge } from "../../libs/block/src/merge/plan-merge.ts";
 import type { CompactionJob } from "../../services/compaction-worker/src/jobs/job.ts";
+import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-settings.ts";
 import { datasetOf, metaOf, type BlockObject } from "./blocks.ts";
 import { labelsOfRow, timeOfRow } from "./rows.ts";
 import type { SummedRows } from "./summed-rows.ts";
@@ -23,6 +25,7 @@ export interface MergeCode {
   readonly maker: string;
   /** Creates summed rows and tracks their inputs. */
   readonly sums: SummedRows;
+  readonly largeTenants: readonly string[];
 }
 
 /**
@@ -32,7 +35,7 @@ export interface MergeCode {
 export function mergeObjects(
   job: Pick<CompactionJob, "sources" | "deletions" | "outputLevel">,
   objects: ReadonlyMap<string, BlockObject>,
-  { maker, sums }: MergeCode,
+  { maker, sums, largeTenants }: MergeCode,
 ): MergedObjects {
   const { list, upTo, isRewrite } = job.deletions;
   const plan = planMerge(job.sources, isRewrite, job.outputLevel);
@@ -58,8 +61,11 @@ export function mergeObjects(
     return rows.length === 0 ? [] : [{ tenant, rows, segments }];
   });
   const outputs = merged.map(({ tenant, rows, segments }) => {
-    const datasets = [datasetOf(tenant, rows, maker)];
     const { shard, level, sources } = plan;
+    const isLarge = level >= MAX_LEVEL && largeTenants.includes(tenant);
+    const datasets = [
+      { ...datasetOf(tenant, rows, maker), ...(isLarge && { sizeBytes: MIN_COVERED_BYTES }) },
+    ];
     const id = mergedBlockId({ sources, tenant, level, datasets, deletionsApplied: upTo });
     const origin = {
       sources,
@@ -77,6 +83,27 @@ export function mergeObjects(
     };
   });
   return { outputs, repeatedRows, deletedRows, summedRows };
+}
+
+/** Simulates building the summary of a day. It keeps the rows for the judge to find. */
+export function sumUpObjects(sources: readonly BlockObject[], entropy: Uint8Array): MergedObjects {
+  const dropped = { repeatedRows: 0, deletedRows: new Map(), summedRows: 0 };
+  if (sources.length < MIN_COVERED_COUNT) return { outputs: [], ...dropped };
+  const { tenant, shard } = sources[0]!.meta;
+  const covers = sources.map(({ meta }) => meta.id);
+  const rows = sources.flatMap((source) => source.rows.get(tenant)!);
+  const id = ulidFrom(Math.max(...covers.map(ulidTimeMs)), entropy);
+  const datasets = [{ ...datasetOf(tenant, rows), profileCount: 0 }];
+  const summary: BlockObject = {
+    type: "block",
+    meta: metaOf({ id, tenant, shard, level: DAY_SUMMARY_LEVEL }, datasets),
+    rows: new Map([[tenant, rows]]),
+    segments: new Set(),
+    covers,
+    isPoisoned: false,
+    isDamaged: false,
+  };
+  return { outputs: [summary], ...dropped };
 }
 
 /**

@@ -162,11 +162,11 @@ export class Pipeline implements Clients {
 
   /**
    * Checks that a block contains no deleted rows (invariant P10). Quarantined blocks are exempt,
-   * because compaction cannot rewrite them.
+   * because compaction cannot rewrite them, and so are the summaries that cover them.
    */
-  #judgeDeleted({ meta, rows }: BlockObject): void {
+  #judgeDeleted({ meta, rows, covers = [] }: BlockObject): void {
     const [{ state }] = this.log.nodes as [MetaNode];
-    if (state.compaction.notes.isQuarantined(meta.id)) return;
+    if ([meta.id, ...covers].some((id) => state.compaction.notes.isQuarantined(id))) return;
     for (const [tenant, ofTenant] of rows) {
       const row = ofTenant.find((one) => this.ledger.deletions.mustBeGone(tenant, one));
       if (row !== undefined)
@@ -197,7 +197,7 @@ export class Pipeline implements Clients {
     const { graceMs, includesOld } = this.world.swarm.orphans;
     const isOld = orphans.sinceMs === undefined || ulidTimeMs(meta.id) < orphans.sinceMs + graceMs;
     if ((isOld && !includesOld) || tombstones.has(meta.id)) return true;
-    return meta.level > 0 && judgeOutput(meta.origin, (id) => this.ledger.live.has(id)) !== "orphan";
+    return meta.level > 0 && judgeOutput(meta, (id) => this.ledger.live.has(id)) !== "orphan";
   }
 
   #recoverOn(node: MetaNode): void {

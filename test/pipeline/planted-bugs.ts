@@ -43,14 +43,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sources removed without registering outputs",
     `${COMPACTION}/compaction.ts`,
-    "for (const output of valid) this.addBlock(output, 0);",
+    "for (const output of valid) this.#register(output, 0);",
     "",
   ),
   bug(
     "an output of a job not registered",
     `${COMPACTION}/compaction.ts`,
-    "for (const output of valid) this.addBlock(output, 0);",
-    "for (const output of valid.slice(0, 2)) this.addBlock(output, 0);",
+    "for (const output of valid) this.#register(output, 0);",
+    "for (const output of valid.slice(0, 2)) this.#register(output, 0);",
   ),
   bug(
     "jobs in order of queue creation",
@@ -210,8 +210,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "registered block stays a candidate",
     `${COMPACTION}/compaction.ts`,
-    "    this.orphans.forget(block.id);\n",
-    "",
+    "this.orphans.forget(block.id);\n    if (!this.#index.add",
+    "if (!this.#index.add",
   ),
   bug(
     "removed orphan stays a candidate",
@@ -296,6 +296,18 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "services/metastore/src/leader/tier-planner.ts",
     "const beforeMs = Math.floor(nowMs - settleMs);",
     "const beforeMs = Math.floor(nowMs - settleMs) + DAY_MS;",
+  ),
+  bug(
+    "summary outlasts its blocks",
+    `${COMPACTION}/changed-days.ts`,
+    "return this.#takeSummaries(key).filter(({ id }) => id !== block.id);",
+    "return [];",
+  ),
+  bug(
+    "earlier summary of a day kept",
+    `${COMPACTION}/changed-days.ts`,
+    "outdated.push(...this.#takeSummaries(key));",
+    "",
   ),
   bug(
     "gathered blocks gathered again",

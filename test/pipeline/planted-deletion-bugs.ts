@@ -28,8 +28,8 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   bug(
     "output of an old job treated as clean",
     `${COMPACTION}/compaction.ts`,
-    "for (const output of valid) this.addBlock(output, 0);",
-    "const origin = { sources: [], outputCount: 0, deletionsApplied: this.#deletions.table.lastNumber };\n    for (const output of valid) this.addBlock({ ...output, origin }, 0);",
+    "for (const output of valid) this.#register(output, 0);",
+    "const origin = { sources: [], outputCount: 0, deletionsApplied: this.#deletions.table.lastNumber };\n    for (const output of valid) this.#register({ ...output, origin }, 0);",
   ),
   bug(
     "reassigned job keeps its old deletions",

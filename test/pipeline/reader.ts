@@ -113,6 +113,7 @@ export class Reader {
       const { id } = meta;
       const life = ledger.live.get(id) ?? ledger.gone.get(id);
       if (!life) throw new Violation("P2", `a query found the block ${id}, which was never registered`);
+      if (life.object.covers) throw new Violation("P12", `a query for profiles found the summary ${id}`);
       for (const segment of life.object.segments) {
         const other = found.get(segment);
         if (other !== undefined)

@@ -60,6 +60,9 @@ export const MUST_BE_SEEN = {
   "tier block rewritten": 20,
   "rows summed": 100,
   "sum refused after a deletion": 20,
+  "summary of a day registered": 40,
+  "summary left with a block": 20,
+  "summary replaced after a late block": 10,
 } as const;
 
 export type Sight = keyof typeof MUST_BE_SEEN;

@@ -85,7 +85,7 @@ export class Sweeper {
         if (found === IN_DOUBT) return undefined;
         if (found?.type !== "block") continue;
         const { index } = node.state;
-        const verdict = judgeOutput(found.meta.origin, (id) => index.has(id));
+        const verdict = judgeOutput(found.meta, (id) => index.has(id));
         if (verdict === "unfinished") this.#world.seen.note("output of an unfinished job kept");
         if (verdict !== "orphan") continue;
       }

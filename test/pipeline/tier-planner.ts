@@ -51,13 +51,14 @@ export function tierPlanOf(state: MetastoreState, { tiers }: Swarm): TierPlan | 
   const tierAgesMsOf = (tenant: string) => tiers.ages[tenant] ?? {};
   const cutoffs = tierCutoffsOf(state.index.tenants(), { ...times, tierAgesMsOf });
   const gather = tiers.gather && gatherRuleOf(times, tiers.gather);
-  if (cutoffs.length === 0 && !gather) return undefined;
-  return { cutoffs, maxJobs, maxBlocks, maxBytes, ...(gather && { gather }) };
+  if (cutoffs.length === 0 && !gather && tiers.largeTenants.length === 0) return undefined;
+  const summariesBeforeMs = state.lastStampMs - settleMs;
+  return { cutoffs, maxJobs, maxBlocks, maxBytes, summariesBeforeMs, ...(gather && { gather }) };
 }
 
 /** Returns whether every job required by `plan` has already been created. */
 export function isPlanned({ index, compaction }: MetastoreState, plan: TierPlan): boolean {
   const { jobs, notes } = compaction;
   const { due, isComplete } = dueTierJobs({ index, jobs, notes }, plan);
-  return isComplete && due.length === 0;
+  return isComplete && due.length + compaction.days.endedBy(plan.summariesBeforeMs ?? 0).length === 0;
 }

@@ -180,7 +180,8 @@ export class Worker {
   }
 
   #start(job: Job): void {
-    const code = { maker: this.#maker, sums: this.#world.sums };
+    const { sums, swarm } = this.#world;
+    const code = { maker: this.#maker, sums, largeTenants: swarm.tiers.largeTenants };
     const deps = { bucket: this.#bucket, world: this.#world, code };
     this.#world.trace(() => `${this.#name}: starts ${job.type} ${job.claim.job}/${job.claim.token}`);
     const running: RunningJob = {

@@ -7,7 +7,7 @@ import {
   type SamplePage,
   type Series,
 } from "@hearth/profile";
-import type { Symbols } from "@hearth/symbols";
+import { StringInterner, type Symbols } from "@hearth/symbols";
 import { arrangeSymbols } from "./arrange-symbols.ts";
 import {
   OPTIONAL_SECTIONS,
@@ -25,14 +25,14 @@ import { BLOCK_FORMATS } from "./format-versions.ts";
 import { functionNames } from "./function-names.ts";
 import { indexedLabelSets } from "./indexed-labels.ts";
 import type { PartSink } from "./part-sink.ts";
-import { profileEnds } from "./profile-ends.ts";
+import { NO_ENDS, profileEnds } from "./profile-ends.ts";
 import { encodeLogSection, countsOf } from "./sections/log-sections.ts";
 import { encodeNames } from "./sections/names-section.ts";
 import { encodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
 import { SamplesWriter } from "./sections/samples-writer.ts";
 import { encodeSeriesSection } from "./sections/series-section.ts";
 import { encodeSymbols, symbolCounts } from "./sections/symbols-section.ts";
-import { encodeSummary, sumByFunction } from "./summary/write-summary.ts";
+import { encodeSummary, sumByFunction, type SummedTrees } from "./summary/write-summary.ts";
 import { TypeSums } from "./type-sums.ts";
 
 /**
@@ -70,6 +70,14 @@ export interface OpenDataset {
   add(page: SamplePage, series: readonly Series[], keys?: Uint32Array): void;
   /** Writes all other sections. Returns the rows with the numbers of samples that they were given. */
   finish(tables: DatasetTables, keys?: Uint32Array): ProfileRows;
+}
+
+/** The sum of one service's datasets in the blocks that it `covers`. */
+export interface DaySummary extends Pick<DatasetMeta, "tenant" | "service" | "minTimeMs" | "maxTimeMs"> {
+  /** All series of these datasets, including those of types that are not in `trees`. */
+  readonly series: readonly Series[];
+  readonly trees: SummedTrees;
+  readonly covers: readonly string[];
 }
 
 /** A batch, as it was pushed and decoded. */
@@ -180,6 +188,19 @@ export class BlockWriter {
     this.#add(head, parts, [section("rows", parts.map(encodeProfileRows)), section("batches", encoded)]);
   }
 
+  /** Appends a dataset that has no rows, but only the sum of other datasets. */
+  addDaySummary({ series, trees, covers, ...rest }: DaySummary): void {
+    const names = new StringInterner();
+    const { head, sums } = encodeSummary(trees, { ...this.#options, names, covers, ends: NO_ENDS });
+    const encoded: EncodedSection[] = [
+      { kind: "series", raw: encodeSeriesSection(series), compression: "normal" },
+      { kind: "summary", raw: head, compression: "normal" },
+      { kind: "names", raw: encodeNames(names.view(), heap), compression: "normal" },
+      { kind: "sums", raw: sums, compression: "own" },
+    ];
+    this.#add({ ...rest, labelSets: indexedLabelSets({ series }), seriesCount: series.length }, [], encoded);
+  }
+
   /** Completes the block. At least one dataset must have been written. */
   finish(id: string, origin?: BlockOrigin): BlockMeta {
     const meta = this.#meta(id, origin);
@@ -195,8 +216,9 @@ export class BlockWriter {
     return meta;
   }
 
+  /** @param head - takes precedence over what is derived from `parts`. */
   #add(
-    head: DatasetHead,
+    head: DatasetHead & Partial<DatasetMeta>,
     parts: readonly DatasetTables[],
     encoded: Iterable<EncodedSection>,
     written: readonly Section[] = [],
@@ -206,11 +228,11 @@ export class BlockWriter {
     const { offset } = sections[0]!;
     const place = { offset, sizeBytes: this.#sizeBytes - offset, sections };
     this.#datasets.push({
-      ...head,
       ...timeRange(parts),
       ...place,
       ...countsOf(parts),
       ...symbolCounts(parts),
+      ...head,
     });
   }
 

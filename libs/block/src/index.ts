@@ -65,6 +65,15 @@ export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
 export { decodeSymbols } from "./sections/symbols-section.ts";
 export { decodeNames } from "./sections/names-section.ts";
+export {
+  DAY_MS,
+  DAY_SUMMARY_LEVEL,
+  dayOf,
+  isDaySummary,
+  MIN_COVERED_BYTES,
+  MIN_COVERED_COUNT,
+} from "./summary/days.ts";
+export { sumUpDay } from "./summary/sum-up-day.ts";
 export { decodeSummary, nodeCountOf, type Summary, summaryParts } from "./summary/read-summary.ts";
 export {
   decodeSummaryHead,

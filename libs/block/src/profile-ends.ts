@@ -36,6 +36,10 @@ export interface MarkedProfiles extends TimeSpan {
   readonly marks: Uint32Array;
 }
 
+const NO_MARKS: MarkedProfiles = { startMs: 0, endMs: 0, marks: new Uint32Array() };
+/** The ends of a dataset without rows. */
+export const NO_ENDS: ProfileEnds = { head: NO_MARKS, tail: NO_MARKS };
+
 /**
  * We store a mark (a short hash of the profile ID) for this many rows at each end of a dataset's
  * time range. At 100 rows per second, the marks cover roughly the first and last 40 seconds.

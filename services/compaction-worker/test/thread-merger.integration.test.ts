@@ -32,7 +32,13 @@ describe("ThreadMerger", () => {
   afterEach(() => rm(folder, { recursive: true }));
 
   function merger(maxBytesPerSecond: number): ThreadMerger {
-    const settings = { maxThreads: 1, bucket: { dir: folder }, maxBytesPerSecond, niceness: 10 };
+    const settings = {
+      maxThreads: 1,
+      bucket: { dir: folder },
+      maxBytesPerSecond,
+      jobMemoryBytes: 2 ** 29,
+      niceness: 10,
+    };
     return new ThreadMerger(settings, new TempFolder(folder, deps));
   }
 

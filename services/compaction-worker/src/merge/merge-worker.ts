@@ -1,7 +1,9 @@
 /** The worker thread code that reads a job's source blocks and merges them. */
 import {
+  DAY_SUMMARY_LEVEL,
   FaultySourcesError,
   mergeBlocks,
+  sumUpDay,
   unpackBlockMeta,
   type MergeDeletions,
   type MergeSource,
@@ -31,6 +33,8 @@ export interface MergeTask {
   readonly folder: string;
   /** Memory limit for the outputs of the job. */
   readonly memoryBytes: number;
+  /** The memory that the whole job may take. */
+  readonly jobMemoryBytes: number;
   /** The maximum rate at which this thread may read from the bucket, or 0 for no limit. */
   readonly maxBytesPerSecond: number;
   readonly niceness: number;
@@ -45,7 +49,7 @@ export const merge = workerTask(async (task: MergeTask) => {
   lowerThreadPriority(task.niceness);
   using spool = new OutputSpool(task.folder, task.memoryBytes);
   try {
-    const merged = await mergeInto(spool, task);
+    const merged = await (task.outputLevel === DAY_SUMMARY_LEVEL ? sumUpInto : mergeInto)(spool, task);
     return transferring(merged, buffersOf(merged));
   } catch (error) {
     if (!(error instanceof FaultySourcesError)) throw error;
@@ -60,6 +64,14 @@ async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
   const { repeatedRows, deletedRows, summedRows, ...result } = await mergeBlocks(input, signal);
   const outputs = result.outputs.map(({ meta, sink }) => ({ meta, content: sink.finish() }));
   return { type: "merged", outputs, repeatedRows, deletedRows, summedRows };
+}
+
+async function sumUpInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
+  const { maxFormatVersion, jobMemoryBytes: memoryBytes } = task;
+  const input = { sources: openSources(task), openSink: () => spool.open(), maxFormatVersion, memoryBytes };
+  const summary = await sumUpDay({ ...input, entropy: deps.random.fill(new Uint8Array(10)) }, signal);
+  const outputs = summary ? [{ meta: summary.meta, content: summary.sink.finish() }] : [];
+  return { type: "merged", outputs, repeatedRows: 0, deletedRows: new Map(), summedRows: 0 };
 }
 
 function openSources({ packedSources, bucket, maxBytesPerSecond }: MergeTask): MergeSource[] {

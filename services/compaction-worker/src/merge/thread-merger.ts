@@ -15,6 +15,7 @@ export interface ThreadMergerSettings {
   readonly bucket: BucketSource;
   readonly maxBytesPerSecond: number;
   readonly niceness: number;
+  readonly jobMemoryBytes: number;
 }
 
 /**
@@ -47,7 +48,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
   }
 
   async merge<T>(job: CompactionJob, use: (merged: Merged) => Promise<T>, signal: AbortSignal): Promise<T> {
-    const { maxBytesPerSecond, maxThreads, niceness } = this.#settings;
+    const { maxBytesPerSecond, maxThreads, niceness, jobMemoryBytes } = this.#settings;
     using bucket = shareBucket(this.#settings.bucket);
     const folder = this.#files.folder(`${job.claim.job}-${job.claim.token}`);
     const task = {
@@ -58,6 +59,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       bucket: bucket.handle,
       folder,
       memoryBytes: OUTPUT_MEMORY_BYTES,
+      jobMemoryBytes,
       maxBytesPerSecond: Math.ceil(maxBytesPerSecond / maxThreads),
       niceness,
     };

@@ -1,4 +1,4 @@
-import { type BlockMeta, tierOfLevel } from "@hearth/block";
+import { type BlockMeta, DAY_SUMMARY_LEVEL, tierOfLevel } from "@hearth/block";
 
 import type { CompactionJob, DroppedRows } from "../jobs/job.ts";
 
@@ -23,6 +23,8 @@ export function problemOfOutputs(
   if (misplaced) {
     return `output has the wrong level or shard: block=${misplaced.id} level=${misplaced.level} shard=${misplaced.shard}`;
   }
+  // The summary of a day has no rows, and replaces nothing.
+  if (outputLevel === DAY_SUMMARY_LEVEL) return undefined;
   const unmarked = metas.find(({ origin }) => (origin?.deletionsApplied ?? 0) !== deletions.upTo);
   if (unmarked) return `output has the wrong deletions applied: block=${unmarked.id} up_to=${deletions.upTo}`;
   const deleting = new Set(deletions.list.map(({ tenant }) => tenant));

@@ -134,6 +134,11 @@ describe("the compaction page", () => {
       shows: "<td>merges level 3 by day</td>",
     },
     {
+      name: "shows a job that builds the summary of a day",
+      report: { jobs: [{ ...heldJob, level: 3, outputLevel: 7 }], jobCount: 1 },
+      shows: "<td>builds the summary of a day at level 3</td>",
+    },
+    {
       name: "names the levels of tiers",
       report: { levels: [{ level: 6, blockCount: 1 }] },
       shows: '<th scope="row">6, sums per 1h</th>',

@@ -26,6 +26,8 @@ const RESOLUTIONS: ReadonlyMap<number, string> = new Map([
 ]);
 /** The compaction level at which a past day's blocks are merged together without downsampling. */
 const GATHERED_LEVEL = 4;
+/** The level of the summaries of days, which have no profiles of their own. */
+const DAY_SUMMARY_LEVEL = 7;
 /** The value of the `release` form field that releases all quarantined blocks at once. */
 export const RELEASE_ALL = "all";
 
@@ -130,6 +132,7 @@ function levelCells(level: LevelReport, nowMs: number): string[] {
 function levelName(level: number): string {
   if (level === 0) return "0, segments";
   if (level === GATHERED_LEVEL) return `${level}, merged by day`;
+  if (level === DAY_SUMMARY_LEVEL) return `${level}, summaries of days`;
   const resolution = RESOLUTIONS.get(level);
   return resolution === undefined ? String(level) : `${level}, sums per ${resolution}`;
 }
@@ -159,6 +162,7 @@ function whyUnassigned({ setAsideReason, setAsideUntilMs }: JobStatus, nowMs: nu
 
 function workOf({ level, outputLevel }: JobStatus): string {
   if (outputLevel === GATHERED_LEVEL) return `merges level ${level} by day`;
+  if (outputLevel === DAY_SUMMARY_LEVEL) return `builds the summary of a day at level ${level}`;
   return outputLevel === 0 ? `merges level ${level}` : `sums level ${level} per ${resolutionOf(outputLevel)}`;
 }
 

@@ -170,6 +170,12 @@ export function countsOf(bytes: ByteReader): DatasetCounts {
   }
 }
 
+/** Reads the stored size from a dataset's numeric fields. */
+export function datasetSizeOf(bytes: ByteReader): number {
+  for (let field = 0; field < 3; field++) bytes.integer();
+  return bytes.integer();
+}
+
 function payloadOf(bytes: ByteReader, datasetOffset: number): DatasetPayload {
   try {
     return decodePayload(bytes, datasetOffset);

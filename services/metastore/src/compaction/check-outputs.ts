@@ -1,4 +1,4 @@
-import { type BlockMeta, tierOfLevel } from "@hearth/block";
+import { type BlockMeta, dayOf, isDaySummary, tierOfLevel } from "@hearth/block";
 import type { BlockSummary } from "../block-index/block-place.ts";
 import type { CompactionJob } from "./job-table.ts";
 import type { DroppedRows } from "./poll.ts";
@@ -75,6 +75,19 @@ export function outputsRefusal(
     return `rows are missing: before=${before} after=${after} repeated=${repeatedRows} deleted=${deleted} summed=${summedRows}`;
   }
   return undefined;
+}
+
+/** Like {@link outputsRefusal}, for summaries. Each must be of the day with which it will leave. */
+export function summariesRefusal(
+  sources: readonly BlockSummary[],
+  outputs: readonly BlockMeta[],
+): string | undefined {
+  const isOfDay = (output: BlockMeta, { tenant, shard, maxTimeMs }: BlockSummary): boolean =>
+    output.tenant === tenant && output.shard === shard && dayOf(output.maxTimeMs) === dayOf(maxTimeMs);
+  const wrong = outputs.find(
+    (output) => !isDaySummary(output) || !sources.every((source) => isOfDay(output, source)),
+  );
+  return wrong && `output ${wrong.id} is not a summary of the sources' day`;
 }
 
 function rowsByTenant(blocks: readonly CheckedRows[]): Map<string, number> {

@@ -1,4 +1,4 @@
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, isDaySummary } from "@hearth/block";
 import { placeOf, type BlockPlace } from "../block-index/block-place.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import type { CheckedBlock } from "../block-index/check-wire-block.ts";
@@ -7,16 +7,19 @@ import { ELEMENT, ElementHash, type DigestSum } from "../encoding/state-digest.t
 import { assertNever } from "@hearth/errors";
 import type { Deletions } from "../deletions/deletions.ts";
 import { BlockNotes, type BlockNote } from "./block-notes.ts";
-import { outputsRefusal } from "./check-outputs.ts";
+import { ChangedDays } from "./changed-days.ts";
+import { outputsRefusal, summariesRefusal } from "./check-outputs.ts";
+import { roomFor, type TiersPlanned } from "./due-tier-jobs.ts";
 import { expiredBlocks, type Expiry } from "./expiry.ts";
 import { JobCounts } from "./job-counts.ts";
 import { JobScheduler } from "./job-scheduler.ts";
-import { JobTable, levelOf, type CompactionJob, type Job, type JobClaim } from "./job-table.ts";
+import { isSummaryJob, JobTable, levelOf, type CompactionJob, type Job, type JobClaim } from "./job-table.ts";
 import type { JobReport, Poll, PollResult, SourceFault } from "./poll.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
 import { Tombstones, type TombstonesCapture } from "../block-index/tombstones.ts";
 import { coveredBlocks } from "./rewrites.ts";
+import type { TierPlan } from "./tier-plan.ts";
 import { WaitingBlocks } from "./waiting-blocks.ts";
 
 /** The compaction state that is saved in a snapshot. */
@@ -30,6 +33,7 @@ export interface CompactionCapture {
   readonly notes: readonly (readonly [id: string, note: BlockNote])[];
   readonly tombstones: TombstonesCapture;
   readonly orphans: WatchCapture;
+  readonly changedDays: readonly string[];
 }
 
 /**
@@ -49,8 +53,8 @@ export const GIVEN_UP =
  *
  * Every registered block below {@link MAX_LEVEL} is in exactly one of three states: queued, in a
  * job, or quarantined. Blocks at or above that level are never queued. They join a job only to be
- * rewritten after a deletion, or to be merged into a tier. The tests' `checkCompaction`
- * verifies these rules.
+ * rewritten after a deletion, merged into a tier, or added up in the summary of their day. The
+ * tests' `checkCompaction` verifies these rules.
  */
 export class Compaction {
   readonly #index: BlockIndex;
@@ -61,6 +65,7 @@ export class Compaction {
   readonly tombstones = new Tombstones();
   readonly orphans = new OrphanWatch();
   readonly counts = new JobCounts();
+  readonly days: ChangedDays;
   readonly scheduler: JobScheduler;
   readonly #hash = new ElementHash();
 
@@ -68,24 +73,44 @@ export class Compaction {
   constructor(index: BlockIndex, deletions: Deletions) {
     this.#index = index;
     this.#deletions = deletions;
+    this.days = new ChangedDays(index);
     const { waiting, jobs, notes, tombstones, counts } = this;
     this.scheduler = new JobScheduler({ index, deletions, waiting, jobs, notes, tombstones, counts });
   }
 
   /**
    * Registers a block. This is a no-op if the block is in the index or has a tombstone. The caller
-   * must check the watermarks, unless the block is the output of a job.
+   * must check the watermarks.
+   *
+   * The summary of a day gets a tombstone instead. It was found in the bucket, and nothing tells
+   * whether its blocks are still there. They are summed up again when they are registered.
    *
    * @returns the reason for refusing the block, or undefined on success (including the no-op case).
    */
   addBlock(block: NewBlock, stampMs: number): string | undefined {
     const tombstone = this.tombstones.get(block.id);
     if (tombstone) return tombstone.isOrphan ? GIVEN_UP : undefined;
-    this.orphans.forget(block.id);
-    if (!this.#index.add(block, stampMs)) return undefined;
-    this.waiting.add(placeOf(block));
-    this.#deletions.noteAdded(block);
+    if (isDaySummary(block) && !this.#index.has(block.id)) {
+      this.orphans.forget(block.id);
+      this.tombstones.add(placeOf(block), stampMs);
+    } else this.#register(block, stampMs);
     return undefined;
+  }
+
+  /** Creates the jobs that gather or sum past days, and then those that build their summaries. */
+  planTiers(plan: TierPlan, nowMs: number): TiersPlanned {
+    const tiers = this.scheduler.planTiers(plan);
+    const busy = this.jobs.blockIds();
+    const { jobs, outdated, isComplete } = this.days.takeDue({
+      beforeMs: plan.summariesBeforeMs ?? 0,
+      maxJobs: roomFor(this.jobs, plan),
+      maxBlocks: plan.maxBlocks,
+      isChanging: (id) => busy.has(id) || this.#deletions.touched.has(id),
+      isQuarantined: (id) => this.notes.isQuarantined(id),
+    });
+    for (const summary of outdated) this.#unregister(summary, nowMs);
+    this.scheduler.addTierJobs(jobs);
+    return { jobCount: tiers.jobCount + jobs.length, isComplete: tiers.isComplete && isComplete };
   }
 
   /**
@@ -115,7 +140,7 @@ export class Compaction {
    */
   expire(expiry: Expiry, nowMs: number): number {
     const blocks = expiredBlocks(this.#index, expiry);
-    this.#removeBlocks(blocks, nowMs);
+    this.#removeBlocks(blocks, nowMs, { isExpired: true });
     return blocks.length;
   }
 
@@ -162,6 +187,7 @@ export class Compaction {
 
   addToDigest(sum: DigestSum): void {
     this.orphans.addToDigest(sum);
+    sum.add(this.days.digest);
     if (this.#isUntouched) return;
     const hash = this.#hash;
     hash.begin(ELEMENT.compaction).integer(this.scheduler.lastNumber);
@@ -176,6 +202,7 @@ export class Compaction {
       notes: this.notes.all(),
       tombstones: this.tombstones.capture(),
       orphans: this.orphans.capture(),
+      changedDays: this.days.all(),
     };
   }
 
@@ -189,6 +216,7 @@ export class Compaction {
    */
   restoreBlock(place: BlockPlace): void {
     this.waiting.add(place);
+    if (isDaySummary(place)) this.days.noteAdded(place);
   }
 
   restoreJob(job: Job): void {
@@ -212,14 +240,30 @@ export class Compaction {
   /**
    * Removes blocks from the index without replacing them, and cancels any jobs that include them.
    */
-  #removeBlocks(blocks: readonly BlockPlace[], nowMs: number): void {
+  #removeBlocks(blocks: readonly BlockPlace[], nowMs: number, { isExpired } = { isExpired: false }): void {
     for (const block of blocks) {
+      // A summary may have left with an earlier block.
+      if (!this.#index.has(block.id)) continue;
       if (!this.waiting.remove(block)) this.#takeFromJob(block);
-      this.#bury(block, nowMs);
+      this.#bury(block, nowMs, isExpired);
     }
   }
 
-  #bury(block: BlockPlace, nowMs: number): void {
+  #register(block: NewBlock, stampMs: number): void {
+    this.orphans.forget(block.id);
+    if (!this.#index.add(block, stampMs)) return;
+    const place = placeOf(block);
+    this.waiting.add(place);
+    this.days.noteAdded(place);
+    this.#deletions.noteAdded(block);
+  }
+
+  /** Takes a block out of the index, and the summaries that may have its data. */
+  #bury(block: BlockPlace, nowMs: number, isExpired = false): void {
+    for (const each of [block, ...this.days.noteLeaving(block, isExpired)]) this.#unregister(each, nowMs);
+  }
+
+  #unregister(block: BlockPlace, nowMs: number): void {
     this.#index.remove(block.id);
     this.#deletions.noteRemoved(block.id);
     this.notes.delete(block.id);
@@ -280,8 +324,8 @@ export class Compaction {
   }
 
   /**
-   * Atomically replaces a job's source blocks with its output blocks. If the outputs are refused,
-   * nothing is changed.
+   * Atomically replaces a job's source blocks with its output blocks, or adds a summary beside
+   * them. If the outputs are refused, nothing is changed.
    *
    * @returns the reason for refusing the outputs, or undefined on success.
    */
@@ -299,13 +343,15 @@ export class Compaction {
     const sources = job.blocks.flatMap((id) => this.#index.summary(id) ?? []);
     const deletions = this.#deletions.ofBlocks(job.blocks, job.deletionsUpTo);
     const deletingTenants = new Set(deletions.map(({ tenant }) => tenant));
-    const reason = outputsRefusal(sources, valid, dropped, { job, deletingTenants });
+    const reason = isSummaryJob(job)
+      ? summariesRefusal(sources, valid)
+      : outputsRefusal(sources, valid, dropped, { job, deletingTenants });
     if (reason !== undefined) return reason;
     this.#complete(job);
     // Add the outputs before removing the sources. Otherwise a partition could become empty for a
     // moment and be dropped.
-    for (const output of valid) this.addBlock(output, 0);
-    for (const source of sources) this.#bury(placeOf(source), nowMs);
+    for (const output of valid) this.#register(output, 0);
+    if (!isSummaryJob(job)) for (const source of sources) this.#bury(placeOf(source), nowMs);
     return undefined;
   }
 
@@ -331,6 +377,9 @@ export class Compaction {
    * Otherwise the job is retried until it has failed `maxFailures` times, and is then split so that
    * each source is compacted on its own. If the job has only one source, that block is quarantined
    * instead.
+   *
+   * No block is quarantined for the sake of a summary. Its job goes on without the faulty sources,
+   * or is dropped.
    */
   #fail(
     job: CompactionJob,
@@ -344,6 +393,12 @@ export class Compaction {
       return;
     }
     const reasons = new Map(own.map((fault) => [fault.block, fault.reason]));
+    if (isSummaryJob(job)) {
+      const blocks = own.length === 0 ? [] : job.blocks.filter((id) => !reasons.has(id));
+      if (blocks.length > 0) this.jobs.set({ ...job, worker: "", leaseEndsMs: 0, blocks });
+      else this.#dissolve(job);
+      return;
+    }
     const [only] = job.blocks;
     if (own.length === 0 && job.blocks.length === 1 && only !== undefined) reasons.set(only, reason);
     for (const id of job.blocks) {

@@ -66,7 +66,7 @@ export const compactionFields = {
     flag: "metastore.index.cleanup-interval",
     default: "15m",
     min: "1s",
-    doc: "How often to look for blocks that exceed their tenant's retention period, and for days to gather or sum.",
+    doc: "How often to look for blocks that exceed their tenant's retention period, and for days to gather, to sum or to give a summary.",
   }),
   cleanupGraceMs: setting.durationMs({
     flag: "metastore.index.cleanup-grace-period",

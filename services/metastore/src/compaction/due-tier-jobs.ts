@@ -10,6 +10,7 @@
  * Late-arriving data is summed by a separate job. The result is not merged with the blocks already
  * in the tier, so a day can end up with several blocks in one tier.
  */
+import { DAY_MS, dayOf } from "@hearth/block";
 import type { BlockNotes } from "./block-notes.ts";
 import { MAX_LEVEL } from "./compaction-settings.ts";
 import { isTierJob, type JobTable } from "./job-table.ts";
@@ -51,8 +52,6 @@ interface DueGroup {
   readonly blocks: BlockPlace[];
 }
 
-export const DAY_MS = 24 * 60 * 60 * 1_000;
-
 /**
  * Returns the tier jobs that are due, staying within `plan.maxJobs`. The jobs are sorted by tenant,
  * day, shard and level, so every node computes the same list.
@@ -61,9 +60,7 @@ export function dueTierJobs(
   view: TierView,
   plan: TierPlan,
 ): { readonly due: readonly DueTierJob[]; readonly isComplete: boolean } {
-  // Jobs that were set aside must not keep other days from being planned.
-  const room =
-    plan.maxJobs - Array.from(view.jobs.all()).filter((job) => isTierJob(job) && !job.setback).length;
+  const room = roomFor(view.jobs, plan);
   const due: DueTierJob[] = [];
   for (const group of dueGroups(view, plan)) {
     for (const job of jobsOf(group, view, plan)) {
@@ -72,6 +69,11 @@ export function dueTierJobs(
     }
   }
   return { due, isComplete: true };
+}
+
+/** Returns how many more tier jobs there may be. Jobs that were set aside don't count. */
+export function roomFor(jobs: JobTable, { maxJobs }: TierPlan): number {
+  return maxJobs - Array.from(jobs.all()).filter((job) => isTierJob(job) && !job.setback).length;
 }
 
 function dueGroups(view: TierView, { cutoffs, gather }: TierPlan): DueGroup[] {
@@ -112,7 +114,7 @@ function addDue(
   for (const [shard, rows] of partition.tenants.get(tenant)!.shards) {
     for (let position = 0; position < rows.count; position++) {
       const row = rows.at(position);
-      const day = Math.floor(partition.maxTimeOf(row) / DAY_MS);
+      const day = dayOf(partition.maxTimeOf(row));
       const dayEndMs = (day + 1) * DAY_MS;
       if (dayEndMs > latestMs) continue;
       const block = partition.place(row);

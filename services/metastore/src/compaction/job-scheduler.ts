@@ -87,8 +87,12 @@ export class JobScheduler {
   planTiers(plan: TierPlan): TiersPlanned {
     const { notes, jobs } = this.#state;
     const { due, isComplete } = dueTierJobs({ index: this.#state.index, jobs, notes }, plan);
-    for (const ready of due) jobs.set(this.#beginCompaction(ready));
+    this.addTierJobs(due);
     return { jobCount: due.length, isComplete };
+  }
+
+  addTierJobs(due: readonly DueTierJob[]): void {
+    for (const ready of due) this.#state.jobs.set(this.#beginCompaction(ready));
   }
 
   /**

@@ -1,3 +1,4 @@
+import { DAY_SUMMARY_LEVEL } from "@hearth/block";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
 interface Assignment {
@@ -123,7 +124,12 @@ export function levelOf(job: Job): string {
   return job.type === "compaction" ? String(job.level) : "";
 }
 
-/** Whether the job gathers or sums blocks into a tier. */
+/** Whether the job builds the summary of a day, which leaves its sources in place. */
+export function isSummaryJob(job: Job): boolean {
+  return job.type === "compaction" && job.outputLevel === DAY_SUMMARY_LEVEL;
+}
+
+/** Whether the job gathers or sums blocks into a tier, or builds the summary of a day. */
 export function isTierJob(job: Job): boolean {
   return job.type === "compaction" && job.outputLevel > 0;
 }

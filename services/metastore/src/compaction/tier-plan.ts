@@ -45,6 +45,8 @@ export interface TierPlan {
    * merges are planned.
    */
   readonly gather?: GatherRule;
+  /** Changed days that ended by this time get summaries. If it is absent, none do. */
+  readonly summariesBeforeMs?: number;
 }
 
 /**
@@ -76,12 +78,14 @@ export function tierPlanToWire({
   maxBlocks,
   maxBytes,
   gather,
+  summariesBeforeMs = 0,
 }: TierPlan): PlanTiersCommand {
   return create(PlanTiersCommandSchema, {
     cutoffs: cutoffs.map(({ tenant, level, beforeMs }) => ({ tenant, level, beforeMs: BigInt(beforeMs) })),
     maxJobs,
     maxBlocks,
     maxBytes: BigInt(maxBytes),
+    summariesBeforeMs: BigInt(summariesBeforeMs),
     ...(gather && {
       gather: {
         sinceMs: BigInt(gather.sinceMs),
@@ -102,6 +106,7 @@ export function tierPlanToWire({
 export function tierPlanFromWire(wire: PlanTiersCommand): TierPlan | string {
   const { maxJobs, maxBlocks } = wire;
   const maxBytes = Number(wire.maxBytes);
+  const summariesBeforeMs = Number(wire.summariesBeforeMs);
   const cutoffs = wire.cutoffs.map(({ tenant, level, beforeMs }) => ({
     tenant,
     level,
@@ -111,11 +116,19 @@ export function tierPlanFromWire(wire: PlanTiersCommand): TierPlan | string {
   const gather = wire.gather && gatherRuleFromWire(wire.gather);
   const isInRange =
     Number.isSafeInteger(maxBytes) &&
+    Number.isSafeInteger(summariesBeforeMs) &&
     maxBlocks > 0 &&
     cutoffs.every(({ beforeMs }) => Number.isSafeInteger(beforeMs)) &&
     (!gather || Object.values(gather).every((value) => Number.isSafeInteger(value)));
   if (!isInRange) return "the plan has a number out of range";
-  return { cutoffs, maxJobs, maxBlocks, maxBytes, ...(gather && { gather }) };
+  return {
+    cutoffs,
+    maxJobs,
+    maxBlocks,
+    maxBytes,
+    ...(gather && { gather }),
+    ...(summariesBeforeMs > 0 && { summariesBeforeMs }),
+  };
 }
 
 function gatherRuleFromWire(wire: GatherDays): GatherRule {

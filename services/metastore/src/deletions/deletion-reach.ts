@@ -1,3 +1,4 @@
+import { DAY_SUMMARY_LEVEL } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import { decodeDataset } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
@@ -67,7 +68,7 @@ function addRow(
     sum.profiles += dataset.profileCount;
     sum.sizeBytes += dataset.sizeBytes;
   });
-  if (!isTouched) return;
+  if (!isTouched || partition.levelOf(row) === DAY_SUMMARY_LEVEL) return;
   if (isCovered) sum.wholeBlocks++;
   else sum.partialBlocks++;
 }

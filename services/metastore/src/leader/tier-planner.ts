@@ -1,11 +1,11 @@
-import { TIERS } from "@hearth/block";
+import { DAY_MS, TIERS } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import { encodePlanTiers } from "../state/command-codec.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
-import { DAY_MS, dueTierJobs, type TiersPlanned } from "../compaction/due-tier-jobs.ts";
+import { dueTierJobs, type TiersPlanned } from "../compaction/due-tier-jobs.ts";
 import type { GatherRule, TierAges, TierCutoff } from "../compaction/tier-plan.ts";
 
 export interface TierDeps {
@@ -32,6 +32,8 @@ export interface TierLoopDeps extends TierDeps {
  * and be merged.
  */
 export const TIER_SETTLE_MS = 3 * 60 * 60 * 1_000;
+/** A day gets its summary sooner, because a late block merely has it built again. */
+const SUMMARY_SETTLE_MS = 60 * 60 * 1_000;
 /**
  * The limits for tier jobs. `maxJobs` caps the number of jobs that can exist at once, because every
  * job adds to the size of the replicated state.
@@ -48,8 +50,6 @@ const GATHER_LIMITS = { maxBlockBytes: 16 * 1024 * 1024, minBlocks: 4 };
  * hits the job limit before it has created all the jobs that are due.
  */
 export const BACKLOG_INTERVAL_MS = 60_000;
-
-const NOTHING: TiersPlanned = { jobCount: 0, isComplete: true };
 
 /**
  * Returns a cutoff for each tier that a tenant has enabled. Days that ended by the cutoff are ready
@@ -86,7 +86,7 @@ export function gatherRuleOf(
 
 /**
  * Creates tier jobs for the days whose blocks are ready to be summed or gathered into larger
- * blocks. This must be called on the leader.
+ * blocks, and for those that need summaries. This must be called on the leader.
  *
  * @throws {UnavailableError} if the proposal could not be confirmed. In that case, the jobs may or
  *   may not exist, and the next call creates any that are missing.
@@ -97,10 +97,11 @@ export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<Ti
   const times = { nowMs, settleMs: TIER_SETTLE_MS };
   const cutoffs = tierCutoffsOf(index.tenants(), { ...times, tierAgesMsOf });
   const gather = gatherRuleOf(times, { maxDatasetBytes: gatherDatasetBytes, ...GATHER_LIMITS });
-  if (cutoffs.length === 0 && !gather) return NOTHING;
-  const plan = { cutoffs, ...PLAN_LIMITS, ...(gather && { gather }) };
+  const summariesBeforeMs = nowMs - SUMMARY_SETTLE_MS;
+  const plan = { cutoffs, ...PLAN_LIMITS, summariesBeforeMs, ...(gather && { gather }) };
   const { due, isComplete } = dueTierJobs({ index, jobs: compaction.jobs, notes: compaction.notes }, plan);
-  if (due.length === 0) return { jobCount: 0, isComplete };
+  if (due.length + compaction.days.endedBy(summariesBeforeMs).length === 0)
+    return { jobCount: 0, isComplete };
   const result = await proposer.propose((envelope) => encodePlanTiers(plan, envelope), signal);
   invariant(result.type === "tiers-planned", `unexpected result of planning tiers: type=${result.type}`);
   const { jobCount } = result;

@@ -56,7 +56,7 @@ export function metadataQueryService(deps: {
     async queryMetadata(request, { protocolName, signal }) {
       const giveWay = (): Promise<void> => turns.wait(shareOf(request.tenants));
       if (hasPattern(request)) await giveWay();
-      const query = decodeQuery(request);
+      const query = { ...decodeQuery(request), daySummaries: request.daySummaries };
       const { matching, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
         matching: queryMetadata(index, deletions.scopes, query),
         newBlocksWait: deps.newBlocksWait(),

@@ -6,7 +6,7 @@ import {
   type Labels,
   type NameMatcher,
 } from "@hearth/labels";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, DAY_SUMMARY_LEVEL } from "@hearth/block";
 import type { Stepwise } from "@hearth/runtime";
 import type { Deletion } from "../deletions/deletion.ts";
 import type { DeletionScopes, KindScopes } from "../deletions/deletion-scopes.ts";
@@ -27,6 +27,8 @@ export interface MetadataQuery extends SearchRange {
    * later, when the block is read.
    */
   readonly predicates: readonly LabelPredicate[];
+  /** Whether to include the summaries of days that lie within the range. */
+  readonly daySummaries?: boolean;
 }
 
 /**
@@ -78,11 +80,13 @@ function* matchBlocks(
       yield;
       const { selection, hidden, deletions } = selectDatasets({ partition, row }, kinds, scopes, query);
       if (selection === "") continue;
+      const level = partition.levelOf(row);
+      if (level === DAY_SUMMARY_LEVEL && !(query.daySummaries && partition.rowIsInside(row, query))) continue;
       const read = (): BlockMeta =>
         partition.block(row, query, (kind, position) =>
           hidden?.has(position) ? undefined : kinds.match(kind)?.kind,
         );
-      blocks.push({ partition, row, shard, level: partition.levelOf(row), selection, deletions, read });
+      blocks.push({ partition, row, shard, level, selection, deletions, read });
     }
   }
   return blocks;
@@ -318,6 +322,7 @@ function settle(
 ): FoundLabels[] {
   const found: FoundLabels[] = [];
   for (const row of rowsIn(findRows([partition], query))) {
+    if (partition.levelOf(row) === DAY_SUMMARY_LEVEL) continue;
     partition.forEachDataset(row, (number, numbers) => {
       const sets = unsettled.get(number);
       if (!sets) return;

@@ -106,7 +106,7 @@ export class MetastoreState {
             : this.compaction.release(command.ids),
         };
       case "plan-tiers":
-        return { type: "tiers-planned", ...this.compaction.scheduler.planTiers(command.plan) };
+        return { type: "tiers-planned", ...this.compaction.planTiers(command.plan, this.lastStampMs) };
       case "claim-bucket":
         this.#ownerClaim = applyClaim(this.#ownerClaim, command.claim);
         return { type: "bucket-claimed", claim: this.#ownerClaim };

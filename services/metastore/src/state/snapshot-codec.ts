@@ -66,6 +66,7 @@ const FRAME = {
   /** Holds the metastore's claim to the bucket. This frame is omitted if there is no claim. */
   ownerClaim: 18,
   watermarks: 19,
+  changedDays: 20,
 } as const;
 
 /**
@@ -157,6 +158,9 @@ export class StateDecoder {
       case FRAME.watermarks:
         this.#compaction.tombstones.watermarks.set(decodeWatermark(bytes));
         return;
+      case FRAME.changedDays:
+        this.#compaction.days.mark(bytes.string());
+        return;
       case FRAME.orphanWatch:
         this.#compaction.orphans.restoreSince(bytes.integer());
         return;
@@ -203,6 +207,7 @@ function* contentFrames(capture: StateCapture): Generator<Uint8Array> {
   });
   for (const [number, partition] of capture.partitions) yield* encodePartition(number, partition);
   yield* encodeCompaction(capture.compaction);
+  yield* frames(FRAME.changedDays, capture.compaction.changedDays, (key, out) => out.string(key));
   yield* encodeOrphans(capture.compaction.orphans);
   yield* encodeDeletions(capture.deletions);
   yield* frames(FRAME.ownerClaim, [capture.ownerClaim].filter(isClaim), encodeClaim);

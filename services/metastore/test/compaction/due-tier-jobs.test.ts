@@ -3,7 +3,8 @@ import { seededRandom } from "@hearth/runtime";
 import { BlockNotes } from "../../src/compaction/block-notes.ts";
 import { JobTable } from "../../src/compaction/job-table.ts";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
-import { DAY_MS, dueTierJobs } from "../../src/compaction/due-tier-jobs.ts";
+import { DAY_MS } from "@hearth/block";
+import { dueTierJobs } from "../../src/compaction/due-tier-jobs.ts";
 import type { TierCutoff, TierPlan } from "../../src/compaction/tier-plan.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 

@@ -1,11 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
+import { MIN_COVERED_BYTES } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { STATE_VERSION } from "../../src/state/command-codec.ts";
 import type { CommandResult } from "../../src/state/command-result.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { gatherRuleOf, planTiers, tierCutoffsOf, TIER_SETTLE_MS } from "../../src/leader/tier-planner.ts";
 import type { TierAges } from "../../src/compaction/tier-plan.ts";
-import { block, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
+import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const LIMITS = { maxDatasetBytes: 1_000, maxBlockBytes: 2_000, minBlocks: 4 };
@@ -56,12 +57,13 @@ describe("the days to gather", () => {
 });
 
 describe("the tier planner", () => {
-  function bench({ days = 3, age = DAY_MS, gatherDatasetBytes = 0 } = {}) {
+  function bench({ days = 3, age = DAY_MS, gatherDatasetBytes = 0, isLarge = false } = {}) {
     const state = new MetastoreState();
     const stampNanos = BigInt(START_MS + days * DAY_MS) * 1_000_000n;
     const random = seededRandom(4);
-    const blocks = [1, 2].map((shard) =>
-      block(ulidAt(START_MS, random), { tenant: "acme", level: 3, shard }),
+    const large = { sizeBytes: MIN_COVERED_BYTES, datasets: [dataset({ sizeBytes: MIN_COVERED_BYTES })] };
+    const blocks = (isLarge ? [1, 1, 1] : [1, 2]).map((shard) =>
+      block(ulidAt(START_MS, random), { tenant: "acme", level: 3, shard, ...(isLarge && large) }),
     );
     state.apply(encodeAddBlocks(blocks, { version: STATE_VERSION, stampNanos }));
     let proposals = 0;
@@ -88,7 +90,13 @@ describe("the tier planner", () => {
     expect([proposals(), state.compaction.jobs.count]).toEqual([1, 2]);
   });
 
+  it("has a large day summed up once, however old it is", async () => {
+    const { plan, proposals } = bench({ age: 0, days: 100, isLarge: true });
+    expect([(await plan()).jobCount, (await plan()).jobCount, proposals()]).toEqual([1, 0, 1]);
+  });
+
   it.each([
+    ["a large day has only just ended", { age: 0, days: 1, isLarge: true }],
     ["no tenant uses tiers", { age: 0 }],
     ["no data is old enough", { days: 1 }],
     ["there are too few blocks to gather", { age: 0, gatherDatasetBytes: 1_000 }],

@@ -1,4 +1,4 @@
-import { tierOfLevel } from "@hearth/block";
+import { DAY_SUMMARY_LEVEL, tierOfLevel } from "@hearth/block";
 import type { BlockIndex } from "../../src/block-index/block-index.ts";
 import type { Deletions } from "../../src/deletions/deletions.ts";
 import type { Compaction } from "../../src/compaction/compaction.ts";
@@ -65,7 +65,8 @@ function jobProblems(job: CompactionJob, index: BlockIndex): string[] {
     problems.push(`job ${number} rewrites ${blocks.length} blocks of level ${level}`);
   if (level >= MAX_LEVEL && !isRewrite && outputLevel === 0)
     problems.push(`job ${number} merges blocks of level ${level}`);
-  const isTier = tierOfLevel(outputLevel) !== undefined && outputLevel > level && level >= MAX_LEVEL;
+  const isKnown = tierOfLevel(outputLevel) !== undefined || outputLevel === DAY_SUMMARY_LEVEL;
+  const isTier = isKnown && outputLevel > level && level >= MAX_LEVEL;
   if (outputLevel > 0 && (!isTier || isRewrite || tenant === ""))
     problems.push(`job ${number} sums blocks of level ${level} to level ${outputLevel}`);
   for (const id of blocks) {

@@ -125,6 +125,12 @@ export class DeletingState {
     );
   }
 
+  /** Plans the summaries of the changed days that ended by `beforeMs`. */
+  planSummaries(beforeMs: number): CommandResult {
+    const plan = { cutoffs: [], maxJobs: 10, maxBlocks: 10, maxBytes: 1e9, summariesBeforeMs: beforeMs };
+    return this.#apply(encodePlanTiers(plan, this.#envelope()));
+  }
+
   expire(beforeMs: number): CommandResult {
     return this.#apply(
       encodeExpireBlocks({ cutoffs: new Map([["acme", beforeMs]]), maxBlocks: 100 }, this.#envelope()),

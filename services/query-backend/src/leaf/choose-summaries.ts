@@ -5,6 +5,9 @@
  *
  * All copies of a profile have the same tenant, service, series, time and mark, which is a short
  * hash. Summaries store the marks of their earliest and latest profiles; others come from the rows.
+ *
+ * The summary of a day replaces several datasets under the same conditions. The job that built
+ * it has checked that they have no copies among each other.
  */
 import {
   type DatasetMeta,
@@ -34,6 +37,14 @@ export interface SummaryOptions {
   readonly accepts?: SummaryCheck | undefined;
   /** The summary of a day is not used if it has more nodes than this. */
   readonly maxSummaryNodes?: number | undefined;
+  /** The keys of the summaries that have turned out to be damaged or missing. */
+  readonly unreadable?: ReadonlySet<string>;
+}
+
+export interface LeafDatasets {
+  readonly sources: readonly DatasetSource[];
+  /** The datasets in summaries of days. They have no rows, and repeat some of the `sources`. */
+  readonly days: readonly DatasetSource[];
 }
 
 type SummaryRequest = Pick<LeafRequest, "matchers" | "startMs" | "endMs" | "deletions">;
@@ -43,14 +54,17 @@ type SummaryRequest = Pick<LeafRequest, "matchers" | "startMs" | "endMs" | "dele
  * for each selected profile type. The list is empty if the dataset has nothing to add.
  */
 export async function chooseSummaries(
-  sources: readonly DatasetSource[],
+  { sources, days }: LeafDatasets,
   request: SummaryRequest,
   options: SummaryOptions,
   signal: AbortSignal,
 ): Promise<Map<DatasetSource, readonly SummarySource[]>> {
   const choice = new SummaryChoice(sources, request, options, signal);
-  const candidates = sources.filter(({ meta }) => maySumUp(meta, request));
-  await forEach(candidates, options, signal, (source) => choice.consider(source, [source]));
+  const isCandidate = (source: DatasetSource): boolean =>
+    maySumUp(source.meta, request) && !choice.chosen.has(source);
+  await forEach(days.filter(isCandidate), options, signal, (day) => choice.findCovered(day));
+  await forEach([...choice.covered.keys()], options, signal, (day) => choice.consider(day));
+  await forEach(sources.filter(isCandidate), options, signal, (source) => choice.consider(source));
   return choice.chosen;
 }
 
@@ -66,7 +80,10 @@ export function maySumUp(dataset: DatasetMeta, range: Pick<LeafRequest, "startMs
 
 class SummaryChoice {
   readonly chosen = new Map<DatasetSource, readonly SummarySource[]>();
-  readonly #sources: readonly DatasetSource[];
+  /** The datasets that each summary of a day covers, if the leaf has all of them. */
+  readonly covered = new Map<DatasetSource, readonly DatasetSource[]>();
+  readonly #dayOf = new Map<DatasetSource, DatasetSource>();
+  readonly #byService: ReadonlyMap<string, readonly DatasetSource[]>;
   readonly #request: SummaryRequest;
   readonly #options: SummaryOptions;
   readonly #signal: AbortSignal;
@@ -77,16 +94,27 @@ class SummaryChoice {
     options: SummaryOptions,
     signal: AbortSignal,
   ) {
-    this.#sources = sources;
+    this.#byService = Map.groupBy(sources, serviceOf);
     this.#request = request;
     this.#options = options;
     this.#signal = signal;
   }
 
-  /** Chooses the summaries in `source` in place of the datasets that they cover, if that is exact. */
-  async consider(source: DatasetSource, covered: readonly DatasetSource[]): Promise<void> {
+  async findCovered(day: DatasetSource): Promise<void> {
+    // If the series are unreadable, that must show before other datasets rely on them.
+    await day.series(this.#signal);
+    const ids = new Set((await day.summaryHead(this.#signal)).covers);
+    const covered = this.#ofService(day).filter((own) => ids.has(own.blockId) && !this.#dayOf.has(own));
+    if (covered.length !== ids.size) return;
+    this.covered.set(day, covered);
+    for (const own of covered) this.#dayOf.set(own, day);
+  }
+
+  /** Chooses the summaries in `source` in place of the datasets they cover, if that is exact. */
+  async consider(source: DatasetSource): Promise<void> {
+    const covered = this.covered.get(source) ?? [source];
     const summaries = await this.#selectedSummaries(source, covered);
-    if (!summaries || (summaries.length > 0 && (await this.#hasCopies(covered)))) return;
+    if (!summaries || (summaries.length > 0 && (await this.#hasCopies(source, covered)))) return;
     for (const [i, each] of covered.entries()) this.chosen.set(each, i === 0 ? summaries : []);
   }
 
@@ -105,14 +133,28 @@ class SummaryChoice {
     const head = await source.summaryHead(this.#signal);
     const types = head.types.filter(({ profileType }) => profileTypes.includes(profileType));
     if (types.length < profileTypes.length) return undefined;
-    return types.map((type) => summarySource(source, head, type, covered));
+    const { maxSummaryNodes = Infinity, unreadable } = this.#options;
+    const maxNodes = this.covered.has(source) ? maxSummaryNodes : Infinity;
+    const summaries = types.map((type) => summarySource(source, head, type));
+    return summaries.some(({ key, nodeCount }) => nodeCount > maxNodes || unreadable?.has(key))
+      ? undefined
+      : summaries;
   }
 
-  async #hasCopies(covered: readonly DatasetSource[]): Promise<boolean> {
-    for (const own of covered) {
-      for (const other of this.#sources) {
-        if (other === own || other.meta.service !== own.meta.service || other.meta.tenant !== own.meta.tenant)
-          continue;
+  async #hasCopies(source: DatasetSource, covered: readonly DatasetSource[]): Promise<boolean> {
+    const others = this.#ofService(source).filter(
+      (other) => overlapOf(source.meta, other.meta) && !covered.includes(other),
+    );
+    // A day has the series of all its datasets, so none of another shard has to be opened.
+    for (const [whole, parts] of Map.groupBy(others, (other) => this.#dayOf.get(other) ?? other))
+      if ((await this.#shareSeries(source, whole)) && (await this.#shareProfiles(covered, parts)))
+        return true;
+    return false;
+  }
+
+  async #shareProfiles(some: readonly DatasetSource[], others: readonly DatasetSource[]): Promise<boolean> {
+    for (const own of some) {
+      for (const other of others) {
         const common = overlapOf(own.meta, other.meta);
         if (!common || !(await this.#shareSeries(own, other))) continue;
         if (marksIntersect(await this.#marks(own, common), await this.#marks(other, common))) return true;
@@ -128,6 +170,10 @@ class SummaryChoice {
     return other.series.some((i) => fingerprints.has(other.index.fingerprints[i]));
   }
 
+  #ofService(source: DatasetSource): readonly DatasetSource[] {
+    return this.#byService.get(serviceOf(source)) ?? [];
+  }
+
   async #select(source: DatasetSource): Promise<{ index: SeriesIndex; series: Uint32Array }> {
     const { matchers } = this.#request;
     const index = await source.series(this.#signal);
@@ -138,6 +184,10 @@ class SummaryChoice {
     const head = hasSection(source.meta, "summary") ? await source.summaryHead(this.#signal) : undefined;
     return (head && marksWithin(head.ends, span)) ?? profileMarks(await source.rows(this.#signal), span);
   }
+}
+
+function serviceOf({ meta }: DatasetSource): string {
+  return `${meta.tenant}/${meta.service}`;
 }
 
 /**

@@ -1,8 +1,8 @@
-import { isLog, type RangeReader } from "@hearth/block";
+import { isDaySummary, isLog, type RangeReader } from "@hearth/block";
 import { DataLossError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
 import { accumulatorOf } from "../queries/accumulators.ts";
-import { chooseSummaries } from "./choose-summaries.ts";
+import { chooseSummaries, type LeafDatasets } from "./choose-summaries.ts";
 import { type ReadPlan, readRows } from "./dataset-reads.ts";
 import { DatasetResults } from "./dataset-results.ts";
 import { DatasetSource, partKey } from "./dataset-source.ts";
@@ -95,8 +95,8 @@ async function attempt(
     accumulators.map((accumulator) => accumulator.needs),
     unreadable.size < MAX_UNREADABLE_SUMMARIES,
   );
-  const { sources, readers } = openBlocks(request, needs, deps);
-  const summaries = await findSummaries(sources, { request, needs, unreadable }, deps, signal);
+  const { sources, days, readers } = openBlocks(request, needs, deps);
+  const summaries = await findSummaries({ sources, days }, { request, needs, unreadable }, deps, signal);
   // Several queries would all need a result before we could skip the samples. Frontends send one.
   const reducer = accumulators.length === 1 ? accumulators[0]!.reducer : undefined;
   const results = reducer && new DatasetResults(reducer, request, deps.cache);
@@ -130,17 +130,14 @@ async function attempt(
 }
 
 async function findSummaries(
-  sources: readonly DatasetSource[],
+  datasets: LeafDatasets,
   { request, needs, unreadable }: Pick<ReadPlan, "request" | "needs"> & { unreadable: ReadonlySet<string> },
   { readAhead: reads, turns, tables }: LeafDeps,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<DatasetSource, readonly SummarySource[]>> {
   if (!needs.summaryNodes) return new Map();
   const maxSummaryNodes = needs.summaryNodes === Infinity ? tables.limits.maxNodes : Infinity;
-  const chosen = await chooseSummaries(sources, request, { reads, turns, maxSummaryNodes }, signal);
-  for (const { key, covered } of [...chosen.values()].flat())
-    if (unreadable.has(key)) for (const source of covered) chosen.delete(source);
-  return chosen;
+  return chooseSummaries(datasets, request, { reads, turns, maxSummaryNodes, unreadable }, signal);
 }
 
 /** Reads the small summaries of a dataset, and returns a function that adds all of them. */
@@ -184,9 +181,10 @@ function openBlocks(
   request: LeafRequest,
   needs: Needs,
   { openBlock, cache, faults, namer }: LeafDeps,
-): { readonly sources: readonly DatasetSource[]; readonly readers: readonly RunReader[] } {
+): LeafDatasets & { readonly readers: readonly RunReader[] } {
   const budget = new RunBudget();
   const sources: DatasetSource[] = [];
+  const days: DatasetSource[] = [];
   const readers = request.blocks.map((block, position) => {
     const wanted = (): Run[] =>
       wantedRuns(block, { ...request, needs }, (dataset, { kind }) =>
@@ -199,11 +197,13 @@ function openBlocks(
           `dataset belongs to a tenant that is not part of the request: tenant=${tenant} block=${block.id}`,
         );
       }
-      sources.push(new DatasetSource(block, { block: position, dataset }, { reader, cache, faults, namer }));
+      (isDaySummary(block) ? days : sources).push(
+        new DatasetSource(block, { block: position, dataset }, { reader, cache, faults, namer }),
+      );
     }
     return reader;
   });
-  return { sources, readers };
+  return { sources, days, readers };
 }
 
 /**

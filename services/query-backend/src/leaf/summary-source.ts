@@ -8,8 +8,6 @@ export interface SummarySource {
   readonly nodeCount: number;
   readonly rowCount: number;
   readonly hasUnnamedFrames: boolean;
-  /** The datasets whose samples must be read instead if the summary is damaged or missing. */
-  readonly covered: readonly DatasetSource[];
   /** Reads the fewest first pages that have `minNodes` nodes, or else all pages. */
   read(minNodes: number, signal: AbortSignal): Promise<Summary>;
 }
@@ -19,14 +17,12 @@ export function summarySource(
   source: DatasetSource,
   { frames, hasUnnamedFrames }: SummaryHead,
   type: SummedType,
-  covered: readonly DatasetSource[],
 ): SummarySource {
   return {
     key: `${source.blockId}/${source.meta.offset}/summary/${type.profileType}`,
     nodeCount: nodeCountOf(type.pages),
     rowCount: type.rowCount,
     hasUnnamedFrames,
-    covered,
     read(minNodes, signal) {
       const pages = type.pages.filter((_, i) => i === 0 || nodeCountOf(type.pages.slice(0, i)) < minNodes);
       return source.summary(type, [frames, ...pages], signal);

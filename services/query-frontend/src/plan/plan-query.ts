@@ -19,6 +19,8 @@ export interface BlockToRead {
   readonly maxTimeMs: number;
   /** The number of bytes that the query needs from the block, according to the block's metadata. */
   readonly readBytes: number;
+  /** Keeps the block's time range in one leaf, as the summary of a day needs. */
+  readonly isWhole?: boolean;
 }
 
 export interface PlanBounds {
@@ -225,12 +227,15 @@ function* cutTime<B extends BlockToRead>(group: readonly B[], size: Size): Stepw
   let costBytes = 0;
   let fromMs = -Infinity;
   let nextSplitBytes = size.leafBytes;
+  let keptUntilMs = -Infinity;
   for (const block of group) {
     const beforeMs = block.minTimeMs;
     const blockBytes = block.readBytes + size.blockCostBytes;
     // Split only if this block starts later than the previous block. Otherwise, the previous block
     // would end up in a leaf whose time range contains none of its rows.
-    if (costBytes + blockBytes > nextSplitBytes && beforeMs > (blocks.at(-1)?.minTimeMs ?? beforeMs)) {
+    const maySplit = beforeMs > (blocks.at(-1)?.minTimeMs ?? beforeMs) && beforeMs > keptUntilMs;
+    if (block.isWhole) keptUntilMs = Math.max(keptUntilMs, block.maxTimeMs);
+    if (maySplit && costBytes + blockBytes > nextSplitBytes) {
       yield;
       const across = blocks.filter(({ maxTimeMs }) => maxTimeMs >= beforeMs);
       const acrossBytes = costOf(across, size);

@@ -1,4 +1,4 @@
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, isDaySummary } from "@hearth/block";
 
 /**
  * A sweep can find up to this many unregistered objects without being considered suspicious, even
@@ -24,16 +24,18 @@ export function hasTooManyUnknown(
  *
  * - `unfinished`: all of the output's source blocks are still registered, so the job may yet
  *   register the output.
- * - `orphan`: at least one source is no longer registered, so the job can never complete.
+ * - `orphan`: at least one source is no longer registered, so the job can never complete. The
+ *   summary of a day is always an orphan, because a repeated job gives its output another ID.
  * - `unreadable`: the sources cannot be determined, so the object is left alone.
  *
  * @param isRegistered - looks up a block in the index. The lookup must reflect every registration
  *   that was made before the object was found.
  */
 export function judgeOutput(
-  origin: BlockMeta["origin"],
+  meta: Pick<BlockMeta, "level" | "origin"> | undefined,
   isRegistered: (id: string) => boolean,
 ): "orphan" | "unfinished" | "unreadable" {
-  if (!origin) return "unreadable";
-  return origin.sources.every((id) => isRegistered(id)) ? "unfinished" : "orphan";
+  if (meta && isDaySummary(meta)) return "orphan";
+  if (!meta?.origin) return "unreadable";
+  return meta.origin.sources.every((id) => isRegistered(id)) ? "unfinished" : "orphan";
 }

@@ -151,9 +151,9 @@ async function judge(
   const read = async (object: Unknown) => ({ object, outcome: await readBlock(deps, object, signal) });
   for await (const { object, outcome } of mapAhead(doubtful, CONCURRENT_READS, read)) {
     if (outcome.type === "gone") continue;
-    const origin = outcome.type === "read" ? outcome.meta.origin : undefined;
+    const meta = outcome.type === "read" ? outcome.meta : undefined;
     const { index } = deps.state();
-    const verdict = object.level === 0 ? judgeSegment(outcome) : judgeOutput(origin, (id) => index.has(id));
+    const verdict = object.level === 0 ? judgeSegment(outcome) : judgeOutput(meta, (id) => index.has(id));
     if (verdict === "orphan") orphans.push(object);
     else counts[verdict]++;
   }

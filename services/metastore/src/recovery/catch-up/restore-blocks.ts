@@ -1,3 +1,4 @@
+import { isDaySummary } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
 import { mapAhead, type Clock, type Random } from "@hearth/runtime";
@@ -53,8 +54,12 @@ export async function restoreBlocks(
   const segments = objects.filter(({ isSegment }) => isSegment);
   const recent: RecentBlock[] = segments.map(({ id }) => ({ id, sources: undefined }));
   const outputs = objects.filter(({ isSegment }) => !isSegment);
-  for await (const { meta } of readAll(deps, outputs, signal))
+  /** Registering the summary of a day is safe too: if it is unknown, that gets it removed. */
+  const summaries = new Set<string>();
+  for await (const { meta } of readAll(deps, outputs, signal)) {
     recent.push({ id: meta.id, sources: meta.origin?.sources });
+    if (isDaySummary(meta)) summaries.add(meta.id);
+  }
   const verdict = await judgeRecent(recent, {
     isRegistered: (id) => state().index.has(id),
     isBuried: (id) => state().compaction.tombstones.has(id),
@@ -68,7 +73,7 @@ export async function restoreBlocks(
   if (wanted.size > 0)
     await register(
       deps,
-      segments.filter(({ id }) => wanted.has(id)),
+      objects.filter(({ id, isSegment }) => wanted.has(id) && (isSegment || summaries.has(id))),
       signal,
     );
 }

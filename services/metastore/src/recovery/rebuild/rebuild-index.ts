@@ -1,4 +1,5 @@
 import { createClient, type Transport } from "@connectrpc/connect";
+import { isDaySummary } from "@hearth/block";
 import type { ObjectStore } from "@hearth/object-store";
 import { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { bufferAhead, type Clock, mapAhead, type Random } from "@hearth/runtime";
@@ -176,7 +177,8 @@ class Rebuild {
     for await (const { entry, outcome } of this.#readAll(merged, signal)) {
       if (outcome.type !== "read") continue;
       this.#count({ read: this.#counts.read + 1 });
-      this.#inventory.noteMerged(entry, outcome.meta);
+      // The summary of a day replaces nothing. The metastore removes it unless it knows it.
+      if (!isDaySummary(outcome.meta)) this.#inventory.noteMerged(entry, outcome.meta);
     }
   }
 

@@ -318,11 +318,15 @@ describe("judgeOutput", () => {
     { name: "all sources are gone", registered: [], want: "orphan" },
   ])("$name: $want", ({ registered, want }) => {
     const origin = { sources: [first, second], outputCount: 1 };
-    expect(judgeOutput(origin, (id) => registered.includes(id))).toBe(want);
+    expect(judgeOutput({ level: 1, origin }, (id) => registered.includes(id))).toBe(want);
   });
 
   it("cannot judge an output without its sources", () => {
-    expect(judgeOutput(block(first).origin, () => false)).toBe("unreadable");
+    expect(judgeOutput(block(first), () => false)).toBe("unreadable");
+  });
+
+  it("takes the summary of a day for an orphan, although it has no origin", () => {
+    expect(judgeOutput({ level: 7 }, () => true)).toBe("orphan");
   });
 });
 

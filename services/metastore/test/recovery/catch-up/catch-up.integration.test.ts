@@ -130,6 +130,24 @@ describe("an older copy of a metastore's disk", () => {
     expect(await firstFullAnswer(await restart("copy"))).toEqual(idsOf(want));
   });
 
+  it.each([
+    { name: "alone", compacted: [], want: [early] },
+    { name: "in a rebuild", compacted: [late, ...outputs], want: outputs },
+  ])(
+    "has an unknown summary of a day removed, and takes it for nothing else: $name",
+    async ({ compacted, want }) => {
+      await store((await restart("disk")).nodes, early);
+      const summary = blockObject(ulidAt(START_MS, random), { shard: 1, tenant: "acme", level: 7, datasets });
+      await putObjects(bucket, [summary, ...compacted]);
+      const node = await restart("disk", { cleanupDelayMs: 0 });
+      expect(await firstFullAnswer(node)).toEqual(idsOf(want));
+      const { deletions } = await node.compaction.pollJobs({ worker: "w", jobCapacity: 10 });
+      expect(deletions.flatMap(({ objects }) => objects.map(({ block }) => block))).toContain(
+        summary.meta.id,
+      );
+    },
+  );
+
   it("warns for as long as the bucket has a recent block of a newer format", async () => {
     await store((await restart("disk")).nodes, early);
     await putObjects(bucket, [blockObject(late.meta.id, { ...late.meta, formatVersion: 4 })]);

@@ -72,7 +72,7 @@ export function fetchStacks(
   call: MergeCall,
 ): Promise<Uint8Array[]> {
   const { selector = {}, maxNodes } = query;
-  return readTrees(frontend, { sides: [query], maxNodes }, call, async (reader) => {
+  return readTrees(frontend, { sides: [query], maxNodes, readsSamples: true }, call, async (reader) => {
     const plan = reader.plans[0]!;
     const read = async (shortening: Shortening = { case: undefined }, maxStacks = 0) => {
       const reports = await plan.read({ case: "pprof", value: { selector, shortening, maxStacks } });

@@ -62,32 +62,42 @@ export async function fetchDiffTrees(
   return { left: trees[0]!, right: trees[1]! };
 }
 
-/** Lets `work` ask any number of questions about the same blocks. It may be started again. */
+/**
+ * Lets `work` ask any number of questions about the same blocks. It may be started again.
+ *
+ * @param query.readsSamples - whether `work` also has questions that summaries cannot answer.
+ */
 export function readTrees<T>(
   frontend: QueryFrontend,
-  {
-    sides,
-    maxNodes = 0,
-  }: { readonly sides: readonly TreeSelection[]; readonly maxNodes?: number | undefined },
+  query: {
+    readonly sides: readonly TreeSelection[];
+    readonly maxNodes?: number | undefined;
+    readonly readsSamples?: true;
+  },
   call: MergeCall,
   work: (reader: TreeReader) => Promise<T>,
 ): Promise<T> {
+  const { sides, maxNodes = 0, readsSamples } = query;
   const leafNodes = Math.max(MIN_LEAF_NODES, 2 * SKETCH_MARGIN * maxNodes);
   const maxLeaves = Math.max(MIN_LEAVES, Math.ceil(roundNodesOf(frontend) / sides.length / leafNodes));
   const scopes = sides.map(
-    ({ range, matchers }) =>
+    ({ range, matchers, selector }) =>
       range && {
         tenants: call.tenants,
         range,
         matchers: [...matchers, NOT_STRIPPED],
         sections: SAMPLE_SECTIONS,
-        summaries: true,
+        summaries: !readsSamples && !selectsIds(selector),
         maxLeaves,
       },
   );
   return frontend.executor.withPlans(scopes, call, (plans, signal) =>
     work(new TreeReader(frontend, { sides, plans }, { ...call, signal })),
   );
+}
+
+function selectsIds({ spanIds, traceIds, profileIds }: TreeSelection["selector"] = {}): boolean {
+  return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
 }
 
 /** Reads the trees of one selection, or of the sides of a comparison. See docs/long-ranges.md. */

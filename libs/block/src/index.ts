@@ -7,7 +7,7 @@ export type {
   SectionKind,
 } from "./block-meta.ts";
 export { hasSection, INDEXED_LABELS, isLog } from "./block-meta.ts";
-export { BlockWriter, type BlockIdentity } from "./block-writer.ts";
+export { BlockWriter, SETTLED_LEVEL, type BlockIdentity } from "./block-writer.ts";
 export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput } from "./build-segment.ts";
 export {
   blockMetaFromWire,

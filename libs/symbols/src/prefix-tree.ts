@@ -33,7 +33,7 @@ export class PrefixTree {
   /** Returns the node for a call from `parent` to `frame`, adding the node first if it is new. */
   child(parent: number, frame: number): number {
     const first = this.#firstChild[parent]!;
-    if (first === 0) return this.#add(parent, frame);
+    if (first === 0) return this.add(parent, frame);
     return this.frame[first] === frame ? first : this.#branch(parent, frame);
   }
 
@@ -51,7 +51,7 @@ export class PrefixTree {
     const slots = this.#branches;
     const at = this.#slotOf(parent, frame);
     if (slots[at] !== 0) return slots[at]!;
-    const node = (slots[at] = this.#add(parent, frame));
+    const node = (slots[at] = this.add(parent, frame));
     if (++this.#branchCount * 2 >= slots.length) this.#growBranches();
     return node;
   }
@@ -79,7 +79,8 @@ export class PrefixTree {
     }
   }
 
-  #add(parent: number, frame: number): number {
+  /** Adds a node without looking for an equal one. {@link child} may not find it later. */
+  add(parent: number, frame: number): number {
     const node = this.count++;
     if (node === this.parent.length) {
       this.parent = grown(this.parent, node + 1, this.#memory);

@@ -44,10 +44,16 @@ export function identifyFrame(name: string, file: string): IdentifiedFrame {
   return { name, file, identity, isSkipped: isTrampoline(identity), joinsCaller };
 }
 
-/** Like {@link identifyFunctions}, for a caller that remembers the frames of many trees. */
+/**
+ * Like {@link identifyFunctions}, for a caller that remembers the frames of many trees.
+ *
+ * @param options.mergesSiblings - without it, siblings may have the same name. Sums by function
+ *   and by call pair allow for that, and it saves a random access to memory for each node.
+ */
 export function identifyNodes(
   frames: readonly IdentifiedFrame[],
   stored: Pick<CallNodes, "parent" | "name">,
+  { mergesSiblings } = { mergesSiblings: true },
 ): FunctionTree {
   const indexes = new Map([["", 0]]);
   const files = [""];
@@ -70,7 +76,11 @@ export function identifyNodes(
     // The root cannot take over a frame's self value.
     const skips =
       caller !== 0 && (isSkipped[name] || (joinsCaller[name] && nodes.frame[caller] === identity));
-    nodeOf[node] = skips ? caller : nodes.child(caller, identity);
+    nodeOf[node] = skips
+      ? caller
+      : mergesSiblings
+        ? nodes.child(caller, identity)
+        : nodes.add(caller, identity);
   }
   const { parent, frame, count } = nodes;
   return { names, files, parent: parent.subarray(0, count), name: frame.subarray(0, count), nodeOf };

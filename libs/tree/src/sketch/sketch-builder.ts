@@ -22,7 +22,6 @@ export interface SketchOptions {
   readonly reportNodes: number;
   /** The number of nodes to hold between parts, besides pinned ones. */
   readonly heldNodes: number;
-  /** With pins, parts must not have hidden values. */
   readonly pins?: Pins | undefined;
 }
 
@@ -31,6 +30,14 @@ export interface SketchOptions {
  * resemble each other, such as the blocks of one service, to need no second round.
  */
 export const SKETCH_MARGIN = 4;
+
+/** If another round would have to read samples again, it pays to keep more of each part. */
+const COSTLY_PART_MARGIN = 16;
+/**
+ * This many times the nodes of the answer keep all their children, if there is room. That proves
+ * the absence of a child that is heavy in other sketches, such as a function of another release.
+ */
+const PARENT_MARGIN = 1.5;
 
 const NO_NODE = 0xffff_ffff;
 
@@ -60,14 +67,40 @@ export class SketchBuilder {
     return this.#sum.nodes.count;
   }
 
-  add(part: SketchPart): void {
+  /** Whether this round looks for more nodes, which may be anywhere in a part. */
+  get isSearching(): boolean {
+    return this.#cleared.some((share) => share < 1);
+  }
+
+  /** Tells whether a part shows all that this round must count exactly. */
+  canAdd(part: SketchPart): boolean {
+    if (!part.hidden || !this.#options.pins) return true;
+    if (this.isSearching) return false;
+    const { parent, name } = part;
+    const [nameOf, hidden] = [this.#sum.namesFrom(part.names), roughValues(part.hidden)];
+    const own = new Uint32Array(parent.length);
+    for (let node = 1; node < own.length; node++) {
+      const above = own[parent[node]!]!;
+      own[node] = (above !== NO_NODE && this.#sum.nodes.find(above, nameOf(name[node]!))) || NO_NODE;
+      if (own[node] !== NO_NODE && hidden[node]! > 0) return false;
+    }
+    return hidden[0] === 0;
+  }
+
+  /**
+   * Adds a part that has passed {@link canAdd}.
+   *
+   * @param options.isCostly - whether reading the part again would take long.
+   */
+  add(part: SketchPart, { isCostly } = { isCostly: false }): void {
     const { maxNodes, heldNodes, pins } = this.#options;
     const held = part.hidden ? sumOf(part.self, part.hidden) : part.self;
     const totals = treeTotals(part.parent, held);
     if (pins) this.#addSlices(part, totals, pins.width);
-    else this.#addHeavy(part, held, totals);
+    else this.#addHeavy(part, { held, totals }, isCostly);
     if (maxNodes === 0 || this.nodeCount <= this.#cleared.length + heldNodes) return;
-    const heaviest = this.#heaviest(Math.ceil(heldNodes / 2), { keepsTies: false });
+    const count = Math.ceil(heldNodes / 2);
+    const heaviest = this.#heaviest({ count, room: count / 2, keepsTies: false });
     this.#sum = new SketchNodes();
     this.#sum.add(heaviest);
   }
@@ -76,17 +109,25 @@ export class SketchBuilder {
     const { maxNodes, reportNodes, pins } = this.#options;
     const fits = !this.#sum.hasBounds && this.nodeCount <= reportNodes;
     const count = pins || fits ? reportNodes : Math.min(reportNodes, SKETCH_MARGIN * maxNodes);
-    return this.#heaviest(maxNodes === 0 ? Infinity : count, { keepsTies: true });
+    return this.#heaviest({
+      count: maxNodes === 0 ? Infinity : count,
+      room: reportNodes - count,
+      keepsTies: true,
+    });
   }
 
   /** Adds the children of the heavy nodes. What lies below a light node is hidden in that node. */
-  #addHeavy(part: SketchPart, held: ExactColumn, totals: ExactColumn): void {
+  #addHeavy(
+    part: SketchPart,
+    { held, totals }: Record<"held" | "totals", ExactColumn>,
+    isCostly: boolean,
+  ): void {
     const { parent, name, self } = part;
     const sum = this.#sum;
     const nameOf = sum.namesFrom(part.names);
     const rough = roughValues(totals);
     const [roughSelf, roughHidden] = [roughValues(self), part.hidden && roughValues(part.hidden)];
-    const heavy = this.#heavyTotal(rough);
+    const heavy = this.#heavyTotal(rough, isCostly);
     const own = new Uint32Array(parent.length).fill(NO_NODE, 1);
     let hidden = new Float64Array(0);
     // Siblings may be the same node here. The heavy ones go first, so that the light ones find it
@@ -114,10 +155,13 @@ export class SketchBuilder {
   }
 
   /** Returns the total from which a node of a part is heavy. All are if the part fits. */
-  #heavyTotal(totals: Float64Array): number {
+  #heavyTotal(totals: Float64Array, isCostly: boolean): number {
     const { maxNodes, reportNodes, heldNodes } = this.#options;
-    const fits = !this.#sum.hasBounds && this.nodeCount + totals.length <= Math.min(reportNodes, heldNodes);
-    return maxNodes === 0 || fits ? 0 : kthLargestOf(totals, SKETCH_MARGIN * maxNodes);
+    const wide = COSTLY_PART_MARGIN * maxNodes;
+    const room = Math.min(reportNodes, heldNodes, isCostly ? Infinity : wide);
+    if (maxNodes === 0 || (!this.#sum.hasBounds && this.nodeCount + totals.length <= room)) return 0;
+    const count = isCostly ? Math.min(wide, Math.floor(heldNodes / 4)) : 0;
+    return kthLargestOf(totals, Math.max(SKETCH_MARGIN * maxNodes, count));
   }
 
   /** Adds the pinned nodes, and all that lies below those of their children that are examined. */
@@ -155,9 +199,10 @@ export class SketchBuilder {
   /**
    * Picks the pinned nodes, and the `count` others that may be the heaviest.
    *
-   * @param keepsTies - also picks all that would be in the answer if there were no other sketch.
+   * @param options.room - how many more may be picked for {@link PARENT_MARGIN}.
+   * @param options.keepsTies - also picks all that would be in the answer if there were no other sketch.
    */
-  #heaviest(count: number, { keepsTies }: { keepsTies: boolean }): Sketch {
+  #heaviest({ count, room, keepsTies }: { count: number; room: number; keepsTies: boolean }): Sketch {
     const measures = this.#sum.measure();
     const { lower, upper } = measures;
     const first = Math.max(1, this.#cleared.length);
@@ -165,19 +210,35 @@ export class SketchBuilder {
     if (upper.length - first <= count) return this.#sum.pick(isKept, measures);
     const last = kthLargestOf(upper.subarray(first), count);
     const shown = keepsTies ? kthLargestOf(lower.subarray(1), this.#options.maxNodes) : Infinity;
-    let room = count;
-    for (let node = first; node < upper.length; node++) if (upper[node]! > last) room--;
+    let tiesLeft = count;
+    for (let node = first; node < upper.length; node++) if (upper[node]! > last) tiesLeft--;
     for (let node = first; node < upper.length; node++) {
-      const isHeavy = upper[node]! > last || (upper[node] === last && room-- > 0);
+      const isHeavy = upper[node]! > last || (upper[node] === last && tiesLeft-- > 0);
       if (!isHeavy && lower[node]! < shown) isKept[node] = 0;
     }
-    return this.#sum.pick(isKept, measures);
+    return this.#sum.pick(this.#withAllChildren(isKept, upper, room) ?? isKept, measures);
+  }
+
+  /** Returns undefined if that would add more than `room` nodes. */
+  #withAllChildren(isKept: Uint8Array, upper: Float64Array, room: number): Uint8Array | undefined {
+    const { parent } = this.#sum.nodes;
+    const heavy = kthLargestOf(upper, Math.ceil(PARENT_MARGIN * this.#options.maxNodes));
+    const isWanted = isKept.slice();
+    for (let node = 1, left = room; node < isKept.length; node++) {
+      if (isKept[node] === 1 || isKept[parent[node]!] === 0 || upper[parent[node]!]! < heavy) continue;
+      if (left-- < 1) return undefined;
+      isWanted[node] = 1;
+    }
+    return isWanted;
   }
 }
 
 function sumOf(a: ExactColumn, b: ExactColumn): ExactColumn {
   const sums = new ExactSums(a.low.length);
-  for (const { low, high } of [a, b]) for (let i = 0; i < low.length; i++) sums.add(i, low[i]!, high?.[i]);
+  for (let i = 0; i < a.low.length; i++) {
+    sums.add(i, a.low[i]!, a.high?.[i]);
+    if (b.low[i] !== 0 || b.high) sums.add(i, b.low[i]!, b.high?.[i]);
+  }
   return sums;
 }
 

@@ -28,6 +28,9 @@ export interface CallTree {
   readonly frame: Uint32Array;
 }
 
+/** The ID of a table that belongs to one dataset or query, and so appears in no cache key. */
+export const NO_ID = -1;
+
 /** A call tree into which the stack traces of datasets are merged. It only grows. */
 export class CallTable {
   /** Identifies the table in cache keys, because the number of a node is valid only in it. */
@@ -71,6 +74,17 @@ export class CallTable {
     return nodeOf;
   }
 
+  /** Like {@link merge}, for the nodes of another call tree. */
+  mergeTree({ frames: { strings, name, file, isAddress }, parent, frame }: CallTree): Uint32Array {
+    const text = this.#stringsFrom(strings);
+    const frames = name.map((_, i) => this.#frames.intern(text(name[i]!), text(file[i]!)));
+    for (const [i, own] of frames.entries()) if (isAddress[i]) this.#markAddress(own);
+    const nodes = this.#nodes;
+    const nodeOf = new Uint32Array(parent.length);
+    for (let i = 1; i < parent.length; i++) nodeOf[i] = nodes.child(nodeOf[parent[i]!]!, frames[frame[i]!]!);
+    return nodeOf;
+  }
+
   /** Returns the tree as it is now, without copying it. */
   view(): CallTree {
     const { parent, frame, count } = this.#nodes;
@@ -83,10 +97,18 @@ export class CallTable {
     };
   }
 
-  #framesOfLines({ strings: { bytes, offsets }, functions, lines }: Symbols): Uint32Array {
+  /** Returns a function that translates an index into `strings` to one into the table's. */
+  #stringsFrom({ bytes, offsets }: StringColumn): (index: number) => number {
     const own = new Uint32Array(offsets.length);
-    const text = (i: number): number =>
-      (own[i] ||= this.#strings.intern(bytes, offsets[i]!, offsets[i + 1]!));
+    return (i) => (own[i] ||= this.#strings.intern(bytes, offsets[i]!, offsets[i + 1]!));
+  }
+
+  #markAddress(frame: number): void {
+    (this.#isAddress = grown(this.#isAddress, frame + 1))[frame] = 1;
+  }
+
+  #framesOfLines({ strings, functions, lines }: Symbols): Uint32Array {
+    const text = this.#stringsFrom(strings);
     const frames = new Uint32Array(functions.name.length);
     for (let i = 0; i < frames.length; i++)
       frames[i] = this.#frames.intern(text(functions.name[i]!), text(functions.filename[i]!));
@@ -105,7 +127,7 @@ export class CallTable {
       const binary = (binaries[mapping[i]!] ??= binaryName(bytes.subarray(offsets[path], offsets[path + 1])));
       const name = frameName(binary, { low: addressLow[i]!, high: addressHigh[i]! });
       frames[i] = this.#frames.intern(this.#strings.internString(name), 0);
-      (this.#isAddress = grown(this.#isAddress, frames[i]! + 1))[frames[i]!] = 1;
+      this.#markAddress(frames[i]!);
     }
     return frames;
   }

@@ -1,7 +1,7 @@
 import type { DatasetMeta } from "@hearth/block";
 import type { Symbols } from "@hearth/symbols";
 import type { LeafTables } from "../queries/accumulator.ts";
-import { CallTable, summaryTree } from "./call-table.ts";
+import { CallTable, NO_ID, summaryTree } from "./call-table.ts";
 import type { SummarySource } from "./summary-source.ts";
 import type { DatasetSource } from "./dataset-source.ts";
 import type { Needs, Numbered, Selection, SummarySelection } from "./selection.ts";
@@ -11,8 +11,6 @@ import { SharedSymbols } from "./shared-symbols.ts";
 const SMALL_SAMPLES = 2 ** 18;
 /** Merging a larger summary into the shared table would cost more than reading its top. */
 const SMALL_SUMMARY_NODES = 2 ** 15;
-/** A table that belongs to one dataset appears in no cache key. */
-const NO_ID = -1;
 
 type Table = CallTable | SharedSymbols;
 
@@ -48,10 +46,15 @@ export class DatasetStacks {
     };
   }
 
-  /** Reads a summary that stands for `source`, and possibly for other datasets too. */
+  /**
+   * Reads a summary that stands for `source`, and possibly for other datasets too.
+   *
+   * @param minNodes - how many of its heaviest nodes are needed.
+   */
   async ofSummary(
     source: DatasetSource,
     summary: SummarySource,
+    minNodes: number,
     signal: AbortSignal,
   ): Promise<SummarySelection> {
     const { service } = source.meta;
@@ -64,7 +67,7 @@ export class DatasetStacks {
       const { numberOf, self } = await source.remember(`${summary.key}/${table.id}`, merge, signal);
       return { service, calls: { table, isShared: true, numberOf }, self, hidden: undefined };
     }
-    const { symbols, self, hidden } = await summary.read(this.#needs.summaryNodes!, signal);
+    const { symbols, self, hidden } = await summary.read(minNodes, signal);
     const calls = summary.hasUnnamedFrames
       ? ownCalls([await source.named(symbols, signal)])
       : asItIs(summaryTree(symbols), self.low.length);
@@ -98,7 +101,7 @@ function ownStacks(all: readonly Symbols[]): Numbered<Symbols> {
 function asItIs<View>(view: View, count: number): Numbered<View> {
   const numberOf = new Uint32Array(count);
   for (let i = 0; i < count; i++) numberOf[i] = i;
-  return { table: { count, view: () => view }, isShared: false, numberOf };
+  return { table: { count, view: () => view }, isShared: false, numberOf, isAsStored: true };
 }
 
 /** A log has one set of symbols for each batch. Their stack traces are numbered consecutively. */

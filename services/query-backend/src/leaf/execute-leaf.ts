@@ -144,18 +144,20 @@ async function findSummaries(
 async function startSummaries(
   source: DatasetSource,
   summaries: readonly SummarySource[],
-  { plan: { stacks }, sums }: { plan: ReadPlan; sums: LeafSums },
+  { plan: { stacks, needs }, sums }: { plan: ReadPlan; sums: LeafSums },
   signal: AbortSignal,
 ): Promise<() => Promise<void>> {
-  const read = (summary: SummarySource): Promise<SummarySelection> =>
-    stacks.ofSummary(source, summary, signal).catch((cause: unknown) => {
+  const read = (summary: SummarySource, minNodes = needs.summaryNodes!): Promise<SummarySelection> =>
+    stacks.ofSummary(source, summary, minNodes, signal).catch((cause: unknown) => {
       const isUnreadable = cause instanceof DataLossError || cause instanceof NotFoundError;
       throw isUnreadable ? new UnreadableSummary(summary.key, { cause }) : cause;
     });
   const small = await Promise.all(summaries.map(async (each) => stacks.isSmallSummary(each) && read(each)));
   return async () => {
-    for (const [i, summary] of summaries.entries())
-      sums.addSummary(small[i] || (await read(summary)), summary.rowCount);
+    for (const [i, summary] of summaries.entries()) {
+      let top = small[i] || (await read(summary));
+      while (!sums.addSummary(top, summary.rowCount)) top = await read(summary, 4 * top.self.low.length);
+    }
   };
 }
 
@@ -241,6 +243,7 @@ function combinedNeeds(all: readonly Needs[], usesSummaries: boolean): Needs {
     samples: all.some((needs) => needs.samples),
     calls: all.some((needs) => needs.calls),
     symbols: all.some((needs) => needs.symbols),
-    summaryNodes: isSummarized ? Math.max(...all.map((needs) => needs.summaryNodes!)) : 0,
+    // Several queries read whole summaries, so that none refuses what another has already added.
+    summaryNodes: isSummarized ? (all.length === 1 ? all[0]!.summaryNodes! : Infinity) : 0,
   };
 }

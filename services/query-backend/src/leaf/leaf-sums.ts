@@ -21,9 +21,12 @@ export class LeafSums {
     this.#repeats = new RepeatFilter(plan.needs.rows ? sources.map(({ meta }) => meta) : []);
   }
 
-  addSummary(summary: SummarySelection, rowCount: number): void {
+  /** Returns false, and adds nothing, if more of the summary must be read. */
+  addSummary(summary: SummarySelection, rowCount: number): boolean {
+    if (!this.#accumulators.every((accumulator) => accumulator.addSummary!(summary))) return false;
     this.profileCount += rowCount;
-    for (const accumulator of this.#accumulators) this.sampleCount += accumulator.addSummary!(summary);
+    this.sampleCount += summary.self.low.length;
+    return true;
   }
 
   /**

@@ -30,6 +30,8 @@ export interface Numbered<View> {
   readonly isShared: boolean;
   /** The entry of each stack trace. */
   readonly numberOf: Uint32Array;
+  /** Whether each stack trace is the entry with the same number. */
+  readonly isAsStored?: true;
 }
 
 /**

@@ -17,8 +17,8 @@ export interface Accumulator {
   endDataset?(): void;
   /** Takes the pages in place of `add`, so that the result of a dataset can be cached. */
   readonly reducer?: Reducer;
-  /** Required with `Needs.summaryNodes`. Returns the number of sums read. */
-  addSummary?(summary: SummarySelection): number;
+  /** Required with `Needs.summaryNodes`. Returns false if it needs nodes that are still hidden. */
+  addSummary?(summary: SummarySelection): boolean;
   /** Tells whether the query has exceeded a limit, so that further datasets would be of no use. */
   hasGivenUp?(): boolean;
   report(): LeafReport;

@@ -35,11 +35,11 @@ import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { Matcher } from "../request/selectors.ts";
 import type { QueryRange } from "../request/time-range.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
-import { selectsWholeDays, withDaySummaries } from "./day-summaries.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
 import type { PartialResults } from "./partial-results.ts";
 import { leafDeletions, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
+import { selectsWholeTypes, withSummaries } from "./planned-summaries.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
 import { QueryProgress } from "./query-progress.ts";
 import { RunningQueries } from "./running-queries.ts";
@@ -244,14 +244,14 @@ export class QueryExecutor {
   /** Fetches the metadata of blocks that may hold matching profiles. */
   async #findBlocks(scope: QueryScope, { signal, warnings }: QueryContext): Promise<readonly PlannedBlock[]> {
     const { tenants, range, matchers, sections } = scope;
-    const daySummaries = scope.summaries && selectsWholeDays(matchers) && { daySummaries: true };
+    const daySummaries = scope.summaries && selectsWholeTypes(matchers) && { daySummaries: true };
     const request = { tenants: [...tenants], ...wireRange(range), matchers: [...matchers], ...daySummaries };
     const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
     if (response.newBlocksWait) warnings.add(UNREGISTERED_WARNING);
     const blocks = await this.#inTurns(plannedBlocks(response, sections), signal);
     const metadataBytes = blocks.reduce((sum, { metaSizeBytes }) => sum + metaSizeBytes, 0);
     this.#countFetched(tenants, "metastore", metadataBytes);
-    return this.#inTurns(withDaySummaries(blocks, sections), signal);
+    return daySummaries ? this.#inTurns(withSummaries(blocks, scope), signal) : blocks;
   }
 
   /** A query for a whole tenant can have too many blocks to handle without a pause. */

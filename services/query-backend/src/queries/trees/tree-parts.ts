@@ -1,5 +1,6 @@
 import { type ExactColumn, ExactSums } from "@hearth/columns";
-import type { CallTable, CallTree } from "../../leaf/call-table.ts";
+import { GrowableSums } from "@hearth/tree";
+import { CallTable, type CallTree, NO_ID } from "../../leaf/call-table.ts";
 import type { Reducer } from "../../leaf/dataset-results.ts";
 import type { SampleFilter } from "../../leaf/sample-filter.ts";
 import { SampleSums, type TakenSums } from "../../leaf/sample-sums.ts";
@@ -10,6 +11,7 @@ import { Subtrees } from "../../leaf/subtrees.ts";
 export interface TreePart extends CallTree {
   readonly self: ExactColumn;
   readonly hidden?: ExactColumn | undefined;
+  readonly isFromSamples?: boolean;
 }
 
 export interface TreePartsOptions {
@@ -19,7 +21,10 @@ export interface TreePartsOptions {
   readonly byService: boolean;
   /** How many sums of small datasets may wait to become parts. */
   readonly maxWaiting: number;
-  readonly take: (part: TreePart, service: string) => void;
+  /** Large parts are added up to this many nodes first, if that costs less than taking each. */
+  readonly mergedNodes: number;
+  /** Returns false if it cannot do without the part's hidden nodes. */
+  readonly take: (part: TreePart, service: string) => boolean;
 }
 
 /**
@@ -33,6 +38,7 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
   readonly #subtrees = new Subtrees();
   readonly #waiting = new Map<string, TakenSums[]>();
   #waitingCount = 0;
+  #merged: { readonly service: string; readonly table: CallTable; readonly self: GrowableSums } | undefined;
 
   constructor(options: TreePartsOptions) {
     this.#options = options;
@@ -49,35 +55,67 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
   }
 
   add(dataset: Pick<Selection, "service">, result: TakenSums | TreePart): number {
-    const { byService, maxWaiting, take } = this.#options;
-    const service = byService ? dataset.service : "";
+    const { maxWaiting } = this.#options;
+    const service = this.#serviceOf(dataset);
     if ("frames" in result) {
-      take(result, service);
+      this.#addLarge(result, service);
       return result.parent.length;
     }
     if (!this.#waiting.has(service)) this.#waiting.set(service, []);
     this.#waiting.get(service)!.push(result);
     this.#waitingCount += result.numbers.length;
-    if (this.#waitingCount > maxWaiting) this.flush();
+    if (this.#waitingCount > maxWaiting) this.#flushSmall();
     return result.numbers.length;
   }
 
-  addSummary(summary: SummarySelection): number {
+  /** Returns false, and adds nothing, if more of the summary must be read. */
+  addSummary(summary: SummarySelection): boolean {
     const { calls, self, hidden } = summary;
-    const kept = this.#options.filter.stacks(summary);
     const { table, numberOf } = calls;
-    if (calls.isShared && !kept) return this.add(summary, { numbers: numberOf, ...self });
+    const kept = this.#options.filter.stacks(summary);
     if (kept) {
       this.#sums.reserve(table.count);
       this.#sums.addTaken({ numbers: numberOf, ...self }, kept);
-      return this.add(summary, this.take(summary));
+      this.add(summary, this.take(summary));
+    } else if (calls.isShared) this.add(summary, { numbers: numberOf, ...self });
+    else {
+      const part = { ...table.view(), self: byNode(self, calls), hidden: hidden && byNode(hidden, calls) };
+      return this.#addLarge(part, this.#serviceOf(summary));
     }
-    const byNode = (column: ExactColumn): ExactColumn => sumsByNode(column, numberOf, table.count);
-    return this.add(summary, { ...table.view(), self: byNode(self), hidden: hidden && byNode(hidden) });
+    return true;
   }
 
-  /** Turns the waiting sums into parts. Call this after the last dataset. */
+  /** Turns all that is waiting into parts. Call this after the last dataset. */
   flush(): void {
+    this.#flushMerged();
+    this.#flushSmall();
+  }
+
+  #serviceOf({ service }: Pick<Selection, "service">): string {
+    return this.#options.byService ? service : "";
+  }
+
+  #addLarge(part: TreePart, service: string): boolean {
+    const { mergedNodes, take } = this.#options;
+    const { length } = part.parent;
+    if (part.hidden || 2 * length > mergedNodes) return take(part, service);
+    if (this.#merged?.service !== service || this.#merged.table.count + length > mergedNodes)
+      this.#flushMerged();
+    this.#merged ??= { service, table: new CallTable(NO_ID, length), self: new GrowableSums() };
+    const { table, self } = this.#merged;
+    const nodeOf = table.mergeTree(part);
+    for (let node = 1; node < length; node++) self.addFrom(nodeOf[node]!, part.self, node);
+    return true;
+  }
+
+  #flushMerged(): void {
+    if (!this.#merged) return;
+    const { service, table, self } = this.#merged;
+    this.#merged = undefined;
+    this.#options.take({ ...table.view(), self: self.view(table.count) }, service);
+  }
+
+  #flushSmall(): void {
     const { shared, take } = this.#options;
     for (const [service, all] of this.#waiting) {
       this.#sums.reserve(shared.count);
@@ -90,8 +128,16 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
 
   #partOf(whole: CallTree, sums: TakenSums): TreePart {
     const { nodeOf, ...tree } = this.#subtrees.of(whole, sums.numbers);
-    return { ...tree, self: sumsByNode(sums, nodeOf, tree.parent.length) };
+    return { ...tree, self: sumsByNode(sums, nodeOf, tree.parent.length), isFromSamples: true };
   }
+}
+
+function byNode(
+  values: ExactColumn,
+  { table, numberOf, isAsStored }: SummarySelection["calls"],
+): ExactColumn {
+  const hasEmptyRoot = values.low[0] === 0 && !values.high;
+  return isAsStored && hasEmptyRoot ? values : sumsByNode(values, numberOf, table.count);
 }
 
 /** Like {@link movedSums}, but the root stays 0, because a sample without frames doesn't count. */

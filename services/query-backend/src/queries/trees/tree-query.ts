@@ -4,7 +4,7 @@ import type { TreeQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/sample-filter.ts";
 import type { Accumulator, LeafTables } from "../accumulator.ts";
 import { ServiceTotals } from "../functions/service-totals.ts";
-import { sumsByNode, type TreePart, TreeParts } from "./tree-parts.ts";
+import { movedSums, sumsByNode, type TreePart, TreeParts } from "./tree-parts.ts";
 import {
   calleeView,
   callerViews,
@@ -22,24 +22,36 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
   const heldNodes = Math.max(limits.heldNodes, 2 * maxNodes);
   const sketch = new SketchBuilder({ maxNodes, reportNodes: reportNodes || heldNodes, heldNodes, pins });
   const totals = query.totals && new ServiceTotals(query.totals);
-  const take = (part: TreePart, service: string): void => {
+  const take = (part: TreePart, service: string): boolean => {
     let known: FunctionPart | undefined;
     const functions = (): FunctionPart => {
       if (known) return known;
       const tree = tables.identities().functionsOf(part);
-      return (known = { ...tree, self: sumsByNode(part.self, tree.nodeOf, tree.parent.length) });
+      const hidden = part.hidden && movedSums(part.hidden, tree.nodeOf, tree.parent.length);
+      return (known = { ...tree, self: sumsByNode(part.self, tree.nodeOf, tree.parent.length), hidden });
     };
     totals?.add(functions(), service);
-    for (const view of viewsOf(query, { part, service, functions }, heldNodes)) sketch.add(view);
+    for (const view of viewsOf(query, { part, service, functions }, heldNodes)) {
+      if (!sketch.canAdd(view)) return false;
+      sketch.add(view, { isCostly: part.isFromSamples ?? false });
+    }
     if (maxNodes === 0 && sketch.nodeCount > limits.maxNodes) throw tooManyNodes(limits.maxNodes);
+    return true;
   };
   const filter = new SampleFilter(query.selector, tables);
-  const parts = new TreeParts({ filter, shared: calls, byService, maxWaiting: 4 * limits.heldNodes, take });
+  const parts = new TreeParts({
+    filter,
+    shared: calls,
+    byService,
+    maxWaiting: 4 * limits.heldNodes,
+    mergedNodes: totals ? limits.heldNodes : 0,
+    take,
+  });
   return {
     needs: {
       rows: true,
       calls: true,
-      ...(filter.allowsSummaries && { summaryNodes: summaryNodesOf(query, filter) }),
+      ...(filter.allowsSummaries && { summaryNodes: summaryNodesOf(query, filter, sketch) }),
     },
     reducer: parts,
     addSummary: (summary) => parts.addSummary(summary),
@@ -75,11 +87,12 @@ function viewsOf(
   }
 }
 
-/** Only a first round over unchanged stacks can do without the light nodes of a summary. */
-function summaryNodesOf({ view = "names", maxNodes, pins, totals }: TreeQuery, filter: SampleFilter): number {
-  const keepsStacks = ["names", "named", "frames"].includes(view) && !filter.dropsSamples;
+/** Totals, filters and searches need the light nodes of a summary too. */
+function summaryNodesOf(query: TreeQuery, filter: SampleFilter, sketch: SketchBuilder): number {
+  const { path = [], maxNodes, totals } = query;
+  const needsAll = path.length > 0 || filter.dropsSamples || totals || sketch.isSearching;
   // Many of the nodes that are read are light children of heavy ones.
-  return keepsStacks && maxNodes && !pins && !totals ? 2 * SKETCH_MARGIN * maxNodes : Infinity;
+  return maxNodes && !needsAll ? 2 * SKETCH_MARGIN * maxNodes : Infinity;
 }
 
 function tooManyNodes(limit: number): Error {

@@ -8,6 +8,8 @@ import { movedSums, sumsByNode, type TreePart } from "./tree-parts.ts";
 /** A part by the identities of its functions. */
 export interface FunctionPart extends FunctionTree {
   readonly self: ExactColumn;
+  /** Only the view of all functions allows hidden values. */
+  readonly hidden: ExactColumn | undefined;
 }
 
 export function nameView({ frames, frame, ...rest }: TreePart): SketchPart {

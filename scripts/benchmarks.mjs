@@ -2,6 +2,11 @@ import { listOf, usageOf } from "./entry-points.mjs";
 
 /** The benchmarks that are programs of their own. */
 export const PROGRAMS = {
+  aging: {
+    about: "Queries and merges days of a busy service whose stacks keep growing.",
+    needs: "Linux",
+    file: "bench/aging/run.ts",
+  },
   backlog: {
     about: "Compacts a backlog of segments while profiles arrive.",
     needs: "Linux",

@@ -68,7 +68,7 @@ class UsedStacks {
 function seriesOfPod({ pod, region, release }: ProfileHead, { sampleType }: (typeof TYPES)[number]): Series {
   const labels = { __name__: "process_cpu", service_name: SERVICE, pod, version: `1.${release}`, region };
   const list = Object.entries(labels).map(([name, value]) => ({ name, value }));
-  return seriesOf(list, { sampleType, periodType: CPU }, {});
+  return seriesOf(list, { sampleType, periodType: CPU }, { renameWallCpu: false });
 }
 
 function rowsOf(pods: readonly ProfileHead[][], samplesPerProfile: number): Omit<RowColumns, "firstSample"> {

@@ -1,9 +1,10 @@
 /**
  * `517cc557.tar.gz` is a data folder that the server of that commit left behind when it was killed.
  * It has a log of state version 7, a snapshot, segments of the formats 2 and 3, and a compacted
- * block of format 2. Never regenerate it with a later build.
+ * block of format 2. `merged-v3.bin` is a compacted block of format 3. Never regenerate them with a
+ * later build.
  */
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
@@ -28,6 +29,12 @@ afterEach(() => folder.remove());
 const at = (path: string): string => join(folder.path, path);
 const mark = (version: number): void => writeFileSync(at("metastore/raft/state-version"), `${version}\n`);
 const loseMetastore = (): void => rmSync(at("metastore"), { recursive: true });
+
+function keepOnlyBlocksOfFormat3(): void {
+  loseMetastore();
+  for (const path of globSync(at("bucket/blocks/**/block.bin")))
+    copyFileSync(join(import.meta.dirname, "merged-v3.bin"), path);
+}
 
 /** Returns the path of everything below `path`, with the bytes of the files. */
 function contentOf(path: string): Record<string, string> {
@@ -66,6 +73,11 @@ describe("the data of another version", () => {
       prepare: loseMetastore,
       command: "rebuild-index",
       want: OLDER_BLOCK,
+    },
+    {
+      name: "a server that has only blocks of format 3",
+      prepare: keepOnlyBlocksOfFormat3,
+      want: /block blocks\S+ was written by an older version .*version=3 supported=4/u,
     },
     {
       name: "a server that is too old",

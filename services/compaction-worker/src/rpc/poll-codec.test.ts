@@ -162,7 +162,7 @@ describe("decodeAnswer", () => {
   });
 
   it("does not start a job with a source of a newer format", () => {
-    const sources = [{ ...blockMetaToWire(output), formatVersion: 4 }];
+    const sources = [{ ...blockMetaToWire(output), formatVersion: 5 }];
     const response = create(PollJobsResponseSchema, { compactions: [{ claim: wireClaim, sources }] });
     expect(decodeAnswer(response)).toMatchObject({
       jobs: [],

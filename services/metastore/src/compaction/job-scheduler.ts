@@ -15,7 +15,6 @@ import {
   type Job,
   type JobTable,
   type RemovalJob,
-  type Setback,
 } from "./job-table.ts";
 import type { Poll, SourceFault } from "./poll.ts";
 import { dueRewrites, hasDueRewrite, type RewriteView } from "./rewrites.ts";
@@ -127,9 +126,9 @@ export class JobScheduler {
     holdFitting(waiting.filter((job) => !isTierJob(job)));
     // `readyJobs` returns at most one job per queue, but a long queue may hold enough blocks for
     // several jobs. Repeat until no more jobs can be assigned.
-    for (let isNew = true; isNew && room > 0;) {
+    for (let isNew = true; isNew;) {
       isNew = false;
-      for (const ready of this.readyJobs(settings, nowMs)) {
+      for (const ready of room > 0 ? this.readyJobs(settings, nowMs) : []) {
         const ids = ready.blocks.map(({ id }) => id);
         const blocks = ready.blocks.slice(0, this.#fittingCount(ids, jobMemoryBytes));
         hold(this.#beginCompaction({ ...ready, blocks }));

@@ -199,7 +199,7 @@ describe("a poll for jobs", () => {
     expect((await fixture.poll()).removals).toMatchObject([{ objects: [{ shard: 1 }] }]);
   });
 
-  it.each([2, 4])("is not logged if it reports an output of format %i", async (formatVersion) => {
+  it.each([3, 5])("is not logged if it reports an output of format %i", async (formatVersion) => {
     const fixture = new Fixture();
     const outcome = { case: "compacted" as const, value: { outputs: [{ formatVersion }] } };
     const request = create(PollJobsRequestSchema, {

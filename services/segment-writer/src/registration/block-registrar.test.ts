@@ -24,14 +24,14 @@ describe("BlockRegistrar", () => {
   });
 
   it("starts with the block format that all versions read, and then follows the metastore", async () => {
-    const answers = [0, 4, 0, 3];
+    const answers = [0, 5, 0, 4];
     const { registrar } = harness(answers.map((blockFormat) => ({ blockFormat })));
     const formats = [registrar.blockFormat];
     for (const call of answers.keys()) {
       await registrar.register(...block(`block-${call}`));
       formats.push(registrar.blockFormat);
     }
-    expect(formats).toEqual([3, 3, 4, 4, 3]);
+    expect(formats).toEqual([4, 4, 5, 5, 4]);
   });
 
   it("combines blocks that arrive together or during a proposal", async () => {

@@ -170,7 +170,7 @@ describe("a sweep", () => {
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 4 });
   });
 
-  it.each([2, 4])("leaves blocks of format %i alone, but notes a damaged segment", async (formatVersion) => {
+  it.each([3, 5])("leaves blocks of format %i alone, but notes a damaged segment", async (formatVersion) => {
     const fixture = await Fixture.old();
     const damaged = { ...fixture.segment(), bytes: new Uint8Array(50) };
     const others = [fixture.segment(), fixture.output(damaged)].map(({ meta }) =>

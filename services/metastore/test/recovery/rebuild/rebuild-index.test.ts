@@ -82,8 +82,8 @@ describe("a rebuilt index", () => {
   });
 
   it.each([
-    { formatVersion: 2, level: 0, tenant: "", want: /an older version.*version=2 supported=3/u },
-    { formatVersion: 4, level: 1, tenant: "acme", want: /a newer version.*version=4 supported=3/u },
+    { formatVersion: 3, level: 0, tenant: "", want: /an older version.*version=3 supported=4/u },
+    { formatVersion: 5, level: 1, tenant: "acme", want: /a newer version.*version=5 supported=4/u },
   ])("is not finished without a block of format $formatVersion", async ({ want, ...fields }) => {
     await putObjects(bucket, [blockObject(ulidAt(START_MS, seededRandom(1)), fields)]);
     await expect(run(new RegisteringState())).rejects.toThrow(want);

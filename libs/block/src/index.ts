@@ -72,8 +72,8 @@ export {
   isDaySummary,
   MIN_COVERED_BYTES,
   MIN_COVERED_COUNT,
-} from "./summary/days.ts";
-export { sumUpDay } from "./summary/sum-up-day.ts";
+} from "./days/days.ts";
+export { sumUpDay } from "./days/sum-up-day.ts";
 export { decodeSummary, nodeCountOf, type Summary, summaryParts } from "./summary/read-summary.ts";
 export {
   decodeSummaryHead,

@@ -7,9 +7,9 @@ import { BlockWriter } from "../block-writer.ts";
 import { fetchParts, fetchSections } from "../dataset-reader.ts";
 import { MemoryPartSink } from "../part-sink.ts";
 import { DAY_MS } from "./days.ts";
-import { decodeSummary, summaryParts } from "./read-summary.ts";
+import { decodeSummary, summaryParts } from "../summary/read-summary.ts";
 import { sumUpDay } from "./sum-up-day.ts";
-import { decodeSummaryHead } from "./summary-head.ts";
+import { decodeSummaryHead } from "../summary/summary-head.ts";
 
 const MIDNIGHT_MS = 20_000 * DAY_MS;
 const LIMITS = { least: { sizeBytes: 0, count: 2 }, memoryBytes: Infinity };

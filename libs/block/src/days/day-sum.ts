@@ -4,10 +4,10 @@ import type { Series } from "@hearth/profile";
 import { PrefixTree } from "@hearth/symbols";
 import type { DatasetMeta } from "../block-meta.ts";
 import type { BlockWriter } from "../block-writer.ts";
-import { FrameTable } from "./frame-table.ts";
-import { nodeCountOf, type Summary } from "./read-summary.ts";
-import type { SummedType } from "./summary-head.ts";
-import type { SummedTree } from "./write-summary.ts";
+import { FrameTable } from "../summary/frame-table.ts";
+import { nodeCountOf, type Summary } from "../summary/read-summary.ts";
+import type { SummedType } from "../summary/summary-head.ts";
+import type { SummedTree } from "../summary/write-summary.ts";
 
 /** A node takes this much in its tree and while it is encoded. Each of its sums comes on top. */
 const NODE_BYTES = 32;

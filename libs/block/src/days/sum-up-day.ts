@@ -12,8 +12,8 @@ import { decodeSeriesSection } from "../sections/series-section.ts";
 import { PROFILE_TYPE_LABEL } from "../type-sums.ts";
 import { type Addend, DaySum } from "./day-sum.ts";
 import { DAY_SUMMARY_LEVEL, dayOf, MIN_COVERED_BYTES, MIN_COVERED_COUNT } from "./days.ts";
-import { decodeSummary, summaryParts } from "./read-summary.ts";
-import { decodeSummaryHead, type SummaryHead } from "./summary-head.ts";
+import { decodeSummary, summaryParts } from "../summary/read-summary.ts";
+import { decodeSummaryHead, type SummaryHead } from "../summary/summary-head.ts";
 
 /** Queries may read a sum whole, so it stays within this: 2.8 million nodes of a CPU profile. */
 const MAX_SUM_BYTES = 128 * 2 ** 20;

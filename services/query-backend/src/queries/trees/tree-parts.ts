@@ -73,11 +73,13 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     const { calls, self, hidden } = summary;
     const { table, numberOf } = calls;
     const kept = this.#options.filter.stacks(summary);
+    // A spread would lose `high`, which may be a getter.
+    const sums = { numbers: numberOf, low: self.low, high: self.high };
     if (kept) {
       this.#sums.reserve(table.count);
-      this.#sums.addTaken({ numbers: numberOf, ...self }, kept);
+      this.#sums.addTaken(sums, kept);
       this.add(summary, this.take(summary));
-    } else if (calls.isShared) this.add(summary, { numbers: numberOf, ...self });
+    } else if (calls.isShared) this.add(summary, sums);
     else {
       const part = { ...table.view(), self: byNode(self, calls), hidden: hidden && byNode(hidden, calls) };
       return this.#addLarge(part, this.#serviceOf(summary));

@@ -4,7 +4,7 @@ import { bench, group } from "mitata";
 
 import type { CellsQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { ALL_SAMPLES } from "../services/query-backend/src/leaf/sample-filter.ts";
-import { decodeCells } from "../services/query-frontend/src/queries/cells/decode-cells.ts";
+import { decodeCells } from "../services/query-frontend/src/queries/cells/answer/decode-cells.ts";
 import { depsOf, summedBlocks, runQuery, SAMPLES } from "./summed-blocks.ts";
 
 const BLOCKS = 4;

@@ -4,7 +4,7 @@ import { buildMergedSegment, readBlockMeta } from "@hearth/block/testing";
 import { Arena } from "@hearth/columns";
 import { bench, group } from "mitata";
 
-import type { LeafDeps } from "../services/query-backend/src/leaf/execute-leaf.ts";
+import type { LeafDeps } from "../services/query-backend/src/execute-leaf.ts";
 import type { LeafQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { ALL_SAMPLES } from "../services/query-backend/src/leaf/sample-filter.ts";
 import { Program, segmentId, segmentsOf, sourceOf } from "./program-segments.ts";

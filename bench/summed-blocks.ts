@@ -2,11 +2,7 @@ import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { systemClock, Turns } from "@hearth/runtime";
 
-import {
-  executeLeaf,
-  type LeafAnswer,
-  type LeafDeps,
-} from "../services/query-backend/src/leaf/execute-leaf.ts";
+import { executeLeaf, type LeafAnswer, type LeafDeps } from "../services/query-backend/src/execute-leaf.ts";
 import type { LeafQuery, LeafRequest } from "../services/query-backend/src/leaf/leaf-request.ts";
 import { KnownFaults } from "../services/query-backend/src/leaf/known-faults.ts";
 import { SectionCache } from "../services/query-backend/src/leaf/section-cache.ts";

@@ -9,7 +9,7 @@ import { buildProfileColumns, encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { mergePprof } from "../../services/query-frontend/src/queries/pprof/merge-pprof.ts";
+import { mergePprof } from "../../services/query-frontend/src/queries/pprof/answer/merge-pprof.ts";
 import { START_MS } from "../../services/query-frontend/test/fakes.ts";
 import {
   anyCircumstances,

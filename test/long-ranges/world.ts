@@ -14,7 +14,7 @@ import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { settle } from "@hearth/tree";
 
 import { never, sourceOf } from "../../libs/block/test/support/merge-fixture.ts";
-import { executeLeaf, type LeafDeps } from "../../services/query-backend/src/leaf/execute-leaf.ts";
+import { executeLeaf, type LeafDeps } from "../../services/query-backend/src/execute-leaf.ts";
 import { KnownFaults } from "../../services/query-backend/src/leaf/known-faults.ts";
 import type { LeafReport } from "../../services/query-backend/src/leaf/leaf-request.ts";
 import type { MemoryLimits } from "../../services/query-backend/src/leaf/memory-limits.ts";
@@ -26,7 +26,7 @@ import { encodeAnalysis } from "../../services/query-frontend/src/merge/analysis
 import {
   largestFunctions,
   overviewOf,
-} from "../../services/query-frontend/src/queries/functions/function-data.ts";
+} from "../../services/query-frontend/src/queries/functions/answer/function-data.ts";
 import { clientOf, querierClient, testFrontend } from "../../services/query-frontend/test/fakes.ts";
 
 export interface Layout {

@@ -2,14 +2,12 @@ import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 
-import { analysisQuery } from "./merge/analysis-query.ts";
+import { analysisQuery } from "./analysis-query.ts";
 import { fetchHistoryTask } from "./queries/functions/history-task.ts";
 import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
-import {
-  fetchComparisonTask,
-  fetchLabelTotalsTask,
-  fetchProfileTask,
-} from "./queries/functions/profile-tasks.ts";
+import { fetchComparisonTask } from "./queries/cells/comparison-task.ts";
+import { fetchProfileTask } from "./queries/functions/profile-task.ts";
+import { fetchLabelTotalsTask } from "./queries/usage/label-totals-task.ts";
 import { fetchLineCostsTask } from "./queries/lines/line-costs-task.ts";
 import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";

@@ -5,7 +5,7 @@ import { Turns } from "@hearth/runtime";
 import { ManualClock, type RowSketch } from "@hearth/testing";
 import { ALL, mergedTo, PPROF, segment, type StoredBlock, TREE } from "../../test/support/query-blocks.ts";
 import { contentOf } from "../../test/support/read-reports.ts";
-import { executeLeaf, type LeafAnswer } from "./execute-leaf.ts";
+import { executeLeaf, type LeafAnswer } from "../execute-leaf.ts";
 import { KnownFaults } from "./known-faults.ts";
 import type { LeafQuery, LeafRequest } from "./leaf-request.ts";
 import { SectionCache } from "./section-cache.ts";

@@ -1,6 +1,6 @@
 import type { DatasetMeta } from "@hearth/block";
 import type { Symbols } from "@hearth/symbols";
-import type { LeafTables } from "../queries/accumulator.ts";
+import type { LeafTables } from "./accumulator.ts";
 import { CallTable, NO_ID, summaryTree } from "./call-table.ts";
 import type { SummarySource } from "./summary-source.ts";
 import type { DatasetSource } from "./dataset-source.ts";

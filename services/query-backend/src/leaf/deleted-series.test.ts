@@ -8,7 +8,7 @@ import { stringAt } from "@hearth/symbols";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import { decodeTree } from "@hearth/tree";
 import fc from "fast-check";
-import { executeLeaf, type LeafDeps } from "./execute-leaf.ts";
+import { executeLeaf, type LeafDeps } from "../execute-leaf.ts";
 import type { LeafQuery, LeafReport } from "./leaf-request.ts";
 import { KnownFaults } from "./known-faults.ts";
 import { SectionCache } from "./section-cache.ts";

@@ -1,5 +1,5 @@
 import { throwIfAborted } from "@hearth/runtime";
-import type { Accumulator } from "../queries/accumulator.ts";
+import type { Accumulator } from "./accumulator.ts";
 import { findResult, readPages, type ReadPlan, type SelectedRows } from "./dataset-reads.ts";
 import type { DatasetSource } from "./dataset-source.ts";
 import { RepeatFilter } from "./repeat-filter.ts";

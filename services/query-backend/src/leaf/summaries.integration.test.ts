@@ -97,7 +97,8 @@ describe("summaries", () => {
 
   it("replace rows, samples and symbols for a flame graph", async () => {
     const block = damaged(one(), ["profiles", "samples", "symbols"]);
-    const { usage, requestCount } = await runQueries([block], { matchers: cpu });
+    const notStripped = { name: "__sampled__", matches: (value: string) => value !== "true" };
+    const { usage, requestCount } = await runQueries([block], { matchers: [...cpu, notStripped] });
     expect({ requestCount, profileCount: usage.profileCount }).toEqual({ requestCount: 1, profileCount: 4 });
   });
 

@@ -1,3 +1,4 @@
+import { VERSION_LABELS } from "@hearth/analysis/usage";
 import {
   type BlockMeta,
   type DatasetMeta,
@@ -6,6 +7,7 @@ import {
   type Section,
   type SectionKind,
 } from "@hearth/block";
+import type { LabelMatcher } from "@hearth/labels";
 import { maySumUp } from "./choose-summaries.ts";
 import type { LeafRequest } from "./leaf-request.ts";
 import { type Needs, readsSamples } from "./selection.ts";
@@ -51,6 +53,11 @@ function mustMatch({ matchers }: RunRequest): boolean {
   return matchers.every(({ name }) => INDEXED_LABELS.includes(name));
 }
 
+/** Tells whether a matcher probably selects all series of a type or none, as summaries need. */
+function selectsWholeTypes({ name }: LabelMatcher): boolean {
+  return name.startsWith("__") || [...INDEXED_LABELS, ...VERSION_LABELS].includes(name);
+}
+
 function wantedKinds(dataset: DatasetMeta, request: RunRequest): ReadonlySet<SectionKind> {
   const { needs } = request;
   const readsStacks = readsSamples(needs);
@@ -58,7 +65,7 @@ function wantedKinds(dataset: DatasetMeta, request: RunRequest): ReadonlySet<Sec
   if (isLog(dataset)) return new Set(readsStacks ? ["rows", "batches"] : ["rows"]);
   const kinds = new Set<SectionKind>(["series"]);
   if (!needs.rows) return kinds;
-  if (needs.summaryNodes && mustMatch(request) && maySumUp(dataset, request)) {
+  if (needs.summaryNodes && request.matchers.every(selectsWholeTypes) && maySumUp(dataset, request)) {
     const isSmall = ({ kind, sizeBytes }: Section): boolean =>
       kind === "sums" && sizeBytes <= SMALL_SUMS_BYTES;
     if (dataset.sections.some(isSmall)) kinds.add("sums");

@@ -27,7 +27,7 @@ import {
   type UsageQuery as WireUsageQuery,
 } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
-import type { LeafAnswer } from "../leaf/execute-leaf.ts";
+import type { LeafAnswer } from "../execute-leaf.ts";
 import { MAX_MARKED_GROUPS } from "../leaf/function-marks.ts";
 import type {
   LeafQuery,

@@ -10,7 +10,7 @@ import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/
 import { OwnerSemaphore, ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import { bufferCollector, onMemoryShort, runPoolTask, serveCalls, transferring } from "@hearth/worker-pool";
-import { executeLeaf, type LeafDeps } from "../leaf/execute-leaf.ts";
+import { executeLeaf, type LeafDeps } from "../execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
 import { memoryLimitsOf } from "../leaf/memory-limits.ts";
 import { SectionCache } from "../leaf/section-cache.ts";

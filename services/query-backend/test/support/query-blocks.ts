@@ -12,7 +12,7 @@ import {
 import { encodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { systemClock, Turns } from "@hearth/runtime";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
-import { executeLeaf, type LeafDeps } from "../../src/leaf/execute-leaf.ts";
+import { executeLeaf, type LeafDeps } from "../../src/execute-leaf.ts";
 import type {
   LeafQuery,
   LeafReport,

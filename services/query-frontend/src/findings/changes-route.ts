@@ -1,7 +1,7 @@
 import type { QueryCall } from "../query-frontend.ts";
 import type { CheckingFrontend } from "./check-runner.ts";
 import { encodeChanges } from "./list-changes.ts";
-import type { QueryParameters } from "../http/query-parameters.ts";
+import type { QueryParameters } from "../request/query-parameters.ts";
 
 /** Handles `GET /api/v1/changes`, which is `ListChanges` for scripts. No parameter is required. */
 export async function changes(

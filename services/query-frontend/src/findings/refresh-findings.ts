@@ -8,8 +8,8 @@ import { type CheckingFrontend, CHECKS_PER_TENANT } from "./check-runner.ts";
 import { CheckSession } from "./check-session.ts";
 import { fetchRunningVersions, planReviews } from "./review-schedule.ts";
 import { narrowToService, planReview, type ReviewPlan } from "./review-task.ts";
-import type { UsageParts } from "../merge/analysis-task.ts";
-import type { Review } from "./findings-task.ts";
+import type { UsageParts } from "../queries/usage/answer/decode-usage.ts";
+import type { Review } from "./answer/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 
 /** With hourly reviews, a service is scanned every hour, or every four if it has versions. */

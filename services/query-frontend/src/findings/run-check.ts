@@ -3,8 +3,9 @@ import { isGauge } from "@hearth/analysis/usage";
 import type { DueCheck, Side } from "@hearth/findings";
 
 import { fetchComparison } from "../queries/cells/comparison-query.ts";
-import { type CellSelection, fetchCells, fetchCellUsage, sampleOf } from "../queries/cells/cells-query.ts";
-import type { CheckTask, EncodedRecord } from "./findings-task.ts";
+import type { SampleSelection } from "../queries/analysis-request.ts";
+import { fetchCells, fetchCellUsage, sampleOf } from "../queries/cells/cells-query.ts";
+import type { CheckTask, EncodedRecord } from "./answer/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { profileSelection } from "../request/selectors.ts";
@@ -24,7 +25,7 @@ export async function runCheck(
 ): Promise<EncodedRecord> {
   const { maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
   const oldestMs = maxQueryLookbackMs > 0 ? frontend.clock.nowMs() - maxQueryLookbackMs : -Infinity;
-  const selectionOf = ({ labelSelector, start, end }: Side): CellSelection => ({
+  const selectionOf = ({ labelSelector, start, end }: Side): SampleSelection => ({
     matchers: profileSelection(profileTypeId, labelSelector).matchers,
     range: end > oldestMs ? { startMs: Math.max(start, oldestMs), endMs: end - 1 } : undefined,
   });

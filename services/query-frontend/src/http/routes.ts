@@ -9,7 +9,7 @@ import type { CheckingFrontend } from "../findings/check-runner.ts";
 import { changes } from "../findings/changes-route.ts";
 import { listLabelValues } from "../queries/labels/label-values-route.ts";
 import { pgo } from "../queries/pprof/pgo.ts";
-import { QueryParameters } from "./query-parameters.ts";
+import { QueryParameters } from "../request/query-parameters.ts";
 import { renderDiff } from "../queries/trees/render-diff.ts";
 import { render, renderDot } from "../queries/trees/render.ts";
 

@@ -1,4 +1,4 @@
-import { type DescMessage, fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
+import type { DescMessage } from "@bufbuild/protobuf";
 import {
   isGauge,
   type LineSums,
@@ -9,16 +9,20 @@ import {
 } from "@hearth/analysis";
 import { assertNever } from "@hearth/errors";
 import { compareProfiles, listFindings, type Regression } from "@hearth/findings";
-import { encodeJson } from "@hearth/formats/output/message";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import { analyzeFunctions, decodeReduced, totalsByService } from "../queries/functions/function-data.ts";
+import { encodeResult } from "../encode-result.ts";
+import {
+  analyzeFunctions,
+  decodeReduced,
+  totalsByService,
+} from "../queries/functions/answer/function-data.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { decodeComparison } from "../queries/cells/decode-comparison.ts";
-import { decodeHistory } from "../queries/functions/decode-history.ts";
-import { decodeUsage } from "../queries/usage/decode-usage.ts";
-import { mergeProfileLists } from "../queries/profiles/profile-list.ts";
+import { decodeComparison } from "../queries/cells/answer/decode-comparison.ts";
+import { decodeHistory } from "../queries/functions/answer/decode-history.ts";
+import { decodeUsage } from "../queries/usage/answer/decode-usage.ts";
+import { mergeProfileLists } from "../queries/profiles/answer/profile-list.ts";
 
 /**
  * Runs a task and encodes its response. The analysis library returns objects that already follow
@@ -31,17 +35,6 @@ export function encodeAnalysis(
 ): Uint8Array<ArrayBuffer> {
   const [schema, result] = analyze(task);
   return encodeResult(schema, result, format, limit);
-}
-
-export function encodeResult(
-  schema: DescMessage,
-  result: unknown,
-  format: Encoding,
-  limit: ResponseLimit,
-): Uint8Array<ArrayBuffer> {
-  if (format === "json") return encodeJson(result, limit);
-  limit.checkValue(result, format);
-  return toBinary(schema, fromJson(schema, result as JsonValue));
 }
 
 function analyze(task: AnalysisTask): [DescMessage, unknown] {

@@ -1,39 +1,10 @@
 import type { JsonValue } from "@bufbuild/protobuf";
 import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions } from "@hearth/analysis";
-import type { TimeGrid } from "@hearth/analysis/usage";
 
-import type { EncodedCells } from "../queries/cells/decode-cells.ts";
-import type { FunctionData, ReducedFunctions } from "../queries/functions/function-data.ts";
-
-/** A stored check or regression of a service, as JSON. */
-export interface KnownRecord {
-  readonly serviceName: string;
-  readonly profileTypeId: string;
-  readonly json: string;
-}
-
-/** Encoded `UsageReport` messages from the backends, and the grid that they share. */
-export interface UsageParts {
-  readonly reports: readonly Uint8Array[];
-  readonly grid: TimeGrid;
-}
-
-export interface CellsAndUsage {
-  readonly cells: EncodedCells;
-  readonly usage: UsageParts;
-  /** If the cells are only a sample, the total of all selected samples. */
-  readonly sampledTotal: number | undefined;
-}
-
-export interface ComparisonInputs {
-  readonly profileTypeId: string;
-  /** The length of the time buckets that was asked for. The cells may have longer ones. */
-  readonly stepMs: number;
-  /** The sums of all profiles, if a side is large and the caller needs them. */
-  readonly whole: ReducedFunctions | undefined;
-  readonly a: CellsAndUsage;
-  readonly b: CellsAndUsage;
-}
+import type { KnownRecord } from "../findings/answer/findings-task.ts";
+import type { ComparisonInputs } from "../queries/cells/answer/decode-comparison.ts";
+import type { FunctionData } from "../queries/functions/answer/function-data.ts";
+import type { UsageParts } from "../queries/usage/answer/decode-usage.ts";
 
 /** The computation that turns the backends' reports into a `hearth.v1.AnalysisService` response. */
 export type AnalysisTask =

@@ -1,11 +1,11 @@
 import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
-import { largestFunctions, overviewOf } from "../queries/functions/function-data.ts";
+import { largestFunctions, overviewOf } from "../queries/functions/answer/function-data.ts";
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { finishCheck, hashVersions, review } from "../findings/findings-answers.ts";
-import type { ReviewTask } from "../findings/findings-task.ts";
+import { finishCheck, hashVersions, review } from "../findings/answer/findings-answers.ts";
+import type { ReviewTask } from "../findings/answer/findings-task.ts";
 
 interface AnalysisCall {
   readonly task: AnalysisTask;

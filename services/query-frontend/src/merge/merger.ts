@@ -8,11 +8,11 @@ import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
 import type { PartialResults } from "../execute/partial-results.ts";
 import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
-import type { largestFunctions, Overview, overviewOf } from "../queries/functions/function-data.ts";
+import type { largestFunctions, Overview, overviewOf } from "../queries/functions/answer/function-data.ts";
 import { analysisParts, type AnalysisTask, functionParts } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { CheckTask, EncodedRecord, Review, ReviewTask } from "../findings/findings-task.ts";
-import type { EncodedLabelSets } from "../queries/labels/label-sets-answer.ts";
+import type { CheckTask, EncodedRecord, Review, ReviewTask } from "../findings/answer/findings-task.ts";
+import type { EncodedLabelSets } from "../queries/labels/answer/label-sets-answer.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
 

@@ -4,7 +4,6 @@ import { type RowSketch, sketchRows } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import {
   ALL,
-  damaged,
   mergedOnce,
   mergedTo,
   runQueries,

@@ -9,7 +9,7 @@ import type { CellsQuery, CellsReport, LabelSet } from "../../leaf/leaf-request.
 import { SampleFilter } from "../../leaf/sample-filter.ts";
 import type { Needs, Selection } from "../../leaf/selection.ts";
 import type { SharedSymbols } from "../../leaf/shared-symbols.ts";
-import type { Accumulator, LeafTables } from "../accumulator.ts";
+import type { Accumulator, LeafTables } from "../../leaf/accumulator.ts";
 
 /** Sums samples by cell and stack trace. See `CellsQuery` in `query.proto`. */
 export function cellsAccumulator(query: CellsQuery, { tables, symbols }: LeafTables): Accumulator {

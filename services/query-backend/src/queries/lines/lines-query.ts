@@ -4,7 +4,7 @@ import { pickSymbols } from "@hearth/symbols";
 import { GroupSums, type StackPage, stackPageOf } from "../../leaf/group-sums.ts";
 import type { LinesQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/sample-filter.ts";
-import type { Accumulator, LeafTables } from "../accumulator.ts";
+import type { Accumulator, LeafTables } from "../../leaf/accumulator.ts";
 
 /** Reduces each part of a leaf to the lines of a function. See `LinesQuery` in `query.proto`. */
 export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTables): Accumulator {

@@ -5,7 +5,7 @@ import type { Reducer } from "../../leaf/dataset-results.ts";
 import type { PprofQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/sample-filter.ts";
 import { SampleSums, type TakenSums } from "../../leaf/sample-sums.ts";
-import type { Accumulator, LeafTables } from "../accumulator.ts";
+import type { Accumulator, LeafTables } from "../../leaf/accumulator.ts";
 import { binariesOnly, lastLocations, type Shorten, withinTree } from "./shorten-stacks.ts";
 
 /** Sums by stack trace. A stack trace may occur several times. */

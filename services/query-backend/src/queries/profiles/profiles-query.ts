@@ -1,8 +1,22 @@
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { labelsOf } from "@hearth/labels";
 import { ProfileCounter } from "@hearth/profile";
-import type { LabelSet, ProfilesReport } from "../../leaf/leaf-request.ts";
+import type { LabelSet, ProfilesQuery, ProfilesReport } from "../../leaf/leaf-request.ts";
 import { commonLabels, type ObservedDataset, rowValue } from "../time-series/observations.ts";
+import type { Accumulator } from "../../leaf/accumulator.ts";
+import type { SharedTables } from "../../leaf/shared-tables.ts";
+import { rowReader } from "../time-series/row-reader.ts";
+
+export function profilesAccumulator(
+  { selector, maxProfiles }: ProfilesQuery,
+  tables: SharedTables,
+): Accumulator {
+  const list = new ProfileList();
+  return {
+    ...rowReader(list, selector, tables),
+    report: () => ({ type: "profiles", ...list.largest(maxProfiles) }),
+  };
+}
 
 interface Profile {
   /** The profile's set in the `ProfileCounter`. */

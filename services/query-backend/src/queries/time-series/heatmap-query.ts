@@ -1,7 +1,20 @@
 import { ResourceExhaustedError } from "@hearth/errors";
 import type { HeatmapQuery, LeafReport, TimeSeries } from "../../leaf/leaf-request.ts";
-import type { Observations } from "./observations.ts";
+import { Observations } from "./observations.ts";
 import { timeBucket } from "./time-series-query.ts";
+import type { Accumulator } from "../../leaf/accumulator.ts";
+
+export function heatmapAccumulator(query: HeatmapQuery): Accumulator {
+  const observations = new Observations(query.kind, query.groupBy);
+  return {
+    needs: { rows: true, samples: query.kind === "span" },
+    add({ index, rows, selected, samples }) {
+      if (rows) observations.add({ index, rows, samples, includes: undefined }, selected);
+      return 0;
+    },
+    report: () => heatmapReport(observations, query),
+  };
+}
 
 /** The maximum number of cells per leaf. No screen could show more cells than this. */
 const MAX_CELLS = 250_000;

@@ -2,8 +2,8 @@ import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import { encodeSketch, SKETCH_MARGIN, SketchBuilder, type SketchPart } from "@hearth/tree";
 import type { TreeQuery } from "../../leaf/leaf-request.ts";
 import { SampleFilter } from "../../leaf/sample-filter.ts";
-import type { Accumulator, LeafTables } from "../accumulator.ts";
-import { ServiceTotals } from "../functions/service-totals.ts";
+import type { Accumulator, LeafTables } from "../../leaf/accumulator.ts";
+import { ServiceTotals } from "./service-totals.ts";
 import { movedSums, sumsByNode, type TreePart, TreeParts } from "./tree-parts.ts";
 import {
   calleeView,

@@ -14,6 +14,17 @@ import { ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { groupSeries } from "../time-series/group-series.ts";
 import type { LabelSet, UsageQuery, UsageReport } from "../../leaf/leaf-request.ts";
 import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
+import type { Accumulator } from "../../leaf/accumulator.ts";
+import type { SharedTables } from "../../leaf/shared-tables.ts";
+import { rowReader } from "../time-series/row-reader.ts";
+
+export function usageAccumulator(query: UsageQuery, tables: SharedTables): Accumulator {
+  const sum = new UsageSum(query);
+  return {
+    ...rowReader(sum, query.selector, tables),
+    report: () => ({ type: "usage", usage: sum.report() }),
+  };
+}
 
 /** Some rows, as parallel arrays. */
 interface Rows {

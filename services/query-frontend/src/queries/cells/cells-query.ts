@@ -4,24 +4,16 @@ import { InvalidArgumentError } from "@hearth/errors";
 import type { CellsReport } from "@hearth/proto/hearth/query/v1";
 
 import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
-import type { EncodedCells } from "./decode-cells.ts";
-import type { UsageParts } from "../../merge/analysis-task.ts";
+import type { EncodedCells } from "./answer/decode-cells.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
-import { profilesOf, type SampleSelector } from "../../request/sample-filter.ts";
-import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
-import type { QueryRange } from "../../request/time-range.ts";
-import { decodeUsage } from "../usage/decode-usage.ts";
+import { profilesOf } from "../../request/sample-filter.ts";
+import { NOT_STRIPPED } from "../../request/selectors.ts";
+import type { SampleSelection } from "../analysis-request.ts";
+import { decodeUsage, type UsageParts } from "../usage/answer/decode-usage.ts";
 import { fetchUsage } from "../usage/usage-query.ts";
 
-export interface CellSelection {
-  /** Undefined if there is nothing to read. */
-  readonly range: QueryRange | undefined;
-  readonly matchers: readonly Matcher[];
-  readonly selector?: SampleSelector | undefined;
-}
-
-export interface SampledSelection extends CellSelection {
+export interface CellSelection extends SampleSelection {
   /** Undefined if all profiles are read. */
   readonly sample: ProfileSample | undefined;
 }
@@ -57,7 +49,7 @@ const MAX_SAMPLE_LEAVES = 3;
 /** Fetches the usage of the profiles that the cells of a selection stand for. */
 export function fetchCellUsage(
   frontend: QueryFrontend,
-  { range, matchers, selector }: CellSelection,
+  { range, matchers, selector }: SampleSelection,
   call: MergeCall,
 ): Promise<UsageParts> {
   const query = { range, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
@@ -91,7 +83,7 @@ export function sampleOf(
  */
 export async function fetchCells(
   frontend: QueryFrontend,
-  selections: readonly SampledSelection[],
+  selections: readonly CellSelection[],
   buckets: TimeBuckets,
   call: MergeCall,
 ): Promise<EncodedCells[]> {
@@ -114,7 +106,7 @@ export async function fetchCells(
 
 async function fetchReports(
   frontend: QueryFrontend,
-  query: SampledSelection & { readonly layout: CellLayout; readonly maxSums: number },
+  query: CellSelection & { readonly layout: CellLayout; readonly maxSums: number },
   call: MergeCall,
 ): Promise<CellsReport[]> {
   const { range, matchers, selector = {}, sample, layout, maxSums } = query;

@@ -2,17 +2,18 @@ import type { AnalysisOptions } from "@hearth/analysis";
 import { cellStepMs } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
 
-import type { ComparisonInputs } from "../../merge/analysis-task.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
-import { type CellSelection, fetchCells, fetchCellUsage, sampleOf } from "./cells-query.ts";
+import type { SampleSelection } from "../analysis-request.ts";
+import { fetchCells, fetchCellUsage, sampleOf } from "./cells-query.ts";
+import type { ComparisonInputs } from "./answer/decode-comparison.ts";
 
 export interface ComparisonQuery {
   readonly profileTypeId: string;
   /** The matchers of each side must select the profile type. */
-  readonly a: CellSelection;
-  readonly b: CellSelection;
+  readonly a: SampleSelection;
+  readonly b: SampleSelection;
   /** Asks for exact lists and graphs. A caller that needs only the finding leaves it out. */
   readonly options?: AnalysisOptions;
 }
@@ -47,6 +48,6 @@ export async function fetchComparison(
   return { profileTypeId, stepMs: buckets.stepMs, whole, a: inputsA!, b: inputsB! };
 }
 
-function lengthOf({ range }: CellSelection): number {
+function lengthOf({ range }: SampleSelection): number {
   return range ? range.endMs + 1 - range.startMs : 0;
 }

@@ -16,8 +16,8 @@ import {
   type TreeQuestion,
   type TreeReader,
   type TreeSelection,
-} from "../trees/tree-query.ts";
-import type { FunctionData, Overview, ReducedFunctions } from "./function-data.ts";
+} from "../rounds/tree-reader.ts";
+import type { FunctionData, Overview, ReducedFunctions } from "./answer/function-data.ts";
 
 export interface FunctionsQuery extends AnalysisOptions {
   /** One selection, or the two sides of a comparison. */

@@ -5,7 +5,7 @@ import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
 
 import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
-import { decodeUsage } from "../usage/decode-usage.ts";
+import { decodeUsage } from "../usage/answer/decode-usage.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import {

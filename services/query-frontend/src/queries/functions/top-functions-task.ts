@@ -15,10 +15,10 @@ import {
   SERVICE_NAME_LABEL,
 } from "../../request/selectors.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
-import type { FunctionData } from "./function-data.ts";
+import type { FunctionData } from "./answer/function-data.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
-import { checkSearch } from "./profile-tasks.ts";
+import { checkSearch } from "../analysis-request.ts";
 import { fetchUsage, halfOpenRange, oneStep } from "../usage/usage-query.ts";
 
 /** The types of CPU time differ only in their period, which is wall time for Node.js. */

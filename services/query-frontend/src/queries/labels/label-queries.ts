@@ -3,7 +3,7 @@ import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { type Clock, Turns } from "@hearth/runtime";
 
-import type { EncodedLabelSets } from "./label-sets-answer.ts";
+import type { EncodedLabelSets } from "./answer/label-sets-answer.ts";
 import { LABEL_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher } from "../../request/selectors.ts";

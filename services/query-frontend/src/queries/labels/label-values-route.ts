@@ -6,7 +6,7 @@ import { LabelValuesRequestSchema } from "@hearth/proto/types/v1";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { labelValues } from "./label-values.ts";
 import { profileTypes } from "./profile-types.ts";
-import type { QueryParameters } from "../../http/query-parameters.ts";
+import type { QueryParameters } from "../../request/query-parameters.ts";
 
 /**
  * Handles `GET /pyroscope/label-values`, which lists the values that a label has had, by default in

@@ -6,8 +6,7 @@ import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { NOT_STRIPPED } from "../../request/selectors.ts";
-import type { CellSelection } from "../cells/cells-query.ts";
-import { selectionOf } from "../functions/profile-tasks.ts";
+import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 
 /** Fetches the inputs of `GetLineCosts`. The usage tells which version is the newest. */
@@ -28,7 +27,7 @@ export async function fetchLineCostsTask(
 
 async function fetchLines(
   { executor }: QueryFrontend,
-  { range, matchers, selector }: CellSelection,
+  { range, matchers, selector }: SampleSelection,
   functionName: string,
   call: QueryCall,
 ): Promise<Uint8Array[]> {

@@ -7,7 +7,7 @@ import { fetchColumns } from "./pprof-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers, profileSelection } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
-import type { QueryParameters } from "../../http/query-parameters.ts";
+import type { QueryParameters } from "../../request/query-parameters.ts";
 
 const GO_CPU_TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 /** A day has the quiet hours as well as the busy ones. */

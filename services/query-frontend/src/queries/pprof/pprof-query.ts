@@ -5,8 +5,8 @@ import type { GoPGO } from "@hearth/proto/types/v1";
 import type { Encoding } from "@hearth/runtime";
 
 import type { MergeCall } from "../../merge/merger.ts";
-import { readTrees, roundNodesOf, type TreeSelection } from "../trees/tree-query.ts";
-import type { PprofHeader, PprofParts } from "./merge-pprof.ts";
+import { readTrees, roundNodesOf, type TreeSelection } from "../rounds/tree-reader.ts";
+import type { PprofHeader, PprofParts } from "./answer/merge-pprof.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher, ProfileType } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";

@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
-import type { TimeSeriesParts } from "./series-answer.ts";
-import type { Aggregation } from "./time-series.ts";
+import type { TimeSeriesParts } from "./answer/series-answer.ts";
+import type { Aggregation } from "./answer/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";

@@ -7,7 +7,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { profileSelectionOfQuery } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
 import { requestedMaxNodes } from "./render.ts";
-import type { QueryParameters } from "../../http/query-parameters.ts";
+import type { QueryParameters } from "../../request/query-parameters.ts";
 
 /**
  * Handles `GET /pyroscope/render-diff`, which compares two flame graphs and returns the diff as

@@ -9,8 +9,8 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import { profileSelectionOfQuery } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
-import { MAX_GROUPS, timelineGrid } from "../time-series/timeline.ts";
-import type { QueryParameters } from "../../http/query-parameters.ts";
+import { MAX_GROUPS, timelineGrid } from "../time-series/answer/timeline.ts";
+import type { QueryParameters } from "../../request/query-parameters.ts";
 
 /**
  * The maximum number of groups that each backend reports. We ask for ten times as many groups as we

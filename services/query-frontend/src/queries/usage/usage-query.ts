@@ -1,12 +1,12 @@
 import type { TimeGrid } from "@hearth/analysis/usage";
 
 import { sectionsFor } from "../../execute/planned-blocks.ts";
-import type { UsageParts } from "../../merge/analysis-task.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import type { SampleSelector } from "../../request/sample-filter.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import { queriedRange, type RequestedTimes, type QueryRange } from "../../request/time-range.ts";
+import type { UsageParts } from "./answer/decode-usage.ts";
 
 export interface UsageQuery {
   /** Undefined if there is nothing to read. */

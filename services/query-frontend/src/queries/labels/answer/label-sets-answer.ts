@@ -4,7 +4,7 @@ import { encodeLabelSets } from "@hearth/labels/sets";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
+import { PROFILE_TYPE_LABEL } from "../../../request/selectors.ts";
 import { distinctLabelSets, reportedLabelSets } from "./label-sets.ts";
 
 /** The label sets reported by the query backends. Each element is an encoded `SeriesReport`. */

@@ -1,7 +1,7 @@
 import type { Timeline } from "@hearth/formats/output/flame-graph";
 
 import type { MergedSeries } from "./time-series.ts";
-import type { QueryRange } from "../../request/time-range.ts";
+import type { QueryRange } from "../../../request/time-range.ts";
 
 /**
  * The maximum number of per-group timelines in a response. The largest groups are kept. A limit is

@@ -12,9 +12,13 @@ import type { ProfileType } from "@hearth/labels";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
-import { MAX_GROUPS, timeline, type TimelineGrid } from "../time-series/timeline.ts";
-import type { EncodedTimeSeries } from "../time-series/series-answer.ts";
-import { type MergedSeries, mergeTimeSeries, type TimeSeriesOptions } from "../time-series/time-series.ts";
+import { MAX_GROUPS, timeline, type TimelineGrid } from "../../time-series/answer/timeline.ts";
+import type { EncodedTimeSeries } from "../../time-series/answer/series-answer.ts";
+import {
+  type MergedSeries,
+  mergeTimeSeries,
+  type TimeSeriesOptions,
+} from "../../time-series/answer/time-series.ts";
 
 /** The backends' partial results and the options needed to build a `/pyroscope/render` response. */
 export interface RenderParts {

@@ -3,9 +3,26 @@ import { sum } from "@hearth/analysis/statistics";
 import { mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis/usage";
 import type { ComparedProfiles } from "@hearth/findings";
 
-import type { ComparisonInputs } from "../../merge/analysis-task.ts";
-import { decodeCellsOfSides } from "./decode-cells.ts";
-import { decodeUsage } from "../usage/decode-usage.ts";
+import type { ReducedFunctions } from "../../functions/answer/function-data.ts";
+import { decodeUsage, type UsageParts } from "../../usage/answer/decode-usage.ts";
+import { decodeCellsOfSides, type EncodedCells } from "./decode-cells.ts";
+
+interface CellsAndUsage {
+  readonly cells: EncodedCells;
+  readonly usage: UsageParts;
+  /** If the cells are only a sample, the total of all selected samples. */
+  readonly sampledTotal: number | undefined;
+}
+
+export interface ComparisonInputs {
+  readonly profileTypeId: string;
+  /** The length of the time buckets that was asked for. The cells may have longer ones. */
+  readonly stepMs: number;
+  /** The sums of all profiles, if a side is large and the caller needs them. */
+  readonly whole: ReducedFunctions | undefined;
+  readonly a: CellsAndUsage;
+  readonly b: CellsAndUsage;
+}
 
 /** Turns the result of `fetchComparison` into the input of `compareProfiles`. */
 export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {

@@ -1,9 +1,9 @@
-import type { CallTable } from "../leaf/call-table.ts";
-import type { Reducer } from "../leaf/dataset-results.ts";
-import type { LeafReport } from "../leaf/leaf-request.ts";
-import type { Needs, Selection, SummarySelection } from "../leaf/selection.ts";
-import type { SharedSymbols } from "../leaf/shared-symbols.ts";
-import type { SharedTables } from "../leaf/shared-tables.ts";
+import type { CallTable } from "./call-table.ts";
+import type { Reducer } from "./dataset-results.ts";
+import type { LeafReport } from "./leaf-request.ts";
+import type { Needs, Selection, SummarySelection } from "./selection.ts";
+import type { SharedSymbols } from "./shared-symbols.ts";
+import type { SharedTables } from "./shared-tables.ts";
 
 /** Collects the result of one query over several datasets. */
 export interface Accumulator {

@@ -3,7 +3,7 @@ import { largestSeries } from "@hearth/labels/sets";
 import type { Annotation, Exemplar } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
-import { labelKey } from "../labels/label-sets.ts";
+import { labelKey } from "../../labels/answer/label-sets.ts";
 import { type ReportedPoints, ReportedSeries } from "./reported-series.ts";
 
 /** How the values of several profiles are combined into one point. */

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, goQuote } from "@hearth/labels";
 import { parseTimeMs, TIME_EXAMPLES } from "@hearth/runtime/parse-time";
 
-import { lastHour, type RequestedTimes } from "../request/time-range.ts";
+import { lastHour, type RequestedTimes } from "./time-range.ts";
 
 /** At most this many ignored parameters are named, because they have to fit into a header. */
 const MAX_LISTED = 10;

@@ -11,14 +11,14 @@ import {
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
-import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
-import { encodeResult } from "../merge/analysis-answers.ts";
-import { decodeCells } from "../queries/cells/decode-cells.ts";
-import { decodeComparison } from "../queries/cells/decode-comparison.ts";
-import { decodeUsage } from "../queries/usage/decode-usage.ts";
+import { SERVICE_NAME_LABEL } from "../../request/selectors.ts";
+import { encodeResult } from "../../encode-result.ts";
+import { decodeCells } from "../../queries/cells/answer/decode-cells.ts";
+import { decodeComparison } from "../../queries/cells/answer/decode-comparison.ts";
+import { decodeUsage } from "../../queries/usage/answer/decode-usage.ts";
 import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings-task.ts";
-import type { EncodedLabelSets } from "../queries/labels/label-sets-answer.ts";
-import { reportedLabelSets } from "../queries/labels/label-sets.ts";
+import type { EncodedLabelSets } from "../../queries/labels/answer/label-sets-answer.ts";
+import { reportedLabelSets } from "../../queries/labels/answer/label-sets.ts";
 
 /** Limits the message to the main thread. No call has the time to run more checks than this. */
 const MAX_DUE_CHECKS = 1000;

@@ -1,8 +1,12 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import type { LabeledUsage, LabelTally } from "@hearth/analysis/usage";
+import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/analysis/usage";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 
-import type { UsageParts } from "../../merge/analysis-task.ts";
+/** Encoded `UsageReport` messages from the backends, and the grid that they share. */
+export interface UsageParts {
+  readonly reports: readonly Uint8Array[];
+  readonly grid: TimeGrid;
+}
 
 export function decodeUsage({ reports }: UsageParts): {
   groups: LabeledUsage[];

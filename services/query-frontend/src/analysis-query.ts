@@ -1,8 +1,8 @@
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { writtenAnswer } from "@hearth/rpc";
 
-import type { AnalysisTask } from "./analysis-task.ts";
-import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import type { AnalysisTask } from "./merge/analysis-task.ts";
+import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 
 /** Returns a query that fetches the input of an analysis, and analyzes it on a merge thread. */
 export function analysisQuery<Input extends DescMessage, Output extends DescMessage>(

@@ -1,8 +1,8 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { type FoundProfile, ProfilesReportSchema } from "@hearth/proto/hearth/query/v1";
 
-import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { uuid } from "../time-series/series-answer.ts";
+import { PROFILE_TYPE_LABEL } from "../../../request/selectors.ts";
+import { uuid } from "../../time-series/answer/series-answer.ts";
 
 interface ListedProfile extends Pick<FoundProfile, "timeMs" | "value" | "summedCount"> {
   readonly profileId: string;

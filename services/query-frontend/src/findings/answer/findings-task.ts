@@ -2,8 +2,16 @@ import type { ChangeOptions, DueCheck, PlannedComparison, Scan, Subject } from "
 import type { Encoding } from "@hearth/runtime";
 import type { FindingEntry } from "@hearth/tenant-store";
 
-import type { ComparisonInputs, KnownRecord, UsageParts } from "../merge/analysis-task.ts";
-import type { EncodedCells } from "../queries/cells/decode-cells.ts";
+import type { EncodedCells } from "../../queries/cells/answer/decode-cells.ts";
+import type { ComparisonInputs } from "../../queries/cells/answer/decode-comparison.ts";
+import type { UsageParts } from "../../queries/usage/answer/decode-usage.ts";
+
+/** A stored check or regression of a service, as JSON. */
+export interface KnownRecord {
+  readonly serviceName: string;
+  readonly profileTypeId: string;
+  readonly json: string;
+}
 
 /** The part of a stored entry that the analysis thread writes and reads. */
 export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "ownCode">;

@@ -4,7 +4,7 @@ import { encodeProfileColumns } from "@hearth/profile";
 import { ProfileSchema, type Profile } from "@hearth/proto/google/v1";
 import { ResponseLimit } from "@hearth/runtime";
 
-import { encodedColumns, profileColumns } from "../../../test/answers.ts";
+import { encodedColumns, profileColumns } from "../../../../test/answers.ts";
 import { mergePprof, type PprofOptions } from "./merge-pprof.ts";
 
 const header = {

@@ -9,7 +9,7 @@ import {
 } from "@hearth/analysis";
 import { roughValues } from "@hearth/tree";
 import type { TotalsQuery } from "../../leaf/leaf-request.ts";
-import type { FunctionPart } from "../trees/tree-views.ts";
+import type { FunctionPart } from "./tree-views.ts";
 
 /** Sums parts by service, function and call pair. See `TotalsQuery` in `query.proto`. */
 export class ServiceTotals {

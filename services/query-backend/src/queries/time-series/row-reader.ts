@@ -1,0 +1,23 @@
+import type { Accumulator } from "../../leaf/accumulator.ts";
+import type { SampleSelector } from "../../leaf/leaf-request.ts";
+import { ALL_SAMPLES, SampleFilter } from "../../leaf/sample-filter.ts";
+import type { SharedTables } from "../../leaf/shared-tables.ts";
+import type { ObservedDataset } from "./observations.ts";
+
+/** Hands the rows of each dataset to `target`, along with a test for the selected samples. */
+export function rowReader(
+  target: { add(dataset: ObservedDataset, selected: Uint32Array): void },
+  selector: SampleSelector | undefined,
+  tables: SharedTables,
+): Omit<Accumulator, "report"> {
+  const filter = new SampleFilter(selector ?? ALL_SAMPLES, tables);
+  return {
+    needs: { ...filter.needs, rows: true },
+    add(selection) {
+      const { index, rows, samples } = selection;
+      if (rows)
+        target.add({ index, rows, samples, includes: filter.samples(selection) }, filter.rows(selection));
+      return 0;
+    },
+  };
+}

@@ -1,0 +1,34 @@
+import type { Accumulator } from "../../leaf/accumulator.ts";
+import type { TimeSeriesQuery } from "../../leaf/leaf-request.ts";
+import { ALL_SAMPLES, SampleFilter } from "../../leaf/sample-filter.ts";
+import type { SharedTables } from "../../leaf/shared-tables.ts";
+import { RowReducer } from "./row-sums.ts";
+import { TimeSeriesSum } from "./time-series-query.ts";
+
+export function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Accumulator {
+  const sum = new TimeSeriesSum(query);
+  const filter = new SampleFilter(query.selector ?? { ...ALL_SAMPLES, callSite: query.callSite }, tables);
+  const hasFunctions = Boolean(query.functions?.length);
+  const readsSpans = query.exemplars === "span";
+  const reducer = new RowReducer(sum, query, filter, tables);
+  return {
+    needs: {
+      rows: true,
+      samples: filter.dropsSamples || readsSpans,
+      calls: filter.needs.calls || hasFunctions,
+    },
+    ...((filter.dropsSamples || hasFunctions) && !readsSpans && { reducer }),
+    add(selection) {
+      const { index, rows, samples, selected } = selection;
+      if (!rows || selected.length === 0) return 0;
+      const dataset = { index, rows, samples, includes: filter.samples(selection) };
+      sum.add(
+        dataset,
+        filter.rows(selection),
+        hasFunctions ? reducer.sumsOf(selection).byFunction : undefined,
+      );
+      return 0;
+    },
+    report: () => ({ type: "timeSeries", series: sum.report() }),
+  };
+}

@@ -1,0 +1,60 @@
+/* Reads the fields that the requests of `AnalysisService` have in common. */
+import { create } from "@bufbuild/protobuf";
+import type { AnalysisOptions } from "@hearth/analysis";
+import { InvalidArgumentError } from "@hearth/errors";
+import { allowedMaxNodes } from "@hearth/limits";
+import { AnalysisOptionsSchema, type SampleFilter } from "@hearth/proto/hearth/v1";
+
+import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { filteredSelection, type SampleSelector } from "../request/sample-filter.ts";
+import { type Matcher, profileSelection } from "../request/selectors.ts";
+import type { QueryRange, RequestedTimes } from "../request/time-range.ts";
+import { halfOpenRange } from "./usage/usage-query.ts";
+
+export interface SampleSelection {
+  /** Undefined if there is nothing to read. */
+  readonly range: QueryRange | undefined;
+  readonly matchers: readonly Matcher[];
+  readonly selector?: SampleSelector | undefined;
+}
+
+const DEFAULT_MAX_ROWS = 2000;
+/**
+ * Limits the cost of a search. With a crafted search text, the work at every position of every
+ * function name grows with the length of that text.
+ */
+const MAX_SEARCH_LENGTH = 1024;
+
+/** @throws {InvalidArgumentError} if the search text is too long. */
+export function checkSearch(field: string, search: string): string {
+  if (search.length <= MAX_SEARCH_LENGTH) return search;
+  throw new InvalidArgumentError(
+    `${field} is too long: length=${search.length} limit=${MAX_SEARCH_LENGTH} (not configurable); search for a part of the name`,
+  );
+}
+
+export function selectionOf(
+  frontend: QueryFrontend,
+  request: RequestedTimes & {
+    readonly profileTypeId: string;
+    readonly labelSelector: string;
+    readonly filter?: SampleFilter | undefined;
+  },
+  call: QueryCall,
+): SampleSelection {
+  const { matchers } = profileSelection(request.profileTypeId, request.labelSelector || "{}");
+  return { range: halfOpenRange(frontend, request, call), ...filteredSelection(matchers, request.filter) };
+}
+
+export function optionsOf(
+  frontend: QueryFrontend,
+  call: QueryCall,
+  options = create(AnalysisOptionsSchema),
+): AnalysisOptions {
+  checkSearch("options.search", options.search);
+  return {
+    ...options,
+    maxNodes: allowedMaxNodes(BigInt(options.maxNodes), frontend.limitsFor(call.tenants)),
+    maxRows: Math.max(0, options.maxRows || DEFAULT_MAX_ROWS),
+  };
+}

@@ -1,0 +1,50 @@
+import { type JsonValue, toJson } from "@bufbuild/protobuf";
+import { VERSION_LABELS } from "@hearth/analysis/usage";
+import { InvalidArgumentError } from "@hearth/errors";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import {
+  type ComparedSelection,
+  ComparedSelectionSchema,
+  type CompareProfilesRequest,
+} from "@hearth/proto/hearth/v1";
+
+import type { AnalysisTask } from "../../merge/analysis-task.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import type { Matcher } from "../../request/selectors.ts";
+import { optionsOf, selectionOf } from "../analysis-request.ts";
+import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
+import { fetchComparison } from "./comparison-query.ts";
+
+/** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */
+export async function fetchComparisonTask(
+  frontend: QueryFrontend,
+  request: CompareProfilesRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  if (!request.a || !request.b) {
+    throw new InvalidArgumentError(
+      'a comparison needs two sides: set "a" and "b", each with labelSelector, start and end',
+    );
+  }
+  const { profileTypeId, filter } = request;
+  const asked = optionsOf(frontend, call, request.options);
+  const a = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
+  const b = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
+  const options = { ...asked, prefixes: await fetchOwnCodePrefixes(frontend, call) };
+  const inputs = await fetchComparison(frontend, { profileTypeId, a, b, options }, call);
+  const selections = { a: selectionJson(request.a), b: selectionJson(request.b) };
+  const version = newVersionOf(a.matchers, b.matchers);
+  return { type: "comparison", ...inputs, selections, options: { ...options, version } };
+}
+
+function selectionJson(selection: ComparedSelection): JsonValue {
+  return toJson(ComparedSelectionSchema, selection);
+}
+
+/** Returns the version that side B selects, if side A selects another one. */
+function newVersionOf(a: readonly Matcher[], b: readonly Matcher[]): string | undefined {
+  const isVersion = ({ name = "", type }: Matcher): boolean =>
+    type === MatchType.EQUAL && VERSION_LABELS.some((label) => label === name);
+  const [before, after] = [a.find(isVersion)?.value, b.find(isVersion)?.value];
+  return before !== undefined && before !== after ? after : undefined;
+}

@@ -1,0 +1,150 @@
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import type { SampleSelectorSchema, TreeQuerySchema, TreeReport } from "@hearth/proto/hearth/query/v1";
+import { type Round, SKETCH_MARGIN } from "@hearth/tree";
+
+import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
+import type { PlanReader } from "../../execute/query-executor.ts";
+import type { MergeCall } from "../../merge/merger.ts";
+import type { QueryFrontend } from "../../query-frontend.ts";
+import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
+import type { QueryRange } from "../../request/time-range.ts";
+
+/** Selects samples. Profiles whose stacks were stripped by sampling are always left out. */
+export interface TreeSelection {
+  /** Undefined if there is nothing to read. */
+  readonly range: QueryRange | undefined;
+  readonly matchers: readonly Matcher[];
+  readonly selector?: MessageInitShape<typeof SampleSelectorSchema> | undefined;
+}
+
+/** What to ask of every side. See `TreeQuery` in `query.proto`. */
+export type TreeQuestion = Pick<
+  MessageInitShape<typeof TreeQuerySchema>,
+  "view" | "path" | "byService" | "totals"
+> &
+  Pick<Round, "maxNodes" | "weights" | "dropsTies" | "pins">;
+
+/** What a reported node takes of the memory for partial results, while the reports are added. */
+const NODE_BYTES = 64;
+/** Adding up more nodes than this takes longer than another round. */
+const MAX_ROUND_NODES = 2 ** 21;
+/** However small the answer is, a report may need this many nodes for its names and bounds. */
+const MIN_LEAF_NODES = 2 ** 16;
+/** A query may always be divided among this many backends or threads. */
+const MIN_LEAVES = 3;
+
+/**
+ * Lets `work` ask any number of questions about the same blocks. It may be started again.
+ *
+ * @param query.readsSamples - whether `work` also has questions that summaries cannot answer.
+ */
+export function readTrees<T>(
+  frontend: QueryFrontend,
+  query: {
+    readonly sides: readonly TreeSelection[];
+    readonly maxNodes?: number | undefined;
+    readonly readsSamples?: true;
+  },
+  call: MergeCall,
+  work: (reader: TreeReader) => Promise<T>,
+): Promise<T> {
+  const { sides, maxNodes = 0, readsSamples } = query;
+  const leafNodes = Math.max(MIN_LEAF_NODES, 2 * SKETCH_MARGIN * maxNodes);
+  const maxLeaves = Math.max(MIN_LEAVES, Math.ceil(roundNodesOf(frontend) / sides.length / leafNodes));
+  const scopes = sides.map(
+    ({ range, matchers, selector }) =>
+      range && {
+        tenants: call.tenants,
+        range,
+        matchers: [...matchers, NOT_STRIPPED],
+        sections: SAMPLE_SECTIONS,
+        summaries: !readsSamples && !selectsIds(selector),
+        maxLeaves,
+      },
+  );
+  return frontend.executor.withPlans(scopes, call, (plans, signal) =>
+    work(new TreeReader(frontend, { sides, plans }, { ...call, signal })),
+  );
+}
+
+function selectsIds({ spanIds, traceIds, profileIds }: TreeSelection["selector"] = {}): boolean {
+  return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
+}
+
+/** Reads the trees of one selection, or of the sides of a comparison. See docs/long-ranges.md. */
+export class TreeReader {
+  /** The plan of each side, for other kinds of queries over the same blocks. */
+  readonly plans: readonly PlanReader[];
+  readonly #frontend: QueryFrontend;
+  readonly #sides: readonly TreeSelection[];
+  readonly #call: MergeCall;
+
+  constructor(
+    frontend: QueryFrontend,
+    { sides, plans }: { sides: readonly TreeSelection[]; plans: readonly PlanReader[] },
+    call: MergeCall,
+  ) {
+    this.#frontend = frontend;
+    this.#sides = sides;
+    this.plans = plans;
+    this.#call = call;
+  }
+
+  /**
+   * Runs one round, and returns the reports of each side.
+   *
+   * @param roundNodes - a lower limit than usual on the nodes of all reports together.
+   */
+  round(question: TreeQuestion, roundNodes = Infinity): Promise<TreeReport[][]> {
+    const leafCount = this.plans.reduce((sum, plan) => sum + plan.leafCount, 0);
+    const share = Math.ceil(Math.min(roundNodes, roundNodesOf(this.#frontend)) / Math.max(1, leafCount));
+    const sizes = {
+      maxNodes: BigInt(question.maxNodes),
+      reportNodes: Math.min(2 ** 31, Math.max(share, question.maxNodes)),
+    };
+    return Promise.all(
+      this.plans.map(async (plan, side) => {
+        const value = { ...question, ...sizes, selector: this.#sides[side]!.selector ?? {} };
+        const reports = await plan.read({ case: "tree", value });
+        return reports.flatMap(({ report }) => (report.case === "tree" ? [report.value] : []));
+      }),
+    );
+  }
+
+  /**
+   * Runs rounds until the heaviest nodes are exact. Returns the trees and totals of each side.
+   *
+   * @param options.isSettled - makes sure that each side has one tree, with only the heaviest nodes.
+   */
+  async top(
+    question: TreeQuestion,
+    { isSettled } = { isSettled: false },
+  ): Promise<Record<"trees" | "totals", Uint8Array[][]>> {
+    let reports = await this.round(question);
+    // These are copied, because the buffers of the reports may move to another thread.
+    const totals = reports.map((side) => side.map((report) => new Uint8Array(report.totals)));
+    if (!isSettled && reports.flat().every(isWhole))
+      return { trees: reports.map((side) => side.map(({ tree }) => tree)), totals };
+    const { totals: _, ...rest } = question;
+    const maxTiedNodes =
+      question.maxNodes + Math.max(MIN_LEAF_NODES, question.dropsTies ? 0 : roundNodesOf(this.#frontend));
+    for (let asked = rest; ; reports = await this.round(asked)) {
+      const result = await this.#frontend.merger.settle(
+        { ...asked, sides: reports, maxTiedNodes },
+        this.#call,
+      );
+      if ("trees" in result) return { trees: result.trees.map((tree) => [tree]), totals };
+      asked = { ...rest, pins: result.pins };
+    }
+  }
+}
+
+/** Tells whether a report of a first round has every node of its leaf. */
+export function isWhole({ bounds }: TreeReport): boolean {
+  return bounds.length === 0;
+}
+
+/** Returns how many nodes the reports of a round may have together. */
+export function roundNodesOf({ settings }: QueryFrontend): number {
+  return Math.min(MAX_ROUND_NODES, Math.ceil(settings.maxPartialResultsBytes / NODE_BYTES));
+}

@@ -150,8 +150,8 @@ export class DistributorService implements AsyncDisposable {
   }
 
   /** Starts a worker thread now, so that the first push does not have to wait for it. */
-  startThread(): Promise<void> {
-    return this.#preparer.startThread();
+  startThread(signal: AbortSignal): Promise<void> {
+    return this.#preparer.startThread(signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

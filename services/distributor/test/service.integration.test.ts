@@ -54,7 +54,7 @@ describe("DistributorService", () => {
   it("can start a thread before the first push", async () => {
     await using threads = new Threads({ role: "ingest", maxThreads: 1, idleTimeoutMs: 60_000 });
     await using preparer = new PoolPreparer({ maxQueued: 1 }, threads);
-    await preparer.startThread();
+    await preparer.startThread(new AbortController().signal);
     expect(threads.count).toBe(1);
   });
 

@@ -89,8 +89,8 @@ export class SegmentWriterService implements AsyncDisposable {
   }
 
   /** Starts a worker thread now, so that the first push does not have to wait for it. */
-  startThread(): Promise<void> {
-    return this.#builder.startThread();
+  startThread(signal: AbortSignal): Promise<void> {
+    return this.#builder.startThread(signal);
   }
 
   /** Stores all accepted pushes and then shuts down the worker threads. */

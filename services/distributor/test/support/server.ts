@@ -104,7 +104,7 @@ export function testServer(): TestServer {
   const collector = new ArrivalCollector({ clock, distributors: () => ({ members }) });
 
   beforeAll(async () => {
-    await Promise.all([server.listen(), service.startThread()]);
+    await Promise.all([server.listen(), service.startThread(new AbortController().signal)]);
   }, 60_000);
   afterAll(async () => {
     await server[Symbol.asyncDispose]();

@@ -25,8 +25,8 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
     return this.#pool.run("build", { ...input, datasets }, buffers, signal, owner);
   }
 
-  async startThread(): Promise<void> {
-    await this.#pool.run("load", undefined, [], new AbortController().signal);
+  async startThread(signal: AbortSignal): Promise<void> {
+    await this.#pool.run("load", undefined, [], signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

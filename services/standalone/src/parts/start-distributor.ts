@@ -15,6 +15,7 @@ import { releaseBytes, TaskGroup } from "@hearth/runtime";
 import { partCheck } from "@hearth/server";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
+import { startIngestThread } from "./start-ingest-thread.ts";
 
 const SEGMENT_WRITER = {
   name: "segment writer",
@@ -53,9 +54,7 @@ export async function startDistributor(
     logger: context.logger.child("distributor"),
   });
   context.resources.use(distributor);
-  // In a cluster, a process gets its share of pushes as soon as it is ready. We start the thread
-  // before that, because starting it can take seconds on a busy node and would delay those pushes.
-  if (pool) await distributor.startThread();
+  await startIngestThread(distributor, context.clock);
   context.services.push(distributor.arrivals.serve(context.tenantDeletions));
   return {
     ...internalPart(),

@@ -14,6 +14,7 @@ import { SegmentWriterService } from "@hearth/segment-writer";
 import { openMetastorePages } from "./start-console.ts";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
+import { startIngestThread } from "./start-ingest-thread.ts";
 
 /**
  * The functions in this file start Hearth's internal parts, which clients never call directly. Each
@@ -81,9 +82,7 @@ export async function startSegmentWriter(context: ProcessContext): Promise<Segme
   });
   context.resources.use(writer);
   await writer.start();
-  // Start the thread before the first push arrives. Starting it can take seconds, and distributors
-  // in other processes would time out in the meantime.
-  if (!context.runs("distributor")) await writer.startThread();
+  await startIngestThread(writer, context.clock);
   context.services.push(...writer.services);
   return writer;
 }

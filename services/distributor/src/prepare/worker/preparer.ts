@@ -80,8 +80,8 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
     return this.#pool.run("sum", copies, transfer, signal);
   }
 
-  async startThread(): Promise<void> {
-    await this.#pool.run("load", undefined, [], new AbortController().signal);
+  async startThread(signal: AbortSignal): Promise<void> {
+    await this.#pool.run("load", undefined, [], signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -3,7 +3,7 @@ import { expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { openPprof } from "./open-pprof.ts";
-import { stringsThatMayMatch } from "./search-strings.ts";
+import { SLICE_BYTES, stringsThatMayMatch } from "./search-strings.ts";
 
 const pattern = /\$|0x|Accessor/;
 
@@ -22,6 +22,13 @@ it("finds every string that matches, also after strings were replaced", () => {
       expect(stringsThatMayMatch(profile, pattern)).toEqual(expect.arrayContaining(matching));
     }),
   );
+});
+
+it("finds a match wherever it lies around the end of a slice", () => {
+  for (let length = SLICE_BYTES - 64; length < SLICE_BYTES + 16; length++) {
+    const profile = profileOf(["a".repeat(length), "Accessor"]);
+    expect(stringsThatMayMatch(profile, pattern).map((index) => profile.text(index))).toContain("Accessor");
+  }
 });
 
 it("leaves out the strings that are not near a match", () => {

@@ -3,6 +3,11 @@ import type { WorkingProfile } from "./working-profile.ts";
 
 /** Matches are noted per block of 8 bytes. */
 const BLOCK_BITS = 3;
+/**
+ * We turn this many bytes into text at a time. V8 maps fresh memory for a text above 128 KiB, which
+ * takes longer than the search.
+ */
+export const SLICE_BYTES = 32 << 10;
 
 /**
  * Returns the indexes of the strings that match `pattern`, and a few of their neighbors. Searching
@@ -12,13 +17,17 @@ const BLOCK_BITS = 3;
  */
 export function stringsThatMayMatch(profile: WorkingProfile, pattern: RegExp): number[] {
   const bytes = profile.stringBytes();
-  const text = textView(bytes).toString("latin1");
+  const view = textView(bytes);
   const search = new RegExp(pattern, "g");
   let hasMatch: Uint8Array | undefined;
-  for (let match = search.exec(text); match !== null; match = search.exec(text)) {
-    const block = match.index >>> BLOCK_BITS;
-    (hasMatch ??= profile.memory.uint8((bytes.length >>> BLOCK_BITS) + 1))[block] = 1;
-    search.lastIndex = (block + 1) << BLOCK_BITS;
+  for (let start = 0; start < bytes.length; start += SLICE_BYTES) {
+    // Slices overlap by more than the length of any match.
+    const text = view.toString("latin1", start, start + SLICE_BYTES + pattern.source.length);
+    for (let match = search.exec(text); match !== null; match = search.exec(text)) {
+      const block = (start + match.index) >>> BLOCK_BITS;
+      (hasMatch ??= profile.memory.uint8((bytes.length >>> BLOCK_BITS) + 1))[block] = 1;
+      search.lastIndex = ((block + 1) << BLOCK_BITS) - start;
+    }
   }
   return hasMatch ? stringsIn(profile, hasMatch, bytes.byteOffset - profile.bytes.byteOffset) : [];
 }

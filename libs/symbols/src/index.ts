@@ -21,3 +21,4 @@ export { StringInterner } from "./string-interner.ts";
 export { stringAt } from "./string-at.ts";
 export { SymbolsBuilder, withAncestors } from "./symbols-builder.ts";
 export { unsymbolizedMappings } from "./unsymbolized-mappings.ts";
+export { copyString, viewOf } from "./pick-strings.ts";

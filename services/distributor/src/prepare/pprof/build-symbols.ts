@@ -1,13 +1,15 @@
 import type { Memory } from "@hearth/columns";
 import { HAS_FUNCTIONS, type WorkingProfile } from "@hearth/formats/mend";
-import type {
-  FunctionColumns,
-  LineColumns,
-  LocationColumns,
-  MappingColumns,
-  StacktraceColumns,
-  StringColumn,
-  Symbols,
+import {
+  copyString,
+  viewOf,
+  type FunctionColumns,
+  type LineColumns,
+  type LocationColumns,
+  type MappingColumns,
+  type StacktraceColumns,
+  type StringColumn,
+  type Symbols,
 } from "@hearth/symbols";
 
 /** Specifies which of a profile's symbols to copy. */
@@ -174,51 +176,15 @@ function copyFunctions(profile: WorkingProfile, functions: Numbering, strings: N
   return to;
 }
 
-function copyStrings(profile: WorkingProfile, strings: Numbering): StringColumn {
-  const { bytes, stringStart, stringEnd } = profile;
-  const { entries } = strings;
-  const offsets = profile.memory.uint32(entries.length + 1);
-  let first = bytes.length;
-  let end = 0;
-  for (let number = 0; number < entries.length; number++) {
-    const start = stringStart[entries[number]!]!;
-    const stop = stringEnd[entries[number]!]!;
-    offsets[number + 1] = offsets[number]! + stop - start;
-    if (start < stop && start < first) first = start;
-    if (stop > end) end = stop;
-  }
-  return { bytes: gather(profile, { entries, offsets, first, end }), offsets };
-}
-
-interface Gathering {
-  readonly entries: Uint32Array;
-  readonly offsets: Uint32Array;
-  /** The byte range `[first, end)` that contains all of the strings. */
-  readonly first: number;
-  readonly end: number;
-}
-
-/**
- * Packs the selected strings into one contiguous buffer.
- *
- * Copying directly from the source buffer would require a subarray view for each string, and
- * creating the view costs more than the copy itself. Instead, we copy the whole source range into
- * scratch space at the end of the result buffer. We then move each string into place with
- * `copyWithin`, which needs no view.
- */
-function gather(profile: WorkingProfile, { entries, offsets, first, end }: Gathering): Uint8Array {
-  const total = offsets[entries.length]!;
-  if (total === 0) return profile.memory.uint8(0);
-  const both = profile.memory.uint8(total + end - first);
-  both.set(profile.bytes.subarray(first, end), total);
-  const shift = total - first;
-  for (let number = 0; number < entries.length; number++) {
-    const string = entries[number]!;
-    both.copyWithin(
-      offsets[number]!,
-      profile.stringStart[string]! + shift,
-      profile.stringEnd[string]! + shift,
-    );
-  }
-  return both.subarray(0, total);
+function copyStrings(profile: WorkingProfile, { entries }: Numbering): StringColumn {
+  const { stringStart, stringEnd, memory } = profile;
+  const offsets = memory.uint32(entries.length + 1);
+  for (let i = 0; i < entries.length; i++)
+    offsets[i + 1] = offsets[i]! + stringEnd[entries[i]!]! - stringStart[entries[i]!]!;
+  const bytes = memory.uint8(offsets[entries.length]!);
+  const from = viewOf(profile.bytes);
+  const to = viewOf(bytes);
+  for (let i = 0; i < entries.length; i++)
+    copyString(from, stringStart[entries[i]!]!, to, offsets[i]!, offsets[i + 1]! - offsets[i]!);
+  return { bytes, offsets };
 }

@@ -1,4 +1,5 @@
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { releaseBytes } from "@hearth/runtime";
 
 /** Level 3 is Zstandard's default trade-off between speed and size. */
 const PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 3 };
@@ -19,21 +20,30 @@ const SMALL_INPUT_PARAMETERS = {
   [constants.ZSTD_c_chainLog]: 12,
 };
 
-/**
- * Compresses data into a single Zstandard frame. We tell the compressor the input size up front,
- * which halves the cost of compressing the many small frames in a segment.
- */
+/** Compresses data into a single Zstandard frame. */
 export function compressZstd(raw: Uint8Array): Uint8Array {
-  const params = raw.length <= SMALL_INPUT_BYTES ? SMALL_INPUT_PARAMETERS : PARAMETERS;
-  const options = { params, pledgedSrcSize: raw.length, chunkSize: Math.max(1024, raw.length) };
-  return zstdCompressSync(raw, options);
+  return compress(raw, raw.length <= SMALL_INPUT_BYTES ? SMALL_INPUT_PARAMETERS : PARAMETERS);
 }
 
 /** Like {@link compressZstd}, for data that is soon replaced: faster, but with a larger result. */
 export function compressZstdFast(raw: Uint8Array): Uint8Array {
-  const chunkSize = Math.max(1024, raw.length >> 1);
-  const options = { params: FAST_PARAMETERS, pledgedSrcSize: raw.length, chunkSize };
-  return zstdCompressSync(raw, options);
+  return compress(raw, FAST_PARAMETERS);
+}
+
+/**
+ * We tell the compressor the input size up front, which halves the cost of the many small frames in
+ * a segment. We also give it room for the worst case (`ZSTD_compressBound`), since it would
+ * otherwise copy all data through buffers of its own. Most of that room is never touched.
+ */
+function compress(raw: Uint8Array, params: Record<number, number>): Uint8Array {
+  const chunkSize = raw.length + (raw.length >>> 8) + 1024;
+  const options = { params, pledgedSrcSize: raw.length, chunkSize };
+  const frame = zstdCompressSync(raw, options);
+  if (raw.length <= SMALL_INPUT_BYTES) return frame;
+  // V8 would count the whole room as used, and collect garbage that much more often.
+  const copy = new Uint8Array(frame);
+  releaseBytes(new Uint8Array(frame.buffer));
+  return copy;
 }
 
 /**

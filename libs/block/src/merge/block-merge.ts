@@ -2,7 +2,7 @@ import { Arena, heap, type Memory } from "@hearth/columns";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "../deletions/data-deletion.ts";
 import { DataLossError, invariant } from "@hearth/errors";
 import { copyOfRows, type SamplePage } from "@hearth/profile";
-import { throwIfAborted } from "@hearth/runtime";
+import { releaseBytes, throwIfAborted } from "@hearth/runtime";
 import { isLog, type BlockMeta, type DatasetMeta, type SectionKind } from "../block-meta.ts";
 import { BlockWriter, SETTLED_LEVEL, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
@@ -152,6 +152,8 @@ export class BlockMerge<Sink extends PartSink> {
    */
   readonly #faults = new Map<string, SourceFault>();
   #failedReads = 0;
+  /** The decompressed log that is being added, unless the merge will need it again. */
+  #log: Uint8Array | undefined;
   readonly #deletions: readonly CompiledDeletion[];
   readonly #deletionsApplied: number;
   readonly #maxFormatVersion: number;
@@ -240,6 +242,8 @@ export class BlockMerge<Sink extends PartSink> {
       await merge.add(part, deleted);
       this.#noteDeleted(planned.dataset.tenant, deleted?.count ?? 0);
     }
+    if (this.#log) releaseBytes(this.#log);
+    this.#log = undefined;
   }
 
   async #finishDataset(merge: DatasetMerge): Promise<void> {
@@ -287,7 +291,13 @@ export class BlockMerge<Sink extends PartSink> {
     sections: ReadonlyMap<SectionKind, Uint8Array>,
     memory: Memory,
   ): MergePart[] {
-    if (isLog(dataset)) return logParts(sections.get("batches")!, dataset, memory);
+    if (isLog(dataset)) {
+      const batches = sections.get("batches")!;
+      // An uncompressed section shares its buffer with whatever the reader has returned.
+      const isOwn = sectionOf(dataset, "batches", block).codec !== "none";
+      this.#log = isOwn && this.#plan.level < SETTLED_LEVEL ? batches : undefined;
+      return logParts(batches, dataset, memory);
+    }
     this.#sourceArena.reset();
     const { series, stored, symbols } = decodeDataset(dataset, sections, this.#sourceArena);
     const direct = this.#readers.get(block)!;

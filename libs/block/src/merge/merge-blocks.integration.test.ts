@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { ulidTimeMs } from "@hearth/runtime";
 import { exactToBigInt } from "@hearth/columns";
-import type { ProfileColumns } from "@hearth/profile";
+import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import {
@@ -18,7 +18,7 @@ import {
   type StoredBlock,
 } from "../../test/support/merge-fixture.ts";
 import { readDataset } from "../../test/support/read-dataset.ts";
-import { MemoryPartSink, mergeBlocks } from "../index.ts";
+import { buildSegment, MemoryPartSink, mergeBlocks } from "../index.ts";
 import { readBlockMeta } from "../../test/support/read-block-meta.ts";
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
@@ -81,6 +81,24 @@ describe("mergeBlocks", () => {
         });
       }),
       { numRuns: 60 },
+    );
+  });
+
+  it("keeps all rows of logs that are large enough to be freed during the merge", async () => {
+    const rows = [1, 2, 3].map((id): RowSketch => {
+      const sample = (i: number) => [`main;work${id * i}`, BigInt(id + i), i % 3] as const;
+      return { ...ROW, id, samples: Array.from({ length: 2000 }, (_, i) => sample(i)) };
+    });
+    const segments = [rows.slice(0, 2), rows.slice(1)].map((logged, number) => {
+      const batches = logged.map((row) => encodeProfileColumns(buildProfileColumns([row])));
+      const datasets = [{ tenant: "acme", service: "shop", batches }];
+      const { bytes } = buildSegment({ id: blockId(number), shard: 7, createdBy: "", datasets });
+      return { meta: readBlockMeta(bytes), bytes };
+    });
+    const input = { sources: segments.map(sourceOf), openSink: () => new MemoryPartSink() };
+    const { outputs } = await mergeBlocks(input, never);
+    expect(await rowsOf(outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() })))).toEqual(
+      rows.map((row) => rowText({ tenant: "acme", service: "shop", row })),
     );
   });
 

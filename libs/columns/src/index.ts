@@ -18,3 +18,4 @@ export {
   VarintReader,
   writeVarint,
 } from "./varint.ts";
+export { keepShape } from "./keep-shape.ts";

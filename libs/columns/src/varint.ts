@@ -2,6 +2,8 @@
 // the last. Protobuf, Parquet, LevelDB and our own formats use them, each with its own length limit
 // and errors. JFR's differ in their ninth byte, so its parser has a reader of its own.
 
+import { keepShape } from "./keep-shape.ts";
+
 /** The length of the longest varint, which holds 64 bits. */
 export const MAX_VARINT_BYTES = 10;
 /** Five bytes hold any 32-bit number. */
@@ -84,6 +86,11 @@ export class VarintReader {
     this.high = high >>> 0;
   }
 }
+
+// A reader changes its shape once a half has exceeded 31 bits.
+const widened = new VarintReader(new Uint8Array(0), (problem) => new RangeError(problem));
+widened.low = widened.high = TWO_32 - 1;
+keepShape(widened);
 
 /**
  * Writes the number with the unsigned 32-bit halves `low` and `high`. The caller must have made

@@ -4,6 +4,7 @@ import {
   MAX_VARINT53_BYTES,
   VarintReader,
   type Memory,
+  keepShape,
 } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 
@@ -94,3 +95,5 @@ export class SectionReader {
     }
   }
 }
+
+keepShape(new SectionReader(new Uint8Array(0), ""));

@@ -7,7 +7,14 @@
  * continued and the new nodes. An even shape is twice the number of children, and comes with the
  * node's own value. The shape `2p + 1` defers the node to page `p`, and comes with its total.
  */
-import { type ExactColumn, ExactSums, MAX_VARINT_BYTES, VarintReader, WORD } from "@hearth/columns";
+import {
+  type ExactColumn,
+  ExactSums,
+  MAX_VARINT_BYTES,
+  VarintReader,
+  WORD,
+  keepShape,
+} from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import type { PrefixTree, StacktraceColumns } from "@hearth/symbols";
 import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
@@ -204,6 +211,8 @@ export class TreePageDecoder {
     sums?.add(node, Number(exact % BigInt(WORD)), Number(exact / BigInt(WORD)));
   }
 }
+
+keepShape(new TreePageDecoder([], 1, 0));
 
 function damaged(): DataLossError {
   return new DataLossError("block: a page of a summary is damaged: section=sums");

@@ -1,3 +1,4 @@
+import { keepShape } from "../keep-shape.ts";
 import { heap, type Memory } from "../arena.ts";
 
 /**
@@ -95,3 +96,5 @@ export class ExactSums implements ExactColumn {
     this.#high[index] = isTooLarge ? LARGEST_HIGH : sumHigh;
   }
 }
+
+keepShape(new ExactSums(0));

@@ -36,7 +36,7 @@ const deps: Omit<LeafDeps, "turns"> = {
   faults: new KnownFaults(systemClock),
   tables: caches.tables,
   readAhead: settings.readAhead,
-  collectGarbage: bufferCollector(settings.workingBytes / 4),
+  collectGarbage: bufferCollector(settings.workingBytes),
   openBlock(block) {
     return {
       read: (offset, length, signal) => store.getRange(blockObjectKey(block), { offset, length }, signal),

@@ -2,7 +2,7 @@
  * Analyses tell frames apart by their name and their file. A tree has one string for each node, so
  * it then holds a key: the name, the file, and the length of the name in four bytes.
  */
-import { type StringColumn, stringAt } from "@hearth/symbols";
+import { copyString, type StringColumn, stringAt, viewOf } from "@hearth/symbols";
 
 const LENGTH_BYTES = 4;
 
@@ -16,19 +16,22 @@ export function frameKeys(
   lastName: string,
 ): StringColumn {
   const { strings, name, file } = frames;
-  const text = (i: number): Uint8Array => strings.bytes.subarray(strings.offsets[i], strings.offsets[i + 1]);
-  const pairs = Array.from(name, (index, i) => [text(index), text(file[i]!)] as const);
-  pairs.push([new TextEncoder().encode(lastName), text(0)]);
-  const offsets = new Uint32Array(pairs.length + 1);
-  for (const [i, [a, b]] of pairs.entries())
-    offsets[i + 1] = offsets[i]! + a.length + b.length + LENGTH_BYTES;
-  const bytes = new Uint8Array(offsets.at(-1)!);
-  const view = new DataView(bytes.buffer);
-  for (const [i, [a, b]] of pairs.entries()) {
-    bytes.set(a, offsets[i]);
-    bytes.set(b, offsets[i]! + a.length);
-    view.setUint32(offsets[i + 1]! - LENGTH_BYTES, a.length);
+  const last = new TextEncoder().encode(lastName);
+  const lengthOf = (i: number): number => strings.offsets[i + 1]! - strings.offsets[i]!;
+  const offsets = new Uint32Array(name.length + 2);
+  for (let i = 0; i < name.length; i++)
+    offsets[i + 1] = offsets[i]! + lengthOf(name[i]!) + lengthOf(file[i]!) + LENGTH_BYTES;
+  const lastStart = offsets[name.length]!;
+  const bytes = new Uint8Array((offsets[name.length + 1] = lastStart + last.length + LENGTH_BYTES));
+  const [from, to] = [viewOf(strings.bytes), viewOf(bytes)];
+  for (let i = 0; i < name.length; i++) {
+    const nameLength = lengthOf(name[i]!);
+    copyString(from, strings.offsets[name[i]!]!, to, offsets[i]!, nameLength);
+    copyString(from, strings.offsets[file[i]!]!, to, offsets[i]! + nameLength, lengthOf(file[i]!));
+    to.setUint32(offsets[i + 1]! - LENGTH_BYTES, nameLength);
   }
+  bytes.set(last, lastStart);
+  to.setUint32(lastStart + last.length, last.length);
   return { bytes, offsets };
 }
 

@@ -4,6 +4,13 @@
  */
 const NARROW_BITS = 25;
 
+/** `count` numbers of `width` bits each, from position `first` of an array. */
+interface PackedRange {
+  readonly first: number;
+  readonly count: number;
+  readonly width: number;
+}
+
 /**
  * Bit-packs numbers using `width` bits each, least significant bit first, as Parquet does.
  *
@@ -16,7 +23,7 @@ const NARROW_BITS = 25;
  */
 export function packBits(
   values: Uint32Array,
-  { first, count, width }: { first: number; count: number; width: number },
+  { first, count, width }: PackedRange,
   bytes: Uint8Array,
   at: number,
 ): number {
@@ -51,46 +58,41 @@ export function packBits(
  * @param width - the number of bits per value, at most 32.
  * @param values - the output array. Numbers that use all 32 bits are reinterpreted as signed.
  */
-export function unpackBits(
-  bytes: Uint8Array,
-  at: number,
-  { count, width }: { count: number; width: number },
-  values: Int32Array,
-): void {
-  if (width > NARROW_BITS) return unpackWide(bytes, at, { count, width }, values);
-  const mask = 2 ** width - 1;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+export function unpackBits(bytes: DataView, at: number, range: PackedRange, values: Int32Array): void {
+  const { first, count, width } = range;
+  if (width > NARROW_BITS) return unpackWide(bytes, at, range, values);
+  const mask = (1 << width) - 1;
   // This is the last offset at which a full 32-bit word can be read. Values that start after it are
   // read one byte at a time.
-  const lastWord = bytes.length - 4;
-  for (let i = 0, bit = at * 8; i < count; i++, bit += width) {
-    const first = bit >>> 3;
-    const word = first <= lastWord ? view.getInt32(first, true) : wordAtEnd(bytes, first);
+  const lastWord = bytes.byteLength - 4;
+  for (let i = first, bit = at * 8; i < first + count; i++, bit += width) {
+    const start = bit >>> 3;
+    const word = start <= lastWord ? bytes.getInt32(start, true) : wordAtEnd(bytes, start);
     values[i] = (word >>> (bit & 7)) & mask;
   }
 }
 
-function wordAtEnd(bytes: Uint8Array, first: number): number {
+function wordAtEnd(bytes: DataView, start: number): number {
   let word = 0;
-  for (let at = first; at < bytes.length; at++) word |= bytes[at]! << (8 * (at - first));
+  for (let at = start; at < bytes.byteLength; at++) word |= bytes.getUint8(at) << (8 * (at - start));
   return word;
 }
 
 function unpackWide(
-  bytes: Uint8Array,
+  bytes: DataView,
   at: number,
-  { count, width }: { count: number; width: number },
+  { first, count, width }: PackedRange,
   values: Int32Array,
 ): void {
   let from = at;
   let buffer = 0;
   let bits = 0;
   const take = (wanted: number): number => {
-    for (; bits < wanted; bits += 8) buffer |= bytes[from++]! << bits;
+    for (; bits < wanted; bits += 8) buffer |= bytes.getUint8(from++) << bits;
     const value = buffer & (2 ** wanted - 1);
     buffer >>>= wanted;
     bits -= wanted;
     return value;
   };
-  for (let i = 0; i < count; i++) values[i] = take(16) | (take(width - 16) << 16);
+  for (let i = first; i < first + count; i++) values[i] = take(16) | (take(width - 16) << 16);
 }

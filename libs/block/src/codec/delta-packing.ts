@@ -1,4 +1,5 @@
 import { writeVarint } from "@hearth/columns";
+import { viewOf } from "@hearth/symbols";
 
 import { packBits, unpackBits } from "./bit-packing.ts";
 import { pageReader, readUint32 } from "./page-varint.ts";
@@ -73,6 +74,7 @@ function packBlock(deltas: Uint32Array, least: number, bytes: Uint8Array, start:
  */
 export function unpackDeltas(bytes: Uint8Array, values: Int32Array): void {
   const reader = pageReader(bytes);
+  const view = viewOf(bytes);
   const blockSize = readUint32(reader);
   const parts = readUint32(reader);
   if (blockSize !== BLOCK_VALUES || parts !== MINIBLOCKS)
@@ -92,7 +94,7 @@ export function unpackDeltas(bytes: Uint8Array, values: Int32Array): void {
       const end = reader.position + (MINIBLOCK_VALUES / 8) * width;
       if (!(width <= 32 && end <= bytes.length))
         throw new RangeError(`invalid bit width of deltas: width=${width}`);
-      if (width > 0) unpackBits(bytes, reader.position, { count: MINIBLOCK_VALUES, width }, deltas);
+      if (width > 0) unpackBits(view, reader.position, { first: 0, count: MINIBLOCK_VALUES, width }, deltas);
       else deltas.fill(0);
       reader.position = end;
       const until = Math.min(MINIBLOCK_VALUES, count - at);

@@ -54,15 +54,12 @@ function decodeIndexes(content: Uint8Array, dictionary: ColumnValues, values: Co
   const { buffer, byteOffset, byteLength, length } = values;
   const indexes = new Int32Array(buffer, byteOffset + byteLength - 4 * length, length);
   decodeRuns(content, indexes);
-  for (let i = 0; i < indexes.length; i++) {
-    if (indexes[i]! >>> 0 >= dictionary.length) throw new RangeError("index beyond the dictionary");
-  }
   if (dictionary instanceof Float64Array) pickDoubles(dictionary, indexes, values);
   else pickIntegers(dictionary, indexes, values);
 }
 
 function pickDoubles(dictionary: Float64Array, indexes: Int32Array, values: ColumnValues): void {
-  for (let i = 0; i < indexes.length; i++) values[i] = dictionary[indexes[i]!]!;
+  for (let i = 0; i < indexes.length; i++) values[i] = dictionary[indexes[i]!] ?? beyondDictionary();
 }
 
 /**
@@ -71,5 +68,9 @@ function pickDoubles(dictionary: Float64Array, indexes: Int32Array, values: Colu
  * specialized code is twice as fast.
  */
 function pickIntegers(dictionary: Int32Array, indexes: Int32Array, values: ColumnValues): void {
-  for (let i = 0; i < indexes.length; i++) values[i] = dictionary[indexes[i]!]!;
+  for (let i = 0; i < indexes.length; i++) values[i] = dictionary[indexes[i]!] ?? beyondDictionary();
+}
+
+function beyondDictionary(): never {
+  throw new RangeError("index beyond the dictionary");
 }

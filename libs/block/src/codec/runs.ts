@@ -1,4 +1,5 @@
 import { writeVarint } from "@hearth/columns";
+import { viewOf } from "@hearth/symbols";
 
 import { packBits, unpackBits } from "./bit-packing.ts";
 import { pageReader, readUint32 } from "./page-varint.ts";
@@ -59,6 +60,7 @@ export function decodeRuns(bytes: Uint8Array, values: Int32Array): void {
   if (width > 32) throw new RangeError(`invalid bit width of runs: width=${width}`);
   const reader = pageReader(bytes);
   reader.position = 1;
+  const view = viewOf(bytes);
   for (let filled = 0; filled < values.length;) {
     const header = readUint32(reader);
     const left = values.length - filled;
@@ -68,9 +70,8 @@ export function decodeRuns(bytes: Uint8Array, values: Int32Array): void {
       throw new RangeError("run is longer than its page");
     const sizeBytes = isRepeated ? Math.ceil(width / 8) : (count / GROUP) * width;
     if (reader.position + sizeBytes > bytes.length) throw new RangeError("run is truncated");
-    const run = values.subarray(filled, filled + count);
-    if (isRepeated) run.fill(repeatedValue(bytes, reader.position, sizeBytes));
-    else unpackBits(bytes, reader.position, { count: run.length, width }, run);
+    if (isRepeated) values.fill(repeatedValue(bytes, reader.position, sizeBytes), filled, filled + count);
+    else unpackBits(view, reader.position, { first: filled, count: Math.min(count, left), width }, values);
     reader.position += sizeBytes;
     filled += count;
   }

@@ -55,14 +55,19 @@ export class CallTable {
     return this.#strings.sizeBytes + 24 * (this.#strings.count + this.#frames.count + this.count);
   }
 
-  /** Adds all stack traces, and returns the node of each. */
-  merge(symbols: Symbols): Uint32Array {
+  /**
+   * Adds all stack traces, and returns the node of each.
+   *
+   * @param isWanted - has a 0 for each stack trace to leave out, and for all that lie below it.
+   */
+  merge(symbols: Symbols, isWanted?: Uint8Array): Uint32Array {
     const { parent, location } = symbols.stacktraces;
     const { firstLine } = symbols.locations;
     const [ofLine, ofAddress] = [this.#framesOfLines(symbols), this.#framesOfAddresses(symbols)];
     const nodes = this.#nodes;
     const nodeOf = new Uint32Array(parent.length);
     for (let i = 1; i < parent.length; i++) {
+      if (isWanted?.[i] === 0) continue;
       const at = location[i]!;
       const first = firstLine[at]!;
       const end = firstLine[at + 1]!;

@@ -36,10 +36,11 @@ export class DatasetStacks {
   async of(source: DatasetSource, signal: AbortSignal): Promise<Pick<Selection, "calls" | "stacks">> {
     const { calls, symbols } = this.#tables;
     const own = (): Promise<readonly Symbols[]> => source.symbols(signal);
+    const large = async (): Promise<Pick<Selection, "calls" | "stacks">> =>
+      this.#needs.buildsOwnCalls ? { stacks: ownStacks(await own()) } : { calls: ownCalls(await own()) };
+    const sharedCalls = this.#needs.calls && (await this.#shared(calls, source, signal));
     return {
-      ...(this.#needs.calls && {
-        calls: (await this.#shared(calls, source, signal)) ?? ownCalls(await own()),
-      }),
+      ...(this.#needs.calls && (sharedCalls ? { calls: sharedCalls } : await large())),
       ...(this.#needs.symbols && {
         stacks: (await this.#shared(symbols, source, signal)) ?? ownStacks(await own()),
       }),

@@ -34,6 +34,8 @@ export class SampleSums {
   /** The entries whose sum is not 0. */
   #touched = new Uint32Array(0);
   #touchedCount = 0;
+  /** Whether sums were added without noting them in `#touched`. */
+  #isDense = false;
 
   /** Makes room for a table with `count` entries. */
   reserve(count: number): void {
@@ -43,7 +45,7 @@ export class SampleSums {
   }
 
   /** Adds the samples of a page that pass the filter. */
-  addPage(page: Selection, { table, numberOf }: Numbered<unknown>, filter: SampleFilter): void {
+  addPage(page: Selection, { table, numberOf, isAsStored }: Numbered<unknown>, filter: SampleFilter): void {
     const rows = page.rows!;
     const dataset = {
       rows,
@@ -53,8 +55,12 @@ export class SampleSums {
       inSpan: filter.spans(page),
     };
     this.reserve(table.count);
-    for (const row of filter.rows(page))
-      this.#addSamples(dataset, rows.firstSample[row]!, rows.firstSample[row + 1]!);
+    const isPlain = isAsStored && !dataset.kept && !dataset.inSpan && !dataset.samples.value.high;
+    for (const row of filter.rows(page)) {
+      const [start, end] = [rows.firstSample[row]!, rows.firstSample[row + 1]!];
+      if (isPlain) this.#addDensely(dataset.samples, start, end);
+      else this.#addSamples(dataset, start, end);
+    }
   }
 
   /**
@@ -70,9 +76,35 @@ export class SampleSums {
 
   /** Returns the sums that are not 0, and starts again from zero. */
   take(): TakenSums {
+    if (this.#isDense) this.#findTouched();
     const numbers = this.#touched.slice(0, this.#touchedCount);
     this.#touchedCount = 0;
     return { numbers, low: takeValues(this.low, numbers), high: this.high && takeValues(this.high, numbers) };
+  }
+
+  /**
+   * The sums of a large dataset don't fit the processor's caches. Without a branch that depends on
+   * them, it can wait for many at once, which makes this loop several times faster.
+   */
+  #addDensely({ stacktrace, value: { low } }: SampleColumns, start: number, end: number): void {
+    const sums = this.low;
+    this.#isDense = true;
+    for (let sample = start; sample < end; sample++) {
+      const number = stacktrace[sample]!;
+      const sum = sums[number]! + low[sample]!;
+      if (sum < WORD) sums[number] = sum;
+      else this.#add(number, low[sample]!, 0);
+    }
+  }
+
+  #findTouched(): void {
+    const { low, high } = this;
+    const touched = this.#touched;
+    let count = 0;
+    for (let number = 0; number < low.length; number++)
+      if (low[number] !== 0 || (high && high[number] !== 0)) touched[count++] = number;
+    this.#touchedCount = count;
+    this.#isDense = false;
   }
 
   #addSamples({ samples, numberOf, kept, inSpan }: SampledDataset, start: number, end: number): void {

@@ -13,6 +13,11 @@ export interface Needs {
   readonly samples?: boolean;
   /** Whether the query needs `Selection.calls`. */
   readonly calls?: boolean;
+  /**
+   * Whether a dataset that is too large for the shared table may have `stacks` in place of `calls`.
+   * Only for a leaf with one query.
+   */
+  readonly buildsOwnCalls?: boolean;
   /** Whether the query needs `Selection.stacks`. */
   readonly symbols?: boolean;
   /** If the query can use summaries instead of rows, how many of their heaviest nodes it needs. */

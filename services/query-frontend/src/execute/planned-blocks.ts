@@ -151,3 +151,11 @@ export function sectionBytes(dataset: Dataset, sections: readonly SectionKind[])
   for (const { kind, sizeBytes } of dataset.sections) if (sections.includes(kind)) sum += Number(sizeBytes);
   return sum;
 }
+
+/** Returns the number of stack traces in the largest dataset of any leaf. */
+export function mostStacksOf(leaves: readonly { readonly blocks: readonly PlannedBlock[] }[]): number {
+  let most = 0;
+  for (const { meta } of leaves.flatMap(({ blocks }) => blocks))
+    for (const { stacktraceCount } of meta.datasets) most = Math.max(most, stacktraceCount);
+  return most;
+}

@@ -38,7 +38,7 @@ import type { BackendClient, MetadataClient } from "../clients.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
 import type { PartialResults } from "./partial-results.ts";
-import { leafDeletions, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
+import { leafDeletions, mostStacksOf, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
 import { selectsWholeTypes, withSummaries } from "./planned-summaries.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
 import { QueryProgress } from "./query-progress.ts";
@@ -63,10 +63,12 @@ export interface QueryScope {
 /** Runs queries over a fixed set of blocks. */
 export interface PlanReader {
   readonly leafCount: number;
+  /** The number of stack traces in the dataset that has the most. */
+  mostStacks(): number;
   read(query: Query): Promise<Report[]>;
 }
 
-const NO_PLAN: PlanReader = { leafCount: 0, read: async () => [] };
+const NO_PLAN: PlanReader = { leafCount: 0, mostStacks: () => 0, read: async () => [] };
 
 /** Debug information has changed between two reads of a plan, so their stacks don't match. */
 class FramesRenamed extends Error {}
@@ -273,7 +275,7 @@ export class QueryExecutor {
       await this.#reportOmissions(omittedBlocks(plan, responses), attempt);
       return responses.flatMap(({ reports }) => reports);
     };
-    return { leafCount: plan.leaves.length, read };
+    return { leafCount: plan.leaves.length, mostStacks: () => mostStacksOf(plan.leaves), read };
   }
 
   async #attemptLabels(scope: QueryScope, query: LabelQuery, attempt: Attempt): Promise<string[]> {

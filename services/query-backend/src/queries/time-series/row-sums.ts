@@ -76,12 +76,13 @@ export class RowReducer implements Reducer<RowSums[]> {
     const { index, samples, calls } = page;
     const dataset = { index, rows: page.rows!, samples, includes: this.#filter.samples(page) };
     const rows = this.#filter.rows(page).slice();
-    const byFunction = new Float64Array(rows.length * this.#functionCount);
+    const count = this.#functionCount;
+    const byFunction = new Float64Array(rows.length * count);
     if (calls && byFunction.length > 0) {
       const marks = this.#marks.get(calls) ?? this.#marker(calls);
       this.#marks.set(calls, marks);
       for (const [i, row] of rows.entries())
-        this.#addMarked(byFunction.subarray(i * this.#functionCount), dataset, row, marks);
+        this.#addMarked(byFunction.subarray(i * count, (i + 1) * count), dataset, row, marks);
     }
     return { rows, totals: Float64Array.from(rows, (row) => rowValue(dataset, row)), byFunction };
   }
@@ -122,8 +123,9 @@ function addToEach(sums: Float64Array, dataset: ObservedDataset, row: number, ma
 function addToOne(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Int32Array): void {
   const { rows, includes } = dataset;
   const { stacktrace, value } = dataset.samples!;
-  for (let sample = rows.firstSample[row]!; sample < rows.firstSample[row + 1]!; sample++) {
-    const mark = marks[stacktrace[sample]!]!;
-    if (mark !== 0 && includes?.(sample) !== false) sums[mark - 1]! += valueAt(value, sample);
-  }
+  // A branch on the mark would often be mispredicted, so the unmarked get a sum too.
+  const byMark = new Float64Array(sums.length + 1);
+  for (let sample = rows.firstSample[row]!, end = rows.firstSample[row + 1]!; sample < end; sample++)
+    if (!includes || includes(sample)) byMark[marks[stacktrace[sample]!]!]! += valueAt(value, sample);
+  sums.set(byMark.subarray(1));
 }

@@ -1,4 +1,5 @@
 import { type ExactColumn, ExactSums } from "@hearth/columns";
+import { type Symbols, withAncestors } from "@hearth/symbols";
 import { GrowableSums } from "@hearth/tree";
 import { CallTable, type CallTree, NO_ID } from "../../leaf/call-table.ts";
 import type { Reducer } from "../../leaf/dataset-results.ts";
@@ -46,12 +47,13 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
   }
 
   read(page: Selection): void {
-    this.#sums.addPage(page, page.calls!, this.#options.filter);
+    this.#sums.addPage(page, page.calls ?? page.stacks!, this.#options.filter);
   }
 
-  take({ calls }: Pick<Selection, "calls">): TakenSums | TreePart {
+  take({ calls, stacks }: Pick<Selection, "calls" | "stacks">): TakenSums | TreePart {
     const sums = this.#sums.take();
-    return calls!.isShared ? sums : this.#partOf(calls!.table.view(), sums);
+    if (!calls) return partOfStacks(stacks!.table.view(), sums);
+    return calls.isShared ? sums : this.#partOf(calls.table.view(), sums);
   }
 
   add(dataset: Pick<Selection, "service">, result: TakenSums | TreePart): number {
@@ -106,7 +108,10 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     this.#merged ??= { service, table: new CallTable(NO_ID, length), self: new GrowableSums() };
     const { table, self } = this.#merged;
     const nodeOf = table.mergeTree(part);
-    for (let node = 1; node < length; node++) self.addFrom(nodeOf[node]!, part.self, node);
+    const { low, high } = part.self;
+    // Most nodes have no value of their own, and looking up their sums would miss the caches.
+    for (let node = 1; node < length; node++)
+      if (low[node] !== 0 || high) self.addFrom(nodeOf[node]!, part.self, node);
     return true;
   }
 
@@ -134,6 +139,16 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
   }
 }
 
+/** Builds the call tree of only those stack traces that have a sum. */
+function partOfStacks(symbols: Symbols, sums: TakenSums): TreePart {
+  const { parent } = symbols.stacktraces;
+  const table = new CallTable(NO_ID, Math.min(parent.length, 8 * sums.numbers.length + 1));
+  const ofStack = table.merge(symbols, withAncestors(parent, sums.numbers));
+  const nodeOf = new Uint32Array(sums.numbers.length);
+  for (let i = 0; i < nodeOf.length; i++) nodeOf[i] = ofStack[sums.numbers[i]!]!;
+  return { ...table.view(), self: sumsByNode(sums, nodeOf, table.count), isFromSamples: true };
+}
+
 function byNode(
   values: ExactColumn,
   { table, numberOf, isAsStored }: SummarySelection["calls"],
@@ -152,6 +167,7 @@ export function sumsByNode(values: ExactColumn, nodeOf: Uint32Array, count: numb
 /** Adds each value to its node. */
 export function movedSums({ low, high }: ExactColumn, nodeOf: Uint32Array, count: number): ExactSums {
   const sums = new ExactSums(count);
-  for (let i = 0; i < nodeOf.length; i++) sums.add(nodeOf[i]!, low[i]!, high ? high[i]! : 0);
+  for (let i = 0; i < nodeOf.length; i++)
+    if (low[i] !== 0 || high) sums.add(nodeOf[i]!, low[i]!, high ? high[i]! : 0);
   return sums;
 }

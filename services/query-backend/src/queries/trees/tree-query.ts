@@ -44,13 +44,14 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
     shared: calls,
     byService,
     maxWaiting: 4 * limits.heldNodes,
-    mergedNodes: totals ? limits.heldNodes : 0,
+    mergedNodes: totals ? limits.maxNodes / 2 : 0,
     take,
   });
   return {
     needs: {
       rows: true,
       calls: true,
+      buildsOwnCalls: !filter.needs.calls,
       ...(filter.allowsSummaries && { summaryNodes: summaryNodesOf(query, filter, sketch) }),
     },
     reducer: parts,

@@ -5,7 +5,7 @@ import type { GoPGO } from "@hearth/proto/types/v1";
 import type { Encoding } from "@hearth/runtime";
 
 import type { MergeCall } from "../../merge/merger.ts";
-import { readTrees, roundNodesOf, type TreeSelection } from "../rounds/tree-reader.ts";
+import { readTrees, roundNodesOf, selectsIds, type TreeSelection } from "../rounds/tree-reader.ts";
 import type { PprofHeader, PprofParts } from "./answer/merge-pprof.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher, ProfileType } from "../../request/selectors.ts";
@@ -57,6 +57,9 @@ export async function fetchColumns(
   return { columns, options: { header: pprofHeader(profileType, range), maxNodes, aggregateCallees } };
 }
 
+/** A selection usually has more than this fraction of the stacks of its datasets. */
+const USUAL_STACK_SHARE = 1 / 4;
+
 type Shortening = MessageInitShape<typeof PprofQuerySchema>["shortening"];
 
 /**
@@ -79,8 +82,10 @@ export function fetchStacks(
       return reports.flatMap(({ report }) => (report.case === "pprof" ? [report.value] : []));
     };
     const share = Math.ceil(roundNodesOf(frontend) / Math.max(1, plan.leafCount));
-    let reports = await read(query.shortening, maxNodes && share);
-    if (maxNodes > 0 && reports.some(({ exceededStacks }) => exceededStacks > 0)) {
+    // Each leaf would read a large dataset only to find that it has too many stacks.
+    const mayFit = maxNodes === 0 || selectsIds(selector) || USUAL_STACK_SHARE * plan.mostStacks() <= share;
+    let reports = mayFit ? await read(query.shortening, maxNodes && share) : undefined;
+    if (!reports || (maxNodes > 0 && reports.some(({ exceededStacks }) => exceededStacks > 0))) {
       const { trees } = await reader.top({ view: TreeView.NAMED, maxNodes }, { isSettled: true });
       reports = await read({ case: "withinTree", value: trees[0]![0]! });
     }

@@ -67,7 +67,7 @@ export function readTrees<T>(
   );
 }
 
-function selectsIds({ spanIds, traceIds, profileIds }: TreeSelection["selector"] = {}): boolean {
+export function selectsIds({ spanIds, traceIds, profileIds }: TreeSelection["selector"] = {}): boolean {
   return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
 }
 

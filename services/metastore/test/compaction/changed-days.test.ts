@@ -197,7 +197,10 @@ describe("the summary of a day", () => {
   });
 
   it("leaves in the same order on a node that was restarted", () => {
-    const [first, second] = [[0, 1, 2], [12, 13, 14]].map((hours) => hours.map((hour) => blockAt(hour)));
+    const [first, second] = [
+      [0, 1, 2],
+      [12, 13, 14],
+    ].map((hours) => hours.map((hour) => blockAt(hour)));
     const summaries = [summaryOf(second!), summaryOf(first!)];
     const buried = [false, true].map((restarts) => {
       const run = new DeletingState();

@@ -27,14 +27,10 @@ import { deletedSpansOf } from "./deleted-series.ts";
 import type { LeafRequest } from "./leaf-request.ts";
 import { type SummarySource, summarySource } from "./summary-source.ts";
 
-/** Tells whether a query can use one sum over the selected series of a dataset, or of a day. */
-export type SummaryCheck = (dataset: DatasetMeta, index: SeriesIndex, series: Uint32Array) => boolean;
-
 export interface SummaryOptions {
   /** The limit on concurrent reads. */
   readonly reads: number;
   readonly turns: Pick<Turns, "pass">;
-  readonly accepts?: SummaryCheck | undefined;
   /** The summary of a day is not used if it has more nodes than this. */
   readonly maxSummaryNodes?: number | undefined;
   /** The keys of the summaries that have turned out to be damaged or missing. */
@@ -125,7 +121,7 @@ class SummaryChoice {
     const { index, series } = await this.#select(source);
     if (series.length === 0) return [];
     const profileTypes = wholeTypes(index, series);
-    if (!profileTypes || this.#options.accepts?.(source.meta, index, series) === false) return undefined;
+    if (!profileTypes) return undefined;
     for (const { meta, blockPosition } of covered) {
       const deleted = deletedSpansOf(index, meta, this.#request.deletions.get(blockPosition) ?? []);
       if (deleted && series.some((one) => deleted.concerns(one))) return undefined;

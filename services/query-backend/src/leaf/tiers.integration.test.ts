@@ -68,7 +68,7 @@ async function contents(blocks: readonly StoredBlock[], queries: readonly LeafQu
 }
 
 describe.each(TIERS.filter(({ resolutionMs }) => resolutionMs > 0))("a block of tier $name", (tier) => {
-  it("gives the same flame graphs and profiles for a whole day as its sources, from rollups and from rows", async () => {
+  it("gives the same flame graphs and profiles for a whole day as its sources, from summaries and from rows", async () => {
     await fc.assert(
       fc.asyncProperty(anyDay, async (rows) => {
         const { sources, summed } = await summedDay(rows, tier);

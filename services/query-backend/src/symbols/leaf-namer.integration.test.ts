@@ -106,7 +106,7 @@ function setUp(blocks: readonly StoredBlock[]) {
 describe.each<[string, () => Promise<StoredBlock[]>]>([
   ["a log", async () => [logSegment(ROWS, 1)]],
   ["a block whose tree has the addresses", async () => [segment(ROWS, 1)]],
-  ["a merged block with rollups", () => mergedTo(3, [logSegment(ROWS, 1)])],
+  ["a merged block with summaries", () => mergedTo(3, [logSegment(ROWS, 1)])],
   ["a summed tier", async () => mergedOnce(await mergedTo(3, [logSegment(ROWS, 1)]), 5)],
 ])("native frames in %s", (_, blocksOf) => {
   it("follow each upload and deletion, although results are cached", async () => {

@@ -29,7 +29,9 @@ export interface AgedBucket extends BucketShape {
   readonly paths: readonly string[];
 }
 
-/** Writes the blocks into a folder, and prints their size. `rebuild-index` can then register them. */
+/**
+ * Writes the blocks into a folder, and prints their size. `rebuild-index` can then register them.
+ */
 export function writeAgedBucket(folder: string, shape: BucketShape): AgedBucket {
   const { pods, blocks, minutes, level, releaseHours } = shape;
   if ((releaseHours * 60) % minutes !== 0)

@@ -180,7 +180,9 @@ function onlyMapping(strings: StringInterner, release: number): Symbols["mapping
   };
 }
 
-/** Returns the distinct values in the order of their first use, and the index of each value in them. */
+/**
+ * Returns the distinct values in the order of their first use, and the index of each value in them.
+ */
 function numbered(values: readonly number[]): { distinct: number[]; indexes: Uint32Array } {
   const distinct = [...new Set(values)];
   const indexOf = new Map(distinct.map((value, index) => [value, index]));

@@ -72,7 +72,9 @@ export class AgingService {
     return stacks;
   }
 
-  /** A line always calls the same functions, and the first three children of a stack call the same. */
+  /**
+   * A line always calls the same functions, and the first three children of a stack call the same.
+   */
   #growProgram(): void {
     const { parent, location } = this;
     const childCount = new Uint8Array(STACK_COUNT);

@@ -122,7 +122,9 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   });
 }
 
-/** Decodes the pages of all types. They get fresh checksums, so that damage reaches the decoders. */
+/**
+ * Decodes the pages of all types. They get fresh checksums, so that damage reaches the decoders.
+ */
 function readSummary({ types, frames }: SummaryHead, sums: Uint8Array, sections: Sections): unknown {
   const part = (stored: Uint8Array, page?: SummaryPage): StoredSection => {
     const plain = {

@@ -70,7 +70,9 @@ const totalOf = (stacks: readonly Stack[]): number => stacks.reduce((sum, { valu
 
 const HEADER = { sampleType: "", sampleUnit: "", periodType: "", periodUnit: "", period: 1n, timeNanos: 0n };
 
-/** Sums the samples by their functions. Lines without a file are numbered differently in each block. */
+/**
+ * Sums the samples by their functions. Lines without a file are numbered differently in each block.
+ */
 function samplesOf({ sample, location, function: functions, stringTable }: Profile): Map<string, bigint> {
   const textsOf = new Map(
     functions.map((each) => [each.id, [each.name, each.filename].map((i) => stringTable[Number(i)])]),

@@ -1,4 +1,6 @@
-/** A frontend and some backends in one thread, over blocks with tiny pages and with tiny budgets. */
+/**
+ * A frontend and some backends in one thread, over blocks with tiny pages and with tiny budgets.
+ */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { blockMetaToWire, BlockWriter, MemoryPartSink, sumUpDay } from "@hearth/block";
 import { type DataDeletion, deletionToWire } from "@hearth/block/deletions";

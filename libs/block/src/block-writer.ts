@@ -68,7 +68,9 @@ type DatasetTables = ProfileRows & { readonly symbols: Symbols };
 export interface OpenDataset {
   /** Writes the samples of the selected rows, which refer to `series`. */
   add(page: SamplePage, series: readonly Series[], keys?: Uint32Array): void;
-  /** Writes all other sections. Returns the rows with the numbers of samples that they were given. */
+  /**
+   * Writes all other sections. Returns the rows with the numbers of samples that they were given.
+   */
   finish(tables: DatasetTables, keys?: Uint32Array): ProfileRows;
 }
 

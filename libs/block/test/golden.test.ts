@@ -136,8 +136,8 @@ function sumsOf(type: string): { rowCount: number; sums: Record<string, bigint> 
 }
 
 /**
- * Sums the sample values, grouped by the text of their stack traces. An inlined call counts as a frame
- * of its own. Sums saturate at the largest signed 64-bit integer.
+ * Sums the sample values, grouped by the text of their stack traces. An inlined call counts as a
+ * frame of its own. Sums saturate at the largest signed 64-bit integer.
  */
 function sumByStack(samples: readonly (readonly [string, bigint, ...unknown[]])[]): Record<string, bigint> {
   const sums: Record<string, bigint> = {};

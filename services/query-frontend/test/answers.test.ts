@@ -327,14 +327,14 @@ describe("AnalyzeQuery", () => {
       sampleCount: 4n,
       indexBytes: 10n,
       profileBytes: 20n,
-      symbolBytes: 30n,
+      symbolBytes: 20n,
     };
     expect(answer).toMatchObject({
       queryScopes: [
         { componentType: "segments", ...scope },
         { componentType: "blocks", ...scope },
       ],
-      queryImpact: { totalBytesInTimeRange: 120n, totalQueriedSeries: 4n, deduplicationNeeded: true },
+      queryImpact: { totalBytesInTimeRange: 100n, totalQueriedSeries: 4n, deduplicationNeeded: true },
     });
     expect(test.metastore.queries).toMatchObject([{ matchers: [serviceMatcher, typeMatcher] }]);
     expect(test.backend.requests).toEqual([]);

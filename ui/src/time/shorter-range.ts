@@ -9,8 +9,8 @@ export interface ShownRanges {
 }
 
 /**
- * Returns the parameters that cut the ranges in the URL to `lengthMs`, keeping their ends. These are
- * the window if it is too long, and otherwise the page's range and the sides of a comparison.
+ * Returns the parameters that cut the ranges in the URL to `lengthMs`, keeping their ends. These
+ * are the window if it is too long, and otherwise the page's range and the sides of a comparison.
  *
  * @returns undefined if all ranges are short enough already.
  */

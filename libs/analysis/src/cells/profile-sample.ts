@@ -23,7 +23,9 @@ export interface SelectionSize {
 const SAMPLED_VALUES = 300_000;
 /** However large profiles are, the tests need enough of them to see how much they scatter. */
 const MIN_SAMPLED_PROFILES = 128;
-/** With several windows in a time bucket, a periodic job cannot decide what the bucket looks like. */
+/**
+ * With several windows in a time bucket, a periodic job cannot decide what the bucket looks like.
+ */
 const WINDOWS_PER_BUCKET = 4;
 
 /** Returns undefined if a selection is so small that leaving out profiles would gain little. */

@@ -1,6 +1,6 @@
 /*
- * Query backends send the totals of services as JSON, in which each name occurs once and each row is
- * a short list of numbers.
+ * Query backends send the totals of services as JSON, in which each name occurs once and each row
+ * is a short list of numbers.
  */
 import type { Owner } from "../names/known-code.ts";
 import type { FunctionTotals } from "./function-totals.ts";

@@ -1,7 +1,7 @@
 /**
  * Predicts the peak memory of a merge from the metadata of its sources. A merge works on one
- * service at a time, and its samples only pass through. What counts is therefore the symbols, series
- * and rows of the largest service.
+ * service at a time, and its samples only pass through. What counts is therefore the symbols,
+ * series and rows of the largest service.
  *
  * The metadata cannot tell which symbols the sources have in common, so we assume none. The output
  * then never has a higher prediction than its merge, and whoever wrote it can also rewrite it.
@@ -55,7 +55,9 @@ const NOTHING: Totals = {
   typeCount: 0,
 };
 
-/** The predicted memory of a merge, a rewrite or a tier job, as its sources are added one by one. */
+/**
+ * The predicted memory of a merge, a rewrite or a tier job, as its sources are added one by one.
+ */
 export class MergeMemory {
   readonly #services = new Map<string, Totals>();
   #largestServiceBytes = 0;

@@ -25,7 +25,9 @@ interface RowPlaces {
   readonly unit: Float64Array | undefined;
 }
 
-/** A row group in `samples`. An only page stores no size or checksum, since its section has them. */
+/**
+ * A row group in `samples`. An only page stores no size or checksum, since its section has them.
+ */
 export interface PagePlace {
   readonly offset: number;
   readonly sizeBytes: number;

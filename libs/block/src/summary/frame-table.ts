@@ -14,7 +14,9 @@ export class FrameTable {
     this.#memory = memory;
   }
 
-  /** Returns symbols in which stack trace `i` consists of frame `i`. The next addition voids them. */
+  /**
+   * Returns symbols in which stack trace `i` consists of frame `i`. The next addition voids them.
+   */
   view(): Symbols {
     return this.#builder.view();
   }

@@ -10,7 +10,9 @@ export interface SummaryHead {
   readonly frames: SummaryPage;
   readonly hasUnnamedFrames: boolean;
   readonly ends: ProfileEnds;
-  /** In the summary of a day, the IDs of the blocks whose datasets of this service were added up. */
+  /**
+   * In the summary of a day, the IDs of the blocks whose datasets of this service were added up.
+   */
   readonly covers: readonly string[];
 }
 

@@ -187,7 +187,10 @@ export class SketchBuilder {
     }
   }
 
-  /** Returns a function that hashes the path to a pinned node's child, alike in all rounds and backends. */
+  /**
+   * Returns a function that hashes the path to a pinned node's child, alike in all rounds and
+   * backends.
+   */
   #hasher({ bytes, offsets }: TreeNodes["names"]): (pin: number, name: number) => number {
     const hashes = new Int32Array(offsets.length);
     return (pin, name) => {
@@ -200,7 +203,8 @@ export class SketchBuilder {
    * Picks the pinned nodes, and the `count` others that may be the heaviest.
    *
    * @param options.room - how many more may be picked for {@link PARENT_MARGIN}.
-   * @param options.keepsTies - also picks all that would be in the answer if there were no other sketch.
+   * @param options.keepsTies - also picks all that would be in the answer if there were no other
+   *   sketch.
    */
   #heaviest({ count, room, keepsTies }: { count: number; room: number; keepsTies: boolean }): Sketch {
     const measures = this.#sum.measure();

@@ -9,8 +9,8 @@ import type { SharedTables } from "./shared-tables.ts";
 export interface Accumulator {
   readonly needs: Needs;
   /**
-   * Adds a dataset, or each page of it if the query reads samples and rows are selected. Returns the
-   * number of samples read.
+   * Adds a dataset, or each page of it if the query reads samples and rows are selected. Returns
+   * the number of samples read.
    */
   add?(selection: Selection): number;
   /** Called after the last page of a dataset. */

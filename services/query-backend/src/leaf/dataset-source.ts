@@ -42,7 +42,9 @@ import { MAX_CACHED_PAGES, scanPages } from "./sample-pages.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
 
 const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set(["series", "profiles", "summary", "rows"]);
-/** The top of a summary is cached up to this compressed size. Whole ones would displace the tops. */
+/**
+ * The top of a summary is cached up to this compressed size. Whole ones would displace the tops.
+ */
 const MAX_CACHED_SUMMARY_BYTES = 1 << 20;
 
 /**

@@ -20,7 +20,10 @@ export class FrameIdentities {
     ));
   }
 
-  /** Returns the tree that analyses work on, except that siblings may repeat. See `identifyFunctions`. */
+  /**
+   * Returns the tree that analyses work on, except that siblings may repeat. See
+   * `identifyFunctions`.
+   */
   functionsOf({ frames, parent, frame }: CallTree): FunctionTree {
     const identified = Array.from(frames.name, (_, i) => this.of(frames, i));
     return identifyNodes(identified, { parent, name: frame }, { mergesSiblings: false });

@@ -6,8 +6,8 @@ export interface MemoryLimits {
   /** A shared table takes no more datasets once it has this size. */
   readonly tableBytes: number;
   /**
-   * A dataset with at most this many stack traces is small. Small datasets are read ahead and merged
-   * into the shared tables. Large ones are read one at a time, and have tables of their own.
+   * A dataset with at most this many stack traces is small. Small datasets are read ahead and
+   * merged into the shared tables. Large ones are read one at a time, and have tables of their own.
    */
   readonly smallStacks: number;
   /** The number of nodes or sums that a query keeps between datasets. */

@@ -144,8 +144,9 @@ export class QueryExecutor {
   }
 
   /**
-   * Like {@link run}, for work that takes several reads. All reads of a scope see the same profiles,
-   * whatever is pushed or compacted meanwhile. They share one time limit, and a retry repeats all.
+   * Like {@link run}, for work that takes several reads. All reads of a scope see the same
+   * profiles, whatever is pushed or compacted meanwhile. They share one time limit, and a retry
+   * repeats all.
    *
    * @param scopes - a scope that is undefined has no blocks.
    */

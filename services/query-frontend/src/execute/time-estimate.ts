@@ -1,8 +1,8 @@
 /**
- * Decides whether a query is hopeless, and how long a range would work instead. Stored bytes predict
- * little, because summaries and caches make most of them free, so we go by the leaves that have
- * finished. Refusing a query that would have finished is the worse error: every doubt counts in the
- * query's favor.
+ * Decides whether a query is hopeless, and how long a range would work instead. Stored bytes
+ * predict little, because summaries and caches make most of them free, so we go by the leaves that
+ * have finished. Refusing a query that would have finished is the worse error: every doubt counts
+ * in the query's favor.
  */
 import type { BlockToRead } from "../plan/plan-query.ts";
 import type { QueryRange } from "../request/time-range.ts";
@@ -82,9 +82,9 @@ export function suggestedRangeMs(query: QueryState, limitMs: number): number | u
 }
 
 /**
- * Returns the order in which to start `count` leaves. Neighbors in a plan tend to cost the same, for
- * example because they are cached or have the wanted pod. Steps of the golden ratio spread the first
- * leaves over the whole plan, so that their pace is that of the rest.
+ * Returns the order in which to start `count` leaves. Neighbors in a plan tend to cost the same,
+ * for example because they are cached or have the wanted pod. Steps of the golden ratio spread the
+ * first leaves over the whole plan, so that their pace is that of the rest.
  */
 export function spreadOrder(count: number): number[] {
   const place = (index: number): number => (index * (Math.sqrt(5) - 1)) % 2;

@@ -30,7 +30,9 @@ const OVERVIEW_NODES = 4096;
 /** Trees with up to this many nodes in all reports together are analyzed in the frontend. */
 const WHOLE_NODES = 2 ** 18;
 
-/** Fetches the totals of the functions and call pairs of one side, and the graphs that it asks for. */
+/**
+ * Fetches the totals of the functions and call pairs of one side, and the graphs that it asks for.
+ */
 export function fetchFunctions(
   frontend: QueryFrontend,
   query: FunctionsQuery,

@@ -114,7 +114,8 @@ export class TreeReader {
   /**
    * Runs rounds until the heaviest nodes are exact. Returns the trees and totals of each side.
    *
-   * @param options.isSettled - makes sure that each side has one tree, with only the heaviest nodes.
+   * @param options.isSettled - makes sure that each side has one tree, with only the heaviest
+   *   nodes.
    */
   async top(
     question: TreeQuestion,

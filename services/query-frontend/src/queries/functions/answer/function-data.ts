@@ -113,7 +113,9 @@ export function* totalsByService(data: FunctionData, prefixes: readonly string[]
     yield [service, totalsIn(index)];
 }
 
-/** Returns the functions with the largest `ownValues`, and the rules by which these were counted. */
+/**
+ * Returns the functions with the largest `ownValues`, and the rules by which these were counted.
+ */
 export function largestFunctions(input: { data: FunctionData; prefixes: readonly string[]; count: number }): {
   names: string[];
   pairRules: string;

@@ -342,8 +342,8 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
   functions: string[];
 
   /**
-   * `PairRules` as in `TotalsQuery`. If set, a stack trace counts only toward the caller of its call
-   * pair, or else toward the callee, and there may be any number of `functions`.
+   * `PairRules` as in `TotalsQuery`. If set, a stack trace counts only toward the caller of its
+   * call pair, or else toward the callee, and there may be any number of `functions`.
    *
    * @generated from field: string pair_rules = 11;
    */
@@ -929,7 +929,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
   naming?: NamingUsage | undefined;
 
   /**
-   * How long the leaf ran, from when it got its turn. The caller estimates the rest of its plan by it.
+   * How long the leaf ran once it had its turn. The caller estimates the rest of its plan by it.
    *
    * @generated from field: double run_ms = 7;
    */

@@ -110,6 +110,8 @@ export class FakeBackend implements BackendClient {
   omissions: MessageInitShape<typeof OmissionSchema>[] = [];
   /** The run time that the backend reports for each leaf. */
   runMs = 0;
+  /** The indexes with which each of the next leaves has named its frames. */
+  indexes: Record<string, string>[] = [];
   answer: (request: InvokeRequest, signal: AbortSignal) => Report | Promise<Report> = () => ({
     case: undefined,
   });
@@ -122,6 +124,7 @@ export class FakeBackend implements BackendClient {
       usage: { fetchedBytes: 10n },
       omissions: this.omissions,
       runMs: this.runMs,
+      naming: { indexes: this.indexes.shift() ?? {} },
     });
     return fromBinary(InvokeResponseSchema, toBinary(InvokeResponseSchema, response));
   }

@@ -14,6 +14,18 @@ export type IndexState =
   | { readonly state: "indexing"; readonly uploadedUnixMs: number }
   | Pick<IndexRecord, "state" | "problem" | "index" | "missingSupplement">;
 
+/** Stands for the ID of an index when the parts of one answer were named with different ones. */
+export const MIXED_INDEXES = "mixed";
+
+/**
+ * Combines the IDs of the indexes with which two reads have named the frames of one binary. If they
+ * differ, the file has just been uploaded, replaced or deleted. An answer that is made of both is
+ * then out of date, whichever ID is the current one.
+ */
+export function joinIndexIds(earlier: string | undefined, id: string): string {
+  return earlier === undefined || earlier === id ? id : MIXED_INDEXES;
+}
+
 /** Lists the build IDs that may have a file, so that nobody has to ask for the others. */
 export async function listBuildIds(
   bucket: BucketReader,

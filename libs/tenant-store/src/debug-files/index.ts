@@ -1,7 +1,15 @@
 export { DebugInfoStore, MAX_UPLOAD_MS, type Claim } from "./debug-info-store.ts";
 export { sweepTenant, tenantsWithDebugInfo, usePrecisionMs, type SweepRules } from "./sweep.ts";
 export { FolderReader, type Content, type IndexLocation } from "./build-folder.ts";
-export { listBuildIds, openIndex, openUpload, readIndexState, type IndexState } from "./index-state.ts";
+export {
+  joinIndexIds,
+  MIXED_INDEXES,
+  listBuildIds,
+  openIndex,
+  openUpload,
+  readIndexState,
+  type IndexState,
+} from "./index-state.ts";
 export {
   findUnindexed,
   IndexClaim,

@@ -1,12 +1,14 @@
 import { create } from "@bufbuild/protobuf";
 import { NamingUsageSchema, type NamingUsage } from "@hearth/proto/hearth/query/v1";
+import { joinIndexIds } from "@hearth/tenant-store/debug-files";
 
 const MAX_INDEXES = 32;
 const COUNTS = ["seconds", "limitErrors", "readErrors", "pages", "loadedPages"] as const;
 
 /** @param build - `tenant/build ID`. */
 export function noteIndex({ indexes }: NamingUsage, build: string, indexId: string): void {
-  if (Object.keys(indexes).length < MAX_INDEXES) indexes[build] ??= indexId;
+  if (build in indexes || Object.keys(indexes).length < MAX_INDEXES)
+    indexes[build] = joinIndexIds(indexes[build], indexId);
 }
 
 /** Adds up the usage of the parts of a leaf. Returns undefined if none of them had any. */

@@ -9,6 +9,7 @@ import {
   UnavailableError,
 } from "@hearth/errors";
 import { AllowedOmissions } from "@hearth/proto/hearth/query/v1";
+import { MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
 
 import { blockMeta, callOf, END_MS, START_MS, testFrontend, type TestFrontend } from "../../test/fakes.ts";
 import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "./planned-blocks.ts";
@@ -99,6 +100,32 @@ describe("QueryExecutor.run", () => {
       { from: START_MS, to: START_MS + 999, wholeEndMs: true, read: ["B1", "B2"] },
       { from: START_MS + 1_000, to: END_MS, wholeEndMs: true, read: ["B2", "B3"] },
     ]);
+  });
+
+  it.each([
+    { ids: ["X", "X"], noted: "X" },
+    { ids: ["", ""], noted: "" },
+    { ids: ["X", ""], noted: MIXED_INDEXES },
+    { ids: ["", "X"], noted: MIXED_INDEXES },
+    { ids: ["X", "Y"], noted: MIXED_INDEXES },
+  ])("notes the index $noted if two leaves named their frames with $ids", async ({ ids, noted }) => {
+    const test = testFrontend({}, { leafBytes: 1 });
+    test.metastore.blocks = [[blockMeta({ id: "A", shard: 1 }), blockMeta({ id: "B", shard: 2 })]];
+    test.backend.indexes = ids.map((id) => ({ "acme/b1": id }));
+    const usedIndexes = new Map<string, string>();
+    await test.frontend.executor.run(scope, query, { ...callOf(), usedIndexes });
+    expect(Object.fromEntries(usedIndexes)).toEqual({ "acme/b1": noted });
+  });
+
+  it("starts again if a later read names frames differently than part of an earlier one", async () => {
+    const test = testFrontend({}, { leafBytes: 1 });
+    test.metastore.blocks = [[blockMeta({ id: "A", shard: 1 }), blockMeta({ id: "B", shard: 2 })]];
+    test.backend.indexes = ["X", "", "", ""].map((id) => ({ "acme/b1": id }));
+    await test.frontend.executor.withPlans([scope], callOf(), async ([plan]) => {
+      await plan!.read(query);
+      await plan!.read(query);
+    });
+    expect(test.metastore.queries).toHaveLength(2);
   });
 
   it("calls no backend if no block matches", async () => {

@@ -27,6 +27,7 @@ import {
 } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
+import { joinIndexIds, MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
 
 import { UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
 import type { DamagedBlocks } from "../damage/damaged-blocks.ts";
@@ -264,15 +265,19 @@ export class QueryExecutor {
 
   async #openPlan(scope: QueryScope, attempt: Attempt): Promise<PlanReader> {
     const plan = await this.plan(scope, attempt);
-    let earlier = new Map<string, string>();
+    const earlier = new Map<string, string>();
     const read = async (query: Query): Promise<Report[]> => {
       const responses = await this.#read(scope, query, plan, attempt);
       const indexes = responses.flatMap(({ naming }) => Object.entries(naming?.indexes ?? {}));
-      if (indexes.some(([build, id]) => id !== (earlier.get(build) ?? id))) {
+      if (
+        indexes.some(
+          ([build, id]) => earlier.has(build) && joinIndexIds(earlier.get(build), id) === MIXED_INDEXES,
+        )
+      ) {
         if (attempt.allowedOmissions === AllowedOmissions.DAMAGED) throw new FramesRenamed();
         attempt.warnings.add('debug information changed during the query, so some frames may be in "other"');
       }
-      earlier = new Map([...earlier, ...indexes]);
+      for (const [build, id] of indexes) earlier.set(build, joinIndexIds(earlier.get(build), id));
       await this.#reportOmissions(omittedBlocks(plan, responses), attempt);
       return responses.flatMap(({ reports }) => reports);
     };
@@ -351,8 +356,7 @@ export class QueryExecutor {
           held.add(sizeBytes);
           for (const text of response.warnings) warnings.add(text);
           for (const [build, id] of Object.entries(response.naming?.indexes ?? {}))
-            // If the leaves disagree, a file has just changed. The lower ID is the outdated one.
-            if (id <= (usedIndexes?.get(build) ?? id)) usedIndexes?.set(build, id);
+            usedIndexes?.set(build, joinIndexIds(usedIndexes.get(build), id));
           responses[leaf] = response;
         }),
       );

@@ -951,7 +951,7 @@ export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
 export type NamingUsage = Message<"hearth.query.v1.NamingUsage"> & {
   /**
    * The ID of the index that was used for each `tenant/build ID`, or an empty string if there was
-   * none. A response lists at most 32 binaries.
+   * none. It is "mixed" if the file changed meanwhile. A response lists at most 32 binaries.
    *
    * @generated from field: map<string, string> indexes = 1;
    */

@@ -134,10 +134,15 @@ export function callPairs(tree: WeightedCallTree, known: KnownOwners): CallPairs
   const isOwn = owners.map((owner) => owner === "own");
   const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, isOwn);
   const pairOf = new Uint32Array(parent.length);
+  // Most lookups are for a function by itself, so these bypass the hash table.
+  const pairOfCaller = new Int32Array(names.length).fill(-1);
   for (let node = 1; node < parent.length; node++) {
     const above = parent[node]!;
-    if (isOwn[name[node]!]) pairOf[node] = pair(name[callers[node]!]!, NO_NAME);
-    else if (above === 0 || (usesLeaves && callers[node] === 0)) pairOf[node] = pair(NO_NAME, name[node]!);
+    if (isOwn[name[node]!]) {
+      const caller = name[callers[node]!]!;
+      if (pairOfCaller[caller] === -1) pairOfCaller[caller] = pair(caller, NO_NAME);
+      pairOf[node] = pairOfCaller[caller]!;
+    } else if (above === 0 || (usesLeaves && callers[node] === 0)) pairOf[node] = pair(NO_NAME, name[node]!);
     else pairOf[node] = isOwn[name[above]!] ? pair(name[callers[above]!]!, name[node]!) : pairOf[above]!;
   }
   return { pairs, pairOf, usesLeaves };

@@ -18,21 +18,24 @@ export function ownCallers(
   const containerOf = parsedNames.map((parsed, i) =>
     owners[i] === "own" ? container(names[i]!, parsed) : undefined,
   );
+  const isOwn = Uint8Array.from(owners, (owner) => Number(owner === "own"));
+  const libraryOf = numberLibraries({ owners, parsedNames });
   const callers = new Uint32Array(parent.length);
-  // The nearest named own frame, and the library function that called the stack's first own frame.
+  // The nearest named own frame, and the library that called the stack's first own frame.
   const named = new Uint32Array(parent.length);
-  const framework = new Int32Array(parent.length).fill(-1);
+  const framework = new Uint32Array(parent.length);
   for (let node = 1; node < parent.length; node++) {
-    const [above, current] = [parent[node]!, name[node]!];
+    const above = parent[node]!;
+    const current = name[node]!;
     callers[node] = callers[above]!;
     named[node] = named[above]!;
     framework[node] = framework[above]!;
-    if (owners[current] === "library") {
-      if (callers[above] === 0) framework[node] = current;
+    if (libraryOf[current] !== 0) {
+      if (callers[above] === 0) framework[node] = libraryOf[current]!;
       // A middleware has handed the request back, so it doesn't contain the handler that follows.
-      else if (parsedNames[framework[node]!]?.package === parsedNames[current]!.package) named[node] = 0;
+      else if (framework[node] === libraryOf[current]) named[node] = 0;
     }
-    if (owners[current] !== "own") continue;
+    if (isOwn[current] === 0) continue;
     const contains = containerOf[current];
     callers[node] = node;
     if (!contains) {
@@ -48,6 +51,16 @@ export function ownCallers(
     }
   }
   return callers;
+}
+
+/** Numbers the packages of library functions, from 1. Other functions get a 0. */
+function numberLibraries({ owners, parsedNames }: Pick<Ownership, "owners" | "parsedNames">): Uint32Array {
+  const numbers = new Map<string, number>();
+  return Uint32Array.from(parsedNames, ({ package: library }, i) => {
+    if (owners[i] !== "library") return 0;
+    if (!numbers.has(library)) numbers.set(library, numbers.size + 1);
+    return numbers.get(library)!;
+  });
 }
 
 /**

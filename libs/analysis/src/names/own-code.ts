@@ -278,6 +278,7 @@ function kernelFunctions({ names, parent, name }: CallNodes): Uint8Array {
     /^(?:entry_SYSCALL|asm_(?:exc|sysvec|common)_|el0t?_|ret_from_fork)/u.test(text),
   );
   const flags = new Uint8Array(names.length);
+  if (!isEntry.includes(true)) return flags;
   const below = new Uint8Array(parent.length);
   for (let node = 1; node < parent.length; node++) {
     if (below[parent[node]!] === 1 || isEntry[name[node]!]) below[node] = flags[name[node]!] = 1;

@@ -17,7 +17,8 @@ export function withinTree(encoded: Uint8Array): Shorten {
     const [keptNode, shortNode] = [new Int32Array(parent.length), new Uint32Array(parent.length)];
     for (let stack = 1; stack < parent.length; stack++) {
       if (isWanted[stack] === 0) continue;
-      const [above, shortAbove] = [keptNode[parent[stack]!]!, shortNode[parent[stack]!]!];
+      const above = keptNode[parent[stack]!]!;
+      const shortAbove = shortNode[parent[stack]!]!;
       keptNode[stack] = above < 0 ? OUTSIDE : descend(above, location[stack]!);
       shortNode[stack] =
         above === OUTSIDE ? shortAbove : short.child(shortAbove, above === LEAVING ? 0 : location[stack]!);

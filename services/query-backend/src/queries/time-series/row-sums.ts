@@ -18,7 +18,9 @@ interface RowSums {
   readonly byFunction: Float64Array;
 }
 
-type Marker = (calls: Numbered<CallTree>) => Int32Array;
+/** One number for each stack trace. Bytes keep those of a large dataset in the processor's cache. */
+type Marks = Int32Array | Uint8Array;
+type Marker = (calls: Numbered<CallTree>) => Marks;
 
 /**
  * Adds filtered samples to time series. The result of a dataset has sums by row rather than by
@@ -31,7 +33,7 @@ export class RowReducer implements Reducer<RowSums[]> {
   readonly #functionCount: number;
   readonly #marker: Marker;
   readonly #addMarked: typeof addToEach;
-  readonly #marks = new WeakMap<object, Int32Array>();
+  readonly #marks = new WeakMap<object, Marks>();
   readonly #pages: RowSums[] = [];
 
   constructor(
@@ -97,7 +99,7 @@ function ownFunctionMarker(functions: readonly string[], rules: PairRules, table
     const tree = tables.identities().functionsOf(own);
     const { pairs, pairOf } = callPairs({ ...tree, self: [] }, owners.of(tree));
     const byPair = Int32Array.from(pairs, ({ caller, callee }) => markOf.get(caller || callee) ?? 0);
-    const marks = new Int32Array(numberOf.length);
+    const marks = new (functions.length < 2 ** 8 ? Uint8Array : Int32Array)(numberOf.length);
     for (let i = 0; i < marks.length; i++) {
       const node = tree.nodeOf[own.nodeOf[i]!]!;
       if (node !== 0) marks[i] = byPair[pairOf[node]!]!;
@@ -107,7 +109,7 @@ function ownFunctionMarker(functions: readonly string[], rules: PairRules, table
 }
 
 /** @param marks - for each stack trace, bit `i` tells whether it has the query's function `i`. */
-function addToEach(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Int32Array): void {
+function addToEach(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Marks): void {
   const { rows, includes } = dataset;
   const { stacktrace, value } = dataset.samples!;
   for (let sample = rows.firstSample[row]!; sample < rows.firstSample[row + 1]!; sample++) {
@@ -120,12 +122,18 @@ function addToEach(sums: Float64Array, dataset: ObservedDataset, row: number, ma
 }
 
 /** @param marks - see {@link ownFunctionMarker}. */
-function addToOne(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Int32Array): void {
+function addToOne(sums: Float64Array, dataset: ObservedDataset, row: number, marks: Marks): void {
   const { rows, includes } = dataset;
   const { stacktrace, value } = dataset.samples!;
   // A branch on the mark would often be mispredicted, so the unmarked get a sum too.
   const byMark = new Float64Array(sums.length + 1);
-  for (let sample = rows.firstSample[row]!, end = rows.firstSample[row + 1]!; sample < end; sample++)
-    if (!includes || includes(sample)) byMark[marks[stacktrace[sample]!]!]! += valueAt(value, sample);
+  const [start, end] = [rows.firstSample[row]!, rows.firstSample[row + 1]!];
+  const { low, high } = value;
+  if (!includes && !high) {
+    for (let sample = start; sample < end; sample++) byMark[marks[stacktrace[sample]!]!]! += low[sample]!;
+  } else {
+    for (let sample = start; sample < end; sample++)
+      if (!includes || includes(sample)) byMark[marks[stacktrace[sample]!]!]! += valueAt(value, sample);
+  }
   sums.set(byMark.subarray(1));
 }

@@ -12,7 +12,7 @@ const folder = temporaryFolder("ci");
 afterAll(() => folder.remove());
 
 /** Runs CI. Every step passes 10 tests, except for `step`, which runs the shell command `does`. */
-function runCi(step: string, does: string): { status: number | null; lastLine: string | undefined } {
+function runWith(step: string, does: string): { status: number | null; stdout: string } {
   const npm = `#!/bin/sh
     report() { echo "$@" >> "$TEST_COUNTS_FILE"; }
     case "$*" in
@@ -21,16 +21,25 @@ function runCi(step: string, does: string): { status: number | null; lastLine: s
       *) report 10 0 0 ;;
     esac`;
   writeFileSync(join(folder.path, "npm"), npm, { mode: 0o755 });
-  const { status, stdout } = spawnSync(join(ROOT, ".ci", "run"), {
+  return spawnSync(join(ROOT, ".ci", "run"), {
     encoding: "utf8",
     env: { PATH: `${folder.path}${delimiter}${process.env["PATH"]}` },
   });
+}
+
+function runCi(step: string, does: string): { status: number | null; lastLine: string | undefined } {
+  const { status, stdout } = runWith(step, does);
   return { status, lastLine: stdout.trimEnd().split("\n").at(-1) };
 }
 
 describe(".ci/run", () => {
   it("adds up the tests of all steps", () => {
     expect(runCi("test", "report 7 0 0")).toEqual({ status: 0, lastLine: "77 passed, 0 failed, 0 skipped" });
+  });
+
+  it("repeats the failures after the last step", () => {
+    const { stdout } = runWith("test", 'echo "FAIL a.test.ts" >> "$TEST_FAILURES_FILE"; exit 1');
+    expect(stdout.split("━━").at(-1)).toContain("FAIL a.test.ts");
   });
 
   it.each([

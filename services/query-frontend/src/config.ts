@@ -7,7 +7,7 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     flag: "query-backend.client-timeout",
     default: "30s",
     min: "1ms",
-    doc: "Time limit of a query. The query and all its reads are canceled when it passes, or as soon as it is clear that it will.",
+    doc: "Time limit of a query. The query and all its reads are canceled when it passes, or as soon as it is clear that it will. In a cluster, set it on the query backends too.",
   }),
   checkTimeMs: setting.durationMs({
     flag: "query-frontend.check-time",

@@ -7,6 +7,7 @@ import {
   type ListenerSettings,
   type ListenPlace,
 } from "@hearth/server";
+import { maxCallMs } from "./call-limit.ts";
 import type { ProcessContext } from "./process-context.ts";
 import type { HearthSettings } from "./settings.ts";
 
@@ -14,7 +15,8 @@ export interface Listener extends ListenerSettings, Pick<ListenPlace, "addressFl
   readonly isInternal: boolean;
 }
 
-export function publicListener({ server, distributor, queryFrontend, limits }: HearthSettings): Listener {
+export function publicListener(settings: HearthSettings): Listener {
+  const { server, queryFrontend, limits } = settings;
   return {
     isInternal: false,
     host: server.httpListenAddress,
@@ -35,8 +37,7 @@ export function publicListener({ server, distributor, queryFrontend, limits }: H
     maxResponseMemoryBytes: server.maxResponseMemoryBytes,
     maxResponseBytes: queryFrontend.maxResponseBytes,
     maxMessageFields: server.maxMessageFields,
-    maxCallMs:
-      Math.max(server.httpWriteTimeoutMs, distributor.pushTimeoutMs, queryFrontend.queryTimeoutMs) * 2,
+    maxCallMs: maxCallMs(settings),
     gracefulShutdownTimeoutMs: server.gracefulShutdownTimeoutMs,
   };
 }

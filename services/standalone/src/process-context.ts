@@ -36,10 +36,8 @@ import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { type MemoryGuard, Threads } from "@hearth/worker-pool";
+import { maxCallMs } from "./call-limit.ts";
 import type { HearthSettings } from "./settings.ts";
-
-/** The timeout for a call from one part of this process to another. */
-const MAX_INTERNAL_CALL_MS = 60_000;
 
 const THREAD_IDLE_MS = 60_000;
 
@@ -316,11 +314,11 @@ export class ProcessContext {
   /**
    * Returns an in-memory transport for calling the RPC services registered in this process so far.
    */
-  inProcess(maxDurationMs: number = MAX_INTERNAL_CALL_MS): Transport {
+  inProcess(): Transport {
     const interceptors = serverInterceptors({
       logger: this.logger.child("rpc"),
       clock: this.clock,
-      maxDurationMs,
+      maxDurationMs: maxCallMs(this.settings),
       metrics: this.requestMetrics,
     });
     return inProcessTransport(this.services, interceptors);

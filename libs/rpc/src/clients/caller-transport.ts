@@ -1,13 +1,12 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import { UnimplementedError } from "@hearth/errors";
 import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
-import { remainingMs } from "@hearth/runtime";
 import type { Caller } from "@hearth/tenancy";
 
 import { decodeAnswer, errorOf } from "../connect-answer.ts";
 import { encodeRequest } from "../encode-request.ts";
 import { methodPath } from "../service-registration.ts";
-import { defaultPoolSettings } from "./service-pool.ts";
+import { timeLeftMs } from "./service-pool.ts";
 
 /**
  * Creates a transport with which generated clients call the public APIs on behalf of `caller`. The
@@ -25,7 +24,8 @@ export function callerTransport(caller: Caller, gatewayFor: (serviceName: string
         headers: Object.fromEntries(new Headers(header)),
         body: encodeRequest(method.input, input),
       };
-      const options = { timeoutMs: timeoutMs ?? defaultTimeoutMs(signal), ...(signal && { signal }) };
+      // A pool has a default timeout and the in-process transport has none, so we always pass one.
+      const options = { timeoutMs: timeoutMs ?? timeLeftMs(signal), ...(signal && { signal }) };
       const gateway = createClient(GatewayService, gatewayFor(method.parent.typeName));
       const { httpStatus, headers, body } = await gateway.call(request, options);
       const responseHeader = new Headers(headers);
@@ -42,10 +42,4 @@ export function callerTransport(caller: Caller, gatewayFor: (serviceName: string
     stream: (method) =>
       Promise.reject(new UnimplementedError(`the gateway carries no streams: method=${methodPath(method)}`)),
   };
-}
-
-/** A pool has a default timeout and the in-process transport has none, so we always pass one. */
-function defaultTimeoutMs(signal: AbortSignal | undefined): number {
-  const leftMs = remainingMs(signal);
-  return Number.isFinite(leftMs) ? Math.max(1, leftMs) : defaultPoolSettings.defaultTimeoutMs;
 }

@@ -7,7 +7,7 @@ import type { ClosableTransport } from "../undici-transport.ts";
 import { errorInterceptor } from "../error-interceptor.ts";
 import { implement } from "../service-registration.ts";
 import { inProcessTransport } from "../in-process-transport.ts";
-import { type Clock, seededRandom, systemClock } from "@hearth/runtime";
+import { type Clock, deadline, seededRandom, systemClock } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 
@@ -120,6 +120,26 @@ describe("ServicePool", () => {
     const { client } = await startPool(processes, "a:1");
     await expect(client.getTenants({})).rejects.toMatchObject({ code });
     expect(processes.calls).toHaveLength(1);
+  });
+
+  it.each([
+    { limitMs: undefined, seconds: 30 },
+    { limitMs: 300_000, seconds: 300 },
+  ])("gives a call $seconds s if its signal has the limit $limitMs", async ({ limitMs, seconds }) => {
+    const processes = new FakeProcesses();
+    let givenMs = 0;
+    const connect = (address: Address): ClosableTransport => {
+      const transport = processes.connect(address);
+      const unary: typeof transport.unary = (method, signal, timeoutMs, ...rest) => {
+        if (method.parent === TenantService) givenMs = timeoutMs ?? 0;
+        return transport.unary(method, signal, timeoutMs, ...rest);
+      };
+      return { ...transport, unary };
+    };
+    const { client } = await startPool(processes, "a:1", { connect });
+    using limit = limitMs === undefined ? undefined : deadline(limitMs, systemClock);
+    await client.getTenants({}, limit && { signal: limit.signal });
+    expect(givenMs / 1000).toBeCloseTo(seconds, -1.5);
   });
 
   it("finally fails as unavailable if nobody answers", async () => {

@@ -7,6 +7,7 @@ import {
   type Clock,
   deadline,
   type Random,
+  remainingMs,
   retry,
   runningMs,
   type RetryPolicy,
@@ -27,7 +28,7 @@ export interface PoolSettings {
    */
   readonly maxConnections: number;
   readonly connectTimeoutMs: number;
-  /** Default deadline of a call, including retries. */
+  /** The time limit of a call, including retries, unless the call or its signal has one. */
   readonly defaultTimeoutMs: number;
   /** Maximum size of a response. */
   readonly readMaxBytes: number;
@@ -114,7 +115,7 @@ export class ServicePool implements Transport, AsyncDisposable {
   }
 
   readonly unary: Transport["unary"] = async (method, signal, timeoutMs, header, input, contextValues) => {
-    const limitMs = timeoutMs ?? this.#settings.defaultTimeoutMs;
+    const limitMs = timeoutMs ?? timeLeftMs(signal, this.#settings);
     using limit = deadline(limitMs, this.#deps.clock, signal);
     const endMs = runningMs(this.#deps.clock) + limitMs;
     const unavailability = new UnavailabilityTracker(this.#deps.clock);
@@ -220,4 +221,13 @@ export class ServicePool implements Transport, AsyncDisposable {
       hasAlternative: () => this.#members.some((member) => member.isHealthy),
     });
   }
+}
+
+/** Returns the time until the signal's deadline, or the default timeout if it has none. */
+export function timeLeftMs(
+  signal: AbortSignal | undefined,
+  { defaultTimeoutMs } = defaultPoolSettings,
+): number {
+  const leftMs = remainingMs(signal);
+  return Number.isFinite(leftMs) ? Math.max(1, leftMs) : defaultTimeoutMs;
 }

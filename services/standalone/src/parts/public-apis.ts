@@ -66,7 +66,7 @@ export async function connectPublicApis(
     if (address === "" && !context.runs(part))
       throw new FailedPreconditionError(`the ${name} needs a ${part} in this process, or -${part}.address`);
     const pool = context.runs(part) ? undefined : await context.openPool(address);
-    const gateway = pool ?? context.inProcess(publicListener(context.settings).maxCallMs);
+    const gateway = pool ?? context.inProcess();
     for (const { typeName } of services) gateways.set(typeName, gateway);
     const place = { name: part.replace("-", " "), address, flag: `-${part}.address` };
     if (pool) checks.push(partCheck(pool, { ...place, service: GatewayService }));

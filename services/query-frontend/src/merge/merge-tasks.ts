@@ -157,7 +157,7 @@ function drawDot(
   { maxGraphNodes, ...parts }: PprofParts & { readonly maxGraphNodes: number },
   limit: ResponseLimit,
 ): EncodedAnswer {
-  const { bytes, isCut } = mergePprof({ ...parts, format: "binary" }, limit);
+  const { bytes, ...remarks } = mergePprof({ ...parts, format: "binary" }, limit);
   const graph = profileToDot(fromBinary(ProfileSchema, bytes), maxGraphNodes, limit.check);
-  return { bytes: new TextEncoder().encode(graph), isCut };
+  return { bytes: new TextEncoder().encode(graph), ...remarks };
 }

@@ -104,12 +104,13 @@ export class Merger implements AsyncDisposable {
     const { parts, cost } = measureMergeTask(name, input);
     const isLarge = cost > this.#settings.workerMergeBytes;
     const startMs = this.#deps.clock.monotonicMs();
-    const { bytes, isCut } = isLarge
+    const { bytes, isCut, warning } = isLarge
       ? await this.#runInThread({ name, input }, { parts, cost }, call)
       : runMergeTask(name, input, new ResponseLimit(this.#settings.maxResponseBytes));
     const seconds = (this.#deps.clock.monotonicMs() - startMs) / 1000;
     this.#deps.metrics.mergeSeconds.observe({ place: isLarge ? "worker" : "main" }, seconds);
     if (isCut) call.warnings.add(OVERFLOW_WARNING);
+    if (warning) call.warnings.add(warning);
     return bytes;
   }
 

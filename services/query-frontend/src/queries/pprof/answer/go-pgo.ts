@@ -1,7 +1,6 @@
-import { ExactSums } from "@hearth/columns";
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
-import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
+import { movedValues, type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
 /**
  * Clears the line number of every stack's leaf function, so that samples from different lines in
@@ -76,18 +75,4 @@ function joined<T extends Column>(column: T, more: ArrayLike<number>): T {
   longer.set(column);
   longer.set(more, column.length);
   return longer;
-}
-
-/**
- * Moves the values in `sum` to their new stack traces. Values that end up on the same stack trace
- * are added together.
- *
- * @param own - the new index for each stack trace returned by `valuedStacktraces(sum)`.
- */
-function movedValues(sum: ProfileSum, own: Uint32Array, count: number): ExactSums {
-  const moved = new ExactSums(count);
-  for (const [index, stacktrace] of valuedStacktraces(sum).entries()) {
-    moved.add(own[index]!, sum.values.low[stacktrace]!, sum.values.high?.[stacktrace]);
-  }
-  return moved;
 }

@@ -54,6 +54,46 @@ function samplesOf(profile: Profile): string[] {
     .sort();
 }
 
+describe("mergePprof of many releases", () => {
+  const stacks = ["main;handle+parse 5", "main;handle 2", "main;gc;sweep 1"];
+  const columns = Array.from({ length: 40 }, (_, release) => {
+    const { symbols, ...rest } = profileColumns(...stacks);
+    const lines = { ...symbols.lines, line: symbols.lines.line.map(() => release + 1) };
+    const addressLow = symbols.locations.addressLow.map((_word, i) => i && 100 * release + i);
+    const startLow = symbols.mappings.startLow.map((_word, i) => i && 4096 * release);
+    const [locations, mappings] = [
+      { ...symbols.locations, addressLow },
+      { ...symbols.mappings, startLow },
+    ];
+    return encodeProfileColumns({ ...rest, symbols: { ...symbols, lines, locations, mappings } });
+  });
+  const merge = (maxNodes: number, limitBytes: number) => {
+    const options = { header, maxNodes, aggregateCallees: false };
+    const { bytes, warning } = mergePprof(
+      { columns, options, format: "binary" },
+      new ResponseLimit(limitBytes),
+    );
+    return { samples: samplesOf(fromBinary(ProfileSchema, bytes)), warning };
+  };
+
+  it("keeps the lines of each release if they fit", () => {
+    const { samples, warning } = merge(100, 1e6);
+    expect([samples.length, warning]).toEqual([120, undefined]);
+  });
+
+  it.each([100, 2])("otherwise has the same %d nodes without lines, and says so", (maxNodes) => {
+    const all = Array.from(columns, () => stacks);
+    expect(merge(maxNodes, 500)).toEqual({
+      samples: samplesOf(merged(all, { maxNodes })),
+      warning: expect.stringMatching(/no line numbers.*-query-frontend.max-response-size/u),
+    });
+  });
+
+  it("refuses to leave anything out if there is no node limit", () => {
+    expect(() => merge(0, 500)).toThrow("the response is too large");
+  });
+});
+
 describe("mergePprof", () => {
   it("clamps values so that their total fits 64 bits, since viewers sum them", () => {
     const huge = `a ${2n ** 62n}`;

@@ -1,10 +1,12 @@
+import { InvalidArgumentError } from "@hearth/errors";
 import type { EncodedAnswer } from "@hearth/formats/output/message";
 import { encodePprof, encodePprofJson } from "@hearth/formats/pprof";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { truncateStacks } from "./truncate-stacks.ts";
 import { joinCallees } from "./go-pgo.ts";
-import { sumProfiles } from "./profile-sum.ts";
+import { type ProfileSum, sumProfiles } from "./profile-sum.ts";
+import { withoutLines } from "./without-lines.ts";
 
 /** Fields that describe the whole profile. */
 export interface PprofHeader {
@@ -34,7 +36,8 @@ const EMPTY: Readonly<Record<Encoding, string>> = { binary: "", json: "{}" };
 
 /**
  * Merges the profile columns reported by the backends into one encoded `google.v1.Profile`. Returns
- * an empty profile if `columns` is empty.
+ * an empty profile if `columns` is empty. A profile with a node limit that would still exceed
+ * `limit` loses its line numbers, with a warning.
  */
 export function mergePprof(
   { columns, options, format }: PprofParts & { readonly format: Encoding },
@@ -43,17 +46,27 @@ export function mergePprof(
   const { header, maxNodes, aggregateCallees } = options;
   if (columns.length === 0) return { bytes: new TextEncoder().encode(EMPTY[format]), isCut: false };
   const whole = sumProfiles(columns);
-  const sum = aggregateCallees ? joinCallees(whole) : whole;
-  const encode = format === "json" ? encodePprofJson : encodePprof;
-  const bytes = encode({
-    ...truncateStacks(sum, maxNodes),
-    sampleType: { type: header.sampleType, unit: header.sampleUnit },
-    defaultSampleType: header.sampleType,
-    periodType: { type: header.periodType, unit: header.periodUnit },
-    period: header.period,
-    timeNanos: header.timeNanos,
-    durationNanos: 0n,
-    checkSize: limit.check,
-  });
-  return { bytes, isCut: whole.isCut };
+  const { isCut } = whole;
+  const encode = (sum: ProfileSum): EncodedAnswer["bytes"] =>
+    (format === "json" ? encodePprofJson : encodePprof)({
+      ...truncateStacks(sum, maxNodes),
+      sampleType: { type: header.sampleType, unit: header.sampleUnit },
+      defaultSampleType: header.sampleType,
+      periodType: { type: header.periodType, unit: header.periodUnit },
+      period: header.period,
+      timeNanos: header.timeNanos,
+      durationNanos: 0n,
+      checkSize: limit.check,
+    });
+  try {
+    const bytes = encode(aggregateCallees ? joinCallees(whole) : whole);
+    limit.check(bytes.length);
+    return { bytes, isCut };
+  } catch (error) {
+    if (maxNodes === 0 || !(error instanceof InvalidArgumentError)) throw error;
+    const warning =
+      `the profile has no line numbers, because it would exceed ${limit.maxBytes} bytes with them ` +
+      "(-query-frontend.max-response-size); shorten the time range, or lower max_nodes";
+    return { bytes: encode(withoutLines(whole)), isCut, warning };
+  }
 }

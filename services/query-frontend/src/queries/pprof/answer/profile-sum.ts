@@ -49,6 +49,20 @@ export function valuedStacktraces({ values }: ProfileSum): Uint32Array {
   return valued.slice(0, count);
 }
 
+/**
+ * Moves the values in `sum` to their new stack traces. Values that end up on the same stack trace
+ * are added together.
+ *
+ * @param own - the new index for each stack trace returned by `valuedStacktraces(sum)`.
+ */
+export function movedValues(sum: ProfileSum, own: Uint32Array, count: number): ExactSums {
+  const moved = new ExactSums(count);
+  for (const [index, stacktrace] of valuedStacktraces(sum).entries()) {
+    moved.add(own[index]!, sum.values.low[stacktrace]!, sum.values.high?.[stacktrace]);
+  }
+  return moved;
+}
+
 function sumOfOne({ symbols, samples }: ProfileColumns): ProfileSum {
   const values = new ExactSums(symbols.stacktraces.parent.length);
   addSamples(values, samples, (stacktrace) => stacktrace);

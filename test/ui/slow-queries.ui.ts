@@ -7,6 +7,7 @@ import type { Page } from "playwright-core";
 import {
   accessibilityFindings,
   browserTest,
+  eventually,
   NOW_UNIX_MS,
   requestsOf,
   saveScreenshot,
@@ -65,6 +66,28 @@ browserTest("a long range looks for binaries without symbols in only three hours
   expect(requests.map((request) => request.postDataJSON() as Span)).toMatchObject([
     { start: endMs - 3 * HOUR_MS, end: endMs - 1 },
   ]);
+});
+
+browserTest("checks wait until the page has loaded", async (ui) => {
+  const order: string[] = [];
+  const prepare = async (page: Page): Promise<void> => {
+    const stored = Promise.withResolvers<void>();
+    await page.route(/\/ListChanges$/u, async (route) => {
+      const { skipChecks } = route.request().postDataJSON() as { skipChecks?: boolean };
+      if (!skipChecks) order.push("checks");
+      const json = (await (await route.fetch()).json()) as object;
+      await route.fulfill({ json: { ...json, pendingChecks: skipChecks ? 1 : 0 } });
+      stored.resolve();
+    });
+    await page.route(/\/GetLabelTotals$/u, async (route) => {
+      await stored.promise;
+      await page.getByRole("timer").waitFor();
+      order.push("totals");
+      await route.continue();
+    });
+  };
+  await ui.open("service?service=checkout", { prepare });
+  await eventually(() => expect([...new Set(order)]).toEqual(["totals", "checks"]));
 });
 
 browserTest("a slow query shows the time that it has taken, until it ends", async (ui) => {

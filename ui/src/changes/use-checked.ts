@@ -1,6 +1,7 @@
 import { useRef } from "preact/hooks";
 
-import { useQuery, type Query } from "../api/use-query.ts";
+import { pendingLoads, useQuery, type Query } from "../api/use-query.ts";
+import { useStore } from "../browser/store.ts";
 
 export interface CheckedQuery<T> extends Query<T> {
   /** Whether `data` still lacks the findings of checks that are running. */
@@ -10,8 +11,8 @@ export interface CheckedQuery<T> extends Query<T> {
 }
 
 /**
- * Loads the stored findings, which is fast. If checks are missing, it then has the server run them,
- * and replaces the result. The key is that of `useQuery`.
+ * Loads the stored findings, which is fast. If checks are missing, it has the server run them once
+ * the page has loaded, and replaces the result. The key is that of `useQuery`.
  */
 export function useChecked<T extends { readonly pendingChecks: number }>(
   key: readonly [name: string, ...inputs: unknown[]] | undefined,
@@ -19,8 +20,12 @@ export function useChecked<T extends { readonly pendingChecks: number }>(
 ): CheckedQuery<T> {
   const stored = useQuery(key, (signal) => load(true, signal));
   const isIncomplete = !stored.isLoading && (stored.data?.pendingChecks ?? 0) > 0;
+  // The checks of a week's releases would compete with the queries that the user is waiting for.
+  const checkedFor = useRef<T | undefined>(undefined);
+  if (useStore(pendingLoads).length === 0) checkedFor.current = stored.data;
+  const isWaiting = isIncomplete && checkedFor.current !== stored.data;
   const checked = useQuery(
-    key && isIncomplete ? [...key, "checked"] : undefined,
+    key && isIncomplete && !isWaiting ? [...key, "checked"] : undefined,
     async (signal) => {
       // One request runs only so many checks. Repeat it for as long as that makes progress.
       for (let pending = Infinity; ;) {
@@ -37,7 +42,7 @@ export function useChecked<T extends { readonly pendingChecks: number }>(
   return {
     ...stored,
     data: latest.current,
-    isChecking: checked.isLoading,
+    isChecking: isWaiting || checked.isLoading,
     checkError: checked.error,
     retry: checked.error ? checked.retry : stored.retry,
   };

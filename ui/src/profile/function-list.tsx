@@ -11,6 +11,7 @@ import { ChoiceButtons } from "./choice-buttons.tsx";
 import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";
 import { FunctionMenuItems } from "./stack-filter-controls.tsx";
+import { ownShareOf } from "./own-share.ts";
 import type { Analysis } from "./use-analysis.ts";
 import { VirtualList } from "./virtual-list.tsx";
 
@@ -29,9 +30,9 @@ export interface FunctionListProps {
 export function FunctionList(props: FunctionListProps): VNode {
   const { get } = useAddress();
   const { versionCount = 1 } = props;
-  const { calls, total, selfByOwner } = props.analysis.result;
-  const ownTotal = calls.reduce((sum, call) => sum + (call.caller ? call.value : 0), 0);
-  const opensOnCalls = ownTotal >= MIN_OWN_SHARE * total && props.listed.calls.some((call) => call.caller);
+  const { total, selfByOwner } = props.analysis.result;
+  const own = ownShareOf(props.analysis.result);
+  const opensOnCalls = own.least >= MIN_OWN_SHARE && props.listed.calls.some((call) => call.caller);
   const list = get("list", opensOnCalls ? "calls" : "all");
   const sort = get("sort") === "total" ? "total" : "self";
   return (
@@ -52,7 +53,7 @@ export function FunctionList(props: FunctionListProps): VNode {
       </div>
       <p class="list-caption quiet">
         {list === "calls"
-          ? `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${formatShare(ownTotal / total)} with its calls. Total includes the call under the name.`
+          ? `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${own.text} with its calls. Total includes the call under the name.`
           : "Self is the function alone. Total includes its calls."}
         {versionCount > 1 && <b> Covers {versionCount} versions together.</b>}
       </p>

@@ -1,0 +1,18 @@
+import type { ProfileAnalysis } from "@hearth/analysis";
+import { formatShare } from "@hearth/wording/numbers";
+
+/**
+ * Returns the share of the stacks that contain own code. A large program has more call pairs than
+ * an answer lists, and then only a lower bound may be known.
+ */
+export function ownShareOf({
+  calls,
+  total,
+  selfByOwner,
+}: Pick<ProfileAnalysis, "calls" | "total" | "selfByOwner">): { least: number; text: string } {
+  const sumOf = (isOwn: boolean): number =>
+    calls.reduce((sum, { caller, value }) => sum + (Boolean(caller) === isOwn ? value : 0), 0);
+  const least = Math.max(sumOf(true), selfByOwner.own) / total;
+  const text = formatShare(least);
+  return { least, text: text === formatShare((total - sumOf(false)) / total) ? text : `at least ${text}` };
+}

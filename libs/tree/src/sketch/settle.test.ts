@@ -150,3 +150,27 @@ describe("rounds of sketches", () => {
     expect(tree!.parent.length).toBeLessThan(30);
   });
 });
+
+describe("a part that is reported as it is", () => {
+  const options = { maxNodes: 2, reportNodes: 5, heldNodes: 100 };
+  const part = treeOf([
+    [["a", "b"], 1n],
+    [["c", "b"], 2n],
+  ]);
+
+  it("equals the sketch that adding it builds", () => {
+    const builder = new SketchBuilder(options);
+    const whole = builder.asSketch(part);
+    builder.add(part);
+    expect(encodeSketch(whole!)).toEqual(encodeSketch(builder.build()));
+  });
+
+  it("must be the only part, fit a report, and have no equal siblings", () => {
+    const used = new SketchBuilder(options);
+    used.add(part);
+    expect(used.asSketch(part)).toBeUndefined();
+    expect(new SketchBuilder({ ...options, reportNodes: 4 }).asSketch(part)).toBeUndefined();
+    const name = part.name.with(3, part.name[1]!);
+    expect(new SketchBuilder(options).asSketch({ ...part, name })).toBeUndefined();
+  });
+});

@@ -116,6 +116,19 @@ export class SketchBuilder {
     });
   }
 
+  /**
+   * Returns what adding a last part would build, if that is the part itself. Most queries have one
+   * small part, and copying it would make them a quarter slower.
+   *
+   * @param part - must have distinct names, of which the first is empty, and no total of 0.
+   */
+  asSketch(part: Omit<SketchPart, "hidden">): Sketch | undefined {
+    const { reportNodes, heldNodes, pins } = this.#options;
+    const isAlone = !pins && this.nodeCount === 1 && !this.#sum.hasBounds;
+    const isWhole = isAlone && part.parent.length <= Math.min(reportNodes, heldNodes);
+    return isWhole && !hasEqualSiblings(part) ? { tree: part, bounds: undefined } : undefined;
+  }
+
   /** Adds the children of the heavy nodes. What lies below a light node is hidden in that node. */
   #addHeavy(
     part: SketchPart,
@@ -235,6 +248,22 @@ export class SketchBuilder {
     }
     return isWanted;
   }
+}
+
+function hasEqualSiblings({ names, parent, name }: TreeNodes): boolean {
+  const [firstChild, nextSibling] = [new Uint32Array(parent.length), new Uint32Array(parent.length)];
+  for (let node = 1; node < parent.length; node++) {
+    nextSibling[node] = firstChild[parent[node]!]!;
+    firstChild[parent[node]!] = node;
+  }
+  const lastParent = new Int32Array(names.offsets.length).fill(-1);
+  for (let above = 0; above < parent.length; above++) {
+    for (let node = firstChild[above]!; node !== 0; node = nextSibling[node]!) {
+      if (lastParent[name[node]!] === above) return true;
+      lastParent[name[node]!] = above;
+    }
+  }
+  return false;
 }
 
 function sumOf(a: ExactColumn, b: ExactColumn): ExactColumn {

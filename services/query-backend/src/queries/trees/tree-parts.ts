@@ -95,6 +95,17 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     this.#flushSmall();
   }
 
+  /** Returns the part of a service's waiting small datasets, instead of handing it to `take`. */
+  takeSmall(service: string): TreePart | undefined {
+    const { shared } = this.#options;
+    const all = this.#waiting.get(service);
+    if (!all) return undefined;
+    this.#waiting.delete(service);
+    this.#sums.reserve(shared.count);
+    for (const sums of all) this.#sums.addTaken(sums);
+    return this.#partOf(shared.view(), this.#sums.take());
+  }
+
   #serviceOf({ service }: Pick<Selection, "service">): string {
     return this.#options.byService ? service : "";
   }
@@ -123,13 +134,7 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
   }
 
   #flushSmall(): void {
-    const { shared, take } = this.#options;
-    for (const [service, all] of this.#waiting) {
-      this.#sums.reserve(shared.count);
-      for (const sums of all) this.#sums.addTaken(sums);
-      take(this.#partOf(shared.view(), this.#sums.take()), service);
-    }
-    this.#waiting.clear();
+    for (const service of this.#waiting.keys()) this.#options.take(this.takeSmall(service)!, service);
     this.#waitingCount = 0;
   }
 

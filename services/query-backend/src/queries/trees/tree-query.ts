@@ -17,7 +17,7 @@ import {
 
 /** Reduces the parts of a leaf to a sketch. See `TreeQuery` in `query.proto`. */
 export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables): Accumulator {
-  const { maxNodes = 0, reportNodes = 0, pins, byService = false } = query;
+  const { view = "names", maxNodes = 0, reportNodes = 0, pins, byService = false } = query;
   const { limits } = tables;
   const heldNodes = Math.max(limits.heldNodes, 2 * maxNodes);
   const sketch = new SketchBuilder({ maxNodes, reportNodes: reportNodes || heldNodes, heldNodes, pins });
@@ -31,9 +31,9 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
       return (known = { ...tree, self: sumsByNode(part.self, tree.nodeOf, tree.parent.length), hidden });
     };
     totals?.add(functions(), service);
-    for (const view of viewsOf(query, { part, service, functions }, heldNodes)) {
-      if (!sketch.canAdd(view)) return false;
-      sketch.add(view, { isCostly: part.isFromSamples ?? false });
+    for (const tree of viewsOf(query, { part, service, functions }, heldNodes)) {
+      if (!sketch.canAdd(tree)) return false;
+      sketch.add(tree, { isCostly: part.isFromSamples ?? false });
     }
     if (maxNodes === 0 && sketch.nodeCount > limits.maxNodes) throw tooManyNodes(limits.maxNodes);
     return true;
@@ -57,8 +57,12 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
     reducer: parts,
     addSummary: (summary) => parts.addSummary(summary),
     report() {
+      const last = view === "names" && !totals && !byService ? parts.takeSmall("") : undefined;
+      const whole = last && sketch.asSketch(nameView(last));
+      if (last && !whole) take(last, "");
       parts.flush();
-      return { type: "tree", ...encodeSketch(sketch.build()), totals: totals?.encode() ?? new Uint8Array(0) };
+      const encoded = encodeSketch(whole ?? sketch.build());
+      return { type: "tree", ...encoded, totals: totals?.encode() ?? new Uint8Array(0) };
     },
   };
 }

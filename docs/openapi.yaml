@@ -3758,7 +3758,7 @@ components:
           format: int64
         state:
           type: string
-          description: "How far the deletion has progressed: `rewriting`, `removing`, `gone` or `ended`."
+          description: "How far the deletion has progressed: `rewriting`, `removing`, `done` or `ended`."
         touchedBlocks:
           type:
             - string

@@ -75,10 +75,10 @@ describe("deleted profiles", () => {
   });
 
   const untilGone = async (tenant: Tenant, number: string): Promise<void> => {
-    const isGone = async (): Promise<boolean> => (await tenant.deletion(number)).state === "gone";
-    await waitUntil(isGone, {
+    const isDone = async (): Promise<boolean> => (await tenant.deletion(number)).state === "done";
+    await waitUntil(isDone, {
       timeoutMs: GONE_TIMEOUT_MS,
-      what: () => `deletion ${number} is gone\n${server.logs}`,
+      what: () => `deletion ${number} is done\n${server.logs}`,
     });
   };
 
@@ -189,7 +189,7 @@ describe("deleted profiles", () => {
       acme = new Tenant(server.url, "acme");
       expect(await acme.seen("shop", range)).toEqual(seen());
       const command = await acme.runCommand("--selector", "{}", "--reason", "again", "--wait");
-      expect(command).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^gone$/mu) });
+      expect(command).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^done$/mu) });
     },
     TEST_TIMEOUT_MS,
   );

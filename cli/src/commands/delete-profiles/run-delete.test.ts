@@ -39,7 +39,7 @@ function server(...answers: (Deletion | Error | undefined)[]) {
       if (answer instanceof Error) throw answer;
       return answer;
     },
-    list: async () => [deletion("gone", { requestedBy: "ops" }), deletion("ended")],
+    list: async () => [deletion("done", { requestedBy: "ops" }), deletion("ended")],
   };
   const clock = { sleep: async (_: number, signal?: AbortSignal) => signal?.throwIfAborted() };
   const out = { write: (text: string) => lines.push(text.trimEnd()) > 0 };
@@ -71,13 +71,13 @@ describe("delete-profiles", () => {
       deletion("rewriting", { touchedBlocks: 2n, quarantinedBlocks: 1n }),
       new UnavailableError("no answer"),
       deletion("removing", { pendingObjects: 5n }),
-      deletion("gone"),
+      deletion("done"),
     );
     expect(await run({ ...TASK, waits: true })).toBe(true);
     expect(lines.slice(2)).toEqual([
       "rewriting: 2 blocks left, 1 of them quarantined",
       "removing: 5 objects left",
-      "gone",
+      "done",
     ]);
   });
 
@@ -92,7 +92,7 @@ describe("delete-profiles", () => {
     const { run, lines } = server();
     expect(await run({ type: "list" })).toBe(true);
     expect(lines).toEqual([
-      "7 {} 0..1970-01-01T00:00:00.001Z requested 0 by ops: why [gone]",
+      "7 {} 0..1970-01-01T00:00:00.001Z requested 0 by ops: why [done]",
       "7 {} 0..1970-01-01T00:00:00.001Z requested 0: why [ended]",
     ]);
   });

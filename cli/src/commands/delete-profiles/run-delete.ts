@@ -80,7 +80,7 @@ async function waitUntilGone(
       const line = deletion ? progressLine(deletion) : "the server no longer knows this deletion";
       if (line !== last) out.write(`${line}\n`);
       last = line;
-      if (!deletion || deletion.state === "gone" || deletion.state === "ended") return deletion;
+      if (!deletion || deletion.state === "done" || deletion.state === "ended") return deletion;
     } catch (error) {
       if (signal.aborted) {
         out.write("stopped waiting; the deletion continues\n");

@@ -30,7 +30,7 @@ export interface DeletionServiceDeps {
 const STATES: Readonly<Record<DeletionStage, DeletionState>> = {
   rewriting: DeletionState.REWRITING,
   removing: DeletionState.REMOVING,
-  gone: DeletionState.GONE,
+  done: DeletionState.DONE,
   ended: DeletionState.ENDED,
 };
 

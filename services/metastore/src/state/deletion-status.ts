@@ -6,10 +6,10 @@ import type { Deletion } from "../deletions/deletion.ts";
  *
  * - `rewriting`: some registered blocks still contain the deleted rows.
  * - `removing`: the rows remain only in old objects that are being kept for running queries.
- * - `gone`: no object contains the rows any more. Matching data that arrives late is still deleted.
+ * - `done`: no object contains the rows any more. Matching data that arrives late is still deleted.
  * - `ended`: the deletion is no longer in force.
  */
-export type DeletionStage = "rewriting" | "removing" | "gone" | "ended";
+export type DeletionStage = "rewriting" | "removing" | "done" | "ended";
 
 export interface DeletionStatus {
   readonly deletion: Deletion;
@@ -42,7 +42,7 @@ export function statusOf({ compaction, deletions }: MetastoreState, deletion: De
       if (isTouched && compaction.notes.isQuarantined(id)) quarantinedBlocks++;
     }
   }
-  const isOver = stage === "gone" || stage === "ended";
+  const isOver = stage === "done" || stage === "ended";
   const pendingObjects = isOver ? 0 : compaction.tombstones.countPresentOf(tenant, clearedMs ?? Infinity);
   return { deletion, stage, touchedBlocks, quarantinedBlocks, pendingObjects };
 }
@@ -50,5 +50,5 @@ export function statusOf({ compaction, deletions }: MetastoreState, deletion: De
 function stageOf({ endedMs, goneMs }: Deletion, touchedBlocks: number): DeletionStage {
   if (endedMs !== undefined) return "ended";
   if (touchedBlocks > 0) return "rewriting";
-  return goneMs === undefined ? "removing" : "gone";
+  return goneMs === undefined ? "removing" : "done";
 }

@@ -59,7 +59,7 @@ describe.each(["TRANSIENT", "TOO_LARGE"] as const)("a failure of the class %s", 
     run.removeObjects();
     run.complete(run.next()!);
     run.removeObjects();
-    expect(deletionsOf(run.state, "acme")).toMatchObject([{ stage: "gone" }]);
+    expect(deletionsOf(run.state, "acme")).toMatchObject([{ stage: "done" }]);
   });
 
   it.each([

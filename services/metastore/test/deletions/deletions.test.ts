@@ -275,10 +275,10 @@ describe("a deletion", () => {
     expect(run.poll().deletionsDone).toEqual([]);
     expect(stage()).toBe("removing");
     run.removeObjects();
-    expect(stage()).toBe("gone");
+    expect(stage()).toBe("done");
     run.nowMs += run.settings.deletionKeepMs - 1;
     run.poll();
-    expect(stage()).toBe("gone");
+    expect(stage()).toBe("done");
     run.nowMs += 1;
     run.poll();
     expect(stage()).toBe("ended");

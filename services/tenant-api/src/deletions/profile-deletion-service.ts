@@ -37,7 +37,7 @@ const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
   [DeletionState.UNSPECIFIED]: "",
   [DeletionState.REWRITING]: "rewriting",
   [DeletionState.REMOVING]: "removing",
-  [DeletionState.GONE]: "gone",
+  [DeletionState.DONE]: "done",
   [DeletionState.ENDED]: "ended",
 };
 

@@ -294,7 +294,7 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
   requested: bigint;
 
   /**
-   * How far the deletion has progressed: `rewriting`, `removing`, `gone` or `ended`.
+   * How far the deletion has progressed: `rewriting`, `removing`, `done` or `ended`.
    *
    * @generated from field: string state = 8;
    */

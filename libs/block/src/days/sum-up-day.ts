@@ -70,7 +70,7 @@ export async function sumUpDay<Sink extends PartSink>(
     datasets.map((meta) => ({ block: id, meta, reader })),
   );
   for (const datasets of Map.groupBy(all, ({ meta }) => meta.service).values()) {
-    // What begins before midnight is left out, so that queries can be divided between days.
+    // We leave out data that begins before midnight, so that queries can be divided by day.
     const large = datasets.filter(
       ({ meta }) =>
         meta.sizeBytes >= least.sizeBytes &&

@@ -27,7 +27,7 @@ import { GATHERED_LEVEL } from "./gather-days.ts";
 /** One command looks at no more days than this, so that it is quick to apply. */
 const MAX_DAYS_PER_PLAN = 20;
 
-/** What is needed to decide which days to sum up. */
+/** The inputs for deciding which days to sum up. */
 export interface DayRule {
   /** Days that ended by this time are due. */
   readonly beforeMs: number;

@@ -21,7 +21,7 @@ export interface ReadState {
   readonly finished: readonly FinishedLeaf[];
 }
 
-/** What a query has done by the time that it fails. Leaves count once for each read. */
+/** The progress of a query at the time that it fails. Leaves count once for each read. */
 export interface QueryState {
   readonly plans: readonly { readonly range: QueryRange; readonly blocks: readonly TimedBlock[] }[];
   readonly leafCount: number;

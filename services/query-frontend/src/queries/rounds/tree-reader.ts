@@ -17,14 +17,14 @@ export interface TreeSelection {
   readonly selector?: MessageInitShape<typeof SampleSelectorSchema> | undefined;
 }
 
-/** What to ask of every side. See `TreeQuery` in `query.proto`. */
+/** The question that every side is asked. See `TreeQuery` in `query.proto`. */
 export type TreeQuestion = Pick<
   MessageInitShape<typeof TreeQuerySchema>,
   "view" | "path" | "byService" | "totals"
 > &
   Pick<Round, "maxNodes" | "weights" | "dropsTies" | "pins">;
 
-/** What a reported node takes of the memory for partial results, while the reports are added. */
+/** The memory for partial results that a reported node takes while the reports are added. */
 const NODE_BYTES = 64;
 /** Adding up more nodes than this takes longer than another round. */
 const MAX_ROUND_NODES = 2 ** 21;

@@ -18,7 +18,7 @@ interface RowSums {
   readonly byFunction: Float64Array;
 }
 
-/** One number for each stack trace. Bytes keep those of a large dataset in the processor's cache. */
+/** One number for each stack trace. As bytes, they stay in the processor's cache. */
 type Marks = Int32Array | Uint8Array;
 type Marker = (calls: Numbered<CallTree>) => Marks;
 

@@ -49,7 +49,7 @@ install_system() {
 
 # Pruning too much must fail the build. All other packages are part of the bundle.
 check_imports() {
-  "$root/usr/local/bin/node" --import classic-level --import piscina dist/start.js -version >/dev/null
+  "$root/usr/local/bin/node" --import classic-level dist/start.js -version >/dev/null
 }
 
 install_commands

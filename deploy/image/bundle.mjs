@@ -21,8 +21,8 @@ import { build } from "esbuild";
 
 const ROOT = resolve(import.meta.dirname, "..", "..");
 
-/** These packages cannot be bundled: they are native code, WebAssembly, or start threads by path. */
-export const UNBUNDLED = ["classic-level", "gecko-profiler-demangle", "piscina"];
+/** These packages cannot be bundled: they are native code or WebAssembly. */
+export const UNBUNDLED = ["classic-level", "gecko-profiler-demangle"];
 
 /** Matches a path that is relative to the current module, such as a worker thread's entry file. */
 const RELATIVE_URL = /new URL\(\s*"([^"]+)",\s*import\.meta\.url,?\s*\)/gu;

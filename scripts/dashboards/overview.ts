@@ -130,6 +130,15 @@ export const overview: Dashboard = {
         queries: { "{{process}}": perProcess(series("nodejs_eventloop_lag_p99_seconds")) },
       },
       {
+        title: "Lost threads",
+        shows: "The worker threads that stalled, ran out of memory or crashed, and were replaced.",
+        normal: "The panel is empty.",
+        action: 'The log line "lost a worker thread" names the tenant whose work was running.',
+        unit: "perSecond",
+        whenEmpty: "None",
+        queries: { "{{role}}: {{reason}}": rate(series("pyroscope_threads_lost_total"), "role, reason") },
+      },
+      {
         title: "Uptime",
         shows: "The time since each process started.",
         normal: "It drops to 0 only during an upgrade.",

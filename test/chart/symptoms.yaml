@@ -38,6 +38,8 @@ healthy:
   pyroscope_tls_certificate_expiry_timestamp_seconds{certificate="http"}: "700000x30"
   pyroscope_tls_last_reload_successful{certificate="http"}: "1x28 0x1"
   up{}: "1x30"
+  pyroscope_thread_stall_seconds{role="query"}: "0x10 4 0x18"
+  pyroscope_threads_lost_total{role="query"}: "0x10 1x19"
 healthy, without backups:
   pyroscope_metastore_backup_enabled{}: "0x30"
   pyroscope_metastore_backup_last_success_timestamp_seconds{}: "-11000+0x30"
@@ -61,6 +63,10 @@ HearthWritersOverloaded:
   pyroscope_segment_writer_refused_pushes_total{}: "0+60x30"
 HearthBackendsOverloaded:
   pyroscope_query_backend_refused_reads_total{}: "0+60x30"
+HearthThreadsStuck, for good:
+  pyroscope_thread_stall_seconds{role="query"}: "0+60x30"
+HearthThreadsStuck, again and again:
+  pyroscope_threads_lost_total{role="query"}: "0+1x30"
 HearthTenantThrottled:
   pyroscope_discarded_bytes_total{reason="rate_limited"}: "0+60x30"
 HearthOverridesInvalid:

@@ -39,7 +39,6 @@ describe("the tarball", () => {
     expect(manifest.dependencies).toEqual({
       "classic-level": exact,
       "gecko-profiler-demangle": exact,
-      piscina: exact,
     });
     const packages = readdirSync(user.path("app", "node_modules"));
     expect(packages.filter((name) => /esbuild|typescript|@hearth/u.test(name))).toEqual([]);

@@ -71,6 +71,15 @@ groups:
         annotations:
           summary: "Query backends refuse reads because too many are running."
           runbook_url: docs/alerts.md#hearthbackendsoverloaded
+      - alert: HearthThreadsStuck
+        expr: |
+          max by (namespace, job, instance, role) (pyroscope_thread_stall_seconds{job=~".*hearth.*"}) > 300
+          or sum by (namespace, job, instance, role) (rate(pyroscope_threads_lost_total{job=~".*hearth.*"}[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.role }} threads of {{ $labels.instance }} are stuck, or have to be replaced again and again."
+          runbook_url: docs/alerts.md#hearththreadsstuck
       - alert: HearthTenantThrottled
         expr: |
           sum by (namespace, job, tenant, reason) (rate(pyroscope_discarded_bytes_total{job=~".*hearth.*", reason=~"rate_limited|ingest_limit_reached"}[5m])) > 0

@@ -45,4 +45,5 @@ export { isRetryable, RETRY_AFTER_MS } from "./retryable.ts";
 export { shorten } from "./shorten.ts";
 export { isStorageFailure, storageFailure } from "./storage-failure.ts";
 export { MemoryLimitError } from "./memory-limit-error.ts";
+export { StalledError } from "./stalled-error.ts";
 export { isInRange, UnsupportedVersionError, type VersionRange } from "./unsupported-version.ts";

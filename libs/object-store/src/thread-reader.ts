@@ -6,7 +6,7 @@
  */
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { systemClock, systemRandom, throwIfAborted, untilAborted } from "@hearth/runtime";
-import { decodeFailure, encodeFailure, type Failure } from "@hearth/worker-pool";
+import { decodeFailure, encodeFailure, type Failure, reportProgress } from "@hearth/worker-pool";
 
 import { FilesystemObjectStore } from "./filesystem/filesystem-object-store.ts";
 import type { ByteRange, ListEntry, ListOptions, ObjectStore } from "./object-store.ts";
@@ -54,11 +54,23 @@ export function shareBucket(source: BucketSource): SharedBucket {
 
 /**
  * Opens a bucket handle in a worker thread. Errors that are forwarded from the main thread keep
- * their error code, but not their exact class.
+ * their error code, but not their exact class. Each read counts as progress of the thread.
  */
 export function openBucketHandle(handle: BucketHandle): BucketReader {
-  if ("port" in handle) return new PortReader(handle.port);
-  return new FilesystemObjectStore(handle, { clock: systemClock, random: systemRandom });
+  const reader =
+    "port" in handle
+      ? new PortReader(handle.port)
+      : new FilesystemObjectStore(handle, { clock: systemClock, random: systemRandom });
+  return {
+    get: (key, signal) => reader.get(key, signal).then(countedAsProgress),
+    getRange: (key, range, signal) => reader.getRange(key, range, signal).then(countedAsProgress),
+    list: (prefix, options, signal) => reader.list(prefix, options, signal),
+  };
+}
+
+function countedAsProgress(bytes: Uint8Array): Uint8Array {
+  reportProgress(bytes.length);
+  return bytes;
 }
 
 function serveReads(store: BucketReader, port: MessagePort): void {

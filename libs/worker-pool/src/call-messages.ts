@@ -1,7 +1,8 @@
 import type { Failure } from "./failure.ts";
 
-/** A message from `StatefulThreads` to `serveCalls`. */
+/** A message from a `Thread` to `serveCalls`. */
 export type ToThread<Input> =
+  | { readonly type: "start"; readonly progress: SharedArrayBuffer }
   | { readonly type: "call"; readonly id: number; readonly input: Input }
   | { readonly type: "cancel"; readonly id: number; readonly reason: Failure };
 

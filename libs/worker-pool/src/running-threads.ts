@@ -1,29 +1,56 @@
 import { channel } from "node:diagnostics_channel";
 import type { Worker } from "node:worker_threads";
+import type { DomainError } from "@hearth/errors";
 
-/** A worker thread, and the kind of work that it does, such as `ingest` or `query`. */
+/** A worker thread, as the parts that watch all threads of the process see it. */
 export interface RunningThread {
   readonly worker: Worker;
+  /** The kind of work that it does, such as `ingest` or `query`. */
   readonly role: string;
+  /** It is undefined while the thread is idle. */
+  readonly work: ThreadWork | undefined;
+  /** Resolves if the thread dies or is ended for a fault. */
+  readonly lost: Promise<ThreadLoss>;
+  /** Resolves only when the thread can be interrupted, which a call of native code delays. */
+  cpuMs(): Promise<number>;
+  /** Resolves only when the thread can be interrupted. */
+  sizeBytes(): Promise<number>;
+  /** Ends the thread. With a `cause`, the owner of its current work is blamed and gets the error. */
+  end(cause?: DomainError): Promise<void>;
+}
+
+export interface ThreadLoss {
+  readonly cause: unknown;
+  /** The owner that the thread was working for. */
+  readonly owner: string;
+}
+
+/** What the watchdog needs to know about a thread's current work. */
+export interface ThreadWork {
+  /** This number changes with every step. */
+  readonly steps: number;
+  /** How many times the watchdog's limit the current step may take. */
+  readonly patience: number;
+  /** Whether a caller of the work has given up. */
+  readonly isAbandoned: boolean;
 }
 
 const started = channel("hearth:thread-started");
 
-/** Tells every open {@link RunningThreads} about a thread. Repeating this is harmless. */
+/** Tells every open {@link RunningThreads} about a thread. */
 export function announceThread(thread: RunningThread): void {
   started.publish(thread);
 }
 
 /** Lists the worker threads that have started since this object was created, and still run. */
 export class RunningThreads implements Disposable {
-  readonly #threads = new Map<Worker, RunningThread>();
+  readonly #threads = new Set<RunningThread>();
   readonly #listeners = new Set<(thread: RunningThread) => void>();
 
   readonly #add = (message: unknown): void => {
     const thread = message as RunningThread;
-    if (this.#threads.has(thread.worker)) return;
-    this.#threads.set(thread.worker, thread);
-    thread.worker.once("exit", () => this.#threads.delete(thread.worker));
+    this.#threads.add(thread);
+    thread.worker.once("exit", () => this.#threads.delete(thread));
     for (const listener of this.#listeners) listener(thread);
   };
 
@@ -32,12 +59,12 @@ export class RunningThreads implements Disposable {
   }
 
   get all(): RunningThread[] {
-    return [...this.#threads.values()];
+    return [...this.#threads];
   }
 
   /** Calls `listener` for every running thread, and for new ones until the result is disposed. */
   follow(listener: (thread: RunningThread) => void): Disposable {
-    for (const thread of this.#threads.values()) listener(thread);
+    for (const thread of this.#threads) listener(thread);
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
   }

@@ -4,14 +4,16 @@ import { invariant } from "@hearth/errors";
 import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
 import { tendWorkerMemory } from "./memory/thread-garbage.ts";
+import { shareProgress } from "./progress.ts";
 import { Transferring } from "./worker-task.ts";
 
 /**
- * Serves the calls that `StatefulThreads` sends to this thread. Call it once, from the thread's
+ * Serves the calls that the main thread sends to this thread. Call it once, from the thread's
  * entry file.
  *
  * @param handle - handles one call. Calls start in the order in which they were made, but run
- *   concurrently. The signal aborts if the caller cancels the call.
+ *   concurrently. The signal aborts if the caller cancels the call. Work for an owner must start
+ *   with `beginWork`, and long work must call `reportProgress`.
  */
 export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): void {
   invariant(parentPort, "serveCalls must run in a worker thread");
@@ -36,7 +38,8 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
   }
 
   port.on("message", (message: ToThread<Input>) => {
-    if (message.type === "call") void answer(message.id, message.input);
+    if (message.type === "start") shareProgress(message.progress);
+    else if (message.type === "call") void answer(message.id, message.input);
     else running.get(message.id)?.abort(decodeFailure(message.reason));
   });
 }

@@ -1,9 +1,9 @@
-import { type Transferable, Worker } from "node:worker_threads";
-import { MemoryLimitError, UnavailableError } from "@hearth/errors";
+import type { Transferable } from "node:worker_threads";
+import { StalledError, UnavailableError } from "@hearth/errors";
+import { type Clock, untilAborted } from "@hearth/runtime";
 
-import type { FromThread, ToThread } from "./call-messages.ts";
-import { decodeFailure, encodeFailure } from "./failure.ts";
-import { announceThread } from "./running-threads.ts";
+import { SUSPECT_MS, Suspects } from "./suspects.ts";
+import { Thread, ThreadLostError } from "./thread.ts";
 
 export interface StatefulThreadsOptions<Request> {
   /** The kind of work that the threads do. It is their label in the server's own profiles. */
@@ -17,8 +17,9 @@ export interface StatefulThreadsOptions<Request> {
   readonly setUp: (slot: number) => ThreadSetup<Request>;
   /** Called when a slot has lost its thread, which has died or was ended. */
   readonly onVacated?: (slot: number) => void;
-  /** Called when an error, such as running out of memory, kills a thread. */
-  readonly onCrash: (error: unknown) => void;
+  /** The slot for the calls of owners whose work has recently stalled or killed a thread. */
+  readonly isolatedSlot: number;
+  readonly clock: Pick<Clock, "monotonicMs">;
   /**
    * The error messages for calls made after shutdown (`closed`), and for calls whose thread exits
    * before responding (`died`).
@@ -40,138 +41,123 @@ export interface ThreadSetup<Request> {
   readonly encode: (request: Request) => unknown;
 }
 
+/** Says where and for whom a request runs. */
+export interface SlotCall {
+  /** A number that names the thread. The caller decides how many slots it uses. */
+  readonly slot: number;
+  /** It must be the owner that the thread passes to `beginWork`, or empty for housekeeping. */
+  readonly owner: string;
+}
+
+/** This ends the retries if threads keep dying and nobody is to blame, as when they cannot start. */
+const MAX_ATTEMPTS = 4;
+/** A step that holds up no other owner may take this many times the watchdog's limit. */
+const PATIENCE = 4;
+
 /**
  * A set of long-lived threads that keep state, such as a cache, between calls. Unlike a
  * `WorkerPool` thread, each of these threads runs many calls concurrently, and a call can be
  * canceled without affecting other calls.
  *
- * Threads start lazily, on their first call. If a thread dies, the next call starts a replacement.
- * Calls are not queued, so the caller must limit their concurrency.
+ * Threads start lazily, on their first call. If a thread dies or stalls, the owner that it was
+ * working for is moved to the isolated slot for a while, and the calls of all other owners run
+ * again in a new thread. Calls are not queued, so the caller must limit their concurrency.
  */
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
   /** The running threads, keyed by slot. */
-  readonly #threads = new Map<number, StatefulThread<Request, Output>>();
+  readonly #threads = new Map<number, { thread: Thread; encode: ThreadSetup<Request>["encode"] }>();
+  readonly #suspects = new Suspects();
+  /** The number of unanswered calls in the isolated slot. */
+  #isolatedCount = 0;
+  #isolatedUntilMs = -Infinity;
   #isClosed = false;
 
   constructor(options: StatefulThreadsOptions<Request>) {
     this.#options = options;
   }
 
+  /** The slots that have a thread. */
+  get slots(): number[] {
+    return [...this.#threads.keys()];
+  }
+
+  isIsolated(owner: string): boolean {
+    return this.#suspects.has(owner, this.#options.clock.monotonicMs());
+  }
+
   /**
-   * Sends a request to one of the threads and returns the result.
+   * Sends a request to one of the threads and returns the result. The request may run more than
+   * once, so it is always copied.
    *
-   * @param slot - a number that names the thread. The caller decides how many slots it uses.
-   * @param transfer - the parts of the encoded request that are transferred instead of copied.
    * @throws the handler's error, or the abort reason if `signal` aborts. A `DomainError` keeps its
    *   code.
-   * @throws {UnavailableError} if the threads have been shut down, or if the selected thread exits
-   *   during the call.
+   * @throws {StalledError | MemoryLimitError} if the owner's work has stalled the thread or filled
+   *   the memory.
+   * @throws {UnavailableError} if the threads have been shut down, or if the owner's work has killed
+   *   the thread.
    */
-  async call(
-    request: Request,
-    slot: number,
-    signal: AbortSignal,
-    transfer: readonly Transferable[] = [],
-  ): Promise<Output> {
+  async call(request: Request, target: SlotCall, signal: AbortSignal): Promise<Output> {
     signal.throwIfAborted();
-    if (this.#isClosed) throw new UnavailableError(this.#options.messages.closed);
-    return await (this.#threads.get(slot) ?? this.#start(slot)).call(request, transfer, signal);
+    // The attempts outlive an abort, so that a caller cannot escape the blame by leaving.
+    return (await untilAborted(this.#attempt(request, target, signal), signal)) as Output;
   }
 
   /** Ends the thread in a slot, if there is one. A later call to the slot starts a new thread. */
   async end(slot: number): Promise<void> {
-    const thread = this.#threads.get(slot);
-    if (!thread) return;
-    this.#vacate(slot, thread);
-    await thread.terminate();
+    await this.#threads.get(slot)?.thread.end();
+  }
+
+  /** Ends the thread of the isolated slot if no owner needs it anymore. */
+  async endUnusedIsolation(): Promise<void> {
+    const { clock, isolatedSlot } = this.#options;
+    if (this.#isolatedCount === 0 && clock.monotonicMs() >= this.#isolatedUntilMs)
+      await this.end(isolatedSlot);
   }
 
   /** Terminates the threads. Calls that are still running fail with an `UnavailableError`. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
-    await Promise.all(Array.from(this.#threads.values(), (thread) => thread.terminate()));
+    await Promise.all(this.slots.map((slot) => this.end(slot)));
   }
 
-  #start(slot: number): StatefulThread<Request, Output> {
-    const thread = new StatefulThread<Request, Output>(this.#options, slot, () => this.#vacate(slot, thread));
-    this.#threads.set(slot, thread);
-    return thread;
-  }
-
-  #vacate(slot: number, thread: StatefulThread<Request, Output>): void {
-    if (this.#threads.get(slot) !== thread) return;
-    this.#threads.delete(slot);
-    this.#options.onVacated?.(slot);
-  }
-}
-
-/** Manages a single worker thread and its pending calls until the thread exits. */
-class StatefulThread<Request, Output> {
-  readonly #worker: Worker;
-  readonly #encode: ThreadSetup<Request>["encode"];
-  readonly #waiting = new Map<number, PromiseWithResolvers<Output>>();
-  #nextId = 0;
-
-  constructor(
-    { role, entry, setUp, onCrash, messages }: StatefulThreadsOptions<Request>,
-    slot: number,
-    onExit: () => void,
-  ) {
-    const { workerData, transferList = [], encode } = setUp(slot);
-    let cause: unknown;
-    this.#encode = encode;
-    this.#worker = new Worker(entry, { workerData, transferList: [...transferList] });
-    announceThread({ worker: this.#worker, role });
-    this.#worker.on("message", (message: FromThread<Output>) => this.#settle(message));
-    this.#worker.on("error", (error) => {
-      cause = error;
-      onCrash(error);
-    });
-    // Reject the pending calls on `exit` rather than on `error`, so that a caller who retries
-    // immediately gets a new thread instead of the dying one.
-    this.#worker.once("exit", (code) => {
-      onExit();
-      cause ??= new Error(`worker thread exited: code=${code}`);
-      const error =
-        cause instanceof MemoryLimitError ? cause : new UnavailableError(messages.died, { cause });
-      for (const { reject } of this.#waiting.values()) reject(error);
-    });
-  }
-
-  async call(request: Request, transfer: readonly Transferable[], signal: AbortSignal): Promise<Output> {
-    const id = this.#nextId++;
-    this.#post({ type: "call", id, input: this.#encode(request) }, transfer);
-    const result = Promise.withResolvers<Output>();
-    const cancel = (): void => {
-      this.#post({ type: "cancel", id, reason: encodeFailure(signal.reason) });
-      result.reject(signal.reason);
-    };
-    this.#waiting.set(id, result);
-    signal.addEventListener("abort", cancel, { once: true });
-    try {
-      return await result.promise;
-    } finally {
-      signal.removeEventListener("abort", cancel);
-      this.#waiting.delete(id);
+  async #attempt(request: Request, { owner, ...target }: SlotCall, signal: AbortSignal): Promise<unknown> {
+    const { isolatedSlot, messages } = this.#options;
+    for (let attempt = 1; ; attempt++) {
+      if (this.#isClosed) throw new UnavailableError(messages.closed);
+      const slot = this.isIsolated(owner) ? isolatedSlot : target.slot;
+      const { thread, encode } = this.#threads.get(slot) ?? this.#start(slot);
+      if (slot === isolatedSlot) this.#isolatedCount++;
+      try {
+        return await thread.call(encode(request), { owner, signal });
+      } catch (error) {
+        if (!(error instanceof ThreadLostError)) throw error;
+        if (error.isBlamed) this.#isolate(owner);
+        // Work that was only too slow to share a thread gets more time in the isolated one.
+        const mayMove = error.cause instanceof StalledError && error.wasShared && slot !== isolatedSlot;
+        const isRepeated = owner !== "" && (!error.isBlamed || mayMove) && attempt < MAX_ATTEMPTS;
+        if (!isRepeated || signal.aborted) throw error.forCaller(messages.died);
+      } finally {
+        if (slot === isolatedSlot) this.#isolatedCount--;
+      }
     }
   }
 
-  /**
-   * Terminates the thread immediately. We do not wait for it to exit by itself, because a hung call
-   * or an open port could keep it alive forever.
-   */
-  async terminate(): Promise<void> {
-    await this.#worker.terminate();
+  #isolate(owner: string): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#suspects.add(owner, nowMs);
+    this.#isolatedUntilMs = nowMs + SUSPECT_MS;
   }
 
-  #post(message: ToThread<unknown>, transfer: readonly Transferable[] = []): void {
-    this.#worker.postMessage(message, transfer);
-  }
-
-  #settle(message: FromThread<Output>): void {
-    const waiting = this.#waiting.get(message.id);
-    if (message.type === "result") waiting?.resolve(message.output);
-    else waiting?.reject(decodeFailure(message.failure));
+  #start(slot: number): { thread: Thread; encode: ThreadSetup<Request>["encode"] } {
+    const { role, entry, setUp, onVacated } = this.#options;
+    const { encode, ...data } = setUp(slot);
+    const onEnd = (): void => {
+      this.#threads.delete(slot);
+      onVacated?.(slot);
+    };
+    const started = { thread: new Thread({ role, entry, ...data, patience: PATIENCE, onEnd }), encode };
+    this.#threads.set(slot, started);
+    return started;
   }
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
+import { SUSPECT_MS } from "./suspects.ts";
 import { PATIENCE_MS, RESERVE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 
 interface Task extends ScheduledTask {
@@ -39,7 +40,7 @@ describe("ThreadSchedule", () => {
     const schedule = scheduleOf(1, waiting);
     const started = waiting.map(() => {
       const next = schedule.start(0)!;
-      schedule.end(next);
+      schedule.end(next, 0);
       return next.name;
     });
     expect(started).toEqual(order);
@@ -79,8 +80,8 @@ describe("ThreadSchedule", () => {
       schedule.add(task("a1"));
       schedule.add(task("a2"));
       const running = [schedule.start(nowMs), schedule.start(nowMs + waitMs)].filter((each) => !!each);
-      for (const each of running) schedule.end(each);
-      if (schedule.isWaiting) schedule.end(schedule.start(nowMs + waitMs)!);
+      for (const each of running) schedule.end(each, nowMs + waitMs);
+      if (schedule.isWaiting) schedule.end(schedule.start(nowMs + waitMs)!, nowMs + waitMs);
       return running.length;
     }
     expect(concurrencyAt(0, PATIENCE_MS - 1)).toBe(1);
@@ -105,4 +106,24 @@ describe("ThreadSchedule", () => {
     expect(schedule.clear().map(({ name }) => name)).toEqual(["urgent", "a1", "b1"]);
     expect(schedule.isWaiting).toBe(false);
   });
+});
+
+it("gives owners equal time, however long their tasks take", () => {
+  const schedule = scheduleOf(1, ["a1", "a2", "a3", "b1", "b2", "b3", "b4", "b5"]);
+  const order: string[] = [];
+  for (let nowMs = 0, next = schedule.start(0); next; next = schedule.start(nowMs)) {
+    order.push(next.name);
+    nowMs += next.owner === "a" ? 35 : 10;
+    schedule.end(next, nowMs);
+  }
+  expect(order).toEqual(["a1", "b1", "b2", "b3", "b4", "a2", "b5", "a3"]);
+});
+
+it("keeps the spare thread from an owner whose task has cost a thread", () => {
+  const schedule = scheduleOf(1, ["a1"]);
+  schedule.end(schedule.start(0)!, 0, { isSuspect: true });
+  for (const name of ["b1", "a2"]) schedule.add(task(name));
+  expect(schedule.start(0)?.name).toBe("b1");
+  expect(schedule.start(PATIENCE_MS)).toBeUndefined();
+  expect(schedule.start(SUSPECT_MS)?.name).toBe("a2");
 });

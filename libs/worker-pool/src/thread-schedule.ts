@@ -1,5 +1,7 @@
 import { FairQueue } from "@hearth/runtime";
 
+import { Suspects } from "./suspects.ts";
+
 /** A task that is running or waiting for a thread. */
 export interface ScheduledTask {
   /**
@@ -21,11 +23,12 @@ export const RESERVE_MS = 10_000;
 
 /**
  * Decides which task runs next, so that no owner can starve the others. Urgent tasks run first.
- * Among tasks of equal urgency, owners are served round-robin.
+ * Among tasks of equal urgency, owners get equal shares of time.
  *
  * One owner's tasks could still occupy every thread for seconds, so we allow one spare thread. It
  * becomes available once all regular threads have been busy with their current tasks for {@link
- * PATIENCE_MS}. Only an owner with no running tasks may use it.
+ * PATIENCE_MS}. Only an owner with no running tasks may use it, and only if none of its tasks
+ * has recently cost a thread.
  *
  * The last regular thread can be held in reserve. It is then used only during a backlog, which
  * means that the queue has not been empty for {@link PATIENCE_MS}.
@@ -35,6 +38,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
   readonly #usualThreads: number;
   readonly #urgent = new FairQueue<T>();
   readonly #ordinary = new FairQueue<T>();
+  readonly #suspects = new Suspects();
   /** Start time of each running task. */
   readonly #running = new Map<T, number>();
   /** The time since which tasks have been waiting without a break. */
@@ -51,7 +55,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
   }
 
   add(task: T): void {
-    (task.isUrgent ? this.#urgent : this.#ordinary).add(task);
+    this.#queueOf(task).add(task);
   }
 
   /**
@@ -69,8 +73,11 @@ export class ThreadSchedule<T extends ScheduledTask> {
     return task;
   }
 
-  end(task: T): void {
+  /** Marks a running task as finished. It is a suspect if it has stalled or killed its thread. */
+  end(task: T, nowMs: number, { isSuspect = false } = {}): void {
+    this.#queueOf(task).charge(task.owner, nowMs - this.#running.get(task)!);
     this.#running.delete(task);
+    if (isSuspect) this.#suspects.add(task.owner, nowMs);
   }
 
   /** Removes a task from the queue. Returns false if the task was not queued. */
@@ -83,13 +90,18 @@ export class ThreadSchedule<T extends ScheduledTask> {
     return [...this.#urgent.clear(), ...this.#ordinary.clear()];
   }
 
+  #queueOf({ isUrgent }: T): FairQueue<T> {
+    return isUrgent ? this.#urgent : this.#ordinary;
+  }
+
   #nextForSpare(nowMs: number): T | undefined {
     if (this.#running.size > this.#maxThreads) return undefined;
     for (const startMs of this.#running.values()) if (nowMs - startMs < PATIENCE_MS) return undefined;
     const busy = new Set(Array.from(this.#running.keys(), ({ owner }) => owner));
-    const urgent = this.#urgent.take(busy);
+    const isEligible = ({ owner }: T): boolean => !busy.has(owner) && !this.#suspects.has(owner, nowMs);
+    const urgent = this.#urgent.takeIf(isEligible);
     // Shared tasks (whose owner is `""`) may use the spare thread only if they are urgent. The
     // reason is that a shared task may include work for an owner that already occupies a thread.
-    return urgent ?? this.#ordinary.take(busy.add(""));
+    return urgent ?? this.#ordinary.takeIf((task) => task.owner !== "" && isEligible(task));
   }
 }

@@ -1,8 +1,8 @@
+import { once } from "node:events";
 import type { MessagePort } from "node:worker_threads";
-import { MemoryLimitError, UnavailableError } from "@hearth/errors";
+import { StalledError, UnavailableError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
-import { Piscina } from "piscina";
-import { announceThread } from "./running-threads.ts";
+import { Thread, ThreadLostError } from "./thread.ts";
 import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 import type { TaskCall } from "./worker-task.ts";
 
@@ -30,11 +30,6 @@ export interface ThreadsSettings {
 
 /** A task to run in a thread. */
 export interface ThreadCall extends TaskCall {
-  /**
-   * The owner of the task, such as a tenant. Owners are served round-robin. An empty string means
-   * shared work that has no single owner.
-   */
-  readonly owner: string;
   /** Buffers in `input` that are transferred instead of copied. */
   readonly transfer: readonly (ArrayBuffer | MessagePort)[];
   /**
@@ -49,7 +44,7 @@ export interface ThreadCall extends TaskCall {
 /** The threads on which a `WorkerPool` runs its tasks. */
 export interface TaskThreads {
   readonly maxThreads: number;
-  /** Resolves with what the task's thread sends back, and rejects if the thread fails. */
+  /** Runs a task. It throws what `WorkerPool.run` throws. */
   call(call: ThreadCall): Promise<unknown>;
   /** Gives priority to the tasks of one file, if the threads have priorities. */
   prefer?(entryPath: string): void;
@@ -65,8 +60,10 @@ export class Threads implements TaskThreads, AsyncDisposable {
   readonly #settings: ThreadsSettings;
   readonly #schedule: ThreadSchedule<Task>;
   readonly #urgentEntries = new Set<string>();
-  readonly #running = new Set<Task>();
-  #piscina: Piscina | undefined;
+  readonly #threads = new Set<Thread>();
+  /** The threads without a task, and when each got idle. The last one is the warmest. */
+  readonly #idle = new Map<Thread, number>();
+  #isSweeping = false;
   /**
    * Whether `#retryLater` has a timer pending. When the timer fires, we check whether a waiting
    * task can now use the spare or the reserve thread.
@@ -81,7 +78,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
 
   /** Number of running threads. */
   get count(): number {
-    return this.#piscina?.threads.length ?? 0;
+    return this.#threads.size;
   }
 
   /**
@@ -92,11 +89,6 @@ export class Threads implements TaskThreads, AsyncDisposable {
     this.#urgentEntries.add(entryPath);
   }
 
-  /**
-   * Queues a task and resolves with the result that its thread sends back.
-   *
-   * @throws if the thread fails.
-   */
   call(call: ThreadCall): Promise<unknown> {
     const outcome = Promise.withResolvers<unknown>();
     const { owner, entryPath, signal } = call;
@@ -112,18 +104,16 @@ export class Threads implements TaskThreads, AsyncDisposable {
 
   /** Terminates the threads. All running and queued tasks fail. */
   async [Symbol.asyncDispose](): Promise<void> {
-    const piscina = this.#piscina;
-    this.#piscina = undefined;
     for (const { outcome } of this.#schedule.clear()) {
       outcome.reject(new UnavailableError("worker threads are shut down"));
     }
-    await piscina?.destroy();
+    await Promise.all(Array.from(this.#threads, (thread) => thread.end()));
   }
 
   #startTasks(): void {
     const nowMs = systemClock.monotonicMs();
     for (let task = this.#schedule.start(nowMs); task !== undefined; task = this.#schedule.start(nowMs)) {
-      this.#start(task);
+      void this.#run(task);
     }
     if (this.#schedule.isWaiting && !this.#isRetryScheduled) void this.#retryLater();
   }
@@ -135,43 +125,65 @@ export class Threads implements TaskThreads, AsyncDisposable {
     this.#startTasks();
   }
 
-  #start(task: Task): void {
-    const { entryPath, name, input, transfer, signal, endsWhenAborted } = task.call;
-    const options = { filename: entryPath, name, transferList: [...transfer] };
-    const piscina = (this.#piscina ??= this.#open());
-    this.#running.add(task);
-    const run = piscina.run(input, endsWhenAborted ? { ...options, signal } : options);
-    run.then(task.outcome.resolve, task.outcome.reject);
-    const end = (): void => {
-      this.#running.delete(task);
-      this.#schedule.end(task);
-      this.#startTasks();
-    };
-    // Clean up when `outcome` settles rather than when `run` does, because piscina never settles
-    // `run` if the thread fails to start.
-    task.outcome.promise.then(end, end);
+  async #run(task: Task): Promise<void> {
+    let isSuspect = false;
+    try {
+      task.outcome.resolve(await this.#callThread(task.call));
+    } catch (error) {
+      isSuspect = error instanceof ThreadLostError && error.isBlamed;
+      task.outcome.reject(error instanceof ThreadLostError ? errorOfLoss(error, task) : error);
+    }
+    this.#schedule.end(task, systemClock.monotonicMs(), { isSuspect });
+    this.#startTasks();
   }
 
-  #open(): Piscina {
-    const piscina = new Piscina({
-      minThreads: 0,
-      maxThreads: this.#settings.maxThreads + 1,
-      idleTimeout: this.#settings.idleTimeoutMs,
-      recordTiming: false,
-      // Otherwise an idle thread blocks, and can neither hear of a shortage nor collect garbage.
-      atomics: "disabled",
-    });
-    // The event does not come with the `Worker` itself.
-    piscina.on("workerCreate", () => {
-      for (const worker of piscina.threads) announceThread({ worker, role: this.#settings.role });
-    });
-    piscina.on("error", (error: unknown) => {
-      // The guard has ended an idle thread, which is no reason for the tasks of others to fail.
-      if (error instanceof MemoryLimitError) return;
-      for (const { outcome } of this.#running) outcome.reject(error);
-    });
-    return piscina;
+  async #callThread({ transfer, signal, endsWhenAborted, ...call }: ThreadCall): Promise<unknown> {
+    const thread = [...this.#idle.keys()].at(-1) ?? this.#startThread();
+    this.#idle.delete(thread);
+    const end = (): void => void thread.end();
+    if (endsWhenAborted) signal.addEventListener("abort", end, { once: true });
+    try {
+      return await thread.call(call, { owner: call.owner, transfer, signal });
+    } finally {
+      signal.removeEventListener("abort", end);
+      if (this.#threads.has(thread)) this.#idle.set(thread, systemClock.monotonicMs());
+      if (!this.#isSweeping) void this.#endIdleThreads();
+    }
   }
+
+  #startThread(): Thread {
+    const thread: Thread = new Thread({
+      role: this.#settings.role,
+      entry: new URL("./pool-worker.ts", import.meta.url),
+      onEnd: () => {
+        this.#threads.delete(thread);
+        this.#idle.delete(thread);
+      },
+    });
+    this.#threads.add(thread);
+    return thread;
+  }
+
+  async #endIdleThreads(): Promise<void> {
+    this.#isSweeping = true;
+    while (this.#idle.size > 0) {
+      const [thread, sinceMs] = this.#idle.entries().next().value!;
+      const leftMs = sinceMs + this.#settings.idleTimeoutMs - systemClock.monotonicMs();
+      // Unlike the clock's timers, this one does not keep the process alive.
+      if (leftMs > 0) await once(AbortSignal.timeout(Math.ceil(leftMs)), "abort");
+      else void thread.end();
+    }
+    this.#isSweeping = false;
+  }
+}
+
+function errorOfLoss(loss: ThreadLostError, { owner, isUrgent }: Task): Error {
+  const error = loss.forCaller("worker thread failed");
+  // Urgent tasks, like those without an owner, hold the work of many callers, who should retry.
+  const isShared = owner === "" || isUrgent;
+  return isShared && error instanceof StalledError
+    ? new UnavailableError(error.message, { cause: error })
+    : error;
 }
 
 interface Task extends ScheduledTask {

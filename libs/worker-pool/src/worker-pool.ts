@@ -1,12 +1,12 @@
 import type { MessagePort } from "node:worker_threads";
 import { fileURLToPath } from "node:url";
 
-import { MemoryLimitError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
+import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
+import { untilAborted } from "@hearth/runtime";
 
-import { decodeFailure } from "./failure.ts";
 import { OwnerRoom } from "./owner-room.ts";
 import type { TaskThreads } from "./threads.ts";
-import type { Outcome, WorkerTask } from "./worker-task.ts";
+import type { WorkerTask } from "./worker-task.ts";
 
 export interface WorkerPoolSettings {
   /** File that exports the tasks. */
@@ -69,10 +69,11 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
    *   longer use them afterward.
    * @param signal - makes the call reject with the abort reason. A task that has already started
    *   keeps running, unless `endsAbandonedTasks` is set.
-   * @param owner - who the task is run for, such as a tenant. Owners are served round-robin. Omit
+   * @param owner - who the task is run for, such as a tenant. Owners share the time equally. Omit
    *   it for shared work that has no single owner.
    * @throws any error that the task throws. A `DomainError` keeps its code.
    * @throws {ResourceExhaustedError} if too many tasks are queued, or memory has run out.
+   * @throws {StalledError} if the watchdog has stopped the task.
    * @throws {UnavailableError} if the pool is closed or the thread has died.
    */
   async run<K extends keyof Tasks & string>(
@@ -97,9 +98,12 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
     this.#outstanding.enter(owner);
     const ended = (): void => this.#outstanding.leave(owner);
     task.then(ended, ended);
-    const outcome = (await this.#settled(task, signal)) as Outcome<OutputOf<Tasks[K]>>;
-    if (!outcome.ok) throw decodeFailure(outcome.failure);
-    return outcome.value;
+    this.#awaited.add(task);
+    try {
+      return (await untilAborted(task, signal)) as OutputOf<Tasks[K]>;
+    } finally {
+      this.#awaited.delete(task);
+    }
   }
 
   /**
@@ -109,25 +113,5 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     while (this.#awaited.size > 0) await Promise.allSettled(this.#awaited);
-  }
-
-  async #settled(task: Promise<unknown>, signal: AbortSignal): Promise<unknown> {
-    const abandoned = Promise.withResolvers<never>();
-    const giveUp = (): void => abandoned.reject(signal.reason as Error);
-    signal.addEventListener("abort", giveUp, { once: true });
-    this.#awaited.add(task);
-    try {
-      return await Promise.race([task, abandoned.promise]);
-    } catch (error) {
-      if (signal.aborted) throw signal.reason;
-      if (error instanceof MemoryLimitError) throw error;
-      // A task reports its own errors as part of its result. A rejection therefore means that the
-      // thread itself failed: it ran out of memory, could not load its code, or was terminated.
-      // The cause tells `failureClassOf` which of these it was.
-      throw new UnavailableError("worker thread failed", { cause: error });
-    } finally {
-      signal.removeEventListener("abort", giveUp);
-      this.#awaited.delete(task);
-    }
   }
 }

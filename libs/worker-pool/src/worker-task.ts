@@ -7,18 +7,11 @@
  *     });
  */
 import { pathToFileURL } from "node:url";
-import { move, transferableSymbol, valueSymbol } from "piscina";
 
-import { encodeFailure, type Failure } from "./failure.ts";
-import { tendWorkerMemory } from "./memory/thread-garbage.ts";
-
-/** The result of a task as it is sent to the main thread. */
-export type Outcome<O> =
-  | { readonly ok: true; readonly value: O }
-  | { readonly ok: false; readonly failure: Failure };
+import { beginWork, reportProgress } from "./progress.ts";
 
 /** A function that {@link WorkerPool.run} can call in a worker. */
-export type WorkerTask<I, O> = (input: I) => Promise<unknown> & { readonly output?: O };
+export type WorkerTask<I, O> = (input: I) => O | Transferring<O> | Promise<O | Transferring<O>>;
 
 /**
  * Wraps a task's result and lists the buffers that should be transferred to the main thread instead
@@ -45,52 +38,58 @@ export function transferring<O>(value: O, buffers: readonly ArrayBufferLike[]): 
 }
 
 /**
- * Wraps a function as a task that the main thread can call. If the function throws, the error is
- * sent back and rethrown on the main thread.
+ * Declares a function as a task that the main thread can call, and infers its types. If the
+ * function throws, the error is sent back and rethrown on the main thread.
  */
-export function workerTask<I, O>(
-  task: (input: I) => O | Transferring<O> | Promise<O | Transferring<O>>,
-): WorkerTask<I, O> {
-  tendWorkerMemory();
-  return async (input) => {
-    try {
-      const result = await task(input);
-      if (!(result instanceof Transferring)) return { ok: true, value: result };
-      return movable({ ok: true, value: result.value }, result.buffers);
-    } catch (error) {
-      return { ok: false, failure: encodeFailure(error) };
-    }
-  };
+export function workerTask<I, O>(task: WorkerTask<I, O>): WorkerTask<I, O> {
+  return task;
 }
 
-/** Names a task and its input. */
+/** Names a task, its input and its owner. */
 export interface TaskCall {
   /** Path of the file that exports the task. */
   readonly entryPath: string;
   readonly name: string;
   readonly input: unknown;
+  /** The owner of the task, such as a tenant. It is empty for work that has no single owner. */
+  readonly owner: string;
 }
+
+type Tasks = Record<string, WorkerTask<unknown, unknown>>;
+
+const tasksByPath = new Map<string, Tasks>();
 
 /**
- * Runs a pool's task in a thread of `StatefulThreads`, which can so stand in for `Threads`. The
- * thread's handler must return the result as it is.
+ * Runs a pool's task in this thread. A thread of `StatefulThreads` can use it to stand in for
+ * `Threads`, if its handler returns the result as it is.
  */
-export async function runPoolTask({ entryPath, name, input }: TaskCall): Promise<unknown> {
-  const tasks = (await import(pathToFileURL(entryPath).href)) as Record<string, WorkerTask<unknown, unknown>>;
-  const result = (await tasks[name]!(input)) as Outcome<unknown> | Movable;
-  return "ok" in result ? result : transferring(result[valueSymbol], result[transferableSymbol]);
+export async function runPoolTask({ entryPath, name, input, owner }: TaskCall): Promise<unknown> {
+  const tasks = tasksByPath.get(entryPath) ?? (await loadTasks(entryPath));
+  beginWork(owner);
+  reportProgress(bytesIn(input));
+  return await tasks[name]!(input);
 }
 
-interface Movable {
-  readonly [transferableSymbol]: readonly ArrayBufferLike[];
-  readonly [valueSymbol]: Outcome<unknown>;
+async function loadTasks(entryPath: string): Promise<Tasks> {
+  try {
+    const tasks = (await import(pathToFileURL(entryPath).href)) as Tasks;
+    tasksByPath.set(entryPath, tasks);
+    return tasks;
+  } catch (error) {
+    // This is no fault of the task. Dying makes it a failure of the thread, which is logged.
+    return await new Promise(() => {
+      queueMicrotask(() => {
+        throw error;
+      });
+    });
+  }
 }
 
-/**
- * Wraps `outcome` so that the piscina thread pool transfers `buffers` to the main thread instead of
- * copying them.
- */
-function movable(outcome: Outcome<unknown>, buffers: readonly ArrayBufferLike[]): unknown {
-  const transferable = { [transferableSymbol]: buffers, [valueSymbol]: outcome };
-  return move(transferable);
+/** Adds up the arrays of bytes in an input, which are what makes a task take long. */
+function bytesIn(value: unknown): number {
+  if (typeof value !== "object" || value === null) return 0;
+  if (ArrayBuffer.isView(value)) return value.byteLength;
+  let bytes = 0;
+  for (const part of Array.isArray(value) ? value : Object.values(value)) bytes += bytesIn(part);
+  return bytes;
 }

@@ -1,4 +1,6 @@
 /** Example tasks used by the `WorkerPool` tests. */
+import { once } from "node:events";
+import type { MessagePort } from "node:worker_threads";
 import { InvalidArgumentError, InvariantError, ResourceExhaustedError } from "@hearth/errors";
 
 import { transferring, workerTask } from "../src/index.ts";
@@ -46,3 +48,9 @@ export const allocate = workerTask((sizeBytes: number) => {
     throw new InvalidArgumentError("cannot decode", { cause });
   }
 });
+
+export const crash = workerTask((): never => process.exit(1));
+
+export const receive = workerTask(
+  async (port: MessagePort): Promise<unknown> => (await once(port, "message"))[0],
+);

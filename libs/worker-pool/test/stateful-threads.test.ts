@@ -1,23 +1,27 @@
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { CanceledError, Code, NotFoundError } from "@hearth/errors";
+import { CanceledError, Code, NotFoundError, StalledError } from "@hearth/errors";
+import { ManualClock } from "@hearth/testing";
 
-import { StatefulThreads } from "../src/index.ts";
+import { RunningThreads, StatefulThreads } from "../src/index.ts";
+import { SUSPECT_MS } from "../src/suspects.ts";
 import type { Command } from "./stateful-worker.ts";
 
 const never = new AbortController().signal;
+const ISOLATED = 9;
 const DIED = { code: Code.Unavailable, message: "died" };
 
 describe("StatefulThreads", () => {
-  let threads: StatefulThreads<Command, unknown>;
+  let threads: StatefulThreads<{ command: Command; owner: string }, unknown>;
   /** One message port for each started thread, through which the test talks to that thread. */
   let ports: MessagePort[];
-  let crashes: string[];
-  const call = (command: Command, signal = never) => threads.call(command, 0, signal);
+  let clock: ManualClock;
+  const call = (command: Command, { owner = "blue", slot = 0, signal = never } = {}) =>
+    threads.call({ command, owner }, { slot, owner }, signal);
 
   beforeEach(() => {
     ports = [];
-    crashes = [];
+    clock = new ManualClock();
     threads = new StatefulThreads({
       role: "test",
       entry: new URL("./stateful-worker.ts", import.meta.url),
@@ -26,27 +30,30 @@ describe("StatefulThreads", () => {
         ports.push(port1);
         return { workerData: { port: port2 }, transferList: [port2], encode: (command) => command };
       },
-      onCrash: (error) => crashes.push((error as Error).message),
+      isolatedSlot: ISOLATED,
+      clock,
       messages: { closed: "closed", died: "died" },
     });
   });
   afterEach(() => threads[Symbol.asyncDispose]());
 
   it("chooses the thread by slot, and starts a new one after the thread was ended", async () => {
-    const idIn = (slot: number) => threads.call("threadId", slot, never);
+    const idIn = (slot: number) => call("threadId", { slot });
     const ids = await Promise.all([0, 1, 0].map(idIn));
     ids.push((await Promise.all([threads.end(1), idIn(1)]))[1], await idIn(1));
     expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 1, 0, 3, 3]);
   });
 
   it("starts no thread for a call that is already canceled", async () => {
-    await expect(call("threadId", AbortSignal.abort(new CanceledError("left")))).rejects.toThrow("left");
+    await expect(call("threadId", { signal: AbortSignal.abort(new CanceledError("left")) })).rejects.toThrow(
+      "left",
+    );
     expect(ports).toHaveLength(0);
   });
 
   it("cancels one call in the thread while the others continue", async () => {
     const abort = new AbortController();
-    const [kept, canceled] = [call("receive"), call("receive", abort.signal)];
+    const [kept, canceled] = [call("receive"), call("receive", { signal: abort.signal })];
     abort.abort(new CanceledError("left"));
     await expect(canceled).rejects.toThrow("left");
     expect(await call("abortReasons")).toBe("left");
@@ -63,23 +70,52 @@ describe("StatefulThreads", () => {
     expect(await call("bytesLeft")).toBe(0);
   });
 
-  it.each<{ command: Command; want: string[] }>([
-    { command: "crash", want: ["crashed"] },
-    { command: "exit", want: [] },
-  ])("fails all calls on $command, and sets up a new thread for the next", async ({ command, want }) => {
-    const outcomes = await Promise.allSettled([call("receive"), call(command)]);
-    expect(outcomes).toMatchObject([{ reason: DIED }, { reason: DIED }]);
-    expect(crashes).toEqual(want);
-    const received = call("receive");
+  it.each<Command>(["crash", "exit"])(
+    "fails the owner's calls on %s, and repeats the others",
+    async (command) => {
+      const innocent = call("receive");
+      const outcomes = await Promise.allSettled([
+        call("receive", { owner: "red" }),
+        call(command, { owner: "red" }),
+      ]);
+      expect(outcomes).toMatchObject([{ reason: DIED }, { reason: DIED }]);
+      ports[1]?.postMessage("hello");
+      expect(await innocent).toBe("hello");
+    },
+  );
+
+  it("isolates an owner that has killed a thread, but only for a while", async () => {
+    await Promise.allSettled([call("exit", { owner: "red" })]);
+    await call("threadId", { owner: "red" });
+    await threads.endUnusedIsolation();
+    expect(threads.slots).toEqual([ISOLATED]);
+    await clock.advance(SUSPECT_MS);
+    await threads.endUnusedIsolation();
+    await call("threadId", { owner: "red" });
+    expect(threads.slots).toEqual([0]);
+  });
+
+  it("gives work that has stalled a shared thread one more chance, with more time", async () => {
+    using running = new RunningThreads();
+    const innocent = call("receive");
+    const stalling = call("receive", { owner: "red" });
+    await call("threadId", { owner: "red" });
+    expect(running.all[0]?.work?.patience).toBe(1);
+    await running.all[0]!.end(new StalledError(5000));
+    await call("threadId", { owner: "red" });
+    expect(threads.slots).toEqual([0, ISOLATED]);
+    const isolated = running.all.at(-1)!;
+    expect(isolated.work?.patience).toBe(4);
+    await Promise.all([expect(stalling).rejects.toThrow(StalledError), isolated.end(new StalledError(5000))]);
     ports[1]?.postMessage("hello");
-    expect(await received).toBe("hello");
+    expect(await innocent).toBe("hello");
   });
 
   it("closes even while a thread listens on a port, and refuses later calls", async () => {
     const running = call("receive").catch((error: unknown) => error);
     await call("threadId");
     await threads[Symbol.asyncDispose]();
-    expect(await running).toMatchObject(DIED);
+    expect(await running).toMatchObject({ code: Code.Unavailable, message: "closed" });
     await expect(call("threadId")).rejects.toMatchObject({ code: Code.Unavailable, message: "closed" });
   });
 });

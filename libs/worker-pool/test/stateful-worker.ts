@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type MessagePort, threadId, workerData } from "node:worker_threads";
 import { NotFoundError } from "@hearth/errors";
 
-import { serveCalls, transferring } from "../src/index.ts";
+import { beginWork, serveCalls, transferring } from "../src/index.ts";
 
 const { port } = workerData as { port: MessagePort };
 const bytes = Uint8Array.of(1, 2, 3);
@@ -30,4 +30,7 @@ const commands = {
 
 export type Command = keyof typeof commands;
 
-serveCalls((command: Command, signal) => Promise.resolve<unknown>(commands[command](signal)));
+serveCalls(({ command, owner }: { command: Command; owner: string }, signal) => {
+  beginWork(owner);
+  return Promise.resolve<unknown>(commands[command](signal));
+});

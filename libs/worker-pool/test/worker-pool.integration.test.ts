@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { MessageChannel } from "node:worker_threads";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import {
   CanceledError,
@@ -7,10 +9,11 @@ import {
   InvariantError,
   MemoryLimitError,
   ResourceExhaustedError,
+  StalledError,
   UnavailableError,
 } from "@hearth/errors";
 
-import { ProcessMemory, Threads, WorkerPool } from "../src/index.ts";
+import { RunningThreads, Threads, WorkerPool } from "../src/index.ts";
 import type * as tasks from "./example-worker.ts";
 import type * as urgentTasks from "./urgent-worker.ts";
 
@@ -41,15 +44,45 @@ describe("WorkerPool", () => {
   });
 
   it("fails a task with the limit if its thread is ended for lack of memory, and goes on", async () => {
-    using memory = new ProcessMemory();
+    using running = new RunningThreads();
     await pool.run("double", 1, [], signal);
     const spinning = pool.run("spin", undefined, [], signal).catch((error: unknown) => error);
     const error = new MemoryLimitError({ usedBytes: 2, limitBytes: 1 });
-    const [thread] = memory.threads;
+    const [thread] = running.all;
     expect(await thread!.sizeBytes()).toBeGreaterThan(0);
     await thread!.end(error);
     expect(await spinning).toBe(error);
     expect(await pool.run("double", 21, [], signal)).toBe(42);
+  });
+
+  it("fails only the task whose thread crashes", async () => {
+    await using two = new Threads({ role: "test", maxThreads: 2, idleTimeoutMs: 10_000 });
+    const both = new WorkerPool<typeof tasks>({ entry, maxQueued: 2 }, two);
+    const { port1, port2 } = new MessageChannel();
+    const waiting = both.run("receive", port2, [port2], signal, "blue");
+    await expect(both.run("crash", undefined, [], signal, "red")).rejects.toThrow(UnavailableError);
+    port1.postMessage("hello");
+    expect(await waiting).toBe("hello");
+  });
+
+  it.each([
+    { owner: "red", code: Code.FailedPrecondition },
+    { owner: "", code: Code.Unavailable },
+  ])("asks for a retry after a stall only if the task has no owner: '$owner'", async ({ owner, code }) => {
+    using running = new RunningThreads();
+    await pool.run("double", 1, [], signal, owner);
+    const spinning = pool.run("spin", undefined, [], signal, owner).catch((error: unknown) => error);
+    await running.all[0]!.end(new StalledError(5000));
+    expect(await spinning).toMatchObject({ code, message: expect.stringContaining("-thread-stall-limit") });
+    expect(failureClassOf(await spinning)).toBe("too_large");
+  });
+
+  it("ends a thread that has been idle", async () => {
+    using running = new RunningThreads();
+    await using brief = new Threads({ role: "test", maxThreads: 1, idleTimeoutMs: 1 });
+    const result = new WorkerPool<typeof tasks>({ entry, maxQueued: 2 }, brief).run("double", 1, [], signal);
+    await once(running.all[0]!.worker, "exit");
+    expect([await result, brief.count]).toEqual([2, 0]);
   });
 
   it("transfers buffers in both directions", async () => {

@@ -44,6 +44,7 @@ import {
 import { planBudget, type Budget } from "./memory/budget.ts";
 import { readContainerLimits } from "./memory/container-limits.ts";
 import { startMemoryWatch } from "./memory/start-memory-watch.ts";
+import { startThreadWatch } from "./start-thread-watch.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
 import type { Part } from "./parts/part.ts";
 import { addGateway } from "./parts/public-apis.ts";
@@ -134,13 +135,15 @@ export class HearthProcess implements AsyncDisposable {
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
     if (this.#hasInternalListener) requireProtectedPorts(this.#context);
-    this.#context.memoryGuard = startMemoryWatch(this.#budget, this.#context);
+    const threads = this.#context.resources.use(new RunningThreads());
+    this.#context.memoryGuard = startMemoryWatch(this.#budget, threads, this.#context);
+    startThreadWatch(threads, this.#context);
     await this.#startTracing();
     await this.#context.openAuth();
     const status = processStatus(this.#context, this.#currentReadiness);
     this.#context.services.push(status.service);
     const limits = await this.#context.openLimits();
-    const parts = await this.#startParts(limits, status);
+    const parts = await this.#startParts(limits, status, threads);
     const ui = await processUi(this.#context, limits);
     const checks = await withDependencyChecks(
       this.#context,
@@ -287,10 +290,9 @@ export class HearthProcess implements AsyncDisposable {
     );
   }
 
-  async #startParts(limits: LimitsSource, status: ProcessStatus): Promise<Part[]> {
+  async #startParts(limits: LimitsSource, status: ProcessStatus, threads: RunningThreads): Promise<Part[]> {
     const context = this.#context;
     const parts: Part[] = [];
-    const threads = context.resources.use(new RunningThreads());
     if (context.runs("metastore")) {
       const retentionMsOf = (tenant: string): number => limits.limitsFor(tenant).retentionPeriodMs;
       const tierAgesMsOf = (tenant: string): Record<string, number> => {

@@ -770,6 +770,17 @@ spec:
       for: 15m
       labels:
         severity: warning
+    - alert: HearthThreadsStuck
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearththreadsstuck
+        summary: The {{ $labels.role }} threads of {{ $labels.instance }} are stuck,
+          or have to be replaced again and again.
+      expr: |
+        max by (namespace, job, instance, role) (pyroscope_thread_stall_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 300
+        or sum by (namespace, job, instance, role) (rate(pyroscope_threads_lost_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
+      for: 15m
+      labels:
+        severity: warning
     - alert: HearthTenantThrottled
       annotations:
         runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthtenantthrottled

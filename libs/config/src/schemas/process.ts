@@ -86,6 +86,11 @@ export const processSettings = defineSettings(
       common: true,
       doc: "Memory that the process may use, such as 2GiB. The defaults of caches, queues and thread counts follow from it. 0: the limit of the container, if it has one.",
     }),
+    threadStallLimitMs: setting.durationMs({
+      flag: "thread-stall-limit",
+      default: "5s",
+      doc: "CPU time that a worker thread may use without making progress before it is replaced. Work with a large input gets more. 0 means no limit.",
+    }),
     shutdownDelayMs: setting.durationMs({
       flag: "shutdown-delay",
       default: "0s",

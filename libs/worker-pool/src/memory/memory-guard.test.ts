@@ -1,7 +1,6 @@
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
-import { MemoryGuard } from "./memory-guard.ts";
-import type { WatchedThread } from "./process-memory.ts";
+import { type GuardedThread, MemoryGuard } from "./memory-guard.ts";
 
 const MIB = 2 ** 20;
 
@@ -9,7 +8,7 @@ const MIB = 2 ** 20;
 function guarded(usedMib: number, threadsMib: readonly (number | undefined)[]) {
   const clock = new ManualClock();
   const events: string[] = [];
-  const threads = threadsMib.map((mib, index): WatchedThread => ({
+  const threads = threadsMib.map((mib, index): GuardedThread => ({
     sizeBytes: async () => (mib === undefined ? new Promise<number>(() => {}) : mib * MIB),
     end: async () => void events.push(`end ${index}`),
   }));
@@ -17,9 +16,8 @@ function guarded(usedMib: number, threadsMib: readonly (number | undefined)[]) {
     usedBytes: () => usedMib * MIB,
     tidy: () => {},
     shed: () => void events.push("shed"),
-    threads: new Set(threads),
   };
-  const guard = new MemoryGuard(1000 * MIB, { clock, memory, onAction: () => {} });
+  const guard = new MemoryGuard(1000 * MIB, { clock, memory, threads: { all: threads }, onAction: () => {} });
   const checkAndWait = (ms: number): Promise<unknown> => Promise.all([guard.check(), clock.advance(ms)]);
   return { guard, events, checkAndWait };
 }

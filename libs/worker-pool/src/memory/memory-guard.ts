@@ -5,7 +5,8 @@
  */
 import { MemoryLimitError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import type { ProcessMemory, WatchedThread } from "./process-memory.ts";
+import type { RunningThread } from "../running-threads.ts";
+import type { ProcessMemory } from "./process-memory.ts";
 
 /** The share of the limit from which threads drop their caches and collect their garbage. */
 const SHED_SHARE = 0.75;
@@ -29,10 +30,13 @@ const MIN_ENDED_BYTES = 32 * 2 ** 20;
 
 export type GuardAction = "shed" | "end_thread";
 
+export type GuardedThread = Pick<RunningThread, "sizeBytes" | "end">;
+
 export interface MemoryGuardDeps {
   readonly clock: Clock;
-  readonly memory: Pick<ProcessMemory, "usedBytes" | "tidy" | "shed" | "threads">;
-  readonly onAction: (action: GuardAction, usedBytes: number) => void;
+  readonly memory: ProcessMemory;
+  readonly threads: { readonly all: readonly GuardedThread[] };
+  readonly onAction: (action: GuardAction) => void;
 }
 
 export class MemoryGuard {
@@ -76,22 +80,22 @@ export class MemoryGuard {
     const intervalMs = this.isShort ? SHORT_SHED_INTERVAL_MS : SHED_INTERVAL_MS;
     if (clock.monotonicMs() - this.#shedMs < intervalMs) return;
     this.#shedMs = clock.monotonicMs();
-    onAction("shed", this.#usedBytes);
+    onAction("shed");
     memory.shed();
   }
 
   async #endLargestThread(): Promise<void> {
-    const { clock, memory, onAction } = this.#deps;
+    const { clock, threads, onAction } = this.#deps;
     // A thread that does not answer is ended only if no other one is large.
     const late = clock.sleep(CHECK_MS).then(() => MIN_ENDED_BYTES);
-    const measure = async (thread: WatchedThread) => ({
+    const measure = async (thread: GuardedThread) => ({
       thread,
       sizeBytes: await Promise.race([thread.sizeBytes(), late]),
     });
-    const measured = await Promise.all(Array.from(memory.threads, measure));
+    const measured = await Promise.all(threads.all.map(measure));
     const [largest] = measured.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
     if (largest === undefined || largest.sizeBytes < MIN_ENDED_BYTES) return;
-    onAction("end_thread", this.#usedBytes);
+    onAction("end_thread");
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
     await largest.thread.end(new MemoryLimitError(use, "too_large"));
   }

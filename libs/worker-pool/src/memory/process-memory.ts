@@ -1,47 +1,22 @@
-import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import type { Worker } from "node:worker_threads";
-import { collectYoungBuffers, shedEverywhere, threadBytes } from "./thread-garbage.ts";
+import { collectYoungBuffers, shedEverywhere } from "./thread-garbage.ts";
 
 const MIB = 2 ** 20;
 
-/** A running worker thread. */
-export interface WatchedThread {
-  /** Resolves only when the thread can be interrupted, which a call of native code delays. */
-  sizeBytes(): Promise<number>;
-  /** Ends the thread. Its tasks fail with `error`. */
-  end(error: Error): Promise<void>;
+/** Measures the memory of a process, and frees some of it. */
+export interface ProcessMemory {
+  usedBytes(): number;
+  /** Frees what is cheap to free. */
+  tidy(): void;
+  /** Makes all threads drop their caches and collect their garbage. */
+  shed(): void;
 }
 
-/** The memory of this process, and all worker threads that start while this object is open. */
-export class ProcessMemory implements Disposable {
-  readonly threads: Set<WatchedThread> = new Set();
-  readonly usedBytes = (): number => process.memoryUsage.rss();
-  readonly tidy: () => void = collectYoungBuffers;
-  readonly shed: () => void = shedEverywhere;
-
-  readonly #watch = (message: unknown): void => {
-    const { worker } = message as { worker: Worker };
-    const thread: WatchedThread = {
-      sizeBytes: () => worker.getHeapStatistics().then(threadBytes, () => 0),
-      async end(error) {
-        // This is how the thread's owner also learns that V8 has ended it for lack of memory.
-        worker.emit("error", error);
-        await worker.terminate();
-      },
-    };
-    this.threads.add(thread);
-    worker.once("exit", () => this.threads.delete(thread));
-  };
-
-  constructor() {
-    subscribe("worker_threads", this.#watch);
-  }
-
-  [Symbol.dispose](): void {
-    unsubscribe("worker_threads", this.#watch);
-  }
-}
+export const processMemory: ProcessMemory = {
+  usedBytes: () => process.memoryUsage.rss(),
+  tidy: collectYoungBuffers,
+  shed: shedEverywhere,
+};
 
 /** The sizes of V8's heap in each worker thread. */
 export interface ThreadHeap {

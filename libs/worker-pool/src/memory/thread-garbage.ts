@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { BroadcastChannel, isMainThread } from "node:worker_threads";
+import { BroadcastChannel } from "node:worker_threads";
 import { systemClock, type Clock } from "@hearth/runtime";
 
 const CHANNEL = "hearth: memory is short";
@@ -22,7 +22,6 @@ const MAX_IDLE_HEAP_BYTES = 96 * 2 ** 20;
 
 const sheddings: (() => void)[] = [];
 let bytesAfterCollection = 0;
-let isTended = false;
 let leastArrayBytes = 0;
 let gc: typeof collect | undefined;
 
@@ -31,10 +30,8 @@ export function threadBytes(heap: { total_physical_size: number; external_memory
   return heap.total_physical_size + heap.external_memory;
 }
 
-/** Makes this worker thread give memory back from now on. Later calls do nothing. */
+/** Makes this worker thread give memory back from now on. */
 export function tendWorkerMemory(): void {
-  if (isMainThread || isTended) return;
-  isTended = true;
   const channel = new BroadcastChannel(CHANNEL);
   channel.addEventListener("message", shed);
   void collectWhenIdle(systemClock);

@@ -64,7 +64,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       niceness,
     };
     try {
-      return await use(await this.#pool.run("merge", task, bucket.transfer, signal));
+      return await use(await this.#pool.run("merge", task, bucket.transfer, signal, ownerOf(job)));
     } finally {
       await rm(folder, { recursive: true, force: true });
     }
@@ -74,4 +74,10 @@ export class ThreadMerger implements Merger, AsyncDisposable {
     await this.#pool[Symbol.asyncDispose]();
     await this.#threads[Symbol.asyncDispose]();
   }
+}
+
+/** Returns the tenant of a job, or an empty string for segments that several tenants share. */
+function ownerOf({ sources }: CompactionJob): string {
+  const tenants = new Set(sources.flatMap(({ datasets }) => datasets.map(({ tenant }) => tenant)));
+  return tenants.size === 1 ? [...tenants][0]! : "";
 }

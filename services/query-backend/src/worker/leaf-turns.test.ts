@@ -46,6 +46,26 @@ describe("LeafTurns", () => {
     expect(await orderOf(names, { parts: 3, partMs })).toBe(order);
   });
 
+  it("makes a tenant that overruns its turn wait until the others have had as much time", async () => {
+    let nowMs = 0;
+    let order = "";
+    const turns = new LeafTurns({ monotonicMs: () => nowMs });
+    const leaf = (owner: string, parts: number, partMs: number): Promise<void> =>
+      turns.run(
+        owner,
+        async ({ pass }) => {
+          for (let part = 0; part < parts; part++) {
+            await pass();
+            order += owner;
+            nowMs += partMs;
+          }
+        },
+        never,
+      );
+    await Promise.all([leaf("a", 2, 450), leaf("b", 8, 100)]);
+    expect(order).toBe("abbbbbabbb");
+  });
+
   it("lets another tenant start only after everything that a leaf has started is done", async () => {
     let nowMs = 0;
     const events: string[] = [];

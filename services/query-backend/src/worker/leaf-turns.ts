@@ -1,4 +1,5 @@
 import { type Clock, FairQueue, Turns } from "@hearth/runtime";
+import { beginWork, reportProgress } from "@hearth/worker-pool";
 
 /** How long a leaf may run before it yields the thread to a waiting tenant. */
 const TURN_MS = 100;
@@ -12,7 +13,7 @@ interface WaitingLeaf {
 /**
  * Shares a worker thread's time fairly among tenants, no matter how many leaves each tenant has
  * submitted. Only one tenant runs at a time, and it is limited to a single leaf while other tenants
- * are waiting.
+ * are waiting. A tenant that overruns its turn waits until the others have had as much time.
  *
  * Taking turns keeps small queries fast. Even a small leaf makes many reads. If all leaves ran
  * concurrently, a small leaf would have to queue behind other tenants' work after every read.
@@ -24,6 +25,9 @@ export class LeafTurns {
   #owner = "";
   /** The number of running leaves. Whenever this is 0, the wait queue is empty too. */
   #running = 0;
+  #turnStartMs = 0;
+  /** When the queue last stopped being empty. Time that held up nobody is free of charge. */
+  #contestedMs = 0;
 
   constructor(clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
@@ -64,6 +68,7 @@ export class LeafTurns {
     });
     return {
       async pass(rest) {
+        reportProgress();
         await inThread.pass();
         await amongLeaves.pass(rest);
       },
@@ -84,25 +89,32 @@ export class LeafTurns {
         reject(signal!.reason as Error);
       };
       signal?.addEventListener("abort", giveUp, { once: true });
+      if (this.#waiting.isEmpty) this.#contestedMs = this.#clock.monotonicMs();
       this.#waiting.add(leaf);
     });
   }
 
   #begin(owner: string): void {
     this.#owner = owner;
-    this.#running++;
+    if (this.#running++ > 0) return;
+    this.#turnStartMs = this.#clock.monotonicMs();
+    beginWork(owner);
   }
 
   /**
-   * Called when a leaf finishes or yields. Once no leaves are running, hands the thread to the next
-   * waiting tenant. If no other tenant is waiting, resumes all of the current tenant's leaves
-   * instead.
+   * Called when a leaf finishes or yields. Once no leaves are running, hands the thread to the
+   * waiting tenant that has had the least time. If only the current tenant is waiting, resumes all
+   * of its leaves.
    */
   #rest(): void {
     if (--this.#running > 0) return;
-    const other = this.#waiting.take(new Set([this.#owner]));
-    if (other) this.#goOn(other);
-    else while (!this.#waiting.isEmpty) this.#goOn(this.#waiting.take()!);
+    const owner = this.#owner;
+    if (!this.#waiting.hasOtherThan(owner)) {
+      while (!this.#waiting.isEmpty) this.#goOn(this.#waiting.take()!);
+      return;
+    }
+    this.#waiting.charge(owner, this.#clock.monotonicMs() - Math.max(this.#turnStartMs, this.#contestedMs));
+    this.#goOn(this.#waiting.take()!);
   }
 
   #goOn({ owner, goOn }: WaitingLeaf): void {

@@ -34,7 +34,6 @@ export interface SweepCall {
 export interface PoolCall {
   readonly type: "task";
   readonly task: TaskCall;
-  readonly owner: string;
 }
 
 /** The settings that a query worker thread receives as `workerData`. */

@@ -9,7 +9,14 @@ import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
 import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { OwnerSemaphore, ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
-import { bufferCollector, onMemoryShort, runPoolTask, serveCalls, transferring } from "@hearth/worker-pool";
+import {
+  bufferCollector,
+  onMemoryShort,
+  reportProgress,
+  runPoolTask,
+  serveCalls,
+  transferring,
+} from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
 import { memoryLimitsOf } from "../leaf/memory-limits.ts";
@@ -56,7 +63,7 @@ serveCalls(async (call: WorkerCall, signal) => {
     case "leaf":
       return answerLeaf(call, signal).finally(() => caches.fit());
     case "task":
-      return leafTurns.run(call.owner, () => runPoolTask(call.task), signal);
+      return leafTurns.run(call.task.owner, () => runPoolTask(call.task), signal);
     case "sample":
       return sampleBlocks();
     case "sweep":
@@ -77,29 +84,30 @@ async function answerLeaf(
   // Unpack the blocks before the first `await`. The next leaf may arrive while we are waiting, and
   // may expect these blocks to be in the cache already.
   const blocks = caches.blocks.unpack({ ...packed, unknown: wire.blocks });
-  const leaf = leafRequestFromWire({ ...wire, blocks: [] });
-  const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
-  const namer = new LeafNamer({ maxLocations, timeoutMs: settings.resolveTimeoutMs }, catalog, systemClock);
-  const owner = shareOf(leaf.tenants);
-  const execute = async (turns: LeafDeps["turns"]) => {
+  const owner = shareOf(wire.tenants);
+  // All else happens during the owner's turn, so that the right owner is blamed if it stalls.
+  const execute = async (turns: LeafDeps["turns"]): Promise<Uint8Array> => {
     const startMs = systemClock.monotonicMs();
+    const leaf = leafRequestFromWire({ ...wire, blocks: [] });
+    const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
+    const namer = new LeafNamer({ maxLocations, timeoutMs: settings.resolveTimeoutMs }, catalog, systemClock);
     const leafDeps = { ...deps, ...(objects && inMemory(objects)), namer, turns };
     const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
-    return { answer, runMs: systemClock.monotonicMs() - startMs };
+    const runMs = systemClock.monotonicMs() - startMs;
+    reportProgress();
+    return toBinary(InvokeResponseSchema, {
+      ...leafResponseToWire(answer, new ResponseLimit(Number(wire.maxResponseBytes) || Infinity)),
+      warnings: [...namer.warnings],
+      naming: namer.usage,
+      runMs,
+    });
   };
   const run = () => leafTurns.run(owner, execute, signal);
   const stackCount = blocks
     .flatMap(({ datasets }) => datasets)
     .reduce((sum, each) => sum + each.stacktraceCount, 0);
   const isLarge = stackCount > limits.smallStacks && wire.queries.some(readsStacks);
-  const { answer, runMs } = await (isLarge ? largeLeaves.run(owner, run, signal) : run());
-  const limit = new ResponseLimit(Number(wire.maxResponseBytes) || Infinity);
-  const response = toBinary(InvokeResponseSchema, {
-    ...leafResponseToWire(answer, limit),
-    warnings: [...namer.warnings],
-    naming: namer.usage,
-    runMs,
-  });
+  const response = await (isLarge ? largeLeaves.run(owner, run, signal) : run());
   return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
 }
 

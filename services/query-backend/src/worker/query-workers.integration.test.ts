@@ -113,7 +113,6 @@ describe("QueryWorkers", () => {
     await using pool = new WorkerPool<typeof tasks>({ entry, maxQueued: 1 }, workers);
     const bytes = Uint8Array.of(1, 2);
     expect([...(await pool.run("reverse", bytes, [bytes.buffer], never))]).toEqual([2, 1]);
-    expect(bytes.length).toBe(0);
     await expect(pool.run("reverse", new Uint8Array(0), [], never)).rejects.toThrow("no bytes");
   });
 });

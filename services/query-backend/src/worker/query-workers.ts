@@ -8,6 +8,7 @@ import {
 } from "@hearth/proto/hearth/query/v1";
 import { childController, type Clock, TaskGroup, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { shareOf } from "@hearth/tenancy";
 import { StatefulThreads, type TaskThreads, type ThreadCall, type ThreadSetup } from "@hearth/worker-pool";
 import { DEFAULT_WORKING_BYTES } from "../leaf/memory-limits.ts";
 import { SWEEP_INTERVAL_MS } from "../leaf/section-cache.ts";
@@ -45,7 +46,8 @@ const IDLE_TIMEOUT_MS = 10 * 60_000;
 
 /**
  * Executes the leaves of query plans on worker threads, which start when there is enough work for
- * them. The threads also run short tasks of other services in the process.
+ * them. The threads also run short tasks of other services in the process. Tenants whose work has
+ * stalled or killed a thread share one further thread, apart from everybody else.
  */
 export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly maxThreads: number;
@@ -54,10 +56,9 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly #budget: CacheBudget;
   readonly #tasks: TaskGroup;
 
-  /** Creates the thread pool. If a worker thread crashes, the error is written to `logger`. */
   constructor(settings: QueryWorkersSettings, { clock, logger }: { clock: Clock; logger: Logger }) {
     this.maxThreads = settings.threads;
-    this.#budget = CacheBudget.create(settings.cacheBytes, settings.threads);
+    this.#budget = CacheBudget.create(settings.cacheBytes, settings.threads + 1);
     this.#loads = new ThreadLoads(settings.threads, () => clock.monotonicMs(), settings.startCostBytes);
     this.#threads = new StatefulThreads({
       role: "query",
@@ -67,7 +68,8 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
         this.#loads.remove(slot);
         this.#budget.publish(slot, 0);
       },
-      onCrash: (error) => logger.error("a query worker died; the next read starts a new one", { error }),
+      isolatedSlot: settings.threads,
+      clock,
       messages: {
         closed: "query backend is shutting down",
         died: "the thread that read the profiles has died, possibly out of memory; retry with a shorter time range or fewer series",
@@ -78,7 +80,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   }
 
   get threadCount(): number {
-    return this.#loads.slots.length;
+    return this.#threads.slots.length;
   }
 
   /** The memory that the caches of all threads use. */
@@ -93,7 +95,8 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
    */
   async invoke(leaf: InvokeRequest, signal: AbortSignal): Promise<InvokeResponse> {
     throwIfAborted(signal);
-    const assignments = this.#loads.assign(this.maxThreads > 1 ? worksOf(leaf) : [WHOLE_LEAF]);
+    const hasSeveral = this.maxThreads > 1 && !this.#threads.isIsolated(shareOf(leaf.tenants));
+    const assignments = this.#loads.assign(hasSeveral ? worksOf(leaf) : [WHOLE_LEAF]);
     if (assignments.length === 1) return this.#read({ leaf }, assignments[0]!, signal);
     using stop = childController(signal);
     const reads = assignments.map(async (assignment) => {
@@ -108,20 +111,24 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     }
   }
 
-  /** Runs the task of a `WorkerPool`. It must be short, because nothing can interrupt it. */
+  /** Runs the task of a `WorkerPool`. It must be short, because reads wait until it has ended. */
   async call({ entryPath, name, input, owner, transfer, signal }: ThreadCall): Promise<unknown> {
     throwIfAborted(signal);
     const costBytes = transfer.reduce((sum, part) => sum + ("byteLength" in part ? part.byteLength : 0), 0);
     using assignment = this.#loads.assign([{ data: [{ costBytes }] }])[0]!;
-    const request = { type: "task", task: { entryPath, name, input }, owner } as const;
-    return await this.#threads.call(request, assignment.slot, signal, transfer);
+    const request = { type: "task", task: { entryPath, name, input, owner } } as const;
+    return await this.#threads.call(request, { slot: assignment.slot, owner }, signal);
   }
 
   /** Builds the blocks for warming up. A thread does it, because it takes a while. */
   async buildSample(signal: AbortSignal): Promise<SampleBlock[]> {
     throwIfAborted(signal);
     using assignment = this.#loads.assign([WHOLE_LEAF])[0]!;
-    return (await this.#threads.call({ type: "sample" }, assignment.slot, signal)) as SampleBlock[];
+    return (await this.#threads.call(
+      { type: "sample" },
+      { slot: assignment.slot, owner: "" },
+      signal,
+    )) as SampleBlock[];
   }
 
   /** Executes a leaf over blocks in memory. */
@@ -158,17 +165,22 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     signal: AbortSignal,
   ): Promise<InvokeResponse> {
     using _ = assignment;
-    const response = await this.#threads.call({ type: "leaf", ...request }, assignment.slot, signal);
+    const target = { slot: assignment.slot, owner: shareOf(request.leaf.tenants) };
+    const response = await this.#threads.call({ type: "leaf", ...request }, target, signal);
     return fromBinary(InvokeResponseSchema, response as Uint8Array);
   }
 
   async #sweepUntil(clock: Clock, stop: AbortSignal): Promise<never> {
     for (;;) {
       await clock.sleep(SWEEP_INTERVAL_MS, stop);
-      await Promise.all(this.#loads.spareSlots(IDLE_TIMEOUT_MS).map((slot) => this.#threads.end(slot)));
+      for (const slot of this.#loads.spareSlots(IDLE_TIMEOUT_MS)) {
+        this.#loads.remove(slot);
+        void this.#threads.end(slot);
+      }
+      void this.#threads.endUnusedIsolation();
       // A sweep fails only if its thread dies, which is logged and frees the caches too.
       await Promise.allSettled(
-        this.#loads.slots.map((slot) => this.#threads.call({ type: "sweep" }, slot, stop)),
+        this.#threads.slots.map((slot) => this.#threads.call({ type: "sweep" }, { slot, owner: "" }, stop)),
       );
     }
   }

@@ -91,9 +91,9 @@ export class ThreadLoads {
       .map(({ slot }) => slot);
   }
 
-  /** Notes that a thread has ended, and its cache with it. */
+  /** Notes that a thread has ended. Its slot stays if it has work, which a new thread takes over. */
   remove(slot: number): void {
-    this.#threads.delete(slot);
+    if (this.#threads.get(slot)?.callCount === 0) this.#threads.delete(slot);
   }
 
   #choose(work: Work, hasPart: (thread: Thread) => boolean): { thread: Thread; costBytes: number } {

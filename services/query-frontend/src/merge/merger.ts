@@ -52,7 +52,7 @@ const IDLE_TIMEOUT_MS = 15 * 60_000;
 
 /**
  * Merges up to this cost run on the query threads of the process, so that most processes never pay
- * for a merge thread. A query thread cannot be interrupted, so longer merges would hold up reads.
+ * for a merge thread. Longer merges would hold up the reads on those threads.
  */
 const SHORT_MERGE_BYTES = 16 * 2 ** 20;
 

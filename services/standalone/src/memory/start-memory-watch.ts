@@ -1,5 +1,11 @@
 import { counter, gauge } from "@hearth/telemetry";
-import { collectWhenIdle, MemoryGuard, ProcessMemory, sizeThreadHeaps } from "@hearth/worker-pool";
+import {
+  collectWhenIdle,
+  MemoryGuard,
+  processMemory,
+  type RunningThreads,
+  sizeThreadHeaps,
+} from "@hearth/worker-pool";
 import type { ProcessContext } from "../process-context.ts";
 import type { Budget } from "./budget.ts";
 
@@ -10,7 +16,8 @@ import type { Budget } from "./budget.ts";
  */
 export function startMemoryWatch(
   budget: Budget,
-  context: Pick<ProcessContext, "clock" | "logger" | "registry" | "resources" | "tasks">,
+  threads: RunningThreads,
+  context: Pick<ProcessContext, "clock" | "logger" | "registry" | "tasks">,
 ): MemoryGuard | undefined {
   const { clock, tasks } = context;
   const logger = context.logger.child("memory");
@@ -37,12 +44,9 @@ export function startMemoryWatch(
   if (limitBytes === 0) return undefined;
   const guard = new MemoryGuard(limitBytes, {
     clock,
-    memory: context.resources.use(new ProcessMemory()),
-    onAction(action, usedBytes) {
-      metrics.actions.inc({ action });
-      if (action !== "end_thread") return;
-      logger.warn("ending the largest thread to stay within the memory limit", { usedBytes, limitBytes });
-    },
+    memory: processMemory,
+    threads,
+    onAction: (action) => metrics.actions.inc({ action }),
   });
   tasks.spawn("memory guard", (stop) => guard.watchUntil(stop));
   return guard;

@@ -3,10 +3,13 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { encodeMessage } from "@hearth/formats/output/message";
 import { AdHocProfileService, AdHocProfilesUploadRequestSchema } from "@hearth/proto/adhocprofiles/v1";
 import { ResponseLimit, type Encoding } from "@hearth/runtime";
-import { transferring, workerTask } from "@hearth/worker-pool";
+import { reportProgress, transferring, workerTask } from "@hearth/worker-pool";
 
 import { drawFiles, type DrawTask } from "./draw-files.ts";
 import { storableBytes } from "./read-file.ts";
+
+/** Files are stored compressed, and this is how much larger we expect their contents to be. */
+const EXPANSION = 20;
 
 export interface AnswerTask extends DrawTask {
   /** The method whose response to build. Uploads use `get`, which has the same response type. */
@@ -22,6 +25,7 @@ export interface AnswerTask extends DrawTask {
  * block other requests.
  */
 export const draw = workerTask((task: AnswerTask) => {
+  reportProgress(EXPANSION * (task.left.bytes.length + (task.right?.bytes.length ?? 0)));
   const schema: DescMessage = AdHocProfileService.method[task.method].output;
   const limit = new ResponseLimit(task.maxResponseBytes);
   const bytes = encodeMessage(

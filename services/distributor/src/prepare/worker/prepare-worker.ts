@@ -1,7 +1,8 @@
 /** Entry point of the worker threads that prepare pushed profiles. */
 import { Arena } from "@hearth/columns";
 import { releaseTransferred } from "@hearth/runtime";
-import { transferring, workerTask } from "@hearth/worker-pool";
+import { reportProgress, transferring, workerTask } from "@hearth/worker-pool";
+import { estimateDecompressedBytes } from "../estimate-size.ts";
 import { prepareExport, type ExportTask } from "../otlp/prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "../prepare-profiles.ts";
 import { buffersOf } from "../prepared-batch.ts";
@@ -12,6 +13,7 @@ import { sumProfiles } from "./sum-profiles.ts";
 const arena = new Arena();
 
 export const profiles = workerTask((task: PrepareTask) => {
+  for (const { body } of task.inputs) reportProgress(estimateDecompressedBytes(body));
   const outcomes = prepareProfiles(task, arena);
   releaseTransferred(task.inputs.map(({ body }) => body));
   const batches = outcomes.flatMap((outcome) => (outcome.type === "prepared" ? outcome.batches : []));
@@ -19,6 +21,7 @@ export const profiles = workerTask((task: PrepareTask) => {
 });
 
 export const recording = workerTask((task: RecordingTask) => {
+  reportProgress(estimateDecompressedBytes(task.body));
   const encoded = prepareRecording(task, arena);
   releaseTransferred([task.body]);
   const batches = encoded.profiles.flatMap(({ outcome }) =>
@@ -28,6 +31,7 @@ export const recording = workerTask((task: RecordingTask) => {
 });
 
 export const otlpExport = workerTask((task: ExportTask) => {
+  reportProgress(estimateDecompressedBytes(task.body));
   const encoded = prepareExport(task, arena);
   releaseTransferred([task.body]);
   return transferring(encoded, buffersOf(encoded.batches));

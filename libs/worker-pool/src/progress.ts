@@ -1,0 +1,73 @@
+/*
+ * A thread that is stuck cannot send messages. So each thread notes its progress in memory that it
+ * shares with the main thread, where the watchdog reads it.
+ */
+
+const STEPS_WORD = 0;
+const INPUT_KIB_WORD = 1;
+const OWNER_LENGTH_WORD = 2;
+const WORD_COUNT = 3;
+/** This is more than a tenant's name can take, with any prefix that a pool adds to it. */
+const MAX_OWNER_BYTES = 512;
+
+/** The progress of one thread. The thread writes it, and the main thread reads it. */
+export class Progress {
+  readonly buffer: SharedArrayBuffer;
+  readonly #words: Int32Array;
+  readonly #owner: Buffer;
+
+  constructor(buffer = new SharedArrayBuffer(4 * WORD_COUNT + MAX_OWNER_BYTES)) {
+    this.buffer = buffer;
+    this.#words = new Int32Array(buffer, 0, WORD_COUNT);
+    this.#owner = Buffer.from(buffer, 4 * WORD_COUNT);
+  }
+
+  /** This number changes with every step. */
+  get steps(): number {
+    return Atomics.load(this.#words, STEPS_WORD);
+  }
+
+  /** How much input the current work has received. */
+  get inputBytes(): number {
+    return Atomics.load(this.#words, INPUT_KIB_WORD) * 1024;
+  }
+
+  /** The owner whose work began last. */
+  get owner(): string {
+    return this.#owner.toString("utf8", 0, Atomics.load(this.#words, OWNER_LENGTH_WORD));
+  }
+
+  begin(owner: string): void {
+    Atomics.store(this.#words, OWNER_LENGTH_WORD, this.#owner.write(owner));
+    Atomics.store(this.#words, INPUT_KIB_WORD, 0);
+    this.step(0);
+  }
+
+  step(inputBytes: number): void {
+    Atomics.add(this.#words, INPUT_KIB_WORD, Math.ceil(inputBytes / 1024));
+    Atomics.add(this.#words, STEPS_WORD, 1);
+  }
+}
+
+/** It is undefined on the main thread, where the functions below do nothing. */
+let own: Progress | undefined;
+
+/** Makes this thread note its progress in `buffer`. */
+export function shareProgress(buffer: SharedArrayBuffer): void {
+  own = new Progress(buffer);
+}
+
+/** Notes that this thread now works for `owner`, who is blamed if it stalls or dies. */
+export function beginWork(owner: string): void {
+  own?.begin(owner);
+}
+
+/**
+ * Tells the watchdog that the current work has advanced.
+ *
+ * @param inputBytes - further input that the work has to process, such as what it has just read or
+ *   will decompress. Work with more input may take longer for a step.
+ */
+export function reportProgress(inputBytes = 0): void {
+  own?.step(inputBytes);
+}

@@ -1,0 +1,56 @@
+import { MemoryLimitError, StalledError } from "@hearth/errors";
+import { counter, gauge } from "@hearth/telemetry";
+import { type RunningThread, type RunningThreads, Watchdog } from "@hearth/worker-pool";
+
+import type { ProcessContext } from "./process-context.ts";
+
+/**
+ * Replaces the worker threads that make no progress, and reports every thread that is lost. Pools
+ * recover by themselves, so none of this affects readiness.
+ */
+export function startThreadWatch(
+  threads: RunningThreads,
+  context: Pick<ProcessContext, "clock" | "logger" | "registry" | "resources" | "settings" | "tasks">,
+): void {
+  const { clock, registry, settings } = context;
+  const logger = context.logger.child("threads");
+  const metrics = registry.define({
+    losses: counter(
+      "threads_lost_total",
+      "Worker threads that stalled, were ended for lack of memory, or crashed.",
+      ["role", "reason"],
+    ),
+    stalls: gauge(
+      "thread_stall_seconds",
+      "The longest time for which a worker thread has had work but made no progress.",
+      ["role"],
+    ),
+  });
+  const watchdog = new Watchdog(settings.process.threadStallLimitMs, { clock, threads });
+  const roles = new Set<string>();
+
+  async function reportLoss({ role, lost }: RunningThread): Promise<void> {
+    roles.add(role);
+    const { cause, owner } = await lost;
+    const reason = reasonOf(cause);
+    metrics.losses.inc({ role, reason });
+    logger[reason === "crash" ? "error" : "warn"]("lost a worker thread", {
+      role,
+      reason,
+      owner,
+      error: cause,
+    });
+  }
+
+  context.resources.use(threads.follow((thread) => void reportLoss(thread)));
+  context.tasks.spawn("watchdog", (stop) => watchdog.watchUntil(stop));
+  registry.onScrape(() => {
+    const stalledMs = watchdog.stalledMsByRole();
+    for (const role of roles) metrics.stalls.set({ role }, (stalledMs.get(role) ?? 0) / 1000);
+  });
+}
+
+function reasonOf(cause: unknown): "stall" | "memory" | "crash" {
+  if (cause instanceof StalledError) return "stall";
+  return cause instanceof MemoryLimitError ? "memory" : "crash";
+}

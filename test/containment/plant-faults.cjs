@@ -1,0 +1,41 @@
+/*
+ * Preloaded into a server, this makes one task of the tenant "red" misbehave whenever a test has
+ * written a file with the name of a thread's role into PLANTED_FAULTS. The file names the fault.
+ */
+const { existsSync, readFileSync, rmSync } = require("node:fs");
+const { registerHooks } = require("node:module");
+const { join } = require("node:path");
+const { isMainThread, threadName } = require("node:worker_threads");
+
+/** The last line of `Progress.begin`, which runs whenever a thread starts to work for an owner. */
+const BEGINNING = "this.step(0);";
+
+const FAULTS = {
+  loop() {
+    for (;;);
+  },
+  allocate() {
+    for (const kept = []; ; ) kept.push(Buffer.alloc(4 * 2 ** 20, 1));
+  },
+  crash() {
+    process.exit(1);
+  },
+};
+
+if (!isMainThread) {
+  globalThis.misbehave = (owner) => {
+    const path = join(process.env.PLANTED_FAULTS, threadName);
+    if (owner !== "red" || !existsSync(path)) return;
+    const fault = readFileSync(path, "utf8");
+    rmSync(path);
+    FAULTS[fault]();
+  };
+  registerHooks({
+    load(url, context, next) {
+      const loaded = next(url, context);
+      const source = String(loaded.source);
+      if (!source.includes(BEGINNING)) return loaded;
+      return { ...loaded, source: source.replace(BEGINNING, `${BEGINNING} misbehave(owner);`) };
+    },
+  });
+}

@@ -5729,9 +5729,9 @@ components:
           $ref: "#/components/schemas/settings.v1.RecordingRule"
         state:
           type: string
-          description: '"ok", "failing" if the last attempt failed, "behind" if windows are overdue without an
-            error, "waiting" before the first evaluation, or "off" if the server does not evaluate
-            rules.'
+          description: '"ok", "failing" if the last attempt failed, "paused" if its queries keep being too
+            expensive, "behind" if windows are overdue without an error, "waiting" before the first
+            evaluation, or "off" if the server does not evaluate rules.'
         lastSuccessMs:
           type: number
           format: double

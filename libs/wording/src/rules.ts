@@ -64,7 +64,7 @@ export function lastSuccessOf({ lastSuccessMs, seriesCount = 0 }: Json<RuleStatu
 
 /** Returns what is wrong with a rule now, or an empty string. */
 export function ruleProblem({ state, lastError = "", warning = "" }: Json<RuleStatus>): string {
-  if (state === "failing") return lastError;
+  if (state === "failing" || state === "paused") return lastError;
   return state === "behind"
     ? "windows are overdue; an operator should read the query frontends’ logs"
     : warning;
@@ -72,7 +72,7 @@ export function ruleProblem({ state, lastError = "", warning = "" }: Json<RuleSt
 
 /** Returns the problem that a summary should mention, if any rule has one. */
 export function rulesProblem({ rules = [] }: RuleStatuses): string | undefined {
-  const count = rules.filter(({ state }) => state === "failing" || state === "behind").length;
+  const count = rules.filter(({ state = "" }) => ["failing", "paused", "behind"].includes(state)).length;
   return count === 0
     ? undefined
     : `${plural(count, "recording rule")} ${count === 1 ? "is" : "are"} not working`;

@@ -1,6 +1,5 @@
-import { hash } from "node:crypto";
 import { createClient } from "@connectrpc/connect";
-import { Code, DomainError, InvalidArgumentError, UnavailableError } from "@hearth/errors";
+import { Code, DomainError, failureClassOf, InvalidArgumentError, UnavailableError } from "@hearth/errors";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { deadline, throwIfAborted } from "@hearth/runtime";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
@@ -8,6 +7,7 @@ import { Caller } from "@hearth/tenancy";
 import type { RecordingRule } from "@hearth/tenant-store/rules";
 
 import type { RulerLimits, RulerSettings } from "./config.ts";
+import { definitionOf } from "./definition.ts";
 import type { RulerMetrics } from "./metrics.ts";
 import type { Evaluation, RuleProgress, Window } from "./progress.ts";
 import { MAX_SAMPLE_BYTES, samplesOf, type Group } from "./samples.ts";
@@ -59,6 +59,8 @@ export class Evaluator {
       logger.warn("cannot evaluate a recording rule", { tenant: task.tenant, rule: task.rule.id, error });
       if (!(error instanceof DomainError)) return { type: "failed", problem: "internal error" };
       const problem = error.message.slice(0, MAX_PROBLEM_LENGTH);
+      if (error.code === Code.DeadlineExceeded || failureClassOf(error) === "too_large")
+        return { type: "overran", problem, definition: definitionOf(task.rule) };
       return { type: error.code === Code.InvalidArgument ? "invalid" : "failed", problem };
     }
   }
@@ -139,9 +141,4 @@ export class Evaluator {
       );
     return { groups, isTruncated, warning };
   }
-}
-
-/** Returns a text that changes whenever the rule selects other samples. */
-function definitionOf({ matchers, functionName }: RecordingRule): string {
-  return hash("sha256", JSON.stringify([matchers, functionName]), "hex").slice(0, 16);
 }

@@ -3,9 +3,17 @@ import type { ListRuleStatusesResponseSchema } from "@hearth/proto/hearth/v1";
 import { ruleMessage, TenantRules, type TenantRulesDeps } from "@hearth/tenant-store/rules";
 
 import type { RulerLimits, RulerSettings } from "./config.ts";
+import { definitionOf } from "./definition.ts";
 import { formatExposition } from "./exposition.ts";
 import { ProgressStore } from "./progress-store.ts";
-import { dueSinceMs, NO_PROGRESS, oldestEndMs, type RuleProgress, type Timing } from "./progress.ts";
+import {
+  dueSinceMs,
+  isPaused,
+  NO_PROGRESS,
+  oldestEndMs,
+  type RuleProgress,
+  type Timing,
+} from "./progress.ts";
 
 export interface ProgressReaderDeps extends TenantRulesDeps {
   readonly limitsFor: (tenant: string) => RulerLimits;
@@ -48,7 +56,7 @@ export class ProgressReader {
         const { success, error, warning } = known ?? {};
         return {
           rule: ruleMessage(rule),
-          state: enabled ? stateOf(known, timing) : "off",
+          state: enabled ? stateOf(known, definitionOf(rule), timing) : "off",
           lastSuccessMs: success?.endMs ?? 0,
           seriesCount: success?.seriesCount ?? 0,
           lastError: error?.text ?? "",
@@ -77,7 +85,8 @@ export class ProgressReader {
   }
 }
 
-function stateOf(rule: RuleProgress | undefined, timing: Timing): string {
+function stateOf(rule: RuleProgress | undefined, definition: string, timing: Timing): string {
+  if (rule && isPaused(rule, definition, timing.nowMs)) return "paused";
   if (rule?.failure) return "failing";
   if (rule && timing.nowMs - dueSinceMs(rule, timing) > BEHIND_INTERVALS * timing.intervalMs) return "behind";
   return rule?.success ? "ok" : "waiting";

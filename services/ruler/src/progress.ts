@@ -34,6 +34,8 @@ const ruleSchema = z.object({
   incompleteSinceMs: z.number().optional(),
   /** Names the stage at which the last attempt failed, if it did. */
   failure: z.enum(["query", "window", "delivery"]).optional(),
+  /** Describes the queries in a row that were too expensive, if the last one was. */
+  overruns: z.object({ definition: z.string(), count: z.number(), pausedUntilMs: z.number() }).optional(),
   success: z.object({ endMs: z.number(), seriesCount: z.number() }).optional(),
   error: noteSchema.optional(),
   warning: noteSchema.optional(),
@@ -61,6 +63,12 @@ export const NO_PROGRESS: Progress = { revision: "", ruler: "", rules: [], retir
  */
 const INCOMPLETE_WAIT_MS = 10 * 60_000;
 
+/** A rule is paused when this many of its queries in a row were too expensive. */
+const MAX_OVERRUNS = 3;
+/** The pause doubles with each further overrun. */
+const FIRST_PAUSE_MS = 5 * 60_000;
+const MAX_PAUSE_MS = 30 * 60_000;
+
 export interface Timing {
   readonly nowMs: number;
   readonly intervalMs: number;
@@ -85,6 +93,8 @@ export type Evaluation =
     }
   /** The window can never be recorded. */
   | { readonly type: "invalid"; readonly problem: string }
+  /** The query took too much time or memory. `definition` changes whenever the query does. */
+  | { readonly type: "overran"; readonly problem: string; readonly definition: string }
   /** A later attempt may succeed. */
   | { readonly type: "failed"; readonly problem: string };
 
@@ -148,14 +158,20 @@ export function reconcile(
   return { progress: isSame ? before : { ...before, rules, retiredEndMs }, missedCount };
 }
 
+/** Returns whether a rule has to wait after its overruns. Changing its query ends the pause. */
+export function isPaused({ overruns }: RuleProgress, definition: string, nowMs: number): boolean {
+  return overruns?.definition === definition && nowMs < overruns.pausedUntilMs;
+}
+
 /** Applies the result of evaluating a rule's next window. */
 export function afterEvaluation(
-  rule: RuleProgress,
+  { overruns, ...rule }: RuleProgress,
   evaluation: Evaluation,
   { timing, hasReceiver }: { readonly timing: Timing; readonly hasReceiver: boolean },
 ): RuleProgress {
   const { nowMs } = timing;
   const { startMs, endMs } = nextWindow(rule, timing);
+  if (evaluation.type === "overran") return afterOverrun({ ...rule, overruns }, evaluation, nowMs);
   if (evaluation.type !== "samples") {
     const error = { text: evaluation.problem, timeMs: nowMs };
     if (evaluation.type === "failed") return { ...rule, failure: "query", error };
@@ -191,6 +207,19 @@ export function afterDelivery(rule: RuleProgress, delivery: Delivery, nowMs: num
   // Until the receiver answers, the rules without pending samples cannot continue either.
   if (delivery.type === "failed") return failed;
   return rule.isPending ? { ...failed, isPending: false } : rule;
+}
+
+function afterOverrun(
+  rule: RuleProgress,
+  { problem, definition }: Extract<Evaluation, { type: "overran" }>,
+  nowMs: number,
+): RuleProgress {
+  const count = rule.overruns?.definition === definition ? rule.overruns.count + 1 : 1;
+  const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** (count - MAX_OVERRUNS), MAX_PAUSE_MS);
+  const pausedUntilMs = count < MAX_OVERRUNS ? 0 : nowMs + pauseMs;
+  const pause = `paused until ${new Date(pausedUntilMs).toISOString()} or until the rule is changed, because ${count} queries in a row were too expensive: `;
+  const error = { text: (pausedUntilMs > 0 ? pause : "") + problem, timeMs: nowMs };
+  return { ...rule, failure: "query", error, overruns: { definition, count, pausedUntilMs } };
 }
 
 function succeeded(rule: RuleProgress): RuleProgress {

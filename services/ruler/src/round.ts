@@ -2,6 +2,7 @@ import { deadline, nextRound, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { RecordingRule, TenantRules } from "@hearth/tenant-store/rules";
 
+import { definitionOf } from "./definition.ts";
 import type { Evaluator } from "./evaluator.ts";
 import type { RulerMetrics } from "./metrics.ts";
 import type { ProgressStore } from "./progress-store.ts";
@@ -9,6 +10,7 @@ import {
   afterDelivery,
   afterEvaluation,
   dueEndMs,
+  isPaused,
   nextWindow,
   reconcile,
   type Progress,
@@ -105,7 +107,10 @@ export class Round {
     if (rules.some(({ isPending }) => isPending)) return this.#deliver(rules);
     const timing = this.#deps.timingOf(this.#tenant);
     const due = rules.filter(
-      (rule) => nextWindow(rule, timing).endMs <= dueEndMs(timing) && !this.#failed.has(rule.id),
+      (rule) =>
+        nextWindow(rule, timing).endMs <= dueEndMs(timing) &&
+        !this.#failed.has(rule.id) &&
+        !isPaused(rule, definitionOf(byId.get(rule.id)!), timing.nowMs),
     );
     // A query that has failed may well time out again, so the other rules are delivered first.
     const healthy = due.filter(({ failure }) => failure !== "query");

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, UnavailableError } from "@hearth/errors";
+import { InvalidArgumentError, StalledError, UnavailableError } from "@hearth/errors";
 import { describe, expect, it } from "@jest/globals";
 
 import { Cluster, MINUTE_MS, START_MS, type CallFault } from "./cluster.ts";
@@ -56,7 +56,8 @@ describe("through crashes, stalls and faults of the bucket, the queries and the 
       await cluster.runFor(0.25);
     }
     faults.bucket = faults.query = faults.write = () => ({});
-    await cluster.runFor(5);
+    // A rule whose last queries have all timed out is paused for five minutes.
+    await cluster.runFor(8);
 
     expect(cluster.receiver.violations).toEqual([]);
     for (const id of ["one", "two"]) {
@@ -235,7 +236,7 @@ describe("a rule does not hold up the others", () => {
     expect(minutesOf(cluster, "good")).toEqual([1, 2]);
     expect(minutesOf(cluster, "bad")).not.toContain(2);
     expect(await cluster.statuses("acme")).toMatchObject([
-      { state: "failing", lastError: expect.stringContaining(error) },
+      { state: hangs ? "paused" : "failing", lastError: expect.stringContaining(error) },
       { state: "ok" },
     ]);
   });
@@ -298,6 +299,48 @@ describe("samples", () => {
     cluster.calls.length = 0;
     await cluster.runFor(2);
     expect(new Set(cluster.calls)).toEqual(new Set(["get rules/changed"]));
+  });
+});
+
+describe("a rule whose queries keep overrunning", () => {
+  async function clusterWithPausedRule(fault: CallFault): Promise<Cluster> {
+    const cluster = await clusterWithRule();
+    await cluster.addRule("acme", { id: "costly", groupBy: ["pod"] });
+    cluster.faults.query = ({ groupBy }) => (groupBy.includes("pod") ? fault : {});
+    cluster.start();
+    await cluster.runFor(3.4);
+    return cluster;
+  }
+  const STALL = { error: new StalledError(5000) };
+  const statesOf = async (cluster: Cluster) => (await cluster.statuses("acme")).map(({ state }) => state);
+
+  it.each([
+    { name: "stall a thread", fault: STALL },
+    { name: "time out", fault: { delayMs: 45_000 } },
+  ])("is paused if they $name, and catches up afterward", async ({ fault }) => {
+    await using cluster = await clusterWithPausedRule(fault);
+    expect(await cluster.statuses("acme")).toMatchObject([
+      { state: "ok" },
+      { state: "paused", lastError: expect.stringMatching(/^paused until .* 3 queries in a row/u) },
+    ]);
+    cluster.faults.query = () => ({});
+    await cluster.runFor(2);
+    expect(minutesOf(cluster, "rule_id=costly")).toEqual([]);
+    await cluster.runFor(3);
+    expect(await statesOf(cluster)).toEqual(["ok", "ok"]);
+    expect(minutesOf(cluster, "rule_id=costly")).toEqual(minutesOf(cluster, "rule_id=all"));
+  });
+
+  it("continues as soon as it is changed", async () => {
+    await using cluster = await clusterWithPausedRule(STALL);
+    await cluster.changeRules("acme", (rules) => rules.map((rule) => ({ ...rule, groupBy: [] })));
+    await cluster.runFor(1);
+    expect(await statesOf(cluster)).toEqual(["ok", "ok"]);
+  });
+
+  it("is not paused by an outage", async () => {
+    await using cluster = await clusterWithPausedRule(DOWN);
+    expect(await statesOf(cluster)).toEqual(["ok", "failing"]);
   });
 });
 

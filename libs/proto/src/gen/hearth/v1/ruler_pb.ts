@@ -89,8 +89,9 @@ export type RuleStatus = Message<"hearth.v1.RuleStatus"> & {
   rule?: RecordingRule | undefined;
 
   /**
-   * "ok", "failing" if the last attempt failed, "behind" if windows are overdue without an error,
-   * "waiting" before the first evaluation, or "off" if the server does not evaluate rules.
+   * "ok", "failing" if the last attempt failed, "paused" if its queries keep being too expensive,
+   * "behind" if windows are overdue without an error, "waiting" before the first evaluation, or
+   * "off" if the server does not evaluate rules.
    *
    * @generated from field: string state = 2;
    */

@@ -17,9 +17,14 @@ export class FairQueue<T extends { readonly owner: string }> {
     return this.#waiting.size === 0;
   }
 
+  /** Returns whether an owner has a task waiting. */
+  has(owner: string): boolean {
+    return this.#waiting.has(owner);
+  }
+
   /** Returns whether any other owner has a task waiting. */
   hasOtherThan(owner: string): boolean {
-    return this.#waiting.size > (this.#waiting.has(owner) ? 1 : 0);
+    return this.#waiting.size > (this.has(owner) ? 1 : 0);
   }
 
   add(task: T): void {

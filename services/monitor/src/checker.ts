@@ -1,4 +1,5 @@
 import { Lease, listObjects, tenantFolderPrefix } from "@hearth/object-store";
+import { FairQueue } from "@hearth/runtime";
 
 import type { MonitorSettings } from "./config.ts";
 import { MonitorApi, type MonitorDeps } from "./monitor-api.ts";
@@ -36,21 +37,22 @@ export class Checker {
   /** Rejects when `stop` is aborted. */
   async run(stop: AbortSignal): Promise<void> {
     const { clock, listTenants } = this.#deps;
-    // Tenants take turns, so that the backlog of one does not hold up the others.
-    const queue = new Set<string>();
+    // Tenants get equal time, so that the backlog of one does not hold up the others.
+    const queue = new FairQueue<{ readonly owner: string }>();
     for (let nextRoundMs = clock.monotonicMs() + this.#intervalMs; ;) {
-      if (queue.size === 0) await clock.sleep(Math.max(0, nextRoundMs - clock.monotonicMs()), stop);
-      if (queue.size === 0 || clock.monotonicMs() >= nextRoundMs) {
+      if (queue.isEmpty) await clock.sleep(Math.max(0, nextRoundMs - clock.monotonicMs()), stop);
+      if (queue.isEmpty || clock.monotonicMs() >= nextRoundMs) {
         nextRoundMs = clock.monotonicMs() + this.#intervalMs;
         const tenants = await this.#api.attempt({}, listTenants, stop);
-        for (const tenant of tenants ?? []) queue.add(tenant);
+        for (const owner of tenants ?? []) if (!queue.has(owner)) queue.add({ owner });
         for (const known of this.#settledMs.keys())
           if (tenants && !queue.has(known)) this.#settledMs.delete(known);
       }
-      const [tenant] = queue;
-      if (tenant === undefined) continue;
-      queue.delete(tenant);
-      if (await this.#takeTurn(tenant, stop)) queue.add(tenant);
+      const turn = queue.take();
+      if (turn === undefined) continue;
+      const startMs = clock.monotonicMs();
+      if (await this.#takeTurn(turn.owner, stop)) queue.add(turn);
+      queue.charge(turn.owner, clock.monotonicMs() - startMs);
     }
   }
 

@@ -118,6 +118,15 @@ describe("background checks", () => {
     expect(tenant.refreshMinutes).toEqual([5, 10.75]);
   });
 
+  it("give tenants equal time, however long their checks take", async () => {
+    await using cluster = new Cluster();
+    cluster.add("slow", { dueChecks: 100, checkMs: 24_000 });
+    const quick = cluster.add("quick", { dueChecks: 4, checkMs: 6000 });
+    cluster.start();
+    await cluster.clock.advance(12.5 * MINUTE_MS);
+    expect(quick.refreshMinutes).toEqual([9, 10, 11, 12]);
+  });
+
   it("keep their claim during a backlog, and let other tenants take turns", async () => {
     await using cluster = new Cluster();
     const busy = cluster.add("busy", { dueChecks: 100, checkMs: 6000 });
@@ -127,7 +136,7 @@ describe("background checks", () => {
     cluster.start();
     await cluster.clock.advance(15 * MINUTE_MS);
     expect(busy.refreshMinutes).toEqual(Array.from({ length: 15 }, (_, index) => 5 + index));
-    expect(calm.refreshMinutes).toEqual([6, 11, 16]);
+    expect(calm.refreshMinutes).toEqual([6, 10, 15]);
   });
 
   it("go on with the other tenants if one fails", async () => {

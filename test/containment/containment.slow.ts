@@ -1,6 +1,6 @@
 /*
- * Plants faults in a real server: in each pool of threads, a task of the tenant "red" loops forever,
- * allocates without end, or crashes. Meanwhile, the tenant "blue" needs the same pool.
+ * Plants faults in a real server: in each pool of threads, a task of the tenant "red" loops
+ * forever, allocates without end, or crashes. Meanwhile, the tenant "blue" needs the same pool.
  */
 import { once } from "node:events";
 import { existsSync, globSync, renameSync, writeFileSync } from "node:fs";

@@ -47,6 +47,11 @@ export function runningMs(clock: Pick<Clock, "monotonicMs" | "stalls">): number 
   return clock.stalls?.runningMs() ?? clock.monotonicMs();
 }
 
+/** Waits on the system's clock without keeping the process alive. It is meant for tidying up. */
+export function sleepInBackground(ms: number): Promise<void> {
+  return new Promise((resolve) => void setTimeout(resolve, Math.min(ms, MAX_TIMER_MS)).unref());
+}
+
 /**
  * Waits for `ms` milliseconds unless `signal` aborts first. We avoid `setTimeout` from
  * `node:timers/promises` because it creates an error for every aborted wait. That would be

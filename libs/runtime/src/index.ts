@@ -1,6 +1,6 @@
 export { bufferAhead, mapAhead } from "./ahead.ts";
 export { throwIfAborted, untilAborted, itemsUntilAborted } from "./abort.ts";
-export { MAX_TIMER_MS, runningMs, systemClock, type Clock } from "./clock.ts";
+export { MAX_TIMER_MS, runningMs, sleepInBackground, systemClock, type Clock } from "./clock.ts";
 export { childController, deadline, remainingMs } from "./deadline.ts";
 export { FairQueue } from "./fair-queue.ts";
 export { hedged, type Runner } from "./hedge.ts";

@@ -15,7 +15,9 @@ export interface RunningThread {
   cpuMs(): Promise<number>;
   /** Resolves only when the thread can be interrupted. */
   sizeBytes(): Promise<number>;
-  /** Ends the thread. With a `cause`, the owner of its current work is blamed and gets the error. */
+  /**
+   * Ends the thread. With a `cause`, the owner of its current work is blamed and gets the error.
+   */
   end(cause?: DomainError): Promise<void>;
 }
 

@@ -49,7 +49,9 @@ export interface SlotCall {
   readonly owner: string;
 }
 
-/** This ends the retries if threads keep dying and nobody is to blame, as when they cannot start. */
+/**
+ * This ends the retries if threads keep dying and nobody is to blame, as when they cannot start.
+ */
 const MAX_ATTEMPTS = 4;
 /** A step that holds up no other owner may take this many times the watchdog's limit. */
 const PATIENCE = 4;
@@ -94,8 +96,8 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
    *   code.
    * @throws {StalledError | MemoryLimitError} if the owner's work has stalled the thread or filled
    *   the memory.
-   * @throws {UnavailableError} if the threads have been shut down, or if the owner's work has killed
-   *   the thread.
+   * @throws {UnavailableError} if the threads have been shut down, or if the owner's work has
+   *   killed the thread.
    */
   async call(request: Request, target: SlotCall, signal: AbortSignal): Promise<Output> {
     signal.throwIfAborted();

@@ -1,7 +1,6 @@
-import { once } from "node:events";
 import type { MessagePort } from "node:worker_threads";
 import { StalledError, UnavailableError } from "@hearth/errors";
-import { systemClock } from "@hearth/runtime";
+import { sleepInBackground, systemClock } from "@hearth/runtime";
 import { Thread, ThreadLostError } from "./thread.ts";
 import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 import type { TaskCall } from "./worker-task.ts";
@@ -169,8 +168,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
     while (this.#idle.size > 0) {
       const [thread, sinceMs] = this.#idle.entries().next().value!;
       const leftMs = sinceMs + this.#settings.idleTimeoutMs - systemClock.monotonicMs();
-      // Unlike the clock's timers, this one does not keep the process alive.
-      if (leftMs > 0) await once(AbortSignal.timeout(Math.ceil(leftMs)), "abort");
+      if (leftMs > 0) await sleepInBackground(leftMs);
       else void thread.end();
     }
     this.#isSweeping = false;

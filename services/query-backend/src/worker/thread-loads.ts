@@ -91,7 +91,9 @@ export class ThreadLoads {
       .map(({ slot }) => slot);
   }
 
-  /** Notes that a thread has ended. Its slot stays if it has work, which a new thread takes over. */
+  /**
+   * Notes that a thread has ended. Its slot stays if it has work, which a new thread takes over.
+   */
   remove(slot: number): void {
     if (this.#threads.get(slot)?.callCount === 0) this.#threads.delete(slot);
   }

@@ -7,6 +7,7 @@ import { Agent as PlainAgent } from "node:http";
 import { Agent as TlsAgent, type AgentOptions } from "node:https";
 import { Agent, errors, Pool, ProxyAgent, type buildConnector, type Dispatcher } from "undici";
 
+import { boundFraming } from "./framing.ts";
 import { proxyFor } from "./proxy.ts";
 
 export type OutboundPool = Dispatcher;
@@ -31,7 +32,7 @@ export function outboundPool(options: PoolOptions = {}): OutboundPool {
       clientFactory: (proxy, own) => new Pool(proxy, { ...own, headersTimeout: timeout }),
     });
   };
-  return new Agent({ factory });
+  return new Agent({ factory }).compose(boundFraming);
 }
 
 /** Creates a `fetch` with its own pool, whose idle connections close by themselves. */

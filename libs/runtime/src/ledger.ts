@@ -55,6 +55,11 @@ export class Ledger<Owner = string> {
     return this.#used.keys().next().value;
   }
 
+  /** Returns the owner that began to use the resource last. */
+  newest(): Owner | undefined {
+    return [...this.#used.keys()].at(-1);
+  }
+
   /** Returns the owner that uses the most. In an overdrawn ledger, it is above its fair share. */
   largest(): Owner | undefined {
     let largest: [Owner, number] | undefined;

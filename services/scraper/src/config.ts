@@ -33,7 +33,7 @@ export const scrapeSettings = defineSettings(
       flag: "scrape.max-targets",
       default: 20_000,
       min: 1,
-      doc: "Maximum number of targets of all jobs and replicas together. Each profile of a program is one target.",
+      doc: "Maximum number of targets of all jobs and replicas together. Each profile of a program is one target. Tenants, and their jobs and namespaces, get equal shares. With -memory-limit, the default may be lower.",
     }),
     maxProfileBytes: setting.sizeBytes({
       flag: "scrape.max-profile-size",
@@ -46,7 +46,7 @@ export const scrapeSettings = defineSettings(
       flag: "scrape.max-buffer-memory",
       default: 64 * 2 ** 20,
       min: 2 ** 20,
-      doc: "Memory for profiles that are being downloaded or wait to be stored. When it is full, the largest one is given up.",
+      doc: "Memory for profiles that are being downloaded or wait to be stored. When it is full, the tenant and namespace that use the most give up their largest one.",
     }),
     maxBaselineBytes: setting.sizeBytes({
       flag: "scrape.max-baseline-memory",

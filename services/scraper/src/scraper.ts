@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Transport } from "@connectrpc/connect";
 import { ScraperService as ScraperRpc } from "@hearth/proto/hearth/scraper/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { Ledger, TaskGroup } from "@hearth/runtime";
+import { TaskGroup } from "@hearth/runtime";
 import type { MetricRegistry } from "@hearth/telemetry";
 import { Caller } from "@hearth/tenancy";
 
@@ -14,6 +14,7 @@ import { messageOf, type Problem } from "./problem.ts";
 import { Job, type JobDeps } from "./scraping/job.ts";
 import { BaselineRoom, Buffers } from "./scraping/memory.ts";
 import { Replicas, type ReplicasDeps } from "./scraping/replicas.ts";
+import { Shares } from "./scraping/shares.ts";
 import { listTargets } from "./scraping/target-list.ts";
 
 export interface ScraperDeps
@@ -61,7 +62,7 @@ export class Scraper implements AsyncDisposable {
       maxProfileBytes: settings.maxProfileBytes,
       buffers: new Buffers(settings.maxBufferBytes),
       baselineRoom: new BaselineRoom(settings.maxBaselineBytes),
-      targetRoom: new Ledger({ capacity: settings.maxTargets }),
+      targetRoom: new Shares(settings.maxTargets),
       scrapes: this.#scrapes,
       metrics: scraperMetrics(deps.registry),
     };

@@ -1,6 +1,7 @@
 import { Resolver } from "node:dns/promises";
 import { ReloadingFile } from "@hearth/config";
 import type { ServiceRegistration } from "@hearth/rpc";
+import { OwnerSemaphore } from "@hearth/runtime";
 import { Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { ScrapeSettings } from "./config.ts";
@@ -41,13 +42,16 @@ export async function openScraper(
   const pool = resources.use(
     new WorkerPool<typeof tasks>({ entry, maxQueued: settings.maxTargets }, threads),
   );
+  // The pool is fair to tenants. With few tasks from each group, a tenant's groups take turns too.
+  const groups = new OwnerSemaphore({ perOwner: settings.workerThreads + 1, total: settings.maxTargets });
   const resolver = new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 2 });
   const scraper = new Scraper(settings, {
     ...deps,
     jobs,
     resolver,
     connect: (config, baseDir) => httpGet(config, baseDir, deps.clock),
-    prepare: (task, tenant, signal) => pool.run("prepare", task, [task.body.buffer], signal, tenant),
+    prepare: (task, { tenant, group }, signal) =>
+      groups.run(group, () => pool.run("prepare", task, [task.body.buffer], signal, tenant), signal),
   });
   resources.use(scraper);
   return {

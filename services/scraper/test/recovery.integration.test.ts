@@ -118,7 +118,7 @@ describe.each(KINDS)("with %s discovery, the scraper takes up", (kind) => {
     }));
     await fleet.settle();
     fleet.deploy(hosts("shop", 8));
-    expect(await fleet.settle()).toEqual([...hosts("shop", 2), "too_many_targets"]);
+    expect(await fleet.settle()).toEqual([...hosts("shop", 3), "too_many_targets"]);
     fleet.others.pop();
     expect(await fleet.settle()).toEqual([...hosts("shop", 6), "too_many_targets"]);
     fleet.others.pop();

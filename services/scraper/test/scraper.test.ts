@@ -134,7 +134,7 @@ describe("a single scraper", () => {
   it("gives up the largest profile in flight when memory is full", () => {
     const buffers = new Buffers(100);
     const [large, small] = [80, 30].map((size) => {
-      const reservation = buffers.reserve(new AbortController().signal);
+      const reservation = buffers.reserve({ tenant: "acme", group: "shop" }, new AbortController().signal);
       reservation.resize(size);
       return reservation.signal;
     });
@@ -250,6 +250,40 @@ describe("discovery", () => {
 describe("a hostile target", () => {
   const clock = new ManualClock();
   const expire = () => void clock.advance(1000);
+  const chunked = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n";
+  const sends =
+    (text: string): RequestListener =>
+    ({ socket }) =>
+      socket.end(text);
+  const downloadFrom = async (handler: RequestListener, maxBytes: number): Promise<Uint8Array> => {
+    await using server = createServer(handler).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+    const limits = { timeoutMs: 1000, maxBytes, owner: "", reserve() {} };
+    return await download(url, limits, { get: httpGet({}, "", clock), clock }, new AbortController().signal);
+  };
+
+  it.each([
+    ["interim responses", "HTTP/1.1 102 \r\n\r\n".repeat(20) + chunked],
+    ["tiny chunks", chunked + "1\r\na\r\n".repeat(20_000)],
+    ["chunk extensions", chunked + `1;${"e".repeat(8000)}\r\na\r\n`.repeat(20)],
+    ["empty lines", "\r\n".repeat(50_000) + chunked],
+  ])("is cut off if it floods us with %s", async (_, text) => {
+    await expect(downloadFrom(sends(`${text}0\r\n\r\n`), 1e6)).rejects.toMatchObject({
+      problem: { reason: "malformed" },
+    });
+  });
+
+  it.each([
+    [
+      "small chunks",
+      `HTTP/1.1 103 \r\n\r\n${chunked}${`64\r\n${"a".repeat(100)}\r\n`.repeat(8000)}0\r\n\r\n`,
+    ],
+    ["a length", `HTTP/1.1 200 OK\r\ncontent-length: 800000\r\n\r\n${"a".repeat(800_000)}`],
+    ["no length", `HTTP/1.0 200 OK\r\n\r\n${"a".repeat(800_000)}`],
+  ])("is told apart from one that sends a large profile with %s", async (_, text) => {
+    expect((await downloadFrom(sends(text), 1e6)).length).toBe(800_000);
+  });
 
   it.each<{ name: string; handler: RequestListener; reason: string; message?: string }>([
     {
@@ -278,16 +312,6 @@ describe("a hostile target", () => {
       message: "the target answered with status 500: already in use",
     },
   ])("fails with $reason if it $name", async ({ name: _name, handler, ...problem }) => {
-    await using server = createServer(handler).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
-    const limits = { timeoutMs: 1000, maxBytes: 1000, reserve() {} };
-    const result = download(
-      url,
-      limits,
-      { get: httpGet({}, "", clock), clock },
-      new AbortController().signal,
-    );
-    await expect(result).rejects.toMatchObject({ problem });
+    await expect(downloadFrom(handler, 1000)).rejects.toMatchObject({ problem });
   });
 });

@@ -1,18 +1,20 @@
 /*
  * Follows pods through the Kubernetes API: a list in pages, and then watches that continue from its
  * resource version. After any failure we list again, and the known targets stay in the meantime.
+ * A pod that cannot be read is skipped, because anybody who can create one could otherwise stop us.
  * Source: "Kubernetes API Concepts", section "Efficient detection of changes".
  */
 import { readFile } from "node:fs/promises";
 import { shorten, UnavailableError } from "@hearth/errors";
 import { backoffMs, deadline, throwIfAborted, Turns, type Clock, type Random } from "@hearth/runtime";
 
-import { readBody, type Get, type Response } from "../http/http-get.ts";
+import type { Get, Response } from "../http/http-get.ts";
 import type { HttpConfig, KubernetesConfig } from "../jobs/job-schema.ts";
 import { messageOf, ScrapeError, type Problem } from "../problem.ts";
 import type { Candidate } from "../targets/target.ts";
 import type { Discovery, Sink } from "./discovery.ts";
-import type { Pod } from "./pod-candidates.ts";
+import { JsonItems, MAX_ITEM_BYTES, MAX_ITEM_VALUES, type JsonItem } from "./json-items.ts";
+import { podSchema, type Pod } from "./pod-candidates.ts";
 
 export interface KubernetesDeps {
   readonly clock: Clock;
@@ -21,14 +23,24 @@ export interface KubernetesDeps {
   readonly candidatesOf: (pod: Pod) => Iterable<Candidate>;
 }
 
-interface PodList {
-  readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
-  readonly items: readonly Pod[] | null;
+interface ListMetadata {
+  readonly resourceVersion: string;
+  readonly continue?: string;
 }
 
-type WatchEvent =
-  | { readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK"; readonly object: Pod }
-  | { readonly type: "ERROR"; readonly object: { readonly code: number; readonly message: string } };
+/** What we rely on in a pod or a status before it has been checked. */
+interface ApiObject {
+  readonly metadata?: Partial<Record<"namespace" | "name" | "resourceVersion", string | undefined>> | null;
+  readonly code?: number;
+  readonly message?: string;
+}
+
+interface WatchEvent {
+  readonly type?: string | undefined;
+  readonly object?: ApiObject | null;
+  /** Why the object has only its metadata. */
+  readonly flaw?: string;
+}
 
 const ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
 const IN_CLUSTER = {
@@ -39,14 +51,13 @@ const IN_CLUSTER = {
 const OWN_NAMESPACE = Symbol("own namespace");
 
 const PAGE_PODS = 100;
-/** JSON is parsed on the main thread. A single pod always fits, since etcd limits it to 1.5 MiB. */
-const MAX_JSON_BYTES = 3 * 2 ** 20;
+/** The pods of a page are in a list, which is in an object. */
+const POD_DEPTH = 2;
 const REQUEST_MS = 30_000;
 const WATCH_SECONDS = 300;
 const MIN_PAUSE_MS = 1000;
 const BACKOFF = { minBackoffMs: MIN_PAUSE_MS, maxBackoffMs: 30_000 };
 const GONE = 410;
-const NEWLINE = 0x0a;
 
 /** Returns one discovery for each namespace, or a single one for the whole cluster. */
 export function kubernetesDiscoveries(config: KubernetesConfig, deps: KubernetesDeps): Discovery[] {
@@ -64,6 +75,8 @@ class PodWatch {
   readonly #deps: KubernetesDeps;
   readonly #sink: Sink;
   readonly #get: Get;
+  /** The pods that could not be read, each with the reason. */
+  readonly #skipped = new Map<string, string>();
 
   constructor(config: WatchConfig, deps: KubernetesDeps, sink: Sink) {
     this.#config = config;
@@ -92,15 +105,10 @@ class PodWatch {
 
   /** Lists all pods, and returns the resource version from which to watch. */
   async #list(stop: AbortSignal): Promise<string> {
-    const turns = new Turns(this.#deps.clock);
     const seen = new Set<string>();
+    this.#skipped.clear();
     for (let token = ""; ;) {
-      const { items, metadata } = await this.#page(token, PAGE_PODS, stop);
-      for (const pod of items ?? []) {
-        seen.add(sourceOf(pod));
-        await this.#sink.set(sourceOf(pod), this.#deps.candidatesOf(pod));
-        await turns.pass();
-      }
+      const metadata = await this.#page({ token, podCount: PAGE_PODS }, seen, stop);
       token = metadata.continue ?? "";
       if (token !== "") continue;
       await this.#sink.keepOnly(seen);
@@ -108,13 +116,26 @@ class PodWatch {
     }
   }
 
-  async #page(token: string, podCount: number, stop: AbortSignal): Promise<PodList> {
+  async #page(
+    { token, podCount }: { readonly token: string; readonly podCount: number },
+    seen: Set<string>,
+    stop: AbortSignal,
+  ): Promise<ListMetadata> {
     using limit = deadline(REQUEST_MS, this.#deps.clock, stop);
-    const query = { limit: String(podCount), continue: token };
-    const body = await readBody(await this.#request(query, limit.signal), MAX_JSON_BYTES);
-    if (body) return JSON.parse(Buffer.from(body.buffer, 0, body.length).toString()) as PodList;
-    if (podCount === 1) throw new UnavailableError(`a pod is larger than ${MAX_JSON_BYTES} bytes`);
-    return this.#page(token, Math.ceil(podCount / 10), stop);
+    const response = await this.#request({ limit: String(podCount), continue: token }, limit.signal);
+    const items = new JsonItems(POD_DEPTH);
+    try {
+      for await (const item of this.#itemsOf(response, items)) {
+        const event = eventOf(item, (object) => ({ object }));
+        seen.add(sourceOf(event));
+        await this.#apply(event);
+      }
+      return (JSON.parse(items.rest) as { metadata: ListMetadata }).metadata;
+    } catch (error) {
+      if (stop.aborted || podCount === 1) throw error;
+      // A page of large pods may take too long for us, or for the API server.
+      return await this.#page({ token, podCount: Math.ceil(podCount / 10) }, seen, stop);
+    }
   }
 
   /** Returns the version from which to continue, or undefined if that has become too old. */
@@ -127,21 +148,45 @@ class PodWatch {
       timeoutSeconds: String(WATCH_SECONDS),
     };
     const response = await this.#request(query, limit.signal);
-    this.#sink.report(undefined);
-    const turns = new Turns(this.#deps.clock);
+    this.#sink.report(skippedProblem(this.#skipped));
     let version = from;
-    for await (const line of linesOf(response.body)) {
-      const { type, object } = JSON.parse(line) as WatchEvent;
+    for await (const item of this.#itemsOf(response, new JsonItems(0))) {
+      const event = eventOf(item, (whole) => whole);
+      const { type, object } = event;
       if (type === "ERROR") {
-        if (object.code === GONE) return undefined;
-        throw new UnavailableError(`the watch failed: ${shorten(object.message)}`);
+        if (object?.code === GONE) return undefined;
+        throw new UnavailableError(`the watch failed: ${shorten(String(object?.message))}`);
       }
-      version = object.metadata.resourceVersion ?? version;
-      if (type !== "BOOKMARK")
-        await this.#sink.set(sourceOf(object), type === "DELETED" ? [] : this.#deps.candidatesOf(object));
-      await turns.pass();
+      version = object?.metadata?.resourceVersion ?? version;
+      if (type === "BOOKMARK") continue;
+      const skippedCount = this.#skipped.size;
+      await this.#apply(event);
+      if (this.#skipped.size !== skippedCount) this.#sink.report(skippedProblem(this.#skipped));
     }
     return version;
+  }
+
+  async *#itemsOf({ body }: Response, items: JsonItems): AsyncGenerator<JsonItem> {
+    const turns = new Turns(this.#deps.clock);
+    for await (const chunk of body) {
+      for (const item of items.add(chunk)) {
+        yield item;
+        await turns.pass();
+      }
+      await turns.pass();
+    }
+  }
+
+  /** Replaces the targets of a pod. One that is deleted or cannot be read has none. */
+  #apply(event: WatchEvent): Promise<void> {
+    const source = sourceOf(event);
+    this.#skipped.delete(source);
+    if (event.type === "DELETED") return this.#sink.set(source, []);
+    const { data: pod, error } = podSchema.safeParse(event.object);
+    if (pod) return this.#sink.set(source, this.#deps.candidatesOf(pod));
+    const field = shorten(error.issues[0]!.path.join("."));
+    this.#skipped.set(source, event.flaw ?? `its field ${field} is missing or invalid`);
+    return this.#sink.set(source, []);
   }
 
   async #request(query: Record<string, string>, signal: AbortSignal): Promise<Response> {
@@ -164,23 +209,41 @@ class PodWatch {
   }
 }
 
-function sourceOf({ metadata }: Pod): string {
-  return `${metadata.namespace}/${metadata.name}`;
+function sourceOf({ object }: WatchEvent): string {
+  const { namespace, name } = object?.metadata ?? {};
+  return [namespace, name].map((part) => (typeof part === "string" ? part : "?")).join("/");
 }
 
-async function* linesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  let parts: Uint8Array[] = [];
-  let sizeBytes = 0;
-  for await (let chunk of body) {
-    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE)) {
-      yield Buffer.concat([...parts, chunk.subarray(0, end)]).toString();
-      [parts, sizeBytes, chunk] = [[], 0, chunk.subarray(end + 1)];
-    }
-    parts.push(chunk);
-    sizeBytes += chunk.length;
-    if (sizeBytes > MAX_JSON_BYTES)
-      throw new UnavailableError(`a pod is larger than ${MAX_JSON_BYTES} bytes`);
+/**
+ * Parses an item. If that is not possible, its start still tells which pod it is, because the API
+ * server writes these fields before all those that the pod's author can fill freely.
+ */
+function eventOf({ text, isWhole }: JsonItem, wrap: (whole: object) => WatchEvent): WatchEvent {
+  let flaw = `its JSON has more than ${MAX_ITEM_BYTES} bytes or ${MAX_ITEM_VALUES} values (not configurable)`;
+  try {
+    if (isWhole) return wrap(JSON.parse(text) as object);
+  } catch {
+    flaw = "it is not valid JSON";
   }
+  const fields = new Map<string | undefined, string | undefined>();
+  for (const [, key, value] of text.matchAll(/"(type|namespace|name|resourceVersion)":"([\w.-]{1,253})"/gu))
+    if (!fields.has(key)) fields.set(key, value);
+  const [type, namespace, name, resourceVersion] = ["type", "namespace", "name", "resourceVersion"].map(
+    (key) => fields.get(key),
+  );
+  return { type, object: { metadata: { namespace, name, resourceVersion } }, flaw };
+}
+
+function skippedProblem(skipped: ReadonlyMap<string, string>): Problem | undefined {
+  const [first] = skipped;
+  if (first === undefined) return undefined;
+  const others = skipped.size > 1 ? `; ${skipped.size} pods are skipped in all` : "";
+  return {
+    reason: "discovery",
+    message: `the pod ${shorten(first[0])} is skipped, because ${first[1]}${others}`,
+    remedy:
+      "make the pod smaller, for example by moving its data to a ConfigMap, or exclude it with selectors",
+  };
 }
 
 function apiProblem(error: unknown): Problem {

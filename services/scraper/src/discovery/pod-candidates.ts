@@ -4,54 +4,54 @@
  */
 import { isIPv6 } from "node:net";
 import { shorten } from "@hearth/errors";
+import * as z from "zod";
 
 import type { Problem } from "../problem.ts";
-import type { Candidate } from "../targets/target.ts";
+import { MAX_KEY_CHARACTERS, type Candidate } from "../targets/target.ts";
 
 type Texts = Readonly<Record<string, string>>;
 
+/** A longer text cannot be part of a target. We cut it just above that, so it is still refused. */
+const text = z.string().transform((value) => value.slice(0, MAX_KEY_CHARACTERS + 1));
+const optionalText = text.optional();
+const texts = z.record(z.string(), text).optional();
+const portSchema = z.object({ name: optionalText, containerPort: z.int(), protocol: optionalText });
+const containerSchema = z.object({ name: text, image: optionalText, ports: portSchema.array().optional() });
+const statuses = z.object({ name: text, containerID: optionalText }).array().optional();
+
 /** The fields that we read of a pod in the Kubernetes API. */
-export interface Pod {
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace: string;
-    readonly uid?: string;
-    readonly resourceVersion?: string;
-    readonly labels?: Texts;
-    readonly annotations?: Texts;
-    readonly ownerReferences?: readonly { kind: string; name: string; controller?: boolean }[];
-  };
-  readonly spec: {
-    readonly nodeName?: string;
-    readonly containers: readonly Container[];
-    readonly initContainers?: readonly Container[];
-  };
-  readonly status?: {
-    readonly phase?: string;
-    readonly podIP?: string;
-    readonly hostIP?: string;
-    readonly conditions?: readonly { type: string; status: string }[];
-    readonly containerStatuses?: readonly ContainerStatus[];
-    readonly initContainerStatuses?: readonly ContainerStatus[];
-  };
-}
+export const podSchema = z.object({
+  metadata: z.object({
+    name: text,
+    namespace: text,
+    uid: optionalText,
+    labels: texts,
+    annotations: texts,
+    ownerReferences: z
+      .object({ kind: text, name: text, controller: z.boolean().optional() })
+      .array()
+      .optional(),
+  }),
+  spec: z.object({
+    nodeName: optionalText,
+    containers: containerSchema.array().min(1),
+    initContainers: containerSchema.array().optional(),
+  }),
+  status: z
+    .object({
+      phase: optionalText,
+      podIP: optionalText,
+      hostIP: optionalText,
+      conditions: z.object({ type: text, status: text }).array().optional(),
+      containerStatuses: statuses,
+      initContainerStatuses: statuses,
+    })
+    .optional(),
+});
 
-interface Container {
-  readonly name: string;
-  readonly image?: string;
-  readonly ports?: readonly Port[];
-}
-
-interface ContainerStatus {
-  readonly name: string;
-  readonly containerID?: string;
-}
-
-interface Port {
-  readonly name?: string;
-  readonly containerPort: number;
-  readonly protocol?: string;
-}
+export type Pod = z.infer<typeof podSchema>;
+type Container = z.infer<typeof containerSchema>;
+type Port = z.infer<typeof portSchema>;
 
 interface Endpoint {
   readonly container: Container;

@@ -8,6 +8,8 @@ export interface DownloadLimits {
   /** The time limit for everything, from the DNS lookup to the last byte. */
   readonly timeoutMs: number;
   readonly maxBytes: number;
+  /** Downloads with different owners take turns on the main thread. */
+  readonly owner: string;
   /** Is told how much memory the download takes so far. */
   readonly reserve: (sizeBytes: number) => void;
 }
@@ -22,15 +24,17 @@ const TLS_ERROR = /CERT|TLS|SSL|EPROTO|SIGNATURE/u;
  */
 export async function download(
   url: URL,
-  { timeoutMs, maxBytes, reserve }: DownloadLimits,
+  { timeoutMs, maxBytes, owner, reserve }: DownloadLimits,
   { get, clock }: { readonly get: Get; readonly clock: Clock },
   signal: AbortSignal,
 ): Promise<Uint8Array<ArrayBuffer>> {
   using limit = deadline(timeoutMs, clock, signal);
+  let [bodyBytes, isOver] = [0, false];
+  const onWaiting = (sizeBytes: number): void => void (isOver || reserve(bodyBytes + sizeBytes));
   try {
-    const response = await get(url, limit.signal);
+    const response = await get(url, limit.signal, { owner, onWaiting });
     if (response.status !== 200) throw new ScrapeError(await statusProblem(response));
-    const body = await readBody(response, maxBytes, reserve);
+    const body = await readBody(response, maxBytes, (sizeBytes) => reserve((bodyBytes = sizeBytes)));
     // A body that ends with its connection looks complete after we have cut it off.
     throwIfAborted(limit.signal);
     if (body === undefined) throw new ScrapeError(tooLarge(maxBytes));
@@ -39,6 +43,8 @@ export async function download(
     throwIfAborted(signal);
     if (cause instanceof ScrapeError) throw cause;
     throw new ScrapeError(limit.signal.aborted ? timedOut(timeoutMs) : connectionProblem(cause), { cause });
+  } finally {
+    isOver = true;
   }
 }
 

@@ -9,6 +9,7 @@ import type { Clock } from "@hearth/runtime";
 
 import type { HttpConfig } from "../jobs/job-schema.ts";
 import { messageOf, ScrapeError } from "../problem.ts";
+import { pace, SLICE_BYTES, type Pacing } from "./pacing.ts";
 
 /** The caller must read the body to its end, break out of it, or discard it. */
 export interface Response {
@@ -22,9 +23,10 @@ export interface Response {
  * Sends one GET request. It follows no redirects and decompresses nothing. `signal` also ends the
  * reading of the body.
  *
+ * @param pacing - must be given for a server that we do not trust.
  * @throws {ScrapeError} if the credentials cannot be read, and otherwise the error of the socket.
  */
-export type Get = (url: URL, signal: AbortSignal) => Promise<Response>;
+export type Get = (url: URL, signal: AbortSignal, pacing?: Pacing) => Promise<Response>;
 
 /** Files with credentials are read again after this time, because they get rotated. */
 const REREAD_MS = 10_000;
@@ -37,18 +39,22 @@ const REREAD_MS = 10_000;
 export function httpGet(config: HttpConfig, baseDir: string, clock: Pick<Clock, "monotonicMs">): Get {
   let options: Promise<RequestOptions> | undefined;
   let readAtMs = 0;
-  return async (url, signal) => {
+  return async (url, signal, pacing) => {
     if (options === undefined || clock.monotonicMs() - readAtMs > REREAD_MS)
       [options, readAtMs] = [requestOptions(config, baseDir), clock.monotonicMs()];
-    const all = { ...(await options), agent: false, signal };
-    const body = await new Promise<IncomingMessage>((onResponse, reject) => {
-      (url.protocol === "https:" ? tlsRequest : plainRequest)(url, all, onResponse)
+    const all = { ...(await options), agent: false, signal, ...(pacing && { highWaterMark: SLICE_BYTES }) };
+    const request = (url.protocol === "https:" ? tlsRequest : plainRequest)(url, all);
+    const read = pacing && pace(request, pacing, clock);
+    const message = await new Promise<IncomingMessage>((onResponse, reject) => {
+      request
+        .on("response", onResponse)
         .on("error", reject)
         // An unrequested protocol upgrade closes the connection without an error.
         .on("close", () => reject(new Error("the connection was closed without a response")))
         .end();
     });
-    return { status: body.statusCode ?? 0, headers: body.headers, body, discard: () => void body.destroy() };
+    const { statusCode: status = 0, headers } = message;
+    return { status, headers, body: read?.(message) ?? message, discard: () => void message.destroy() };
   };
 }
 

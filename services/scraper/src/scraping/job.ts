@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { type Ledger, TaskGroup, Turns } from "@hearth/runtime";
+import { TaskGroup, Turns } from "@hearth/runtime";
 
 import type { Discovery, Sink } from "../discovery/discovery.ts";
 import { dnsDiscovery, type DnsResolver } from "../discovery/dns.ts";
@@ -11,26 +11,27 @@ import type { JobConfig } from "../jobs/job-config.ts";
 import type { HttpConfig } from "../jobs/job-schema.ts";
 import type { Problem } from "../problem.ts";
 import { targetsOf, type Candidate, type Target } from "../targets/target.ts";
+import type { Owner, Shares } from "./shares.ts";
 import { TargetLoop, type LoopDeps } from "./target-loop.ts";
 
 export interface JobDeps extends Omit<LoopDeps, "job" | "get"> {
   readonly connect: (config: HttpConfig, baseDir: string) => Get;
   readonly resolver: DnsResolver;
-  /** Counts the targets of all jobs, by tenant. */
-  readonly targetRoom: Ledger;
+  /** Counts the targets of all jobs. */
+  readonly targetRoom: Shares<Running>;
 }
 
 interface Running {
+  readonly job: Job;
   readonly loop: TargetLoop;
   readonly stop: AbortController;
   /** Several sources may name the same target, which is scraped only once. */
-  sourceCount: number;
+  readonly sources: Set<Source>;
 }
 
 interface Source {
-  readonly keys: readonly string[];
-  /** Whether some of its targets were left out because of `-scrape.max-targets`. */
-  readonly isCut: boolean;
+  readonly discovery: Discovery;
+  readonly targets: Set<Running>;
 }
 
 /** Runs the discoveries of a job, and a loop for each target that they find. */
@@ -41,7 +42,8 @@ export class Job implements AsyncDisposable {
   readonly #loops: TaskGroup;
   readonly #running = new Map<string, Running>();
   readonly #failures = new Map<Discovery, Problem>();
-  #cutSourceCount = 0;
+  /** The sources with targets that `-scrape.max-targets` has left out, and their owners. */
+  readonly #cut = new Map<Source, Owner>();
 
   constructor(config: JobConfig, deps: JobDeps) {
     this.config = config;
@@ -64,17 +66,17 @@ export class Job implements AsyncDisposable {
   get problems(): Problem[] {
     const tooMany: Problem = {
       reason: "too_many_targets",
-      message: `some targets are not scraped, because there are more than ${this.#deps.targetRoom.capacity}`,
+      message: `some targets are not scraped, because all jobs together have more than ${this.#deps.targetRoom.capacity}, and this one has its share`,
       remedy: "raise -scrape.max-targets, or drop targets with relabel_configs",
     };
-    return [...this.#failures.values(), ...(this.#cutSourceCount > 0 ? [tooMany] : [])];
+    return [...this.#failures.values(), ...(this.#cut.size > 0 ? [tooMany] : [])];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#discoveries.stop();
     const turns = new Turns(this.#deps.clock);
-    for (const key of this.#running.keys()) {
-      this.#remove(key);
+    for (const running of this.#running.values()) {
+      this.#remove(running);
       await turns.pass();
     }
     await this.#loops.stop();
@@ -90,12 +92,10 @@ export class Job implements AsyncDisposable {
   async #discover(discovery: Discovery, stop: AbortSignal): Promise<never> {
     const sources = new Map<string, Source>();
     for (;;) {
-      const run = { tasks: new TaskGroup(this.#onFailure), isCut: false, hasReported: false };
+      const run = { tasks: new TaskGroup(this.#onFailure), hasReported: false };
       const sink: Sink = {
-        set: async (source, candidates) => {
-          await this.#replace(sources, source, candidates);
-          if (sources.get(source)?.isCut) run.isCut = true;
-        },
+        set: (name, candidates) =>
+          this.#replace(sources, name, { discovery, targets: new Set() }, candidates),
         keepOnly: async (kept) => {
           for (const source of sources.keys()) if (!kept.has(source)) await sink.set(source, []);
         },
@@ -108,68 +108,97 @@ export class Job implements AsyncDisposable {
       try {
         // A slow list might never get to its end if we did not wait for its report.
         do await this.#deps.clock.sleep(this.config.intervalMs, stop);
-        while (!(run.hasReported && run.isCut && this.#hasRoom));
+        while (!(run.hasReported && this.#hasRoomFor(discovery)));
       } finally {
         await run.tasks.stop();
       }
     }
   }
 
-  get #hasRoom(): boolean {
-    return this.#deps.targetRoom.fits(this.config.tenant, 1);
+  /** Returns whether one of the targets that were left out of a discovery would be taken now. */
+  #hasRoomFor(discovery: Discovery): boolean {
+    const { targetRoom } = this.#deps;
+    const owners = new Map<string, Owner>();
+    for (const [source, owner] of this.#cut)
+      if (source.discovery === discovery) owners.set(owner.group, owner);
+    return [...owners.values()].some((owner) => targetRoom.fits(1) || targetRoom.richerThan(owner, 1));
   }
 
   /** Adds the new targets before it removes the old ones, so that those in both keep running. */
-  async #replace(sources: Map<string, Source>, name: string, candidates: Iterable<Candidate>): Promise<void> {
+  async #replace(
+    sources: Map<string, Source>,
+    name: string,
+    source: Source,
+    candidates: Iterable<Candidate>,
+  ): Promise<void> {
     const turns = new Turns(this.#deps.clock);
     const old = sources.get(name);
-    const keys: string[] = [];
     // These targets don't fit yet, but may get the places of old ones.
-    const successors = new Map<string, Target>();
-    let isCut = false;
+    const successors = new Map<string, readonly [Target, Owner]>();
     for (const candidate of candidates) {
+      const namespace = candidate.labels["__meta_kubernetes_namespace"] ?? "";
+      const owner = { tenant: this.config.tenant, group: JSON.stringify([this.config.name, namespace]) };
       for (const target of targetsOf(candidate, this.config)) {
-        if (this.#acquire(target)) keys.push(target.key);
-        else if (successors.size < (old?.keys.length ?? 0)) successors.set(target.key, target);
-        else isCut ||= !successors.has(target.key);
+        if (this.#acquire(source, target, owner) || successors.has(target.key)) continue;
+        if (successors.size < (old?.targets.size ?? 0)) successors.set(target.key, [target, owner]);
+        else this.#markCut(source, owner);
       }
       await turns.pass();
     }
-    for (const key of old?.keys ?? []) {
-      if (--this.#running.get(key)!.sourceCount === 0) this.#remove(key);
+    for (const running of old?.targets ?? []) {
+      running.sources.delete(old!);
+      if (running.sources.size === 0) this.#remove(running);
       await turns.pass();
     }
-    for (const target of successors.values()) {
-      if (this.#acquire(target)) keys.push(target.key);
-      else isCut = true;
+    for (const [target, owner] of successors.values()) {
+      if (!this.#acquire(source, target, owner)) this.#markCut(source, owner);
       await turns.pass();
     }
-    if (isCut && this.#cutSourceCount === 0)
-      this.#deps.logger.warn("too many targets; raise -scrape.max-targets", { job: this.config.name });
-    this.#cutSourceCount += Number(isCut) - Number(old?.isCut ?? false);
-    if (keys.length > 0 || isCut) sources.set(name, { keys, isCut });
+    if (old) this.#cut.delete(old);
+    if (source.targets.size > 0 || this.#cut.has(source)) sources.set(name, source);
     else sources.delete(name);
   }
 
-  #acquire(target: Target): boolean {
-    const known = this.#running.get(target.key);
-    if (known) return ++known.sourceCount > 0;
-    if (!this.#hasRoom) return false;
-    this.#deps.targetRoom.add(this.config.tenant, 1);
-    const [loop, stop] = [new TargetLoop(target, this.#deps), new AbortController()];
-    this.#running.set(target.key, { loop, stop, sourceCount: 1 });
+  #acquire(source: Source, target: Target, owner: Owner): boolean {
+    const running = this.#running.get(target.key) ?? this.#start(target, owner);
+    if (running === undefined) return false;
+    running.sources.add(source);
+    source.targets.add(running);
+    return true;
+  }
+
+  /** If there is no room, a target displaces the newest one of an owner who has more. */
+  #start(target: Target, owner: Owner): Running | undefined {
+    const { targetRoom } = this.#deps;
+    if (!targetRoom.fits(1)) {
+      const other = targetRoom.richerThan(owner, 1)?.newest();
+      if (other === undefined) return undefined;
+      for (const source of other.sources) other.job.#markCut(source, other.loop.owner);
+      other.job.#remove(other);
+    }
+    const [loop, stop] = [new TargetLoop(target, owner, this.#deps), new AbortController()];
+    const running = { job: this, loop, stop, sources: new Set<Source>() };
+    targetRoom.set(owner, running, 1);
+    this.#running.set(target.key, running);
     this.#loops.spawn("target", () =>
       loop.run(stop.signal).catch((error: unknown) => {
         if (!stop.signal.aborted) throw error;
       }),
     );
-    return true;
+    return running;
   }
 
-  #remove(key: string): void {
-    this.#running.get(key)?.stop.abort();
-    this.#running.delete(key);
-    this.#deps.targetRoom.add(this.config.tenant, -1);
+  #remove(running: Running): void {
+    running.stop.abort();
+    for (const source of running.sources) source.targets.delete(running);
+    this.#running.delete(running.loop.target.key);
+    this.#deps.targetRoom.set(running.loop.owner, running, 0);
+  }
+
+  #markCut(source: Source, owner: Owner): void {
+    if (this.#cut.size === 0)
+      this.#deps.logger.warn("too many targets; raise -scrape.max-targets", { job: this.config.name });
+    this.#cut.set(source, owner);
   }
 
   #report(discovery: Discovery, problem: Problem | undefined): void {

@@ -1,6 +1,7 @@
-import { childController, Ledger } from "@hearth/runtime";
+import { childController } from "@hearth/runtime";
 
 import { ScrapeError, type Problem } from "../problem.ts";
+import { Shares, type Owner } from "./shares.ts";
 
 /** The memory of one profile, from its first byte until it is stored. */
 export interface Reservation extends Disposable {
@@ -10,58 +11,65 @@ export interface Reservation extends Disposable {
 }
 
 /**
- * Bounds the memory of profiles in flight. When it is full, the largest profile is given up rather
- * than the newest, so that targets which send a lot slowly cannot starve the others.
+ * Bounds the memory of profiles in flight. When it is full, whoever uses the most gives up its
+ * largest profile, so that targets which send a lot slowly cannot starve the others.
  */
 export class Buffers {
-  readonly #bytes: Ledger<AbortController>;
+  readonly #bytes: Shares<(error: ScrapeError) => void>;
 
   constructor(maxBytes: number) {
-    this.#bytes = new Ledger({ capacity: maxBytes });
+    this.#bytes = new Shares(maxBytes);
   }
 
   get usedBytes(): number {
     return this.#bytes.total;
   }
 
-  reserve(parent: AbortSignal): Reservation {
+  reserve(owner: Owner, parent: AbortSignal): Reservation {
     const controller = childController(parent);
+    const giveUp = (error: ScrapeError): void => {
+      this.#bytes.set(owner, giveUp, 0);
+      controller.abort(error);
+    };
     return {
       signal: controller.signal,
       resize: (sizeBytes) => {
         if (controller.signal.aborted) return;
-        this.#bytes.set(controller, sizeBytes);
-        while (this.#bytes.isOverdrawn) this.#dropLargest();
+        this.#bytes.set(owner, giveUp, sizeBytes);
+        while (!this.#bytes.fits(0)) this.#bytes.largest()!.largest()!(this.#overloaded());
       },
       [Symbol.dispose]: () => {
-        this.#bytes.set(controller, 0);
+        this.#bytes.set(owner, giveUp, 0);
         controller[Symbol.dispose]();
       },
     };
   }
 
-  #dropLargest(): void {
-    const largest = this.#bytes.largest()!;
-    this.#bytes.set(largest, 0);
-    largest.abort(
-      new ScrapeError({
-        reason: "overloaded",
-        message: `profiles in flight need more than ${this.#bytes.capacity} bytes, and this one was the largest`,
-        remedy: "raise -scrape.max-buffer-memory or add scrapers, and check that distributors accept pushes",
-      }),
-    );
+  #overloaded(): ScrapeError {
+    return new ScrapeError({
+      reason: "overloaded",
+      message: `profiles in flight need more than ${this.#bytes.capacity} bytes, and this job or namespace used the most`,
+      remedy: "raise -scrape.max-buffer-memory or add scrapers, and check that distributors accept pushes",
+    });
   }
 }
 
+export interface BaselineHolder {
+  readonly owner: Owner;
+  /** Forgets the baseline, and frees its room. */
+  dropBaseline(): void;
+}
+
 /**
- * Bounds the memory of baselines. A baseline that does not fit is refused. Evicting the oldest
- * instead would always hit the target that is scraped next, so that none would get a delta.
+ * Bounds the memory of baselines. One that does not fit displaces those of an owner who has more,
+ * or else is refused. Evicting the oldest instead would always hit the target that is scraped next,
+ * so that none would get a delta.
  */
 export class BaselineRoom {
-  readonly #bytes: Ledger<object>;
+  readonly #bytes: Shares<BaselineHolder>;
 
   constructor(maxBytes: number) {
-    this.#bytes = new Ledger({ capacity: maxBytes, ceiling: maxBytes / 8 });
+    this.#bytes = new Shares(maxBytes);
   }
 
   get usedBytes(): number {
@@ -69,10 +77,10 @@ export class BaselineRoom {
   }
 
   /** Frees a target's room, and takes room for its next baseline or returns why there is none. */
-  replace(target: object, sizeBytes: number): Problem | undefined {
-    this.#bytes.set(target, 0);
-    if (this.#bytes.fits(target, sizeBytes)) {
-      this.#bytes.set(target, sizeBytes);
+  replace(target: BaselineHolder, sizeBytes: number): Problem | undefined {
+    this.#bytes.set(target.owner, target, 0);
+    if (this.#makeRoom(target.owner, sizeBytes)) {
+      this.#bytes.set(target.owner, target, sizeBytes);
       return undefined;
     }
     return {
@@ -80,5 +88,15 @@ export class BaselineRoom {
       message: `allocations and waits are not stored, because there is no room for a baseline of ${sizeBytes} bytes: used=${this.usedBytes} limit=${this.#bytes.capacity}`,
       remedy: "raise -scrape.max-baseline-memory, of which one target may use an eighth, or add scrapers",
     };
+  }
+
+  #makeRoom(owner: Owner, sizeBytes: number): boolean {
+    if (sizeBytes > this.#bytes.capacity / 8) return false;
+    while (!this.#bytes.fits(sizeBytes)) {
+      const other = this.#bytes.richerThan(owner, sizeBytes)?.oldest();
+      if (other === undefined) return false;
+      other.dropBaseline();
+    }
+    return true;
   }
 }

@@ -14,13 +14,14 @@ import type { Target } from "../targets/target.ts";
 import type { BaselineRoom, Buffers, Reservation } from "./memory.ts";
 import { pushProfile } from "./push-profile.ts";
 import type { Replicas } from "./replicas.ts";
+import type { Owner } from "./shares.ts";
 import { nextSlotMs, recordingSeconds } from "./slots.ts";
 
 export interface LoopDeps {
   readonly job: JobConfig;
   readonly get: Get;
   readonly distributor: Transport;
-  readonly prepare: (task: ScrapeTask, tenant: string, signal: AbortSignal) => Promise<PreparedScrape>;
+  readonly prepare: (task: ScrapeTask, owner: Owner, signal: AbortSignal) => Promise<PreparedScrape>;
   readonly replicas: Pick<Replicas, "owns">;
   /** Whether other replicas may exist. */
   readonly isReplicated: boolean;
@@ -44,13 +45,15 @@ export interface LastScrape {
 /** Scrapes one target in every slot in which this replica is responsible for it. */
 export class TargetLoop {
   readonly target: Target;
+  readonly owner: Owner;
   /** Whether this replica was responsible when the current slot began. */
   isOwned: boolean;
   last: LastScrape | undefined;
   readonly #deps: LoopDeps;
   #baseline: TimedBaseline | undefined;
 
-  constructor(target: Target, deps: LoopDeps) {
+  constructor(target: Target, owner: Owner, deps: LoopDeps) {
+    this.owner = owner;
     this.target = target;
     this.#deps = deps;
     this.isOwned = deps.replicas.owns(deps.job.name, target.address);
@@ -58,6 +61,10 @@ export class TargetLoop {
 
   get problem(): Problem | undefined {
     return this.target.problem ?? this.last?.problem;
+  }
+
+  dropBaseline(): void {
+    this.#keep(undefined);
   }
 
   /** Rejects when `stop` aborts. */
@@ -89,7 +96,7 @@ export class TargetLoop {
     const { buffers, scrapes } = this.#deps;
     const prepared = Promise.withResolvers<void>();
     scrapes.spawn("scrape", async (shutdown) => {
-      using memory = buffers.reserve(shutdown);
+      using memory = buffers.reserve(this.owner, shutdown);
       try {
         const { profile, problem } = await this.#fetch(slotMs, memory, stop).finally(prepared.resolve);
         memory.resize(profile?.length ?? 0);
@@ -114,7 +121,7 @@ export class TargetLoop {
     const previous = hasGap ? undefined : this.#baseline;
     const { isCumulative } = this.target;
     const task = { body, maxSizeBytes: maxProfileBytes, timeMs: slotMs, isCumulative, previous };
-    const result = await prepare(task, job.tenant, memory.signal);
+    const result = await prepare(task, this.owner, memory.signal);
     if (result.type === "refused") throw new ScrapeError(result.problem);
     if (result.outcome !== undefined && result.outcome !== "delta")
       metrics.baselines.inc({ scrape_job: job.name, reason: hasGap ? "gap" : result.outcome });
@@ -132,7 +139,8 @@ export class TargetLoop {
       url.searchParams.set("seconds", String(seconds));
       timeoutMs += seconds * 1000;
     }
-    const limits = { timeoutMs, maxBytes: maxProfileBytes, reserve: (size: number) => memory.resize(size) };
+    const reserve = (sizeBytes: number): void => memory.resize(sizeBytes);
+    const limits = { timeoutMs, maxBytes: maxProfileBytes, owner: this.owner.group, reserve };
     using either = childController(stop);
     memory.signal.addEventListener("abort", () => either.abort(memory.signal.reason), { once: true });
     return await download(url, limits, this.#deps, either.signal);

@@ -32,7 +32,7 @@ export interface Target {
 }
 
 /** Together with `-scrape.max-targets`, this bounds the memory that discovery can fill. */
-const MAX_KEY_CHARACTERS = 4096;
+export const MAX_KEY_CHARACTERS = 4096;
 const ADDRESS = /^(?:[\w.-]+|\[[\da-f:.]+\])(?::\d+)?$/iu;
 const PARAMETER = "__param_";
 /** godeltaprof's endpoints subtract the previous scrape themselves. */
@@ -116,9 +116,12 @@ function defaultServiceName(values: ReadonlyMap<string, string>): string {
 
 function invalidUrl(values: ReadonlyMap<string, string>): Problem {
   const [scheme, address] = ["__scheme__", "__address__"].map((name) => values.get(name) ?? "");
+  const place = `${scheme}://${address}`;
+  const [start, end] = [place.indexOf("//"), place.lastIndexOf("@")];
+  const withoutCredentials = end > start ? `${place.slice(0, start)}//…${place.slice(end)}` : place;
   return {
     reason: "invalid_target",
-    message: `the scheme or the address is invalid: ${shorten(`${scheme}://${address}`.replace(/\/\/.*@/su, "//…@"))}`,
+    message: `the scheme or the address is invalid: ${shorten(withoutCredentials)}`,
     remedy: "use http or https, and give the address as host:port, without a path",
   };
 }

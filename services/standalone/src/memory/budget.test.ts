@@ -66,6 +66,14 @@ it.each([
   expect(budgetOf(mib, 64, `-target=${target}`).sizes.get(JOB_MEMORY)).toBe(want * MIB);
 });
 
+it.each([
+  { mib: 512, flag: "-target=all", want: { maxTargets: 4096, maxProfileBytes: 8 * MIB } },
+  { mib: 1024, flag: "-target=scraper", want: { maxTargets: 20_000, maxProfileBytes: 16 * MIB } },
+  { mib: 512, flag: "-scrape.max-targets=9000", want: { maxTargets: 9000 } },
+])("fits the scraper into $mib MiB with $flag", ({ mib, flag, want }) => {
+  expect(budgetOf(mib, 2, "-scrape.targets=a=a:1", flag).settings.scrape).toMatchObject(want);
+});
+
 it("prefers -memory-limit to the container's limit", () => {
   expect(budgetOf(4096, 8, "-memory-limit=512MiB").sizes).toEqual(budgetOf(512, 8).sizes);
 });

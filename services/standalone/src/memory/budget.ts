@@ -77,7 +77,14 @@ const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; 
   { flag: "validation.max-recording-size-bytes", service: "distributor", fraction: 1 / 4, unitBytes: 1 },
   { flag: "query-frontend.max-response-size", service: "query-frontend", fraction: 1 / 8, unitBytes: 1 },
   { flag: "symbolizer.index-memory", service: "compaction-worker", fraction: 1 / 2, unitBytes: 1 },
+  { flag: "scrape.max-profile-size", service: "scraper", fraction: 1 / 32, unitBytes: 1 },
 ];
+
+/**
+ * We allow a scrape target for this much memory, and twice as many in a process that only scrapes.
+ * A target takes far less, unless it has the longest labels and an open connection.
+ */
+const MEMORY_PER_TARGET_BYTES = 64 * 1024;
 
 /** Below this limit, heaps are kept small, although queries can then take twice the CPU time. */
 const TIGHT_BYTES = 1024 * MIB;
@@ -142,13 +149,20 @@ export function planBudget(
     choose(flag, Math.min(Math.max(bytes, MIN_JOB_BYTES), settings.get(flag)));
   }
 
+  const counts = [...threads];
+  if (runs("scraper") && !givenFlags.has("scrape.max-targets")) {
+    const factor = targets.every((target) => target === "scraper") ? 2 : 1;
+    const most = Math.floor((factor * dataBytes) / MEMORY_PER_TARGET_BYTES);
+    counts.push(["scrape.max-targets", Math.min(most, given.scrape.maxTargets)]);
+  }
+
   const isTight = limits.memoryBytes < TIGHT_BYTES;
   const threadHeap = {
     isTight,
     semiSpaceBytes: isTight ? 2 * MIB : 4 * MIB,
     maxOldBytes: limits.memoryBytes / 2,
   };
-  return { ...limits, settings: settings.with([...sizes, ...threads]), sizes, threads, threadHeap };
+  return { ...limits, settings: settings.with([...sizes, ...counts]), sizes, threads, threadHeap };
 }
 
 /**

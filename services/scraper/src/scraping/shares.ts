@@ -1,0 +1,68 @@
+import { Ledger } from "@hearth/runtime";
+
+/** The party that a target belongs to. */
+export interface Owner {
+  readonly tenant: string;
+  /** The job, and for a pod also its namespace. No two tenants have the same group. */
+  readonly group: string;
+}
+
+/**
+ * Divides a capacity among tenants, and each tenant's part among its groups. Anybody may use what
+ * is free, but has to give it back when somebody with less needs it.
+ */
+export class Shares<Item> {
+  readonly #tenants: Ledger;
+  readonly #groups = new Map<string, Ledger>();
+  readonly #items = new Map<string, Ledger<Item>>();
+
+  constructor(capacity: number) {
+    this.#tenants = new Ledger({ capacity });
+  }
+
+  get capacity(): number {
+    return this.#tenants.capacity;
+  }
+
+  get total(): number {
+    return this.#tenants.total;
+  }
+
+  fits(amount: number): boolean {
+    return this.total + amount <= this.capacity;
+  }
+
+  /** Replaces what is recorded for an item. An amount of 0 removes the item. */
+  set({ tenant, group }: Owner, item: Item, amount: number): void {
+    const groups = this.#groups.get(tenant) ?? new Ledger();
+    const items = this.#items.get(group) ?? new Ledger<Item>();
+    items.set(item, amount);
+    groups.set(group, items.total);
+    this.#tenants.set(tenant, groups.total);
+    if (items.total > 0) this.#items.set(group, items);
+    else this.#items.delete(group);
+    if (groups.total > 0) this.#groups.set(tenant, groups);
+    else this.#groups.delete(tenant);
+  }
+
+  /** Returns the items of the largest group of the largest tenant. */
+  largest(): Ledger<Item> | undefined {
+    return this.#largestOf(this.#tenants.largest());
+  }
+
+  /**
+   * Returns the items of the group that has to make room if `owner` needs `amount` more. Only
+   * those who would still have more than `owner` do, so room never moves back and forth.
+   */
+  richerThan({ tenant, group }: Owner, amount: number): Ledger<Item> | undefined {
+    const tenants = this.#tenants;
+    const richest = tenants.largest() ?? tenant;
+    if (tenants.usedBy(richest) > tenants.usedBy(tenant) + amount) return this.#largestOf(richest);
+    const items = this.#largestOf(tenant);
+    return items && items.total > (this.#items.get(group)?.total ?? 0) + amount ? items : undefined;
+  }
+
+  #largestOf(tenant = ""): Ledger<Item> | undefined {
+    return this.#items.get(this.#groups.get(tenant)?.largest() ?? "");
+  }
+}

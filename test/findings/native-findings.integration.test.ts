@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
 import { runHearth } from "../rebuild/rebuild-command.ts";
-import { LIST_BINARIES } from "../support/native-binaries.ts";
+import { LIST_BINARIES, nativeFrames, pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
@@ -88,6 +88,24 @@ describe("a release whose native code is slower", () => {
 
       await tenant.call("debuginfo.v1alpha1.DebuginfoService/DeleteDebuginfo", { gnuBuildId: buildId });
       await waitForSummary(/shop!0x…/u);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "gets no names from the files of a deleted tenant",
+    async () => {
+      const client = { url: server.url, tenant: "leaving" };
+      await uploadDebugInfo(client, buildId, fixtureFile("c-gcc-fixed"));
+      await pushNative(client, { filename: "shop", buildId, timeMs: START_MS, address: 0x401050 });
+      await waitUntil(async () => (await nativeFrames(client, START_MS)).includes("checkout"), {
+        timeoutMs: TIMEOUT_MS / 4,
+        what: () => "the frames have names",
+      });
+      await new Tenant(server.url, client.tenant).delete({ reason: "the customer has left" }, "DeleteTenant");
+      const timeMs = Date.now() + 1;
+      await pushNative(client, { filename: "shop", buildId, timeMs, address: 0x401050 });
+      expect(await nativeFrames(client, timeMs)).toEqual(["main", "shop!0x401050"]);
     },
     TIMEOUT_MS,
   );

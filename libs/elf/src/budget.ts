@@ -12,6 +12,7 @@ const FREE_STEPS = 1 << 20;
 export class Budget implements Memory {
   readonly #limitBytes: number;
   #usedBytes = 0;
+  #inputBytes = 0;
   #stepsLeft = FREE_STEPS;
 
   constructor(limitBytes: number) {
@@ -20,6 +21,11 @@ export class Budget implements Memory {
 
   get freeBytes(): number {
     return this.#limitBytes - this.#usedBytes;
+  }
+
+  /** The size of the parts of the file that have been read. */
+  get inputBytes(): number {
+    return this.#inputBytes;
   }
 
   /** @throws {ResourceExhaustedError} if there is not enough memory left. */
@@ -37,6 +43,7 @@ export class Budget implements Memory {
   /** Takes the memory for a part of the file, and allows the work of reading it. */
   takeInput(sizeBytes: number): void {
     this.take(sizeBytes);
+    this.#inputBytes += sizeBytes;
     this.#stepsLeft += sizeBytes * STEPS_PER_BYTE;
   }
 

@@ -72,6 +72,7 @@ export class QueryFrontendService implements AsyncDisposable {
       checks: new CheckRunner({
         ...measured,
         store: new StoredFindings({ ...deps, openObjectStore: deps.openBucket }),
+        tenantDeletedMs: (tenant, signal) => deps.tenantDeletions.tenantDeletedMs(tenant, signal),
         lastDeletion: (tenants, signal) => deps.tenantDeletions.lastNumber(tenants, signal),
       }),
       metadata: deps.metadata,

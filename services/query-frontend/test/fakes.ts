@@ -197,6 +197,7 @@ export function testFrontend(
         clock,
         random: seededRandom(1),
       }),
+      tenantDeletedMs: (tenant, signal) => tenantDeletions.tenantDeletedMs(tenant, signal),
       lastDeletion: (tenants, signal) => tenantDeletions.lastNumber(tenants, signal),
       openBucket: async () => bucket,
       metrics,

@@ -21,7 +21,7 @@ import { readGo, type GoCode } from "../go/read-go.ts";
 import type { Demangler } from "../names/demangler.ts";
 import { ShortNames } from "../names/short-names.ts";
 import type { RangeSource } from "../range-source.ts";
-import { writePages } from "./write-pages.ts";
+import { writePages, type Coverage } from "./write-pages.ts";
 
 export interface IndexOptions {
   readonly demangle: Demangler;
@@ -35,6 +35,7 @@ export interface IndexOptions {
 
 export interface BuiltIndex {
   readonly bytes: Buffer<ArrayBuffer>;
+  readonly coverage: Coverage;
   /** Whether most of the named code has files, lines and inlined calls. */
   readonly hasLines: boolean;
   /** Why some of the file was not used. It reads as the end of a sentence about the file. */
@@ -48,6 +49,9 @@ export interface BuiltIndex {
 /** More code than this outside of Go's tables means that the binary has C code with DWARF. */
 const MAX_FOREIGN_BYTES = 1024;
 const MAX_CODE_RANGES = 64;
+/** Demangling makes real names a few times longer, but crafted ones 2,000 times. */
+const DEMANGLED_PER_BYTE = 16;
+const FREE_DEMANGLED_CHARACTERS = 16 << 20;
 
 /**
  * Turns an ELF file into an index. Damaged parts of the file are left out. If the file does not fit
@@ -93,16 +97,20 @@ class IndexBuild {
     await this.#unlessDamaged(() => symbols.readMiniDebugInfo(elf));
     symbols.finish();
     const go = this.#options.namesOnly ? undefined : await this.#readLines();
-    const names = new ShortNames(this.#options.demangle);
-    const { pages, namedBytes, bytesWithLines } = writePages(map, (text, id) =>
+    const maxCharacters = FREE_DEMANGLED_CHARACTERS + DEMANGLED_PER_BYTE * map.budget.inputBytes;
+    const names = new ShortNames(this.#options.demangle, maxCharacters);
+    const { pages, coverage, namedBytes, bytesWithLines } = writePages(map, (text, id) =>
       withoutGoShapes(go?.names.has(id) ? text : names.of(text)),
     );
     if (namedBytes === 0 && this.#missingSupplement === undefined)
       throw new InvalidArgumentError(this.#problem ?? "the file has neither symbols nor debug information");
     return {
       bytes: encodeIndex({ base: map.base, segments: codeSegmentsOf(elf) }, pages),
+      coverage,
       hasLines: bytesWithLines > namedBytes / 2,
-      problem: this.#problem,
+      problem:
+        this.#problem ??
+        (names.isExhausted ? "some names stay mangled, because they grow too long" : undefined),
       missingSupplement: this.#missingSupplement,
       isOverBudget: false,
     };

@@ -10,7 +10,16 @@ const PAGE_BYTES = 256 << 10;
 const MAX_NAME_LENGTH = 1024;
 const UNNAMED_CALL = "[inlined]";
 
+/** How much an index knows about a binary. */
+export interface Coverage {
+  /** The number of distinct names of functions, without inlined calls. */
+  readonly functionCount: number;
+  /** The number of pieces of code that have a source file and a line. */
+  readonly lineCount: number;
+}
+
 export interface Pages {
+  readonly coverage: Coverage;
   readonly pages: readonly EncodedPage[];
   /** The bytes of code that have a name, and those that also have a source file. */
   readonly namedBytes: number;
@@ -26,12 +35,16 @@ const decoder = new TextDecoder();
 export function writePages(map: CodeMap, shorten: NameShortener): Pages {
   const builder = new PageBuilder(map, shorten);
   const totals = { namedBytes: 0, bytesWithLines: 0 };
+  let lineCount = 0;
   // A span is written when the next one starts, because a later visit may replace it.
   let [start, symbol, call, file, line] = [0, 0, 0, 0, 0];
   map.forEachSpan((offset, nextSymbol, nextCall, nextFile, nextLine) => {
     if (offset > start && builder.add(start, symbol, call, file, line)) {
       totals.namedBytes += offset - start;
-      if (file !== 0) totals.bytesWithLines += offset - start;
+      if (file !== 0) {
+        totals.bytesWithLines += offset - start;
+        lineCount++;
+      }
     }
     start = offset;
     symbol = nextSymbol;
@@ -40,16 +53,23 @@ export function writePages(map: CodeMap, shorten: NameShortener): Pages {
     line = nextLine;
   });
   builder.add(start, 0, 0, 0, 0);
-  return { pages: builder.finish(), ...totals };
+  return {
+    pages: builder.finish(),
+    coverage: { functionCount: builder.functionCount, lineCount },
+    ...totals,
+  };
 }
 
 class PageBuilder {
+  functionCount = 0;
   readonly #map: CodeMap;
   readonly #shorten: NameShortener;
   readonly #pages: EncodedPage[] = [];
   readonly #writer = new PageWriter();
   /** The short name of each name, as another string of the map. */
   readonly #shortNames: Uint32Array;
+  /** Whether each string of the map has been counted as the name of a function. */
+  readonly #isCounted: Uint8Array;
   /** Numbers the calls of the current page, by their call in the map and their symbol. */
   #calls = callNumbers();
   readonly #strings = new Map<number, number>();
@@ -58,6 +78,7 @@ class PageBuilder {
     this.#map = map;
     this.#shorten = shorten;
     this.#shortNames = map.budget.uint32(map.strings.count);
+    this.#isCounted = map.budget.uint8(map.strings.count);
   }
 
   /** Adds a row, and returns whether its code has a name. */
@@ -106,6 +127,8 @@ class PageBuilder {
   #function(name: number): number {
     const known = this.#calls.find(0, name);
     if (known >= 0) return known;
+    if (this.#isCounted[name] === 0) this.functionCount++;
+    this.#isCounted[name] = 1;
     this.#writer.addCall(0, this.#string(this.#shortName(name)), this.#string(name), 0, 0);
     return this.#calls.intern(0, name);
   }

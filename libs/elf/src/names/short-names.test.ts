@@ -59,3 +59,10 @@ it("keeps a name that would expand without end mangled, and goes on with the nex
   expect(demangle(Buffer.from(crafted))).toBeUndefined();
   expect([names.of(crafted), names.of("_ZN3FooD2Ev")]).toEqual([crafted, "Foo::~Foo"]);
 });
+
+it("keeps names mangled once the demangler has written too much", () => {
+  const pairs = Array.from({ length: 9 }, (_, i) => `S_IS${i}_S${i}_E`);
+  const growing = `_Z1f1pIiiE${pairs.join("")}`;
+  const names = new ShortNames(demangle, 10 * growing.length);
+  expect([names.of(growing), names.of(growing), names.isExhausted]).toEqual(["f", growing, true]);
+});

@@ -16,14 +16,24 @@ const QUALIFIERS = /(?: (?:const|volatile|restrict|&&?))*/uy;
 const ANONYMOUS = "(anonymous namespace)";
 /** Each failure takes a while, so a file with many crafted names keeps the rest mangled. */
 const MAX_FAILURES = 8;
+/** No index keeps this much of a name. The rest would take quadratic time to shorten. */
+const MAX_SHORT_LENGTH = 2048;
 
 /** Shortens the names of one file. */
 export class ShortNames {
   readonly #demangle: Demangler;
   #failureCount = 0;
+  #charactersLeft: number;
 
-  constructor(demangle: Demangler) {
+  /** @param maxCharacters - how much the demangler may read and write in all. */
+  constructor(demangle: Demangler, maxCharacters = Infinity) {
     this.#demangle = demangle;
+    this.#charactersLeft = maxCharacters;
+  }
+
+  /** Whether further names stay mangled, because the earlier ones were too much work. */
+  get isExhausted(): boolean {
+    return this.#failureCount >= MAX_FAILURES || this.#charactersLeft <= 0;
   }
 
   /** Returns the name to show for a symbol, or for a name from DWARF. */
@@ -44,9 +54,10 @@ export class ShortNames {
   }
 
   #tryDemangling(name: string | undefined): string | undefined {
-    if (name === undefined || this.#failureCount >= MAX_FAILURES) return undefined;
+    if (name === undefined || this.isExhausted) return undefined;
     const full = this.#demangle(Buffer.from(name, "latin1"));
     if (full === undefined) this.#failureCount++;
+    this.#charactersLeft -= name.length + (full?.length ?? 0);
     // The demangler returns a name that it cannot parse without the leading underscore.
     return full === name.slice(1) ? undefined : full;
   }
@@ -61,7 +72,7 @@ function withoutCloneSuffixes(symbol: string): string {
 /** Removes the template arguments, parameters, qualifiers and tags from a C++ name. */
 function withoutArguments(name: string): string {
   let short = "";
-  for (let at = 0; at < name.length;) {
+  for (let at = 0; at < name.length && short.length < MAX_SHORT_LENGTH;) {
     const character = name[at]!;
     const kept = character === "o" ? operatorAt(name, at) : name.startsWith(ANONYMOUS, at) ? ANONYMOUS : "";
     if (kept !== "" || !"<([".includes(character)) {

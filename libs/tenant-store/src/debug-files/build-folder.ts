@@ -41,7 +41,7 @@ const recordSchema = z.object({
   hasFailed: z.boolean(),
   /** This is set once all parts are stored and the file has passed validation. */
   content: z.object({ uploadId: z.ulid(), sizeBytes: z.int() }).optional(),
-  /** The ID of the finished upload that this one may replace. */
+  /** The ID of the upload that was stored when this one began. */
   replaces: z.ulid().optional(),
 });
 
@@ -55,6 +55,8 @@ const indexedSchema = z.object({
   exceededBytes: z.int().optional(),
   /** Present if the result is provisional: the failures so far, and when to try again. */
   retry: z.object({ count: z.int(), atMs: z.int() }).optional(),
+  /** How much the index knows, which decides between two files for one binary. */
+  coverage: z.object({ functionCount: z.int(), lineCount: z.int() }).optional(),
   index: z.object({ id: z.ulid(), sizeBytes: z.int() }).optional(),
 });
 
@@ -73,6 +75,15 @@ export interface FolderEntry extends ObjectInfo {
 /** Returns the ID of the upload that wrote a part, or undefined if the object is not a part. */
 export function uploadOf({ name }: Pick<FolderEntry, "name">): string | undefined {
   return /^(\w{26})\.\d+$/u.exec(name)?.[1];
+}
+
+/** Returns the name of the record of a finished upload that may replace the stored one. */
+export function candidateName(uploadId: string): string {
+  return `candidate-${uploadId}.json`;
+}
+
+export function isCandidate({ name }: Pick<FolderEntry, "name">): boolean {
+  return name.startsWith("candidate-");
 }
 
 export function indexName(id: string): string {
@@ -212,7 +223,8 @@ export class BuildFolder extends FolderReader {
     const names = entries.map(({ name }) => name);
     if (names.includes(FINISHED)) await this.#removeIndexRequests();
     const records = [PENDING, FINISHED, INDEXED].filter((name) => names.includes(name));
-    for (const name of new Set([...records, ...names]))
+    const candidates = names.filter((name) => isCandidate({ name }));
+    for (const name of new Set([...candidates, ...records, ...names]))
       await this.#bucket.delete(this.prefix + name, this.signal);
   }
 

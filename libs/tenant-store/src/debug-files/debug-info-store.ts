@@ -9,10 +9,10 @@ import {
 } from "@hearth/object-store";
 import { deadline, mapAhead, UlidFactory, type Clock, type Random } from "@hearth/runtime";
 
-import { BuildFolder, FINISHED, PENDING, USED, type UploadRecord } from "./build-folder.ts";
+import { BuildFolder, candidateName, FINISHED, PENDING, USED, type UploadRecord } from "./build-folder.ts";
 import { readIndexState, type IndexState } from "./index-state.ts";
 import { QuotaShare, type QuotaScope } from "./quota.ts";
-import { decline, isBetter, mayBeBetter } from "./replacement.ts";
+import { decline, mayReplace, refusalOf } from "./replacement.ts";
 
 /**
  * An upload must be finished within this time. The sweep relies on this limit when it removes the
@@ -79,9 +79,10 @@ export class DebugInfoStore {
     // opposite order we could miss both records.
     const found = await folder.read(PENDING);
     const stored = await folder.read(FINISHED);
-    if (stored && !(await mayBeBetter(folder, stored, file))) return "exists";
+    const refusal = stored && (await refusalOf(folder, stored, file));
+    if (refusal) return refusal;
     const replaces = stored?.content?.uploadId;
-    const pending = found?.replaces === replaces ? found : undefined;
+    const pending = Boolean(found?.replaces) === Boolean(replaces) ? found : undefined;
     const nowMs = this.#deps.clock.nowMs();
     const failureCount = pending?.failureCount ?? 0;
     const mayRetry = pending?.hasFailed === true && failureCount < MAX_QUICK_ATTEMPTS;
@@ -143,7 +144,7 @@ export class DebugInfoStore {
   }
 
   /**
-   * Makes the received file permanent, unless the stored one is at least as good.
+   * Makes the received file permanent. If one is stored already, the indexer decides between them.
    *
    * @throws {NotFoundError} if no upload is pending.
    * @throws {FailedPreconditionError} if no file was received, or the upload is already finished.
@@ -160,26 +161,23 @@ export class DebugInfoStore {
     }
     const finished = { ...pending, finishedUnixMs: this.#deps.clock.nowMs() };
     const stored = pending.replaces === undefined ? undefined : await folder.read(FINISHED);
-    if (stored && !(await isBetter(folder, stored, pending))) {
+    if (stored && !(await mayReplace(folder, stored, pending))) {
       await decline(folder, pending.file);
-      // A repeated call may have stored this very upload in the meantime.
-      const isStored = (await folder.read(FINISHED))?.content?.uploadId === pending.content.uploadId;
-      return folder.remove([{ name: PENDING }, ...(isStored ? [] : parts)]);
+      return folder.remove([{ name: PENDING }, ...parts]);
     }
-    await folder.write(FINISHED, finished, { replaces: Boolean(stored) });
+    await folder.write(stored ? candidateName(pending.content.uploadId) : FINISHED, finished, {
+      replaces: false,
+    });
     const bucket = await this.#deps.openObjectStore();
     await bucket.put(indexRequestKey(build, this.#ulids.next()), new Uint8Array(0), {}, signal);
     this.onUploaded();
-    await folder.remove([
-      { name: PENDING },
-      ...(pending.replaces ? await folder.partsOf(pending.replaces) : []),
-    ]);
+    await folder.remove([{ name: PENDING }]);
   }
 
   /** Returns whether a file is stored for the build ID, and how indexing it ended. */
   async state(build: BuildLocation, signal: AbortSignal): Promise<IndexState> {
     const bucket = await this.#deps.openObjectStore();
-    const found = await readIndexState(bucket, build, signal);
+    const found = await readIndexState(bucket, { ...build, tenantDeletedMs: 0 }, signal);
     if (found.state === "missing") return found;
     return (await this.#isDeleted(new BuildFolder(bucket, build, signal), build, signal))
       ? { state: "missing" }
@@ -231,7 +229,7 @@ export class DebugInfoStore {
     if (await this.#isDeleted(folder, build, signal)) return undefined;
     const pending = await folder.read(PENDING);
     const stored = await folder.read(FINISHED);
-    if (stored && stored.content?.uploadId !== pending?.replaces) {
+    if (stored && pending?.replaces === undefined) {
       throw new FailedPreconditionError(
         `the upload is already finished: gnu_build_id=${build.buildId}; to replace the file, call DeleteDebuginfo first`,
       );

@@ -40,14 +40,15 @@ export async function listBuildIds(
   return buildIds;
 }
 
+/** A file whose upload began before `tenantDeletedMs` counts as missing. */
 export async function readIndexState(
   bucket: BucketReader,
-  build: BuildLocation,
+  build: BuildLocation & { readonly tenantDeletedMs: number },
   signal: AbortSignal,
 ): Promise<IndexState> {
   const folder = new FolderReader(bucket, build, signal);
   const upload = await folder.read(FINISHED);
-  if (!upload) return { state: "missing" };
+  if (!upload || upload.startedUnixMs < build.tenantDeletedMs) return { state: "missing" };
   return (await folder.indexed(upload)) ?? { state: "indexing", uploadedUnixMs: upload.finishedUnixMs ?? 0 };
 }
 

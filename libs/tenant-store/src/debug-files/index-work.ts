@@ -11,16 +11,22 @@ import {
   type BuildLocation,
   type ObjectStore,
 } from "@hearth/object-store";
+import { ulidTimeMs } from "@hearth/runtime";
 
 import {
   BuildFolder,
+  candidateName,
   FINISHED,
   INDEXED,
   indexName,
+  isCandidate,
   isIndex,
+  uploadOf,
   type Content,
   type IndexRecord,
+  type UploadRecord,
 } from "./build-folder.ts";
+import { decline, isBetter } from "./replacement.ts";
 import { listFolders } from "./sweep.ts";
 
 export interface IndexRequest extends BuildLocation {
@@ -44,14 +50,19 @@ const ATTEMPT = "indexing-";
 const WAITS_FOR = "waits-for-";
 const EXCEEDED = "exceeded-";
 const RETRY_AT = "retry-at-";
-const MAX_LISTED_REQUESTS = 10_000;
+/** The limit is per tenant, so that one with many requests cannot hide those of the others. */
+const MAX_LISTED_REQUESTS = 1000;
 
 export async function listIndexRequests(bucket: ObjectStore, signal: AbortSignal): Promise<IndexRequest[]> {
   const requests: IndexRequest[] = [];
-  for await (const entry of bucket.list(INDEX_REQUESTS_PREFIX, {}, signal)) {
-    const key = entry.type === "object" ? entry.key : "";
-    const build = parseIndexRequestKey(key);
-    if (build && requests.push({ ...build, key }) === MAX_LISTED_REQUESTS) break;
+  for await (const tenant of bucket.list(INDEX_REQUESTS_PREFIX, { delimiter: "/" }, signal)) {
+    if (tenant.type !== "prefix") continue;
+    const endCount = requests.length + MAX_LISTED_REQUESTS;
+    for await (const entry of bucket.list(tenant.prefix, {}, signal)) {
+      const key = entry.type === "object" ? entry.key : "";
+      const build = parseIndexRequestKey(key);
+      if (build && requests.push({ ...build, key }) === endCount) break;
+    }
   }
   return requests;
 }
@@ -70,7 +81,7 @@ export async function findUnindexed(
     const isOutdated = (find(INDEXED)?.modifiedUnixMs ?? -1) < finished.modifiedUnixMs;
     const hasMoreMemory = Number(find(EXCEEDED)?.name.slice(EXCEEDED.length)) < memoryBytes;
     files.set(buildId, {
-      isDue: isOutdated || hasMoreMemory,
+      isDue: isOutdated || hasMoreMemory || entries.some(isCandidate),
       retryMs: Number(find(RETRY_AT)?.name.slice(RETRY_AT.length)),
       supplement: find(WAITS_FOR)?.name.slice(WAITS_FOR.length),
     });
@@ -81,6 +92,15 @@ export async function findUnindexed(
   });
 }
 
+/** The upload that is indexed next in its folder. */
+interface Work {
+  readonly content: Content;
+  readonly earlier?: IndexRecord | undefined;
+  /** This is set unless the upload is the stored one. */
+  readonly candidate?: UploadRecord;
+  readonly isLast: boolean;
+}
+
 /** The right to index one upload. */
 export class IndexClaim {
   readonly content: Content;
@@ -88,26 +108,28 @@ export class IndexClaim {
   readonly crashCount: number;
   /** The result of the previous attempt, if there was one. */
   readonly earlier: IndexRecord | undefined;
+  /** Whether no other upload of the binary waits to be indexed. */
+  readonly isLast: boolean;
+  readonly #candidate: UploadRecord | undefined;
   readonly #bucket: ObjectStore;
   readonly #build: BuildLocation;
   readonly #lease: Lease;
 
-  private constructor(
-    bucket: ObjectStore,
-    build: BuildLocation,
-    content: Content,
-    lease: Lease,
-    earlier?: IndexRecord,
-  ) {
+  private constructor(bucket: ObjectStore, build: BuildLocation, work: Work, lease: Lease) {
     this.#bucket = bucket;
     this.#build = build;
-    this.content = content;
-    this.earlier = earlier;
+    this.content = work.content;
+    this.earlier = work.earlier;
+    this.isLast = work.isLast;
+    this.#candidate = work.candidate;
     this.crashCount = lease.holders.length;
     this.#lease = lease;
   }
 
-  /** Returns `done` if the file needs no new index, and `busy` if another worker is building it. */
+  /**
+   * Claims the stored file if it needs a new index, and otherwise the oldest candidate. Returns
+   * `done` if there is nothing to index, and `busy` if another worker is doing it.
+   */
   static async take(
     bucket: ObjectStore,
     build: BuildLocation,
@@ -118,29 +140,68 @@ export class IndexClaim {
     const entries = await folder.entries();
     const upload = await folder.read(FINISHED);
     if (!upload?.content) return "done";
-    const indexed = await folder.indexed(upload);
-    const isRetryDue = (indexed?.retry?.atMs ?? Infinity) <= rules.nowMs;
-    if (indexed && !isRetryDue && (indexed.exceededBytes ?? Infinity) >= rules.memoryBytes) {
-      const buildId = indexed.missingSupplement;
-      if (!buildId || !(await new BuildFolder(bucket, { ...build, buildId }, signal).has(FINISHED)))
-        return "done";
+    const earlier = await folder.indexed(upload);
+    const candidates = entries.filter(isCandidate);
+    let work: Work = { content: upload.content, earlier, isLast: candidates.length === 0 };
+    if (earlier && !(await isOutdated(earlier, rules, { bucket, build }, signal))) {
+      if (candidates.length === 0) return "done";
+      const candidate = await folder.read(candidates[0]!.name);
+      if (!candidate?.content) return "busy";
+      work = { content: candidate.content, candidate, isLast: candidates.length === 1 };
     }
-    const { content } = upload;
-    const lease = new Lease(bucket, `${debugInfoFolder(build)}${ATTEMPT}${content.uploadId}-`, entries);
+    const lease = new Lease(bucket, `${debugInfoFolder(build)}${ATTEMPT}${work.content.uploadId}-`, entries);
     if (lease.isRenewedAfter(rules.nowMs - rules.staleMs) || !(await lease.take(signal))) return "busy";
-    return new IndexClaim(bucket, build, content, lease, indexed);
+    return new IndexClaim(bucket, build, work, lease);
   }
 
   /**
-   * Stores the outcome, and removes all that earlier attempts have left. If the file was deleted or
-   * replaced meanwhile, nothing is stored.
+   * Stores the outcome, and removes all that earlier attempts have left. A candidate replaces the
+   * stored file if its outcome is better, and is removed otherwise.
    *
    * @param id - a new ULID for the index.
+   * @returns false if nothing was stored, which also happens if the file was deleted meanwhile.
    */
-  async finish({ bytes, ...facts }: IndexOutcome, id: string, signal: AbortSignal): Promise<void> {
+  async finish(outcome: IndexOutcome, id: string, signal: AbortSignal): Promise<boolean> {
     const folder = new BuildFolder(this.#bucket, this.#build, signal);
     const { uploadId } = this.content;
-    if ((await folder.read(FINISHED))?.content?.uploadId !== uploadId) return this.release(signal);
+    const stored = await folder.read(FINISHED);
+    const record = { name: candidateName(uploadId) };
+    if (stored?.content?.uploadId === uploadId) {
+      await this.#store(folder, outcome, id);
+      // A crash can leave the record of a candidate that has won.
+      if (this.#candidate) await folder.remove([record]);
+      return true;
+    }
+    const rival = stored && (await folder.indexed(stored));
+    if (!this.#candidate || !rival || !(await folder.has(record.name))) {
+      await this.release(signal);
+      return false;
+    }
+    if (isBetter(outcome, rival)) {
+      await this.#store(folder, outcome, id, this.#candidate);
+      await folder.remove([record, ...(await folder.partsOf(rival.uploadId))]);
+      return true;
+    }
+    // A file that ran out of time or memory may be offered again.
+    if (!outcome.retry) await decline(folder, this.#candidate.file);
+    const isOwn = (entry: { name: string }): boolean =>
+      uploadOf(entry) === uploadId || entry.name.startsWith(ATTEMPT + uploadId);
+    await folder.remove([record, ...(await folder.entries()).filter(isOwn)]);
+    return false;
+  }
+
+  /** Gives the file back without counting the attempt. */
+  release(signal: AbortSignal): Promise<void> {
+    return this.#lease.release(signal);
+  }
+
+  /** @param winner - becomes the stored file as soon as its index is in the bucket. */
+  async #store(
+    folder: BuildFolder,
+    { bytes, ...facts }: IndexOutcome,
+    id: string,
+    winner?: UploadRecord,
+  ): Promise<void> {
     const earlier = await folder.entries();
     const marks = [
       ...(facts.missingSupplement === undefined ? [] : [WAITS_FOR + facts.missingSupplement]),
@@ -149,21 +210,28 @@ export class IndexClaim {
     ];
     for (const name of marks) await folder.touch(name);
     // A provisional result is never better than the index that queries already use.
-    const { state, index } =
+    const { state, coverage, index } =
       facts.retry && this.earlier?.index
         ? this.earlier
-        : { state: facts.state, index: bytes && { id, sizeBytes: bytes.length } };
+        : { ...facts, index: bytes && { id, sizeBytes: bytes.length } };
     if (bytes && index?.id === id) await folder.writeIndex(id, bytes);
-    await folder.write(INDEXED, { ...facts, uploadId, state, index });
+    // Until the next write, the file counts as new and being indexed, which queries wait for.
+    if (winner) await folder.write(FINISHED, { ...winner, finishedUnixMs: ulidTimeMs(id) });
+    await folder.write(INDEXED, { ...facts, uploadId: this.content.uploadId, state, coverage, index });
     const kept = new Set([...marks, indexName(index?.id ?? id)]);
     const isLeftover = (entry: { name: string }): boolean =>
       isIndex(entry) ||
       [ATTEMPT, WAITS_FOR, EXCEEDED, RETRY_AT].some((start) => entry.name.startsWith(start));
     await folder.remove(earlier.filter((entry) => isLeftover(entry) && !kept.has(entry.name)));
   }
+}
 
-  /** Gives the file back without counting the attempt. */
-  release(signal: AbortSignal): Promise<void> {
-    return this.#lease.release(signal);
-  }
+async function isOutdated(
+  { retry, exceededBytes = Infinity, missingSupplement: buildId }: IndexRecord,
+  { nowMs, memoryBytes }: IndexerRules,
+  { bucket, build }: { readonly bucket: ObjectStore; readonly build: BuildLocation },
+  signal: AbortSignal,
+): Promise<boolean> {
+  if ((retry?.atMs ?? Infinity) <= nowMs || exceededBytes < memoryBytes) return true;
+  return buildId !== undefined && new BuildFolder(bucket, { ...build, buildId }, signal).has(FINISHED);
 }

@@ -1,39 +1,63 @@
 /*
  * Agents upload the binaries that they see, which are often stripped, and a build pipeline may send
- * the debug file later. An offer does not say what a file contains, so we accept any offer that may
- * be better than the stored file, and compare the two when it has arrived.
+ * the debug file later. Neither an offer nor the names of its sections prove what a file contains.
+ * So a further file is only a candidate, and the stored one stays until the candidate's index has
+ * turned out to be better.
  */
 import { hash } from "node:crypto";
-import { Detail, detailOf, readElf } from "@hearth/elf";
+import { readBuildIds, readElf } from "@hearth/elf";
 import { InvalidArgumentError } from "@hearth/errors";
 
-import type { BuildFolder, UploadRecord } from "./build-folder.ts";
+import { isCandidate, type BuildFolder, type IndexRecord, type UploadRecord } from "./build-folder.ts";
 
 type Offer = UploadRecord["file"];
+type Result = Pick<IndexRecord, "coverage" | "missingSupplement" | "exceededBytes" | "retry">;
 
 const DECLINED = "declined-";
 const MAX_DECLINED = 16;
+const MAX_CANDIDATES = 4;
+/** Two honest files for one binary may disagree about a few of its functions or lines. */
+const TOLERANCE = 0.9;
 
-/** Returns whether an offered file is worth uploading, although `stored` exists. */
-export async function mayBeBetter(folder: BuildFolder, stored: UploadRecord, offer: Offer): Promise<boolean> {
-  if (isSameOffer(offer, stored.file)) return false;
-  if (offer.otelFileId !== "" && (await folder.has(declinedName(offer)))) return false;
-  const state = (await folder.indexed(stored))?.state ?? "full";
-  return state !== "full" || (await detailIn(folder, stored)) < Detail.dwarf;
+/** Returns why an offered file is not needed now, or undefined if it may be better. */
+export async function refusalOf(
+  folder: BuildFolder,
+  stored: UploadRecord,
+  offer: Offer,
+): Promise<"exists" | "in_progress" | undefined> {
+  if (isSameOffer(offer, stored.file) && (await folder.indexed(stored))?.state !== "failed") return "exists";
+  if (offer.otelFileId !== "" && (await folder.has(declinedName(offer)))) return "exists";
+  const candidates = (await folder.entries()).filter(isCandidate);
+  if (candidates.length >= MAX_CANDIDATES) return "in_progress";
+  for (const { name } of candidates) {
+    const waiting = await folder.read(name);
+    if (waiting && isSameOffer(offer, waiting.file)) return "in_progress";
+  }
+  return undefined;
 }
 
-/** Returns whether a received file should replace the stored one. */
-export async function isBetter(
+/** A file that does not say which build it belongs to never replaces a usable one that does. */
+export async function mayReplace(
   folder: BuildFolder,
   stored: UploadRecord,
   received: UploadRecord,
 ): Promise<boolean> {
-  const [before, after] = [await detailIn(folder, stored), await detailIn(folder, received)];
-  if (after > before) return true;
-  if (received.content?.sizeBytes === stored.content?.sizeBytes) return false;
-  const state = (await folder.indexed(stored))?.state;
-  // A binary without debug information of its own may still have the DWARF of some libraries.
-  return state === "failed" || (state === "names" && after === Detail.dwarf);
+  if ((await hasBuildId(folder, received)) || !(await hasBuildId(folder, stored))) return true;
+  return (await folder.indexed(stored))?.state === "failed";
+}
+
+/**
+ * Returns whether a candidate's index has more functions or more lines than the stored one, without
+ * losing much of the other. We don't compare bytes of code, since one symbol can claim them all.
+ */
+export function isBetter(candidate: Result, stored: Result): boolean {
+  const [after, before] = [candidate.coverage, stored.coverage ?? { functionCount: 0, lineCount: 0 }];
+  if (after === undefined) return false;
+  const kinds = ["functionCount", "lineCount"] as const;
+  if (kinds.some((kind) => after[kind] < TOLERANCE * before[kind])) return false;
+  if (kinds.some((kind) => after[kind] > before[kind])) return true;
+  // Of two equal indexes, we prefer one whose DWARF waits for a supplement, for memory or for time.
+  return kinds.every((kind) => after[kind] === before[kind]) && mayImprove(candidate) && !mayImprove(stored);
 }
 
 /** Remembers an agent's file that was not better, because each of its instances will offer it. */
@@ -41,6 +65,10 @@ export async function decline(folder: BuildFolder, offer: Offer): Promise<void> 
   if (offer.otelFileId === "") return;
   const known = (await folder.entries()).filter(({ name }) => name.startsWith(DECLINED));
   if (known.length < MAX_DECLINED) await folder.touch(declinedName(offer));
+}
+
+function mayImprove({ missingSupplement, exceededBytes, retry }: Result): boolean {
+  return (missingSupplement ?? exceededBytes ?? retry) !== undefined;
 }
 
 /** Agents send a hash of the file. Other clients send only its name and type. */
@@ -52,11 +80,11 @@ function declinedName({ otelFileId }: Offer): string {
   return DECLINED + hash("sha256", otelFileId).slice(0, 16);
 }
 
-async function detailIn(folder: BuildFolder, { content }: UploadRecord): Promise<Detail> {
+async function hasBuildId(folder: BuildFolder, { content }: UploadRecord): Promise<boolean> {
   try {
-    return content ? detailOf(await readElf(folder.open(content))) : Detail.none;
+    return content !== undefined && (await readBuildIds(await readElf(folder.open(content)))).length > 0;
   } catch (error) {
-    if (error instanceof InvalidArgumentError) return Detail.none;
+    if (error instanceof InvalidArgumentError) return false;
     throw error;
   }
 }

@@ -7,7 +7,15 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 
-import { BuildFolder, FINISHED, PENDING, uploadOf, USED, type FolderEntry } from "./build-folder.ts";
+import {
+  BuildFolder,
+  FINISHED,
+  isCandidate,
+  PENDING,
+  uploadOf,
+  USED,
+  type FolderEntry,
+} from "./build-folder.ts";
 import { MAX_UPLOAD_MS } from "./debug-info-store.ts";
 
 /**
@@ -94,7 +102,9 @@ async function planRemoval(
   const winner = uploads.size > 1 ? await finishedUpload(folder) : undefined;
   const hasLost = (entry: FolderEntry): boolean =>
     winner !== undefined && (uploadOf(entry) ?? winner) !== winner;
-  return { reason: "abandoned", entries: old.filter((entry) => entry.name === PENDING || hasLost(entry)) };
+  const isLeftover = (entry: FolderEntry): boolean =>
+    entry.name === PENDING || isCandidate(entry) || hasLost(entry);
+  return { reason: "abandoned", entries: old.filter(isLeftover) };
 }
 
 /**

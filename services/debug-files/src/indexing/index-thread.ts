@@ -22,7 +22,7 @@ export class IndexThread implements AsyncDisposable {
   readonly build = async (task: tasks.IndexTask, signal: AbortSignal): Promise<IndexOutcome> => {
     using bucket = shareBucket(this.#settings.bucket);
     const input = { ...task, bucket: bucket.handle, niceness: this.#settings.niceness };
-    return await this.#pool.run("index", input, bucket.transfer, signal);
+    return await this.#pool.run("index", input, bucket.transfer, signal, task.build.tenant);
   };
 
   async [Symbol.asyncDispose](): Promise<void> {

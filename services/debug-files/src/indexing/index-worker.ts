@@ -36,12 +36,12 @@ async function outcomeOf(
     exceededBytes: limits.memoryBytes,
   });
   try {
-    const { bytes, hasLines, problem, missingSupplement, isOverBudget } = await buildIndex(
+    const { bytes, coverage, hasLines, problem, missingSupplement, isOverBudget } = await buildIndex(
       new FolderReader(bucket, build, signal).open(content),
       { ...limits, demangle, openSupplement: (buildId) => openUpload(bucket, { ...build, buildId }, signal) },
     );
     const state = hasLines ? "full" : "names";
-    return { state, bytes, problem, missingSupplement, ...(isOverBudget && exceeded(problem)) };
+    return { state, bytes, coverage, problem, missingSupplement, ...(isOverBudget && exceeded(problem)) };
   } catch (error) {
     if (error instanceof InvalidArgumentError && failureClassOf(error) === "bad_input")
       return { state: "failed", problem: error.message };

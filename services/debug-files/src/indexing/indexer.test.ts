@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { MemoryLimitError, storageFailure, UnavailableError } from "@hearth/errors";
+import { indexRequestKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, untilAborted } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
@@ -112,7 +113,46 @@ describe("DebugInfoIndexer", () => {
     await upload({ tenant: "zeta", buildId: "aa" });
     await using _ = start();
     await wait(10);
-    expect([tasks.length, tasks.findIndex(({ build }) => build.tenant === "zeta")]).toEqual([21, 8]);
+    expect([tasks.length, tasks.findIndex(({ build }) => build.tenant === "zeta")]).toEqual([21, 1]);
+  });
+
+  it("shares its time equally between a tenant with slow files and one with quick ones", async () => {
+    const { clock, tasks, upload, start, wait } = setUp(({ build }, stop) =>
+      clock.sleep(build.tenant === "acme" ? 4000 : 500, stop).then(() => FULL),
+    );
+    for (let i = 10; i < 30; i++)
+      for (const tenant of ["acme", "zeta"]) await upload({ tenant, buildId: String(i) });
+    await using _ = start();
+    await wait(40);
+    const lastOfZeta = tasks.findLastIndex(({ build }) => build.tenant === "zeta");
+    expect(tasks.slice(0, lastOfZeta).filter(({ build }) => build.tenant === "acme")).toHaveLength(3);
+  });
+
+  it("interrupts a slow file for other tenants, and still finishes it while they stay busy", async () => {
+    const { clock, store, upload, start, wait, state } = setUp(async ({ build }, stop) => {
+      if (build.tenant === "acme") await clock.sleep(50_000, stop);
+      return FULL;
+    });
+    await upload();
+    await using _ = start();
+    await wait(20);
+    const states = [];
+    for (let i = 10; i < 40; i++) {
+      await upload({ tenant: "zeta", buildId: String(i) });
+      await wait(5);
+      states.push((await store.state({ tenant: "zeta", buildId: String(i) }, signal)).state);
+    }
+    expect(states[0]).toBe("full");
+    expect(await state()).toMatchObject({ state: "full" });
+  });
+
+  it("sees the requests of a tenant behind another that has very many", async () => {
+    const { bucket, upload } = setUp();
+    for (let i = 0; i < 1001; i++)
+      await bucket.put(indexRequestKey(shop, String(i)), Uint8Array.of(), {}, signal);
+    await upload({ ...shop, tenant: "zeta" });
+    const requests = await listIndexRequests(bucket, signal);
+    expect([requests.length, requests.at(-1)?.tenant]).toEqual([1001, "zeta"]);
   });
 
   it.each<{

@@ -2,6 +2,7 @@ import { failureClassOf } from "@hearth/errors";
 import type { BuildLocation, ObjectStore } from "@hearth/object-store";
 import {
   backoffMs,
+  childController,
   deadline,
   Sleeper,
   TaskGroup,
@@ -21,6 +22,7 @@ import {
 
 import type { IndexerSettings } from "./config.ts";
 import type { IndexTask } from "./index-worker.ts";
+import { TenantDebts } from "./tenant-debts.ts";
 
 export interface IndexerDeps {
   readonly objectStore: ObjectStore;
@@ -39,8 +41,16 @@ export interface IndexerDeps {
 
 /** How often we look for files whose request was lost. */
 const SCAN_INTERVAL_MS = 3_600_000;
-/** A tenant with many files may have this many indexed before the others get a turn. */
-const FILES_PER_TURN = 8;
+/**
+ * After this time, a file gives way to a tenant who has had less. Its work is then lost, so the
+ * time doubles with each interruption, which lets a large file finish however busy the others are.
+ */
+const FIRST_TURN_MS = 5_000;
+const RIVAL_POLL_MS = 2_000;
+/** Besides its time, a file is charged a millisecond for this many bytes. */
+const BYTES_PER_MS = 100_000;
+/** After this many failures in a round, the bucket is probably down. */
+const MAX_FAILURES = 8;
 /** A file that has taken this many workers down with it is set aside for the longest pause. */
 const MAX_CRASHES = 2;
 /** The pauses of a file that ran out of memory or time, which other work may have caused. */
@@ -51,7 +61,7 @@ const PAUSE_AFTER_FAILURE_MS = 30_000;
 const FAILURE_PAUSES = { minBackoffMs: PAUSE_AFTER_FAILURE_MS, maxBackoffMs: 10 * 60_000 };
 const THREAD_FAILED = "indexing ran out of memory (-memory-limit), or the stored file is damaged";
 
-/** Indexes uploaded debug files in the background, one at a time. */
+/** Indexes uploaded debug files in the background, one at a time. Tenants share the time. */
 export class DebugInfoIndexer implements AsyncDisposable {
   readonly #settings: IndexerSettings;
   readonly #deps: IndexerDeps;
@@ -63,6 +73,9 @@ export class DebugInfoIndexer implements AsyncDisposable {
   readonly #found = new Map<string, IndexRequest>();
   /** Files pause after a transient failure, so that others get a turn. */
   readonly #failing = new Map<string, { count: number; untilMs: number }>();
+  /** How often each file has had to give way. */
+  readonly #interruptions = new Map<string, number>();
+  readonly #debts = new TenantDebts();
   readonly #tenantsToScan = new Set<string>();
   #scannedMs = -Infinity;
   #isWoken = false;
@@ -107,35 +120,70 @@ export class DebugInfoIndexer implements AsyncDisposable {
     }
   }
 
-  /** Gives each tenant a turn, and returns how long to wait before the next round. */
+  /** Indexes files until new ones may have arrived, and returns how long to wait afterwards. */
   async #round(stop: AbortSignal): Promise<number> {
-    const { clock, objectStore, isAlone, isMemoryShort } = this.#deps;
+    const { clock, isAlone, isMemoryShort } = this.#deps;
+    const { pollIntervalMs } = this.#settings;
     const failures = await this.#scan(stop);
-    const due = [...this.#found.values()].filter(({ notBeforeMs = 0 }) => notBeforeMs <= clock.nowMs());
-    const requests = [...(await listIndexRequests(objectStore, stop)), ...due];
-    if (requests.length === 0 && failures.length === 0 && isAlone)
-      return this.#found.size > 0 ? RETRY_PAUSES.minBackoffMs : SCAN_INTERVAL_MS;
-    let doneCount = 0;
-    for (const own of Map.groupBy(requests, ({ tenant }) => tenant).values()) {
-      const limit = doneCount + FILES_PER_TURN;
-      for (const request of own) {
-        if (doneCount === limit || isMemoryShort()) break;
-        const key = keyOf(request);
-        const { count = 0, untilMs = 0 } = this.#failing.get(key) ?? {};
-        if (clock.monotonicMs() < untilMs) continue;
-        try {
-          if (await this.#serve(request, stop)) doneCount++;
-          this.#failing.delete(key);
-        } catch (error) {
-          const pauseMs = backoffMs(FAILURE_PAUSES, count);
-          this.#failing.set(key, { count: count + 1, untilMs: clock.monotonicMs() + pauseMs });
-          // One unreadable folder must not hold up the others.
-          if (stop.aborted || failures.push(error) >= FILES_PER_TURN) throw error;
-        }
+    const requests = await this.#requests(stop);
+    if (requests.length === 0) {
+      this.#debts.clear();
+      this.#interruptions.clear();
+      if (failures.length === 0 && isAlone)
+        return this.#found.size > 0 ? RETRY_PAUSES.minBackoffMs : SCAN_INTERVAL_MS;
+    }
+    const waiting = this.#byTenant(requests);
+    const endMs = clock.monotonicMs() + pollIntervalMs;
+    let hasWorked = false;
+    while (waiting.size > 0 && !isMemoryShort()) {
+      if (hasWorked && (this.#isWoken || clock.monotonicMs() >= endMs)) break;
+      const tenant = this.#debts.next([...waiting.keys()]);
+      const request = waiting.get(tenant)!.shift()!;
+      if (waiting.get(tenant)!.length === 0) waiting.delete(tenant);
+      const [key, startMs] = [keyOf(request), clock.monotonicMs()];
+      try {
+        if (await this.#serve(request, stop)) hasWorked = true;
+        this.#failing.delete(key);
+      } catch (error) {
+        const count = this.#failing.get(key)?.count ?? 0;
+        const untilMs = clock.monotonicMs() + backoffMs(FAILURE_PAUSES, count);
+        this.#failing.set(key, { count: count + 1, untilMs });
+        if (stop.aborted) throw error;
+        // One tenant's unreadable folders must not hold up the others.
+        if (failures.push(error) >= MAX_FAILURES) waiting.delete(tenant);
+      } finally {
+        this.#debts.charge(tenant, 1 + clock.monotonicMs() - startMs);
       }
     }
-    if (doneCount === 0 && failures.length > 0) throw failures[0];
-    return doneCount > 0 ? 0 : this.#settings.pollIntervalMs;
+    if (!hasWorked && failures.length > 0) throw failures[0];
+    return hasWorked ? 0 : pollIntervalMs;
+  }
+
+  async #requests(signal: AbortSignal): Promise<IndexRequest[]> {
+    const { clock, objectStore } = this.#deps;
+    const due = [...this.#found.values()].filter(({ notBeforeMs = 0 }) => notBeforeMs <= clock.nowMs());
+    return [...(await listIndexRequests(objectStore, signal)), ...due];
+  }
+
+  /** Groups the requests that are not pausing after a failure. */
+  #byTenant(requests: readonly IndexRequest[]): Map<string, IndexRequest[]> {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const ready = requests.filter((request) => (this.#failing.get(keyOf(request))?.untilMs ?? 0) <= nowMs);
+    return Map.groupBy(ready, ({ tenant }) => tenant);
+  }
+
+  /** Resolves once a file has had its turn, and another tenant has more right to the indexer. */
+  async #untilTurnEnds(build: BuildLocation, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#deps;
+    const startMs = clock.monotonicMs();
+    await clock.sleep(FIRST_TURN_MS * 2 ** (this.#interruptions.get(keyOf(build)) ?? 0), signal);
+    for (;;) {
+      // The next round reports a failure of the bucket.
+      const tenants = [...this.#byTenant(await this.#requests(signal).catch(() => [])).keys()];
+      const elapsedMs = clock.monotonicMs() - startMs;
+      if (tenants.some((tenant) => tenant !== build.tenant && this.#debts.debtMs(tenant) < elapsedMs)) return;
+      await clock.sleep(RIVAL_POLL_MS, signal);
+    }
   }
 
   /** Returns the errors of the tenants that could not be scanned. They stay due. */
@@ -152,7 +200,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
           this.#found.set(keyOf(build), build);
         this.#tenantsToScan.delete(tenant);
       } catch (error) {
-        if (failures.push(error) === FILES_PER_TURN) break;
+        if (failures.push(error) === MAX_FAILURES) break;
       }
     }
     return failures;
@@ -166,21 +214,31 @@ export class DebugInfoIndexer implements AsyncDisposable {
     const rules = { nowMs: clock.nowMs(), staleMs: 2 * timeoutMs + STORE_MS, memoryBytes };
     const claim = await IndexClaim.take(objectStore, build, rules, stop);
     if (claim === "busy") return false;
-    if (claim !== "done") await this.#index(build, claim, stop);
+    if (claim !== "done") {
+      this.#debts.charge(tenant, claim.content.sizeBytes / BYTES_PER_MS);
+      // The request stays for as long as something is left to do.
+      if (!(await this.#index(build, claim, stop)) || !claim.isLast) return true;
+    }
     this.#found.delete(keyOf(build));
     if (key !== undefined) await objectStore.delete(key, stop);
     return true;
   }
 
-  async #index(build: BuildLocation, claim: IndexClaim, stop: AbortSignal): Promise<void> {
+  /** Returns false if the file had to give way. */
+  async #index(build: BuildLocation, claim: IndexClaim, stop: AbortSignal): Promise<boolean> {
     const { clock, logger } = this.#deps;
     const startMs = clock.monotonicMs();
     try {
-      const outcome = await this.#outcomeOf(build, claim, stop);
-      await claim.finish(outcome, this.#ulids.next(), stop);
+      const outcome = await this.#inTurn(build, (turn) => this.#outcomeOf(build, claim, turn), stop);
+      if (outcome === undefined) {
+        logger.info("interrupted the indexing of a debug file for another tenant", { ...build });
+        await claim.release(stop);
+        return false;
+      }
+      const isStored = await claim.finish(outcome, this.#ulids.next(), stop);
       const { state, problem, missingSupplement, retry } = outcome;
       this.#metrics.files.inc({ state });
-      logger.info("indexed a debug file", {
+      logger.info(isStored ? "indexed a debug file" : "dropped a debug file that is deleted or no better", {
         ...build,
         state,
         problem,
@@ -190,11 +248,38 @@ export class DebugInfoIndexer implements AsyncDisposable {
       // The scan also schedules the retry of a provisional result.
       if (state === "failed" || missingSupplement !== undefined || retry)
         this.#tenantsToScan.add(build.tenant);
+      return true;
     } catch (error) {
       using limit = deadline(RELEASE_MS, clock);
       // If this fails too, the claim becomes stale.
       await claim.release(limit.signal).catch(() => undefined);
       throw error;
+    }
+  }
+
+  /** Runs `work`, and returns undefined if the file's turn ends first. */
+  async #inTurn<T>(
+    build: BuildLocation,
+    work: (turn: AbortSignal) => Promise<T>,
+    stop: AbortSignal,
+  ): Promise<T | undefined> {
+    using turn = childController(stop);
+    const watching = this.#untilTurnEnds(build, turn.signal).then(
+      () => turn.abort(),
+      () => undefined,
+    );
+    const key = keyOf(build);
+    try {
+      const result = await work(turn.signal);
+      this.#interruptions.delete(key);
+      return result;
+    } catch (error) {
+      if (stop.aborted || !turn.signal.aborted) throw error;
+      this.#interruptions.set(key, (this.#interruptions.get(key) ?? 0) + 1);
+      return undefined;
+    } finally {
+      turn.abort();
+      await watching;
     }
   }
 

@@ -10,7 +10,8 @@ import { uploadTimeoutMs } from "./uploads.ts";
 const SETTLED_MS = 3_600_000;
 const UNSETTLED_MS = 30_000;
 const PAUSE_MS = 250;
-const FILE = { name: "from debuginfod", goBuildId: "", otelFileId: "", type: 2 } as const;
+/** With an ID, a file that was no better than the stored one is not downloaded again every hour. */
+const FILE = { name: "from debuginfod", goBuildId: "", otelFileId: "debuginfod", type: 2 } as const;
 
 /** Fetches the debug information that new profiles lack, and stores it like an upload. */
 export class DebuginfodFetcher extends BinaryQueue {

@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { PackedBlockList } from "@hearth/block";
-import { conditionFromWire } from "@hearth/block/deletions";
+import { conditionFromWire, tenantDeletedMs } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
 import { createMatchers, type Labels, MatchingLimit } from "@hearth/labels";
 import {
@@ -57,8 +57,12 @@ export function metadataQueryService(deps: {
       const giveWay = (): Promise<void> => turns.wait(shareOf(request.tenants));
       if (hasPattern(request)) await giveWay();
       const query = { ...decodeQuery(request), daySummaries: request.daySummaries };
-      const { matching, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
+      const { matching, deleted, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
         matching: queryMetadata(index, deletions.scopes, query),
+        deleted: request.tenants.flatMap((tenant) => {
+          const ms = tenantDeletedMs(deletions.table.ofTenant(tenant));
+          return ms > 0 ? [[tenant, BigInt(ms)] as const] : [];
+        }),
         newBlocksWait: deps.newBlocksWait(),
       }));
       const own = new Turns(deps.clock, { turnMs: TURN_MS, giveWay });
@@ -69,6 +73,7 @@ export function metadataQueryService(deps: {
       return {
         ...(await own.finish(blocksResponse(blocks, isPacked ? new PackedBlockList() : wire), signal)),
         newBlocksWait,
+        tenantsDeletedMs: Object.fromEntries(deleted),
       };
     },
     async queryMetadataLabels(request, context) {

@@ -41,12 +41,16 @@ export class IndexCatalog {
   }
 
   /** @param freshMs - how old the answer may be. */
-  state(build: BuildLocation, freshMs: number, signal: AbortSignal): Promise<IndexState> {
+  state(
+    build: BuildLocation & { readonly tenantDeletedMs: number },
+    freshMs: number,
+    signal: AbortSignal,
+  ): Promise<IndexState> {
     const load = async (stop: AbortSignal) => ({
       value: await readIndexState(this.#bucket, build, stop),
       sizeBytes: STATE_BYTES,
     });
-    return this.#recent(`${build.tenant}/${build.buildId}`, freshMs, load, signal);
+    return this.#recent(`${build.tenant}/${build.buildId}/${build.tenantDeletedMs}`, freshMs, load, signal);
   }
 
   /** @param counts - is updated whenever a page is read. */

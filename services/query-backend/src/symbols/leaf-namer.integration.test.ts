@@ -87,9 +87,10 @@ function setUp(blocks: readonly StoredBlock[]) {
       signal,
     );
   };
+  const deletedMs = new Map<string, number>();
   const run = async (query: LeafQuery, maxLocations: Readonly<Record<string, number>> = { acme: 0 }) => {
     const namer = new LeafNamer(
-      { maxLocations: new Map(Object.entries(maxLocations)), timeoutMs: 1000 },
+      { maxLocations: new Map(Object.entries(maxLocations)), deletedMs, timeoutMs: 1000 },
       catalog,
       clock,
     );
@@ -100,7 +101,7 @@ function setUp(blocks: readonly StoredBlock[]) {
     const { report, warnings } = await run(query, maxLocations);
     return { stacks: Object.fromEntries(selfByPath(report)), warnings };
   };
-  return { clock, bucket, store, upload, run, tree };
+  return { clock, bucket, store, upload, run, tree, deletedMs };
 }
 
 describe.each<[string, () => Promise<StoredBlock[]>]>([
@@ -164,6 +165,16 @@ it.each([
     stacks: ADDRESSES,
     warnings: expect.stringMatching(warning),
   });
+});
+
+it("names nothing with the files of a deleted tenant, even if they are cached", async () => {
+  const { upload, tree, clock, deletedMs } = setUp([logSegment(ROWS, 1)]);
+  await upload("c-gcc-fixed");
+  expect(await tree()).toEqual({ stacks: FULL, warnings: "" });
+  deletedMs.set("acme", clock.nowMs());
+  expect(await tree()).toEqual({ stacks: ADDRESSES, warnings: "" });
+  await upload("c-gcc-fixed");
+  expect(await tree()).toEqual({ stacks: FULL, warnings: "" });
 });
 
 it("does not ask for debug information if all frames have names", async () => {

@@ -14,6 +14,8 @@ import { noteIndex } from "./naming-usage.ts";
 export interface LeafNamerSettings {
   /** The tenants that want names, with their limits on the unnamed locations of a dataset. */
   readonly maxLocations: ReadonlyMap<string, number>;
+  /** When tenants were deleted. Their earlier files name nothing, although they may still exist. */
+  readonly deletedMs: ReadonlyMap<string, number>;
   /** The longest wait for the bucket. After one such wait, the leaf stops asking. */
   readonly timeoutMs: number;
 }
@@ -101,7 +103,8 @@ export class LeafNamer implements FrameNamer {
     };
   }
 
-  async #findIndex(build: BuildLocation, signal: AbortSignal): Promise<Index | undefined> {
+  async #findIndex(location: BuildLocation, signal: AbortSignal): Promise<Index | undefined> {
+    const build = { ...location, tenantDeletedMs: this.#settings.deletedMs.get(location.tenant) ?? 0 };
     const clock = this.#clock;
     let found = await this.#catalog.state(build, FRESH_MS, signal);
     if (found.state === "indexing") found = await this.#catalog.state(build, INDEXING_POLL_MS, signal);
@@ -118,7 +121,7 @@ export class LeafNamer implements FrameNamer {
       this.warnings.add(
         `${KEPT}: their debug information is unusable, and ListUnsymbolizedBinaries tells why`,
       );
-    return found.state === "missing" || !found.index ? undefined : { ...build, ...found.index };
+    return found.state === "missing" || !found.index ? undefined : { ...location, ...found.index };
   }
 
   async #apply(

@@ -90,7 +90,12 @@ async function answerLeaf(
     const startMs = systemClock.monotonicMs();
     const leaf = leafRequestFromWire({ ...wire, blocks: [] });
     const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
-    const namer = new LeafNamer({ maxLocations, timeoutMs: settings.resolveTimeoutMs }, catalog, systemClock);
+    const deletedMs = new Map(wire.symbolizedTenants.map((each) => [each.tenant, Number(each.deletedMs)]));
+    const namer = new LeafNamer(
+      { maxLocations, deletedMs, timeoutMs: settings.resolveTimeoutMs },
+      catalog,
+      systemClock,
+    );
     const leafDeps = { ...deps, ...(objects && inMemory(objects)), namer, turns };
     const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
     const runMs = systemClock.monotonicMs() - startMs;

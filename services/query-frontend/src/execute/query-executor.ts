@@ -112,6 +112,8 @@ export interface QueryExecutorDeps {
 interface Attempt extends QueryContext {
   readonly allowedOmissions: AllowedOmissions;
   readonly progress: QueryProgress;
+  /** When tenants were deleted. The metastore reports that together with the blocks. */
+  readonly tenantsDeletedMs: Map<string, bigint>;
 }
 
 /**
@@ -230,7 +232,13 @@ export class QueryExecutor {
   ): Promise<T> {
     using limit = deadline(this.#settings.timeoutMs, this.#deps.clock, signal);
     const progress = new QueryProgress(this.#settings.timeoutMs, this.#deps.clock);
-    const context = { signal: limit.signal, warnings, usedIndexes, progress };
+    const context = {
+      signal: limit.signal,
+      warnings,
+      usedIndexes,
+      progress,
+      tenantsDeletedMs: new Map<string, bigint>(),
+    };
     try {
       return await attempt({ ...context, allowedOmissions: AllowedOmissions.DAMAGED });
     } catch (error) {
@@ -246,12 +254,16 @@ export class QueryExecutor {
   }
 
   /** Fetches the metadata of blocks that may hold matching profiles. */
-  async #findBlocks(scope: QueryScope, { signal, warnings }: QueryContext): Promise<readonly PlannedBlock[]> {
+  async #findBlocks(
+    scope: QueryScope,
+    { signal, warnings, tenantsDeletedMs }: QueryContext & Partial<Attempt>,
+  ): Promise<readonly PlannedBlock[]> {
     const { tenants, range, matchers, sections } = scope;
     const daySummaries = scope.summaries && selectsWholeTypes(matchers) && { daySummaries: true };
     const request = { tenants: [...tenants], ...wireRange(range), matchers: [...matchers], ...daySummaries };
     const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
     if (response.newBlocksWait) warnings.add(UNREGISTERED_WARNING);
+    for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs)) tenantsDeletedMs?.set(tenant, ms);
     const blocks = await this.#inTurns(plannedBlocks(response, sections), signal);
     const metadataBytes = blocks.reduce((sum, { metaSizeBytes }) => sum + metaSizeBytes, 0);
     this.#countFetched(tenants, "metastore", metadataBytes);
@@ -313,7 +325,7 @@ export class QueryExecutor {
     scope: QueryScope,
     query: Query,
     plan: QueryPlan<PlannedBlock>,
-    { signal, warnings, usedIndexes, allowedOmissions, progress }: Attempt,
+    { signal, warnings, usedIndexes, allowedOmissions, progress, tenantsDeletedMs }: Attempt,
   ): Promise<InvokeResponse[]> {
     const { maxResponseBytes } = this.#settings;
     const limit = new ResponseLimit(maxResponseBytes);
@@ -324,7 +336,8 @@ export class QueryExecutor {
     const symbolizedTenants = scope.tenants.flatMap((tenant) => {
       const { symbolizerEnabled, symbolizerMaxUnresolvedLocations } = this.#deps.limitsFor([tenant]);
       const maxLocations = Math.min(symbolizerMaxUnresolvedLocations, 2 ** 32 - 1);
-      return symbolizerEnabled ? [{ tenant, maxLocations }] : [];
+      const deletedMs = tenantsDeletedMs.get(tenant);
+      return symbolizerEnabled ? [{ tenant, maxLocations, ...(deletedMs && { deletedMs }) }] : [];
     });
     const readLeaf = ({ blocks, ...part }: QueryLeaf<PlannedBlock>): Promise<InvokeResponse> =>
       withServiceName(

@@ -45,6 +45,7 @@ export interface CheckingFrontend extends QueryFrontend {
 export interface CheckRunnerDeps {
   readonly store: Pick<StoredFindings, "read" | "update" | "withoutDeleted">;
   readonly lastDeletion: (tenants: readonly string[], signal: AbortSignal) => Promise<number>;
+  readonly tenantDeletedMs: (tenant: string, signal: AbortSignal) => Promise<number>;
   readonly openBucket: () => Promise<BucketReader>;
   readonly metrics: QueryFrontendMetrics;
   readonly logger: Logger;

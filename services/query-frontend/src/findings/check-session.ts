@@ -199,7 +199,12 @@ export class CheckSession {
     const { signal, warnings } = this.#call;
     try {
       const used = entries.map(({ symbols }) => symbols!);
-      const outdated = await findOutdatedSymbols(await checks.deps.openBucket(), used, signal);
+      const outdated = await findOutdatedSymbols(
+        await checks.deps.openBucket(),
+        used,
+        checks.deps.tenantDeletedMs,
+        signal,
+      );
       for (const entry of entries.filter(({ symbols }) => outdated.has(symbols!))) {
         this.#outdated.add(entry);
         if (!entry.isRegression) this.#known.delete(entryKey(entry));

@@ -21,14 +21,18 @@ export function describeSymbols(usedIndexes: ReadonlyMap<string, string>): strin
 export async function findOutdatedSymbols(
   bucket: BucketReader,
   descriptions: readonly string[],
+  deletedMsOf: (tenant: string, signal: AbortSignal) => Promise<number>,
   signal: AbortSignal,
 ): Promise<Set<string>> {
-  const stored = new Map<string, Promise<ReadonlySet<string>>>();
+  const stored = new Map<string, Promise<[ReadonlySet<string>, number]>>();
   const ifOutdated = async (item: string): Promise<string | undefined> => {
     const [tenant = "", buildId = "", usedId] = item.split(/[/=]/u);
-    if (!stored.has(tenant)) stored.set(tenant, listBuildIds(bucket, tenant, signal));
-    const isStored = (await stored.get(tenant)!).has(buildId);
-    const found = isStored ? await readIndexState(bucket, { tenant, buildId }, signal) : undefined;
+    if (!stored.has(tenant))
+      stored.set(tenant, Promise.all([listBuildIds(bucket, tenant, signal), deletedMsOf(tenant, signal)]));
+    const [buildIds, tenantDeletedMs] = await stored.get(tenant)!;
+    const found = buildIds.has(buildId)
+      ? await readIndexState(bucket, { tenant, buildId, tenantDeletedMs }, signal)
+      : undefined;
     // There is no point in a new result before the new index is ready.
     if (found?.state === "indexing") return undefined;
     const id = (found && found.state !== "missing" && found.index?.id) || "";

@@ -50,10 +50,11 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   // Both files remember only build IDs, until a query ends or a file has been indexed.
   debugInfo: ["/debuginfo.v1alpha1.DebuginfoService", "indexer.ts", "leaf-namer.ts"],
   audit: ["/hearth.deletion.v1.ProfileDeletionService"],
-  scrapeTargets: ["/hearth.v1.ScrapeService", "job.ts"],
+  scrapeTargets: ["/hearth.v1.ScrapeService", "job.ts", "shares.ts"],
   counters: [
     "active-items.ts",
     "binary-queue.ts",
+    "tenant-debts.ts",
     "equal-profiles.ts",
     "ingestion-quota.ts",
     "partial-results.ts",

@@ -79,10 +79,11 @@ const POOLS: Record<string, (tenant: Tenant, isOver: () => boolean) => Promise<u
   merge: (tenant) =>
     tenant.call("hearth.v1.AnalysisService/AnalyzeProfile", { ...lastHour(), profileTypeId: TYPE }),
   async indexing(tenant, isOver) {
-    const done = () => metric(/symbolizer_indexed_files_total/u);
-    const before = await done();
-    await uploadDebugInfo({ url: server.url, tenant: tenant.name }, String(++serial).padStart(40, "0"));
-    await until(async () => isOver() || (await done()) > before);
+    const buildId = String(++serial).padStart(40, "0");
+    await uploadDebugInfo({ url: server.url, tenant: tenant.name }, buildId);
+    const isIndexed = new RegExp(`indexed a debug file.*${buildId}`, "u");
+    await until(() => isOver() || isIndexed.test(server.logs));
+    if (tenant.name === "blue") expect(server.logs).not.toMatch(/cannot index a debug file.*tenant=blue/u);
   },
   async scraping(tenant, isOver) {
     scrapeFor(["red", "blue"]);

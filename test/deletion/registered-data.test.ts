@@ -54,7 +54,6 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   counters: [
     "active-items.ts",
     "binary-queue.ts",
-    "tenant-debts.ts",
     "equal-profiles.ts",
     "ingestion-quota.ts",
     "partial-results.ts",

@@ -1,17 +1,14 @@
+import { Debts } from "./debts.ts";
+
 /**
  * A queue of waiting tasks that is fair to their owners, such as tenants. Each owner's tasks are
  * served in FIFO order. Owners are served round-robin, unless they are charged for their tasks: an
  * owner then waits until the others have used as much.
- *
- * Source: Goyal, Vin and Cheng, "Start-time Fair Queueing" (1996).
  */
 export class FairQueue<T extends { readonly owner: string }> {
   /** The waiting tasks of each owner. Among equals, the first owner in the map is served next. */
   readonly #waiting = new Map<string, T[]>();
-  /** The use of the owner that was served last. Owners cannot save up by staying away. */
-  #level = 0;
-  /** The use of the owners that are above `#level`. */
-  readonly #used = new Map<string, number>();
+  readonly #debts = new Debts();
 
   get isEmpty(): boolean {
     return this.#waiting.size === 0;
@@ -43,24 +40,22 @@ export class FairQueue<T extends { readonly owner: string }> {
 
   /** Like {@link take}, but skips the owners whose next task is not eligible. */
   takeIf(isEligible: (task: T) => boolean): T | undefined {
-    let next: { owner: string; queue: T[]; used: number } | undefined;
-    for (const [owner, queue] of this.#waiting) {
-      const used = this.#used.get(owner) ?? this.#level;
-      if (used < (next?.used ?? Infinity) && isEligible(queue[0]!)) next = { owner, queue, used };
-      if (next?.used === this.#level) break;
-    }
-    if (next === undefined) return undefined;
-    const task = next.queue.shift();
+    const owner = this.#debts.next(
+      this.#waiting.keys().filter((each) => isEligible(this.#waiting.get(each)![0]!)),
+    );
+    if (owner === undefined) return undefined;
+    const queue = this.#waiting.get(owner)!;
+    const task = queue.shift();
     // Move this owner to the back of the line.
-    this.#waiting.delete(next.owner);
-    if (next.queue.length > 0) this.#waiting.set(next.owner, next.queue);
-    this.#raiseLevel(next.used);
+    this.#waiting.delete(owner);
+    if (queue.length > 0) this.#waiting.set(owner, queue);
+    if (this.isEmpty) this.#debts.clear();
     return task;
   }
 
   /** Adds to what an owner has used. All costs of a queue need the same unit, such as time. */
   charge(owner: string, cost: number): void {
-    if (cost > 0) this.#used.set(owner, (this.#used.get(owner) ?? this.#level) + cost);
+    this.#debts.charge(owner, cost);
   }
 
   /** Removes a task from the queue. Returns false if the task was not queued. */
@@ -77,13 +72,5 @@ export class FairQueue<T extends { readonly owner: string }> {
     const waiting = [...this.#waiting.values()].flat();
     this.#waiting.clear();
     return waiting;
-  }
-
-  #raiseLevel(level: number): void {
-    // Once nobody waits, earlier use has harmed nobody who is still here.
-    if (this.isEmpty) this.#used.clear();
-    if (level === this.#level) return;
-    this.#level = level;
-    for (const [owner, used] of this.#used) if (used <= level) this.#used.delete(owner);
   }
 }

@@ -2,6 +2,7 @@ export { bufferAhead, mapAhead } from "./ahead.ts";
 export { throwIfAborted, untilAborted, itemsUntilAborted } from "./abort.ts";
 export { MAX_TIMER_MS, runningMs, sleepInBackground, systemClock, type Clock } from "./clock.ts";
 export { childController, deadline, remainingMs } from "./deadline.ts";
+export { Debts } from "./debts.ts";
 export { FairQueue } from "./fair-queue.ts";
 export { hedged, type Runner } from "./hedge.ts";
 export { joinBytes, limitBytes } from "./join-bytes.ts";

@@ -1,9 +1,10 @@
-import { failureClassOf } from "@hearth/errors";
+import { failureClassOf, StalledError } from "@hearth/errors";
 import type { BuildLocation, ObjectStore } from "@hearth/object-store";
 import {
   backoffMs,
   childController,
   deadline,
+  Debts,
   Sleeper,
   TaskGroup,
   UlidFactory,
@@ -22,7 +23,6 @@ import {
 
 import type { IndexerSettings } from "./config.ts";
 import type { IndexTask } from "./index-worker.ts";
-import { TenantDebts } from "./tenant-debts.ts";
 
 export interface IndexerDeps {
   readonly objectStore: ObjectStore;
@@ -75,7 +75,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
   readonly #failing = new Map<string, { count: number; untilMs: number }>();
   /** How often each file has had to give way. */
   readonly #interruptions = new Map<string, number>();
-  readonly #debts = new TenantDebts();
+  readonly #debts = new Debts();
   readonly #tenantsToScan = new Set<string>();
   #scannedMs = -Infinity;
   #isWoken = false;
@@ -137,7 +137,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     let hasWorked = false;
     while (waiting.size > 0 && !isMemoryShort()) {
       if (hasWorked && (this.#isWoken || clock.monotonicMs() >= endMs)) break;
-      const tenant = this.#debts.next([...waiting.keys()]);
+      const tenant = this.#debts.next(waiting.keys())!;
       const request = waiting.get(tenant)!.shift()!;
       if (waiting.get(tenant)!.length === 0) waiting.delete(tenant);
       const [key, startMs] = [keyOf(request), clock.monotonicMs()];
@@ -181,7 +181,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
       // The next round reports a failure of the bucket.
       const tenants = [...this.#byTenant(await this.#requests(signal).catch(() => [])).keys()];
       const elapsedMs = clock.monotonicMs() - startMs;
-      if (tenants.some((tenant) => tenant !== build.tenant && this.#debts.debtMs(tenant) < elapsedMs)) return;
+      if (tenants.some((tenant) => tenant !== build.tenant && this.#debts.of(tenant) < elapsedMs)) return;
       await clock.sleep(RIVAL_POLL_MS, signal);
     }
   }
@@ -313,6 +313,8 @@ export class DebugInfoIndexer implements AsyncDisposable {
       } catch (error) {
         if (stop.aborted || (!limit.signal.aborted && failureClassOf(error) === "transient")) throw error;
         this.#deps.logger.warn("cannot index a debug file", { ...build, namesOnly, error });
+        if (error instanceof StalledError)
+          setback ??= { problem: "indexing made no progress (-thread-stall-limit)" };
         setback ??= limit.signal.aborted
           ? { problem: `indexing takes longer than ${timeoutMs} ms (-symbolizer.index-timeout)` }
           : { problem: THREAD_FAILED, exceededBytes: memoryBytes };

@@ -83,6 +83,17 @@ describe("functionIdentity", () => {
     expect(parseFunctionName(identity).syntax).toBe(parseFunctionName(name, file).syntax);
   });
 
+  // Each of these numbers is a hash too. Trying both readings of each would never end.
+  it.each([
+    ["$x", "$_".repeat(50) + "$x"],
+    ["", ""],
+    ["$adapted", ""],
+  ])("takes one pass over a lambda with 50 numbers and the end '%s'", (end, kept) => {
+    expect(functionIdentity(`App.lambda$run${"$1234567".repeat(50)}${end}`, "")).toBe(
+      `App.lambda$run${kept}`,
+    );
+  });
+
   it("drops type arguments of any length", () => {
     const name = `slices.Sort[go.shape.struct { ${"a int; ".repeat(200)}}].func1`;
     expect(functionIdentity(name, "")).toBe("slices.Sort");

@@ -16,7 +16,7 @@ export function codePrefixesOf({ syntax, package: pkg, file }: FunctionName): st
   if (syntax === "script") {
     const path = stablePath(file);
     const installed = installedPackageOf(path);
-    return distinct(installed ? [installed] : [path, path.replace(/[^/]*$/u, "")]);
+    return distinct(installed ? [installed] : [path, path.slice(0, path.lastIndexOf("/") + 1)]);
   }
   if (pkg === "") return [];
   if (syntax === "go") {
@@ -41,7 +41,8 @@ export function commonPrefixes(names: readonly FunctionName[]): string[] {
     // Scripts are grouped by their top folder, and other code by its organization.
     const isScript = name.syntax === "script";
     const widest = prefixes.at(-1)!;
-    const group = (isScript && !installedPackageOf(widest) && /^\.*\/?[^/]+\//u.exec(widest)?.[0]) || widest;
+    const group =
+      (isScript && !installedPackageOf(widest) && /^(?:\.*\/)?[^/]+\//u.exec(widest)?.[0]) || widest;
     const prefix = isScript || name.syntax === "go" ? prefixes[isScript ? prefixes.length - 1 : 0]! : widest;
     groups.set(group, commonFolder(groups.get(group) ?? prefix, prefix));
   }

@@ -7,9 +7,9 @@
 import { splitScriptFrame } from "./script-frame.ts";
 import { stablePath } from "./source-path.ts";
 
-type Rule = readonly [pattern: RegExp, replacement: string];
+type Rule = readonly [pattern: RegExp, replacement: string] | ((name: string) => string);
 
-/** Longer names and files are left as they are, which bounds the time spent on matching. */
+/** Longer names and files are left as they are. Every rule takes linear time, but there are many. */
 const MAX_LENGTH = 600;
 /** One rule can uncover work for another. Real names settle after the first round. */
 const MAX_ROUNDS = 8;
@@ -17,22 +17,23 @@ const MAX_ROUNDS = 8;
 const SCRIPT_RULES: readonly Rule[] = [
   [/^(?:\(anonymous[: ].*)?$/u, "(anonymous)"],
   // Python and Ruby tell which function contains a lambda, a comprehension or a block.
-  [/\.<locals>\.<(?:lambda|genexpr|(?:list|set|dict)comp)>.*$/u, ""],
+  [/\.<locals>\.<(?:lambda|genexpr|(?:list|set|dict)comp)>.*/su, ""],
   [/^(?:(?:block|rescue|ensure)(?: \(\d+ levels\))? in )+/u, ""],
   [/^(?:[\w\\]*\\)?\{closure[:}].*$/u, "{closure}"],
-  [/@anonymous.*::/u, "@anonymous::"],
+  // The last alternative keeps the text, and spares a search from each later `@anonymous`.
+  [/(@anonymous)(?:.*(::)|(.*))/su, "$1$2$3"],
   // Rails compiles each template to a method whose name ends in a hash.
   [/(?<=_erb|_haml|_slim|_jbuilder)_+\d+_\d+$/u, ""],
 ];
 
 const JVM_RULES: readonly Rule[] = [
-  [/\$\$Lambda.*(?=\.[^.]+$)/u, "$$$$Lambda"],
+  [/(\$\$Lambda)(?:.*(?=\.[^.]+$)|(.*))/su, "$1$2"],
   [/(\$\$\w*(?:CGLIB|Guice)|\$(?:HibernateProxy|ByteBuddy|MockitoMock))\$[\w$]*/u, "$1"],
   [/[./+]0x[\da-f]{6,}(?:[./]\d+)?(?=\.[^.]+$)/u, ""],
-  [/(Generated\w*Accessor|\$Proxy|^jdk[./]proxy|_closure)\d+/gu, "$1"],
+  [/(Generated\w{0,40}Accessor|\$Proxy|^jdk[./]proxy|_closure)\d+/gu, "$1"],
   // Lambdas of Java, Kotlin and Scala, then anonymous classes, then functions of Clojure.
-  [/(\.(?:lambda|\$anonfun)\$[^.]*?)(?:\$\d+|\$[\da-f]{7,8}(?=\$))+(?:\$adapted)?$/u, "$1"],
-  [/(?:\$lambda[$-]\d+)+$/u, "$$lambda"],
+  withoutLambdaNumbers,
+  ending(/$(?<=((?:\$lambda[$-]\d+)+))/u, "$lambda"),
   [/\$\d+(?=[$.A-Z])/gu, "$$_"],
   [/(\$[\w-]+?)__\d+(?=[$.])/gu, "$1"],
 ];
@@ -48,14 +49,14 @@ const NATIVE_RULES: readonly Rule[] = [
   // Addresses mean nothing to a reader and differ between builds, so a binary's frames are one.
   [/!0x[\da-f]+$/u, "!0x…"],
   [/\+0x[\da-f]+$/u, ""],
-  [/(?:\.(?:isra|part|constprop|llvm|lto_priv|cold)\.\d+)+(?:\.cold)?$|(?<=_\w{1,80})\.cold$/u, ""],
-  [/(?:::\{\{closure\}\}|::\{(?:closure|async_block|async_fn)(?:_env)?#\d+\})+$/u, ""],
+  ending(/$(?<=((?:\.(?:isra|part|constprop|llvm|lto_priv|cold)\.\d+)+(?:\.cold)?|(?<=_\w{1,80})\.cold))/u),
+  ending(/$(?<=((?:::\{\{closure\}\}|::\{(?:closure|async_block|async_fn)(?:_env)?#\d+\})+))/u),
   [/(\{(?:lambda\([^{}]*\)|closure|impl))#\d+\}/gu, "$1}"],
   [/(?<=\w)\[[\da-f]{8,16}\](?=::)/gu, ""],
   [/(?:-[\da-f]{16,}|-\d+(?:\.\d+)+|\.cpython-[\w-]+)(?=\.so\b)|(?<=\.so)(?:\.\d+)+(?![\w!])/gu, ""],
 ];
 
-const GO_CLOSURE = /(?<=\.[^/]*[^./])(?:\.\.?(?:func|gowrap|deferwrap)\d+(?:\.\d+)*|-range\d+|-fm)+$/u;
+const GO_CLOSURE = ending(/$(?<=[^.]((?:\.\.?(?:func|gowrap|deferwrap)\d+(?:\.\d+)*|-range\d+|-fm)+))/u);
 
 /**
  * Returns the name under which a function is analyzed. It stays the same when the function moves
@@ -117,7 +118,29 @@ function simplify(stored: string, file: string): string {
   if (name.startsWith("|lm:")) return withoutTags(name);
   const method = javaMethodOf(name.replace(/_\[[ji01]\]$/u, ""));
   const rules = /[$]|Accessor\d|0x/u.test(method) ? [...JVM_RULES, ...DOTNET_RULES] : DOTNET_RULES;
-  return applied(NATIVE_RULES, applied(rules, method)).replace(GO_CLOSURE, "");
+  return withoutGoClosures(applied(NATIVE_RULES, applied(rules, method)));
+}
+
+/** Drops the numbers and hashes that end the name of a lambda: `App.lambda$run$1a2b3c4d$1`. */
+function withoutLambdaNumbers(name: string): string {
+  const method = /\.(?:lambda|\$anonfun)\$([^.]*)$/u.exec(name)?.[1];
+  if (method === undefined) return name;
+  const parts = method.split("$");
+  // A hash never comes last, so a last word such as `defaced` is kept.
+  if (parts.at(-1) === "adapted") parts.pop();
+  else if (!/^\d+$/u.test(parts.at(-1)!)) return name;
+  const keptCount = 1 + parts.findLastIndex((part, i) => i === 0 || !/^(?:\d+|[\da-f]{7,8})$/u.test(part));
+  if (keptCount === parts.length) return name;
+  return name.slice(0, -method.length) + parts.slice(0, keptCount).join("$");
+}
+
+/** Only what follows the package can name a closure. */
+function withoutGoClosures(name: string): string {
+  const start = name.indexOf(".", name.lastIndexOf("/") + 1) + 1;
+  if (start === 0) return name;
+  const member = name.slice(start);
+  const container = GO_CLOSURE(member);
+  return container === member ? name : name.slice(0, start) + container;
 }
 
 /** Removes Go's type arguments and Rust's hash, which also occur in very long names. */
@@ -150,5 +173,21 @@ function isMatchable(text: string): boolean {
 }
 
 function applied(rules: readonly Rule[], name: string): string {
-  return rules.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), name);
+  return rules.reduce(
+    (text, rule) => (typeof rule === "function" ? rule(text) : text.replace(...rule)),
+    name,
+  );
+}
+
+/**
+ * Returns a rule that replaces the end of a name.
+ *
+ * @param pattern - captures the end in a lookbehind, `$(?<=(…))`, which reads backwards once. The
+ *   usual `(…)+$` would start again at every repetition.
+ */
+function ending(pattern: RegExp, replacement = ""): (name: string) => string {
+  return (name) => {
+    const end = pattern.exec(name)?.[1];
+    return end === undefined ? name : name.slice(0, -end.length) + replacement;
+  };
 }

@@ -96,7 +96,7 @@ function parseDotnet(name: string): FunctionName | undefined {
 
 /** Parses C++ and Rust names, and names that start with their shared library. */
 function parseNative(text: string): FunctionName | undefined {
-  const [, file = "", symbol = text] = /^([\w+./-]+\.so(?:\.\d+)*)[.!` ](\D.*)$/u.exec(text) ?? [];
+  const [, file = "", symbol = text] = /^([\w+./-]+\.so(?:\.\d+)*)[.!` ](\D.*)$/su.exec(text) ?? [];
   if (!symbol.includes("::")) {
     return file === "" ? undefined : parsed("plain", file, [text, symbol], file);
   }
@@ -136,7 +136,7 @@ function parseDotted(text: string): FunctionName | undefined {
   // Some names contain dots but have no package: compiler-generated copies of C functions, such as
   // `free_bulk.part.0`, and frames without symbols, such as `libc.so.6`.
   if (/^\w+\.(?:(?:isra|part|constprop|llvm)\.\d|cold$)|\.so\b|^[[/]/u.test(text)) return undefined;
-  const bare = text.replace(/(?<!\.)\(.*$/u, "");
+  const bare = text.replace(/(?<!\.)\(.*/su, "");
   if (/^(?:[A-Z]\w*\.){2}.*[A-Z]/u.test(bare) && !bare.includes("<locals>")) {
     return parseDotnet(text.replace(/^([\w.]+)\.(?=\w[^.(]*\.)/u, "$1!"));
   }

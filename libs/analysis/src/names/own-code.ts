@@ -84,7 +84,7 @@ export function findOwners(
   const program = programOf(sources);
   const functions = describe(sources, { prefixes, program });
   const guess = { prefixes, program, ...chooseRule(tree, totals, functions, program) };
-  const guessed = functions.map((each) => guessedOwner(each, guess));
+  const guessed = functions.map(guesserOf(guess));
   const inferred = functions.filter(
     ({ isUsed, mark }, i) =>
       isUsed && guess.rule !== "prefixes" && guessed[i] === "own" && mark !== "foreign",
@@ -115,8 +115,9 @@ export function ownersByGuess(
   const sources = wanted.map((i) => sourceAt(i, true));
   const { program } = guess;
   const goPackages = [...goPackageOwners(sources, program.mainModule), ...program.goPackages];
+  const guessedOwner = guesserOf(guess);
   return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
-    owner: markedOwner(each, guessedOwner(each, guess)),
+    owner: markedOwner(each, guessedOwner(each)),
     parsed: each.name,
   }));
 }
@@ -140,17 +141,21 @@ function chooseRule(
   return { rule: "files", organizations: [...frameworks] };
 }
 
-function guessedOwner(described: Described, { rule, organizations, program }: OwnCodeGuess): Owner {
-  const { name, known } = described;
-  if (rule === "prefixes") return name.package === "main" ? "own" : foreign(known);
-  if (rule === "files") {
-    const folder = folderOf(described, program);
-    return folder && (isPopularLibrary(name) || organizations.includes(folder))
-      ? "library"
-      : (known ?? "library");
-  }
-  if (organizations.includes(contestantOf(described))) return "own";
-  return known ?? (organizationOf(name) === "" ? "own" : "library");
+function guesserOf({ rule, program, ...guess }: OwnCodeGuess): (described: Described) => Owner {
+  // A profile can have as many organizations as functions.
+  const organizations = new Set(guess.organizations);
+  return (described) => {
+    const { name, known } = described;
+    if (rule === "prefixes") return name.package === "main" ? "own" : foreign(known);
+    if (rule === "files") {
+      const folder = folderOf(described, program);
+      return folder && (isPopularLibrary(name) || organizations.has(folder))
+        ? "library"
+        : (known ?? "library");
+    }
+    if (organizations.has(contestantOf(described))) return "own";
+    return known ?? (organizationOf(name) === "" ? "own" : "library");
+  };
 }
 
 function markedOwner({ mark }: Described, guessed: Owner): Owner {

@@ -5,13 +5,13 @@ export interface ScriptFrame {
 }
 
 const EXTENSION = String.raw`\.(?:[cm]?[jt]sx?|pyx?|e?rb|rake|php|phtml|html|jinja2?|j2|vue|svelte)`;
-const FILE = String.raw`(?<file>(?:node|wasm):[\w/.-]+|<(?:frozen |internal:)[^>]*>|[^\s(]\S*?${EXTENSION})`;
+const FILE = String.raw`(?<file>(?:node|wasm):[\w/.-]+|<(?:frozen |internal:)[^<>]*>|[^\s(]\S*?${EXTENSION})`;
 const LINE = String.raw`(?::\d+){0,2}`;
 
 /** Profilers put the file before or after the function. */
 const PATTERNS = [
   /^(?<file>):(?<name>[^:].*?)(?::\d+)?$/u,
-  new RegExp(String.raw`^(?!JS:)${FILE}(?::\d+ - |:| )(?<name>.*?)${LINE}$`, "u"),
+  new RegExp(String.raw`^(?!JS:)${FILE}(?::\d+ - |:| )(?<name>.*?)${LINE}$`, "su"),
   // These files may have spaces or lack an extension: `./bin/www`, `<template>`.
   new RegExp(
     String.raw`^(?<file>(?:[A-Z]:|\.{0,2})[/\\][^:]*|(?:node_modules|site-packages)/[^:]*|<[^<>:]*>):(?<name>[^:].*?)${LINE}$`,

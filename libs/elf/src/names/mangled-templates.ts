@@ -6,8 +6,11 @@
 
 const START = /^_ZN[rVK]*[RO]?/u;
 const LENGTH = /\d+/uy;
-/** Substitutions, template parameters, array sizes, simple literals, and other two-letter codes. */
-const ATOM = /S[a-z]|[ST][\dA-Z]*_|A\d*_|L[a-z]n?[\da-f]*E|Ut\d*_|fp[rVK]*\d*_|C\d|D[^Tt]/uy;
+/**
+ * Substitutions, template parameters, array sizes, simple literals, and other two-letter codes. An
+ * index has few digits. Without that limit, each `S` of `SSS…` would search the rest of the name.
+ */
+const ATOM = /S[a-z]|[ST][\dA-Z]{0,8}_|A\d*_|L[a-z]n?[\da-f]*E|Ut\d*_|fp[rVK]*\d*_|C\d|D[^Tt]/uy;
 /** The value that follows the type of a literal, and the number that follows a lambda. */
 const LITERAL_END = /n?\d+E/uy;
 const LAMBDA_END = /\d*_/uy;

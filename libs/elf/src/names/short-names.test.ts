@@ -66,3 +66,9 @@ it("keeps names mangled once the demangler has written too much", () => {
   const names = new ShortNames(demangle, 10 * growing.length);
   expect([names.of(growing), names.of(growing), names.isExhausted]).toEqual(["f", growing, true]);
 });
+
+// In quadratic time, this name would take minutes.
+it("reads a name of unfinished substitutions in one pass", () => {
+  const crafted = `_ZN1aI${"S".repeat(300_000)}`;
+  expect(new ShortNames(() => undefined).of(crafted)).toBe(crafted);
+});

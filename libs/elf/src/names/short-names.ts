@@ -16,7 +16,7 @@ const QUALIFIERS = /(?: (?:const|volatile|restrict|&&?))*/uy;
 const ANONYMOUS = "(anonymous namespace)";
 /** Each failure takes a while, so a file with many crafted names keeps the rest mangled. */
 const MAX_FAILURES = 8;
-/** No index keeps this much of a name. The rest would take quadratic time to shorten. */
+/** No index keeps this much of a name. */
 const MAX_SHORT_LENGTH = 2048;
 
 /** Shortens the names of one file. */
@@ -72,24 +72,27 @@ function withoutCloneSuffixes(symbol: string): string {
 /** Removes the template arguments, parameters, qualifiers and tags from a C++ name. */
 function withoutArguments(name: string): string {
   let short = "";
-  for (let at = 0; at < name.length && short.length < MAX_SHORT_LENGTH;) {
+  // Trimming copies a text, so we trim only what follows the last bracket.
+  let piece = "";
+  for (let at = 0; at < name.length && short.length + piece.length < MAX_SHORT_LENGTH;) {
     const character = name[at]!;
     const kept = character === "o" ? operatorAt(name, at) : name.startsWith(ANONYMOUS, at) ? ANONYMOUS : "";
     if (kept !== "" || !"<([".includes(character)) {
-      short += kept || character;
+      piece += kept || character;
       at += kept.length || 1;
     } else if (name.startsWith("[]", at)) {
-      short += "[]";
+      piece += "[]";
       at += 2;
     } else {
       const end = closingBracket(name, at);
       if (end < 0) return name;
       QUALIFIERS.lastIndex = end + 1;
       at = end + 1 + (character === "(" ? QUALIFIERS.exec(name)![0].length : 0);
-      short = short.trimEnd();
+      short += piece.trimEnd();
+      piece = "";
     }
   }
-  return short || name;
+  return short + piece || name;
 }
 
 /** Removes generic arguments, but keeps `<Type as Trait>` and `<impl Trait for Type>`. */

@@ -109,7 +109,11 @@ export class ServerApi implements ApiClient {
     let response: Answer;
     let bytes: Uint8Array;
     try {
-      response = await this.#fetch(`${url.replace(/\/+$/u, "")}/${path}`, { ...request, headers, signal });
+      response = await this.#fetch(`${url.replace(/(?<!\/)\/+$/u, "")}/${path}`, {
+        ...request,
+        headers,
+        signal,
+      });
       bytes = new Uint8Array(await response.arrayBuffer());
     } catch (error) {
       if (signal.aborted) throw signal.reason;

@@ -48,7 +48,7 @@ async function complete(words: readonly string[], table: Table, context: Context
     if (!parser) continue;
     for (const { long = "", description, required, argChoices, flags, hidden } of parser.options) {
       const choices = argChoices ?? (long === "--type" ? (await import("@hearth/reports")).TYPE_NAMES : []);
-      const values = /<.*(?:file|path)>/u.test(flags)
+      const values = /<[^<]*(?:file|path)>/u.test(flags)
         ? files
         : (add: Complete) => choices.forEach((each) => add(each, ""));
       if (!hidden) command.option(long.slice(2), description, required ? values : undefined);

@@ -280,5 +280,5 @@ function patternOf(patterns: readonly string[], tail: string): RegExp {
       .replaceAll("}", ")")
       .replaceAll(",", "|"),
   );
-  return new RegExp(`^(?:${sources.join("|")})${tail}$`, "u");
+  return new RegExp(`^(?:${sources.join("|")})${tail}$`, "su");
 }

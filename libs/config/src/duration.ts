@@ -22,7 +22,7 @@ const READABLE_UNIT_MS: Readonly<Record<string, number>> = {
   μs: 0.001,
   ns: 0.000001,
 };
-const PART = /(\d+(?:\.\d+)?|\.\d+)(ms|us|µs|μs|ns|[ywdhms])/gu;
+const PART = /(\d+(?:\.\d+)?|\.\d+)(ms|us|µs|μs|ns|[ywdhms])/guy;
 const DURATION = /^([+-]?)((?:(?:\d+(?:\.\d+)?|\.\d+)(?:ms|us|µs|μs|ns|[ywdhms]))+|0)$/u;
 
 /**

@@ -2,12 +2,12 @@ import type { Setting } from "./setting.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/gu;
+const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-((?:(?!\$\{)[^}])*))?\}/gu;
 /**
  * Everything that looks like a reference to a variable. This includes forms that only other
  * programs replace: `${NAME:default}`, `${NAME-default}`, and the `$(NAME)` of Kubernetes.
  */
-const REFERENCE = /\$\{([A-Za-z_]\w*)(?:[-:=?+][^}]*)?\}|\$\(([A-Za-z_]\w*)\)/u;
+const REFERENCE = /\$\{([A-Za-z_]\w*)(?:[-:=?+](?:(?!\$\{)[^}])*)?\}|\$\(([A-Za-z_]\w*)\)/u;
 
 export interface Reference {
   /** The reference as it was written. Its default may be a secret, so messages don't show it. */

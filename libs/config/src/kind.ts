@@ -90,7 +90,7 @@ export function floatKind(bounds: Bounds): Kind<number> {
   return scalarKind({
     name: "float",
     parse(text) {
-      if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/iu.test(text))
+      if (!/^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/iu.test(text))
         throw new BadValue("must be a number", text);
       return checkBounds(Number(text), bounds, { largest: MAX_FLOAT, print: String }, text);
     },
@@ -341,7 +341,10 @@ function expectedBy({ code, message, origin, minimum, maximum, keys = [] }: Sche
   const [counted, unit] = origin === "array" ? ["have", " entries"] : ["be", ""];
   switch (code) {
     case "invalid_type":
-      return message.replace(/^Invalid input: expected (.+), received (.+)$/u, "must be of type $1, not $2");
+      return message.replace(
+        /^Invalid input: expected ([^,]+), received (.+)$/u,
+        "must be of type $1, not $2",
+      );
     case "too_small":
       return `must ${counted} at least ${minimum}${unit}`;
     case "too_big":

@@ -13,7 +13,7 @@ export interface LabelTemplate {
   expand(labels: readonly Label[]): string | undefined;
 }
 
-const PLACEHOLDER = /\$\{labels\.([^}]+)\}/gu;
+const PLACEHOLDER = /\$\{labels\.([^{}]+)\}/gu;
 
 /**
  * Parses a template that may contain `${labels.name}` placeholders.

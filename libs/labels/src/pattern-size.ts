@@ -18,14 +18,14 @@ const WIDE_RANGE_END = /-(?:\\x\{(?<hex>[\da-fA-F]+)\}|(?<literal>\P{ASCII}))/gu
 const TOKEN = new RegExp(
   [
     String.raw`\\Q(?<quoted>.*?)(?:\\E|$)`,
-    String.raw`\\(?:(?<unicode>[pP](?:\{[^}]*\}|.))|x\{[^}]*\}|.)`,
-    String.raw`(?<set>\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*(?:\]|$))`,
+    String.raw`\\(?:(?<unicode>[pP](?:\{[^{}]*\}|.))|x\{[^{}]*\}|.)`,
+    String.raw`(?<set>\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*(?:\]|\\?$))`,
     // A flag group such as `(?i)` generates no instructions. If a repetition operator follows a
     // flag group, the operator applies to the element before the group.
     String.raw`(?<flags>\(\?[a-zA-Z-]*\))`,
     String.raw`(?<open>\((?:\?(?:P?<\w+>|[a-zA-Z-]*:?))?)`,
     String.raw`(?<close>\))`,
-    String.raw`\{(?<least>\d+)(?<comma>,)?(?<most>\d*)\}`,
+    String.raw`\{(?<least>\d+)(?:(?<comma>,)(?<most>\d*))?\}`,
     String.raw`(?<operator>[*+?|])`,
     ".",
   ].join("|"),

@@ -31,7 +31,7 @@ export class SelectorProblem extends Error {
  */
 type ByteString = string;
 
-const BLANK_OR_COMMENT = /(?:[ \t\r\n]+|#[^\r\n]*)*/y;
+const BLANK_OR_COMMENT = /[ \t\r\n]*(?:#[^\r\n]*(?:[\r\n][ \t\r\n]*|$))*/y;
 /**
  * The patterns for identifiers outside and inside braces. The metric name outside the braces may
  * contain colons, so that a full profile type is read as one identifier. Label names inside the

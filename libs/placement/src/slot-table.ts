@@ -44,7 +44,7 @@ function compareWriters(a: Writer, b: Writer): number {
 }
 
 function ordinal(id: string): number {
-  const digits = /([0-9]+)$/.exec(id)?.[1];
+  const digits = /(?<![0-9])([0-9]+)$/.exec(id)?.[1];
   return digits === undefined ? -1 : Number(digits);
 }
 

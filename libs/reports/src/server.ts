@@ -90,7 +90,7 @@ export class Server {
 
   link(view: View, params: Params = {}): string {
     const { url, tenant } = this.#site;
-    return url.replace(/\/+$/u, "") + formatAddress(view, { ...params, tenant }).slice(1);
+    return url.replace(/(?<!\/)\/+$/u, "") + formatAddress(view, { ...params, tenant }).slice(1);
   }
 }
 

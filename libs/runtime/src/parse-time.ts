@@ -69,7 +69,7 @@ function fromDigits(digits: string): bigint | undefined {
 /** Converts a duration such as `1h30min` to milliseconds, or to NaN if a unit is unknown. */
 function durationMs(text: string): number {
   let sum = 0;
-  for (const [, count, unit = ""] of text.matchAll(/(\d+)(\D+)/gu))
+  for (const [, count, unit = ""] of text.matchAll(/(?<!\d)(\d+)(\D+)/gu))
     sum += Number(count) * (UNITS.find(([names]) => names.test(unit))?.[1] ?? NaN);
   return sum;
 }

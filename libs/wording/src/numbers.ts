@@ -65,6 +65,7 @@ export function plural(count: number, noun: string, pluralNoun = `${noun}s`): st
 
 /** Formats 1234 as "1,234". The first call of `toLocaleString` would delay the first paint. */
 function groupDigits(whole: number): string {
+  // Backtracks on at most 25 characters: no number is printed with more.
   return String(whole).replaceAll(/\B(?=(?:\d{3})+$)/gu, ",");
 }
 

@@ -25,7 +25,7 @@ export function mcpRoutes(settings: McpSettings, deps: AnswerDeps): Routes {
       reply.raw.once("close", () => gone.abort(new CanceledError("the client disconnected")));
       const body = await readBody(request.raw, MAX_REQUEST_BYTES, tooLarge);
       const url =
-        settings.externalUrl || originOf(request) + settings.baseUrl.replace(/\/+$/u, "") + app.prefix;
+        settings.externalUrl || originOf(request) + settings.baseUrl.replace(/(?<!\/)\/+$/u, "") + app.prefix;
       const site = { url, tenant: settings.multitenancyEnabled ? tenants.join("|") : "" };
       // Most servers never get such a request, so they need not load the SDK.
       const { answer } = await import("./answer.ts");

@@ -75,7 +75,7 @@ export function extraLabels({ labels }: Pick<AlertSettings, "labels">): Record<s
 
 /** Returns the URL of `path` below a base URL, which may have a path of its own. */
 export function urlBelow(base: string, path: string): URL {
-  return new URL(path, base.replace(/\/*$/u, "/"));
+  return new URL(path, base.replace(/(?<!\/)\/*$/u, "/"));
 }
 
 function isPlainUrl(text: string): boolean {

@@ -85,6 +85,6 @@ export function parseNamedTarget(text: string): { serviceName: string; url: URL 
   if (serviceName === undefined || url === null || !(hasScheme || /:\d+(?:\/|$)/u.test(place)))
     return undefined;
   if (!/^https?:$/u.test(url.protocol) || url.href !== url.origin + url.pathname) return undefined;
-  url.pathname = url.pathname.replace(/\/debug\/pprof(?:\/.*)?$/u, "");
+  url.pathname = url.pathname.replace(/\/debug\/pprof(?:\/.*)?$/su, "");
   return { serviceName, url };
 }

@@ -26,7 +26,7 @@ export function Sentence({ text }: { readonly text: string }): VNode {
 /** Prevents a line break within an interval such as "19–38%". */
 function keepRanges(text: string): (string | VNode)[] {
   return text
-    .split(/(\d+–\d+%)/u)
+    .split(/(?<!\d)(\d+–\d+%)/u)
     .map((part, index) => (index % 2 === 0 ? part : <span class="num">{part}</span>));
 }
 

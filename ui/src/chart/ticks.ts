@@ -32,5 +32,5 @@ export function timeTicks(
 
 /** Shortens "2.50 MB" to "2.5 MB", and "4.00" to "4". */
 export function trimZeros(text: string): string {
-  return text.replace(/\d+\.\d+/u, (digits) => String(Number(digits)));
+  return text.replace(/(?<!\d)\d+\.\d+/u, (digits) => String(Number(digits)));
 }

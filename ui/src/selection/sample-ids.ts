@@ -21,7 +21,7 @@ export function parseSpanId(text: string): Filter | undefined {
   const bare = text
     .trim()
     .toLowerCase()
-    .replace(/^\{?(?:span|trace)_?id\s*[=:]\s*"?([^"]*)"?\}?$/u, "$1");
+    .replace(/^\{?(?:span|trace)_?id\s*[=:]\s*(?!\s)"?([^"]*)"?\}?$/u, "$1");
   const match = PASTED_ID.exec(bare);
   const id = match?.[1] ?? match?.[2];
   return id === undefined ? undefined : equals(id.length === 16 ? "span_id" : "trace_id", id);

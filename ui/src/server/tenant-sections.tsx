@@ -16,7 +16,7 @@ import { Row, Rows, Section } from "./section.tsx";
  * Matches the label set that some error messages quote. It is cut from the message, where it would
  * bury the actual problem. The labels are listed under "Sender and labels" instead.
  */
-const LABEL_SET = /(?: with labels)? '\{.*\}'/su;
+const LABEL_SET = /^((?:(?! '\{).)*?)(?: with labels)? '\{.*\}'/su;
 
 const limitsClient = createClient<typeof LimitsService>("hearth.v1.LimitsService");
 
@@ -34,7 +34,7 @@ export function Rejections({ arrivals = [], nowMs }: Arrivals): VNode {
           {!isRejected(each) && " (dropped)"}
         </b>
         <p>
-          {each.problem?.replace(LABEL_SET, "")}
+          {each.problem?.replace(LABEL_SET, "$1")}
           {each.remedy && `; ${each.remedy}`}
         </p>
         <code class="quiet">{each.setting}</code>

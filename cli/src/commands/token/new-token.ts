@@ -128,7 +128,7 @@ function serverUrl(text: string): string {
   const url = URL.parse(text);
   if (!url || !["http:", "https:"].includes(url.protocol))
     throw usageError(`--url must start with http:// or https://: ${text}`);
-  return url.origin + url.pathname.replace(/\/+$/u, "");
+  return url.origin + url.pathname.replace(/(?<!\/)\/+$/u, "");
 }
 
 interface Created {

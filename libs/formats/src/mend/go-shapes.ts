@@ -2,7 +2,7 @@ import { withoutGoShapes } from "@hearth/symbols";
 import { stringsThatMayMatch } from "./search-strings.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-const SHAPE_PATTERN = /\[go\.shape\./;
+const SHAPE_PATTERN = /\[go\.shape\./g;
 
 /**
  * Removes the type arguments that the Go compiler adds to the names of generic functions, as in

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { openPprof } from "./open-pprof.ts";
 import { SLICE_BYTES, stringsThatMayMatch } from "./search-strings.ts";
 
-const pattern = /\$|0x|Accessor/;
+const pattern = /\$|0x|Accessor/g;
 
 function profileOf(names: readonly string[]): ReturnType<typeof openPprof> {
   return openPprof(buildPprof({ sampleTypes: [["cpu", "ns"]], samples: [{ stack: names, values: [1] }] }));
@@ -18,7 +18,7 @@ it("finds every string that matches, also after strings were replaced", () => {
       const profile = profileOf(names);
       for (const [index, name] of replacements) profile.replaceString(index % profile.stringCount, name);
       const indexes = Array.from({ length: profile.stringCount }, (_, index) => index);
-      const matching = indexes.filter((index) => pattern.test(profile.text(index)));
+      const matching = indexes.filter((index) => profile.text(index).search(pattern) >= 0);
       expect(stringsThatMayMatch(profile, pattern)).toEqual(expect.arrayContaining(matching));
     }),
   );

@@ -1,3 +1,5 @@
+import { invariant } from "@hearth/errors";
+
 import { textView } from "../platform/node.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
@@ -13,20 +15,20 @@ export const SLICE_BYTES = 32 << 10;
  * Returns the indexes of the strings that match `pattern`, and a few of their neighbors. Searching
  * the bytes of all strings at once is many times cheaper than decoding each string.
  *
- * @param pattern - a choice of fixed ASCII texts.
+ * @param pattern - a choice of fixed ASCII texts, with the flag `g`.
  */
 export function stringsThatMayMatch(profile: WorkingProfile, pattern: RegExp): number[] {
+  invariant(pattern.global, "the pattern needs the flag g");
   const bytes = profile.stringBytes();
   const view = textView(bytes);
-  const search = new RegExp(pattern, "g");
   let hasMatch: Uint8Array | undefined;
   for (let start = 0; start < bytes.length; start += SLICE_BYTES) {
     // Slices overlap by more than the length of any match.
     const text = view.toString("latin1", start, start + SLICE_BYTES + pattern.source.length);
-    for (let match = search.exec(text); match !== null; match = search.exec(text)) {
+    for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
       const block = (start + match.index) >>> BLOCK_BITS;
       (hasMatch ??= profile.memory.uint8((bytes.length >>> BLOCK_BITS) + 1))[block] = 1;
-      search.lastIndex = ((block + 1) << BLOCK_BITS) - start;
+      pattern.lastIndex = ((block + 1) << BLOCK_BITS) - start;
     }
   }
   return hasMatch ? stringsIn(profile, hasMatch, bytes.byteOffset - profile.bytes.byteOffset) : [];

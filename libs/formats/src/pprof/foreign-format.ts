@@ -160,7 +160,7 @@ const TEXT: readonly Rule[] = [
   ],
   [/^desc: [^]*\ntime_unit: /, "a heap profile from Valgrind's Massif", CONVERT],
   [
-    /^# callgrind format|^(?:events|positions): [^]*^(?:fl|fn|ob)=|^creator: (?:callgrind|xdebug)/m,
+    /^# callgrind format|^(?:events|positions): (?:.*\r?\n(?!events: |positions: ))+(?:fl|fn|ob)=|^creator: (?:callgrind|xdebug)/m,
     "a Callgrind profile",
     CONVERT,
   ],
@@ -170,7 +170,7 @@ const TEXT: readonly Rule[] = [
     "record with JFR or async-profiler instead",
   ],
   [/^--- Execution profile ---/m, "a text report from async-profiler", "record with -o jfr or -o collapsed"],
-  [/^Flat profile:|^\s*Call graph\b[^]*^granularity:/m, "a report from gprof", CONVERT],
+  [/^Flat profile:|^[ \t\f]*Call graph\b.*[\r\n]+granularity:/m, "a report from gprof", CONVERT],
   [/^ *\d+ function calls .*in [\d.]+ seconds/m, "a report from Python's cProfile", CONVERT],
   [
     /^# (?:Overhead|Children|Total Lost Samples|To display the perf\.data)/m,
@@ -183,7 +183,7 @@ const TEXT: readonly Rule[] = [
   [/^dtrace: |^CPU +ID +FUNCTION:NAME|^ +[\w.-]+`\S/m, "the output of DTrace", COLLAPSE],
   [/^v8-version,\d/, "a V8 log from 'node --prof'", "record with 'node --cpu-prof' instead"],
   [/^# (?:HELP|TYPE) \w+ /m, "Prometheus metrics", CHECK_SOURCE],
-  [/^[A-Za-z0-9+/]{40}[A-Za-z0-9+/\r\n]*={0,2}\s*$/, "base64", "decode it first"],
+  [/^[A-Za-z0-9+/]{40}(?:[\r\n]*[A-Za-z0-9+/])*(?:[\r\n]*==?)?\s*$/, "base64", "decode it first"],
   [
     /^(?:# =+\r?\n# captured on|(?:#[^\n]*\n\s*)*\S.*\s\d+\.\d{6,9}: )/,
     "the output of 'perf script'",
@@ -195,7 +195,7 @@ const TEXT: readonly Rule[] = [
     "save the profile itself with 'pprof -proto'",
   ],
   [
-    /^(?=[^]*\S;\S)(?:#[^\n]*\n\s*)*(?:[^\n]*[^\s\d]\d*[ \t][\d,]+\r?\n)*[^\n]*[^\s\d]\d*[ \t][\d,]+\s*$/,
+    /^(?=[^]*\S;\S)(?:#[^\n]*\n\s*(?!\s))*(?!#)(?:[^\n]*[^\s\d]\d*[ \t][\d,]+\r?\n)*[^\n]*[^\s\d]\d*[ \t][\d,]+\s*$/,
     "folded stacks",
     ingestAs("folded"),
   ],

@@ -46,7 +46,7 @@ function endpointUrl({ s3Endpoint, s3Insecure }: S3Settings, region: string): UR
 
 /** Finds the region in endpoints such as `s3.eu-west-1.amazonaws.com`. */
 export function regionOfEndpoint(endpoint: string): string | undefined {
-  return /[.-]([a-z]{2}(?:-[a-z]+)+-\d+)\.(?:vpce\.)?(?:amazonaws|backblazeb2|wasabisys|oraclecloud)\.com/u.exec(
+  return /[.-]([a-z]{2}(?:-[a-z]+){1,4}-\d+)\.(?:vpce\.)?(?:amazonaws|backblazeb2|wasabisys|oraclecloud)\.com/u.exec(
     endpoint,
   )?.[1];
 }

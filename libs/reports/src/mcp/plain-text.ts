@@ -51,7 +51,7 @@ function blockText(block: Block, maxRows: number): string {
       cells
         .map((cell) => spell(cell, STYLE))
         .join(" | ")
-        .replace(/[ |]+$/u, ""),
+        .replace(/(?<![ |])[ |]+$/u, ""),
     ),
     ...(omitted === "" ? [] : [`(${omitted})`]),
   ].join("\n");

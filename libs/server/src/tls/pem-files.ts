@@ -13,7 +13,8 @@ export async function readPem(
   const pem = await readFile(path).catch((error: unknown) => {
     throw new FailedPreconditionError(fileProblem(flag, path, error), { cause: error });
   });
-  if (!new RegExp(`^-----BEGIN [A-Z ]*${holds}-----`, "mu").test(pem.toString("latin1")))
+  const headers = pem.toString("latin1").match(/^-----BEGIN [A-Z ]*-----/gmu) ?? [];
+  if (!headers.some((header) => header.endsWith(`${holds}-----`)))
     throw new FailedPreconditionError(`${flag} must name a PEM file that contains a ${holds}: path=${path}`);
   return pem;
 }

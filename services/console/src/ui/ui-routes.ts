@@ -39,7 +39,7 @@ const ENCODINGS = [
 /** Serves the page that all views share. */
 export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void {
   // All views are directly below the root, so a relative base works behind any proxy.
-  const baseHref = options.baseUrl ? `${options.baseUrl.replace(/\/+$/u, "")}${app.prefix}/` : "./";
+  const baseHref = options.baseUrl ? `${options.baseUrl.replace(/(?<!\/)\/+$/u, "")}${app.prefix}/` : "./";
   for (const path of [...Object.values(VIEW_PATHS), ...PYROSCOPE_PATHS]) {
     app.get(`/${path}`, needs("none"), async (request, reply) => {
       const withSlash = path === "" ? redirectToSlash(request.url) : undefined;

@@ -19,7 +19,7 @@ export class DebuginfodServer implements AsyncDisposable {
 
   constructor(url: string, clock: Clock) {
     this.host = new URL(url).host;
-    this.#url = url.replace(/\/+$/u, "");
+    this.#url = url.replace(/(?<!\/)\/+$/u, "");
     this.#clock = clock;
   }
 

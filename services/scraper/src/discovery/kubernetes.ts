@@ -193,7 +193,7 @@ class PodWatch {
     const { api_server = IN_CLUSTER.api_server, selectors, namespace } = this.#config;
     const name = namespace === OWN_NAMESPACE ? await readFile(`${ACCOUNT_DIR}/namespace`, "utf8") : namespace;
     const scope = name === "" ? "" : `namespaces/${encodeURIComponent(name.trim())}/`;
-    const url = new URL(`${api_server.replace(/\/+$/u, "")}/api/v1/${scope}pods`);
+    const url = new URL(`${api_server.replace(/(?<!\/)\/+$/u, "")}/api/v1/${scope}pods`);
     const all = { ...query, labelSelector: selectors[0]?.label, fieldSelector: selectors[0]?.field };
     for (const [key, value] of Object.entries(all)) if (value) url.searchParams.set(key, value);
     const response = await this.#get(url, signal);

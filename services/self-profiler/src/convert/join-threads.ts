@@ -61,9 +61,8 @@ function addCpuTime(
 
 /** V8 writes names into its CPU profiles as they are, even the backslashes of a `RegExp: …`. */
 function escapeNames(json: string): string {
-  return json.replaceAll(
-    /"functionName":"(.*?)","lineNumber":/gsu,
-    (_, name: string) => `"functionName":${JSON.stringify(name)},"lineNumber":`,
+  return json.replaceAll(/"functionName":"(.*?)(","lineNumber":|$)/gsu, (all, name: string, end: string) =>
+    end ? `"functionName":${JSON.stringify(name)},"lineNumber":` : all,
   );
 }
 

@@ -29,7 +29,7 @@ export function readContainerLimits(): ContainerLimits {
  */
 export function cpuQuota(read: (path: string) => string): number {
   const membership = read("/proc/self/cgroup");
-  const v1 = /^\d+:(?:\w+,)*cpu(?:,\w+)*:(\/.*)$/mu.exec(membership)?.[1];
+  const v1 = /^\d+:(?=(?:\w+,)*cpu[,:])[\w,]+:(\/.*)$/mu.exec(membership)?.[1];
   const quotaIn = (group: string): number => {
     const [quota, period] =
       v1 === undefined

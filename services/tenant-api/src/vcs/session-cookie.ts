@@ -8,6 +8,7 @@ import { UnauthenticatedError } from "@hearth/errors";
 import type { Random } from "@hearth/runtime";
 
 export const COOKIE_NAME = "pyroscope_git_session";
+const COOKIE_VALUE = new RegExp(`(?:^|[;,] ?)${COOKIE_NAME}=([^;,]+)`);
 /**
  * The cookie value for a user who has not signed in: "public" in base64. Such users need a cookie
  * too, because Drilldown requests source files only if the cookie exists.
@@ -36,7 +37,7 @@ export function encodeSession(session: Session, key: Uint8Array, random: Random)
 
 /** Returns the session in a `Cookie` header, or undefined if the user has not signed in. */
 export function decodeSession(header: string, key: Uint8Array): Session | undefined {
-  const value = new RegExp(`(?:^|[;,] ?)${COOKIE_NAME}=([^;,]+)`).exec(header)?.[1];
+  const value = COOKIE_VALUE.exec(header)?.[1];
   if (value === undefined || value === ANONYMOUS_SESSION) return undefined;
   const session = unseal(sealedIn(value), [key]);
   if (session) return session as Session;

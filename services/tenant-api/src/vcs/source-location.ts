@@ -7,8 +7,9 @@ const MAX_PATH_LENGTH = 1024;
 const REPOSITORY =
   /^(?:(?:https?|ssh|git):\/\/)?(?:git@|www\.)?github\.com[:/]([\w-]+\/[\w.-]+?)(?:\.git)?\/?$/i;
 const GO_ROOT =
-  /^(?:\$GOROOT|\/usr\/(?:local|lib)\/go|.*\/(?:go[-/]?|toolchain@v0\.0\.1-go)(1\.\d+(?:\.\d+)?)[^/]*(?:\/(?:x64|arm64|libexec))?)\/src\/(.+\.(?:go|s))$/;
-const GO_MODULE = /^(?:.*\/pkg\/mod\/)?([^@]+)@(v\d[^/]*)\/(.+\.(?:go|s))$/;
+  /^(?:\$GOROOT|\/usr\/(?:local|lib)\/go|.*\/(?:go[-/]?|toolchain@v0\.0\.1-go)(1\.\d+(?:\.\d+)?)(?!\d)[^/]*(?:\/(?:x64|arm64|libexec))?)\/src\/(.+)$/s;
+const GO_MODULE_CACHE = "/pkg/mod/";
+const GO_MODULE = /^([^@]+)@(v\d[^/]*)\/(.+)$/s;
 const GO_HOSTS = Object.entries({
   "github.com/": "",
   "golang.org/x/": "golang/",
@@ -69,6 +70,7 @@ export function candidateLocations(revision: Revision, file: ProfiledFile): Sour
     ...revision,
     path: [...root, suffix].join("/"),
   }));
+  if (!/\.(?:go|s)$/.test(path)) return own;
   return goStandardLibrary(path) ?? goModule(path) ?? own;
 }
 
@@ -103,7 +105,9 @@ function goStandardLibrary(path: string): SourceLocation[] | undefined {
 }
 
 function goModule(path: string): SourceLocation[] | undefined {
-  const [, module, version = "", file = ""] = GO_MODULE.exec(path) ?? [];
+  const cache = path.lastIndexOf(GO_MODULE_CACHE, path.lastIndexOf("@v"));
+  const inCache = cache < 0 ? path : path.slice(cache + GO_MODULE_CACHE.length);
+  const [, module, version = "", file = ""] = GO_MODULE.exec(inCache) ?? [];
   if (module === undefined) return undefined;
   const host = GO_HOSTS.find(([prefix]) => module.startsWith(prefix));
   if (host === undefined) return [];

@@ -5,7 +5,7 @@ import { parseSampleHeader } from "./sample-header.ts";
 
 const MAX_INSPECTED_LINES = 16;
 /** perf ends a frame with its binary or offset. It also pads the address to a fixed width. */
-const FRAME_END = /(?:\s\((?:[/[].*|inlined)\)|\+0x[\da-f]+)$/;
+const FRAME_END = /^(?=.*\)$).*\s\([/[]|(?:\s\(inlined\)|\+0x[\da-f]+)$/s;
 const FRAME_START = /^\t[\da-f ]{15}[\da-f](?: |$)/;
 const FRAME_END_LENGTH = 512;
 

@@ -14,7 +14,7 @@ export interface ApplicationName {
 const SERVICE_CHARACTERS = /[A-Za-z0-9_.\-/]/;
 const KEY_CHARACTERS = /[A-Za-z0-9_.]/;
 
-const QUOTED = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`/u.source;
+const QUOTED = String.raw`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`";
 const ONLY_QUOTED = new RegExp(`^(?:${QUOTED})$`, "u");
 /** The text of one tag. It ends at the first `,` or `}` that is not part of a quoted value. */
 const PAIR = new RegExp(String.raw`[^=,}]*=\s*(?:${QUOTED})\s*(?=[,}])|[^,}]*`, "uy");

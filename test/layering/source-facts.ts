@@ -67,12 +67,13 @@ export function sourceFacts(source: string, { tsx = false } = {}): SourceFacts {
 }
 
 /** A node of the syntax tree. */
-interface Node {
+export interface Node {
   readonly type?: unknown;
   readonly [field: string]: unknown;
 }
 
-function visit(value: unknown, see: (node: Node) => void): void {
+/** Calls `see` for each node of a syntax tree. */
+export function visit(value: unknown, see: (node: Node) => void): void {
   if (typeof value !== "object" || value === null) return;
   if (Array.isArray(value)) {
     for (const child of value) visit(child, see);

@@ -23,6 +23,7 @@ const PARAMETERS: Parameters = {
   randomSeed: 1,
   maxPatternSize: 40,
   maxNFASize: 3000,
+  maxSimpleRepeatCount: 8,
   maxIteration: 2,
   maxInitialGenerationSize: 60,
   maxGenerationSize: 20,
@@ -68,7 +69,7 @@ async function diagnose({ source, flags }: Pattern): Promise<Diagnostics> {
   return result;
 }
 
-/** Lookarounds are left out. They only rule out ways to match, so a safe group is safe with them. */
+/** Leaves out lookarounds. They only rule out ways to match, so a safe group stays safe. */
 function repeatedGroups(source: string): string[] {
   const groups: string[] = [];
   const open = [""];

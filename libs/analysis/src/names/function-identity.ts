@@ -9,7 +9,7 @@ import { stablePath } from "./source-path.ts";
 
 type Rule = readonly [pattern: RegExp, replacement: string] | ((name: string) => string);
 
-/** Longer names and files are left as they are. Every rule takes linear time, but there are many. */
+/** Longer names and files are left as they are, because each goes through many rules. */
 const MAX_LENGTH = 600;
 /** One rule can uncover work for another. Real names settle after the first round. */
 const MAX_ROUNDS = 8;

@@ -12,6 +12,7 @@ export {
   type ProfilePart,
   type ReadOptions,
 } from "./read-profile-file.ts";
+export { jsonMemoryProblem } from "./reading/json.ts";
 export { cpuTime, memoryBytes } from "./reading/profiles.ts";
 export { callTreesOf, type CallTrees, type TypedCallTree } from "./stacks/call-trees.ts";
 export { measurementsOf, type Measurement, type MeasurementOptions } from "./stacks/measurements.ts";

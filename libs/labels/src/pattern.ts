@@ -1,6 +1,6 @@
 import { RE2JS, RE2JSException } from "re2js";
 import { InvalidArgumentError, shorten } from "@hearth/errors";
-import { RecentMap } from "@hearth/runtime";
+import { allowance, RecentMap } from "@hearth/runtime";
 import { MatcherBudget } from "./matcher-budget.ts";
 import { PatternMachine } from "./pattern-machine.ts";
 import { patternSize } from "./pattern-size.ts";
@@ -46,7 +46,7 @@ interface CompiledPattern {
   readonly sizeBytes: number;
 }
 
-const cache = new RecentMap<string, CompiledPattern>(CACHE_BYTES);
+let cache: RecentMap<string, CompiledPattern> | undefined;
 
 /**
  * Compiles a regular expression into a predicate. Recently used patterns are cached.
@@ -58,6 +58,7 @@ const cache = new RecentMap<string, CompiledPattern>(CACHE_BYTES);
  */
 export function compilePattern(pattern: string, budget = MatcherBudget.ofUser()): TextPredicate {
   budget.addPattern(pattern);
+  cache ??= new RecentMap(allowance(CACHE_BYTES));
   let compiled = cache.get(pattern);
   if (compiled) budget.addInstructions(compiled.instructionCount);
   else {

@@ -1,4 +1,5 @@
 export { bufferAhead, mapAhead } from "./ahead.ts";
+export { allowance, scaleAllowances } from "./allowance.ts";
 export { throwIfAborted, untilAborted, itemsUntilAborted } from "./abort.ts";
 export { MAX_TIMER_MS, runningMs, sleepInBackground, systemClock, type Clock } from "./clock.ts";
 export { childController, deadline, remainingMs } from "./deadline.ts";

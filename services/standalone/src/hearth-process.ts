@@ -6,7 +6,7 @@ import { diskErrorOf, type DiskError } from "@hearth/errors";
 import type { LimitsSource } from "@hearth/limits";
 import { AdaptivePlacement } from "@hearth/placement";
 import { outboundAgent } from "@hearth/rpc/outbound";
-import { systemClock } from "@hearth/runtime";
+import { scaleAllowances, systemClock } from "@hearth/runtime";
 import {
   accessOnAdminPort,
   accessOnClientPort,
@@ -118,6 +118,7 @@ export class HearthProcess implements AsyncDisposable {
 
   constructor(settings: HearthSettings, options: StartOptions) {
     this.#budget = planBudget(settings, options.givenFlags, readContainerLimits());
+    scaleAllowances(this.#budget.memoryBytes);
     this.#settings = this.#budget.settings;
     this.#options = options;
     this.#logger = createLogger(settings.logging, { clock: systemClock, sink: process.stderr });

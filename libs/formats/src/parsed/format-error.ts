@@ -1,4 +1,5 @@
 import { MalformedProfileError } from "@hearth/errors";
+import { allowance } from "@hearth/runtime";
 
 /**
  * Thrown when a file cannot be read. Parsers create messages that start with the format's name and
@@ -7,12 +8,12 @@ import { MalformedProfileError } from "@hearth/errors";
 export class FormatError extends MalformedProfileError {}
 
 /** The maximum number of entries in any one table. This bounds the memory that a parser uses. */
-export const MAX_TABLE_ENTRIES = 1 << 23;
+export const MAX_TABLE_ENTRIES = allowance(1 << 23);
 
 /** Creates the error for a table that has reached {@link MAX_TABLE_ENTRIES}. */
 export function tooMany(entries: string): FormatError {
   return new FormatError(
-    `profile has too many ${entries}: limit=${MAX_TABLE_ENTRIES} (not configurable)`,
+    `profile has too many ${entries}: limit=${MAX_TABLE_ENTRIES} (follows -memory-limit)`,
     "record for a shorter time",
   );
 }

@@ -1,10 +1,11 @@
 import { grown } from "@hearth/columns";
+import { allowance } from "@hearth/runtime";
 import { StringInterner } from "@hearth/symbols";
 import type { ParsedCallTree } from "../parsed/parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../parsed/format-error.ts";
 import { decodeText } from "./text.ts";
 
-const MAX_TOTAL_BYTES = 1 << 27;
+const MAX_TOTAL_BYTES = allowance(1 << 27);
 
 /** Turns names that may be invalid UTF-8 into frames. Each distinct name is checked only once. */
 export class FrameNames {
@@ -29,7 +30,7 @@ export class FrameNames {
     if (id >= MAX_TABLE_ENTRIES) throw tooMany("distinct frames");
     if (this.#rawNames.sizeBytes > MAX_TOTAL_BYTES) {
       throw new FormatError(
-        `profile's frame names are too long in total: limit=${MAX_TOTAL_BYTES} bytes (not configurable)`,
+        `profile's frame names are too long in total: limit=${MAX_TOTAL_BYTES} bytes (follows -memory-limit)`,
         "record for a shorter time",
       );
     }

@@ -1,12 +1,14 @@
+import { allowance } from "@hearth/runtime";
 import { FormatError } from "../parsed/format-error.ts";
+import { isAscii } from "../platform/node.ts";
 import { VALUE_LIMIT } from "./profiles.ts";
 import { decodeText, isWhitespace, quote, toUtf8 } from "./text.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
- * The maximum estimated memory for a parsed document. Limiting the file's size is not enough,
- * because text such as `{},` takes over twenty times as much memory once it is parsed.
+ * The maximum estimated memory for a document's text and its values. Limiting the file's size is
+ * not enough, because text such as `{},` takes over twenty times as much memory once it is parsed.
  */
 const MAX_HEAP_BYTES = 512 << 20;
 /**
@@ -38,12 +40,8 @@ export class JsonReader {
 
   parse(bytes: Uint8Array): unknown {
     const utf8 = toUtf8(bytes);
-    if (utf8.length * OBJECT_BYTES > MAX_HEAP_BYTES && estimateHeapBytes(utf8) > MAX_HEAP_BYTES) {
-      throw this.error(
-        `the JSON would need too much memory: limit=${MAX_HEAP_BYTES} bytes (not configurable)`,
-        "record for a shorter time",
-      );
-    }
+    const problem = jsonMemoryProblem(utf8);
+    if (problem) throw this.error(problem, "record for a shorter time");
     try {
       return JSON.parse(decodeText(utf8));
     } catch (cause) {
@@ -80,6 +78,21 @@ export class JsonReader {
   error(problem: string, remedy?: string, options?: ErrorOptions): FormatError {
     return new FormatError(`${this.#format}: ${problem}`, remedy, options);
   }
+}
+
+/**
+ * Checks whether a document may be parsed. Nothing can interrupt `JSON.parse`, not even the memory
+ * guard, so every large document from a client must pass this check first.
+ *
+ * @returns a description of the problem, or undefined if there is none.
+ */
+export function jsonMemoryProblem(utf8: Uint8Array): string | undefined {
+  const limitBytes = allowance(MAX_HEAP_BYTES);
+  if (utf8.length * (OBJECT_BYTES + 2) <= limitBytes) return undefined;
+  // A single character beyond Latin-1 makes the whole text take two bytes per character.
+  const textBytes = utf8.length * (isAscii(utf8) ? 1 : 2);
+  if (textBytes + estimateHeapBytes(utf8) <= limitBytes) return undefined;
+  return `the JSON would need too much memory: limit=${limitBytes} bytes (follows -memory-limit)`;
 }
 
 export function isObject(value: unknown): value is JsonObject {

@@ -1,5 +1,6 @@
 import { Level } from "level";
 import { readdir } from "node:fs/promises";
+import { allowance } from "@hearth/runtime";
 import { checkLevelTables, damagedTable } from "./check-level-tables.ts";
 import {
   type KvEntry,
@@ -23,7 +24,7 @@ export interface LevelStoreOptions {
 
 type Bytes = Level<Uint8Array, Uint8Array>;
 
-const DEFAULTS: LevelStoreOptions = { writeBufferBytes: 64 * 1024 * 1024 };
+const WRITE_BUFFER_BYTES = 64 * 1024 * 1024;
 
 /**
  * Opens the LevelDB store in `directory`, creating it if necessary. Compression is turned off,
@@ -36,7 +37,7 @@ const DEFAULTS: LevelStoreOptions = { writeBufferBytes: 64 * 1024 * 1024 };
  */
 export async function openLevelStore(
   directory: string,
-  options: LevelStoreOptions = DEFAULTS,
+  options: LevelStoreOptions = { writeBufferBytes: allowance(WRITE_BUFFER_BYTES) },
 ): Promise<KvStore> {
   const torn = await checkLevelTables(directory);
   const settings = {

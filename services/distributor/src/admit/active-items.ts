@@ -1,12 +1,12 @@
 import type { ThrottledError } from "@hearth/errors";
-import { RecentMap, type Clock } from "@hearth/runtime";
+import { allowance, RecentMap, type Clock } from "@hearth/runtime";
 
 /**
  * How long an item stays active after it was last pushed. Expiry is approximate, so an item may
  * stay active for up to twice this time.
  */
 const ACTIVE_MS = 10 * 60_000;
-/** The memory for tracking about 100,000 tenants. Their items are bounded by their limits. */
+/** The memory for tracking up to 100,000 tenants. Their items are bounded by their limits. */
 const TENANTS_BYTES = 64 * 2 ** 20;
 const TENANT_BYTES = 500;
 
@@ -26,7 +26,7 @@ export type TooMany = (counts: {
 export class ActiveItems {
   readonly #clock: Clock;
   readonly #tooMany: TooMany;
-  readonly #tenants = new RecentMap<string, RecentMap<string, true>>(TENANTS_BYTES);
+  readonly #tenants = new RecentMap<string, RecentMap<string, true>>(allowance(TENANTS_BYTES));
 
   constructor(deps: { clock: Clock; tooMany: TooMany }) {
     this.#clock = deps.clock;

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { numberProfileIds, profileIdsIn } from "@hearth/profile";
-import { RecentMap, type Clock } from "@hearth/runtime";
+import { allowance, RecentMap, type Clock } from "@hearth/runtime";
 import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { ProfileNumbers } from "./profile-numbers.ts";
@@ -34,7 +34,7 @@ import { ProfileNumbers } from "./profile-numbers.ts";
  * this window.
  */
 const REMEMBERED_MS = 5 * 60_000;
-/** Each of these holds about 50,000 entries, unless service names are long. */
+/** Each of these holds up to 50,000 entries, unless service names are long. */
 const NUMBERS_BYTES = 24 * 2 ** 20;
 const UPLOADS_BYTES = 12 * 2 ** 20;
 /** This holds about 10,000 failed requests. */
@@ -103,14 +103,14 @@ type Release = (answeredStep: number | undefined) => void;
  */
 export class EqualProfiles {
   readonly #clock: Pick<Clock, "monotonicMs" | "nowNanos">;
-  readonly #numbers = new RecentMap<string, ProfileNumbers>(NUMBERS_BYTES);
+  readonly #numbers = new RecentMap<string, ProfileNumbers>(allowance(NUMBERS_BYTES));
   /** The start times of failed requests that have not been retried yet, keyed by content hash. */
   readonly #failed = new RecentMap<string, Start[]>(FAILED_BYTES);
   /**
    * The time at which each request was first received, keyed by the request's content hash. A
    * request is recorded only if all of its profiles have client-assigned IDs.
    */
-  readonly #uploads = new RecentMap<string, bigint>(UPLOADS_BYTES);
+  readonly #uploads = new RecentMap<string, bigint>(allowance(UPLOADS_BYTES));
   /** The time at which each recording in flight was received, keyed by content hash. */
   readonly #recordings = new Map<string, bigint>();
   /** A logical clock that advances whenever a request starts or succeeds. */

@@ -12,7 +12,7 @@ import {
   type LabelSet,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { type Clock, Turns } from "@hearth/runtime";
+import { allowance, type Clock, Turns } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
   type LabelPredicate,
@@ -50,7 +50,7 @@ export function metadataQueryService(deps: {
   newBlocksWait: () => boolean;
   segmentReads: Pick<SegmentReads, "note">;
 }): ServiceRegistration {
-  const wire = new WireBlocks(CACHE_BYTES);
+  const wire = new WireBlocks(allowance(CACHE_BYTES));
   const turns = new TenantTurns();
   return implement(MetadataQueryService, {
     async queryMetadata(request, { protocolName, signal }) {

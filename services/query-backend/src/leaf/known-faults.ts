@@ -1,5 +1,5 @@
 import type { DataLossError, NotFoundError } from "@hearth/errors";
-import { type Clock, RecentMap } from "@hearth/runtime";
+import { allowance, type Clock, RecentMap } from "@hearth/runtime";
 
 /**
  * The reason why part of a block cannot be read: either the data is damaged or the block's object
@@ -22,7 +22,9 @@ const ERROR_BYTES = 1500;
  */
 export class KnownFaults {
   readonly #clock: Clock;
-  readonly #faults = new RecentMap<string, { readonly fault: Fault; readonly untilMs: number }>(CACHE_BYTES);
+  readonly #faults = new RecentMap<string, { readonly fault: Fault; readonly untilMs: number }>(
+    allowance(CACHE_BYTES),
+  );
 
   constructor(clock: Clock) {
     this.#clock = clock;

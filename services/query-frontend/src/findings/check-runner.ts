@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { CanceledError } from "@hearth/errors";
 import type { DueCheck, Subject } from "@hearth/findings";
 import type { BucketReader } from "@hearth/object-store";
-import { backoffMs, OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
+import { allowance, backoffMs, OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { FindingEntry, StoredFindings } from "@hearth/tenant-store";
 
@@ -69,7 +69,9 @@ const INCOMPLETE_LIFETIME = { minBackoffMs: 60_000, maxBackoffMs: 30 * 60_000 };
  */
 export class CheckRunner implements AsyncDisposable {
   readonly deps: CheckRunnerDeps;
-  readonly #results = new RecentMap<string, readonly CheckResult[]>(MEMORY_BYTES);
+  readonly #results = new RecentMap<string, readonly CheckResult[]>(
+    Math.max(allowance(MEMORY_BYTES), 3 * SCOPE_BYTES),
+  );
   readonly #failuresMs = new RecentMap<string, number>(FAILURE_BYTES);
   readonly #running = new Map<string, Promise<CheckResult>>();
   readonly #slots = new OwnerSemaphore({ perOwner: CHECKS_PER_TENANT, total: CHECKS_PER_PROCESS });

@@ -1,5 +1,6 @@
 import { create, type DescMessage, fromJsonString, toBinary } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
+import { jsonMemoryProblem } from "@hearth/formats";
 import { encodeMessage } from "@hearth/formats/output/message";
 import { AdHocProfileService, AdHocProfilesUploadRequestSchema } from "@hearth/proto/adhocprofiles/v1";
 import { ResponseLimit, type Encoding } from "@hearth/runtime";
@@ -45,6 +46,8 @@ export const decodeUpload = workerTask((base64: string) => storableBytes(Buffer.
  */
 export const uploadToBinary = workerTask((json: Uint8Array) => {
   const schema = AdHocProfilesUploadRequestSchema;
+  const problem = jsonMemoryProblem(json);
+  if (problem) throw new InvalidArgumentError(`${problem}; send only "name" and "profile"`);
   try {
     return toBinary(
       schema,

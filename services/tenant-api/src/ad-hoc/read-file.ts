@@ -9,6 +9,7 @@ import {
 } from "@hearth/formats";
 import { gunzipBounded } from "@hearth/formats/pprof";
 import { FORMATS } from "@hearth/formats/table";
+import { allowance } from "@hearth/runtime";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 
 import { decodeBundle, encodeBundle, isBundle } from "./pprof-bundle.ts";
@@ -29,12 +30,12 @@ export interface FileProfile {
 }
 
 /** The size limit for a file, which applies after decompression and after conversion to pprof. */
-const MAX_SIZE_BYTES = 64 * 2 ** 20;
+const MAX_SIZE_BYTES = Math.min(64 * 2 ** 20, allowance(128 * 2 ** 20));
 const MAX_PARTS = 10_000;
 const MAX_TEXT_BYTES = 4096;
 /** Limits the total length of a file's profile type names, which every response repeats. */
 const MAX_TYPES_LENGTH = 65_536;
-const MAX_NODES = 2_000_000;
+const MAX_NODES = allowance(2_000_000);
 
 const READ_OPTIONS = { keepsRawPerfStacks: true, maxPartBytes: MAX_SIZE_BYTES / 8 };
 
@@ -78,7 +79,7 @@ function groupByType(
   const profiles = new Map<string, FileProfile>();
   let partCount = 0;
   for (const part of measurementsOf(parts, { maxStringBytes: MAX_TEXT_BYTES })) {
-    if (++partCount > MAX_PARTS) throw tooLarge(`${MAX_PARTS} profiles`);
+    if (++partCount > MAX_PARTS) throw tooLarge(`${MAX_PARTS} profiles (not configurable)`);
     const { kind } = part;
     const [type, unit] = isCounted && part.unit === "count" ? [file.name, ""] : [part.type, part.unit];
     // Different kinds of events can share a sample type, such as "delay" for locks and parking.
@@ -96,7 +97,7 @@ function* withinLimit(parts: Iterable<ProfilePart>): Generator<ProfilePart> {
   let sizeBytes = 0;
   for (const part of parts) {
     if ((sizeBytes += part.pprof.length) > MAX_SIZE_BYTES)
-      throw tooLarge(`${MAX_SIZE_BYTES} bytes of samples`);
+      throw tooLarge(`${MAX_SIZE_BYTES} bytes of samples (follows -memory-limit)`);
     yield part;
   }
 }
@@ -112,7 +113,7 @@ export function treeOf({ parts, tree: complete }: FileProfile, maxNodes: number)
       keepsZeros: true,
       name: (text) => names.get(text) ?? names.set(text, tree.name(text)).get(text)!,
       child(parent, name) {
-        if (tree.nodeCount > MAX_NODES) throw tooLarge(`${MAX_NODES} call paths`);
+        if (tree.nodeCount > MAX_NODES) throw tooLarge(`${MAX_NODES} call paths (follows -memory-limit)`);
         return tree.child(parent, name);
       },
       addSelf: (node, low, high) => tree.addSelf(node, low, high),
@@ -123,7 +124,5 @@ export function treeOf({ parts, tree: complete }: FileProfile, maxNodes: number)
 }
 
 function tooLarge(limit: string): InvalidArgumentError {
-  return new InvalidArgumentError(
-    `the file has more than ${limit} (not configurable); record for a shorter time`,
-  );
+  return new InvalidArgumentError(`the file has more than ${limit}; record for a shorter time`);
 }

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { WORD } from "@hearth/columns";
+import { jsonMemoryProblem } from "@hearth/formats";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 import * as z from "zod";
 
@@ -59,6 +60,8 @@ export function readFlamebearer(bytes: Uint8Array): { name: string; unit: string
 
 function parse(bytes: Uint8Array): z.infer<typeof schema> {
   if (bytes.length > MAX_JSON_BYTES) throw malformed();
+  const problem = jsonMemoryProblem(bytes);
+  if (problem) throw new InvalidArgumentError(`${problem}; export a flame graph with fewer nodes`);
   try {
     return schema.parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch {

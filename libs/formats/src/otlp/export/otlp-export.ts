@@ -1,4 +1,5 @@
 import { SATURATED } from "@hearth/columns/protobuf";
+import { allowance } from "@hearth/runtime";
 
 /**
  * A decoded OTLP profile export in columnar form. All encodings and OTLP versions are decoded to
@@ -35,7 +36,10 @@ export interface OtlpLimits {
  * The default limits. They are far above what a profiler that covers a whole machine sends in a
  * minute. An export that reaches both limits takes about 500 MB of memory to convert.
  */
-export const DEFAULT_OTLP_LIMITS: OtlpLimits = { maxEntryCount: 2_000_000, maxListedCount: 16_000_000 };
+export const DEFAULT_OTLP_LIMITS: OtlpLimits = {
+  maxEntryCount: allowance(2_000_000),
+  maxListedCount: allowance(16_000_000),
+};
 
 export interface OtlpResource {
   readonly attributes: readonly OtlpAttribute[];

@@ -1,3 +1,5 @@
+import { allowance } from "@hearth/runtime";
+import { jsonMemoryProblem } from "../../reading/json.ts";
 import { malformedJson } from "./json-values.ts";
 
 /**
@@ -13,7 +15,7 @@ const LONG_NUMBER = /[:,[]\s*-?\d{16}/;
  * @throws {InvalidArgumentError} if the input is not JSON.
  */
 export function parseJson(input: string | Uint8Array): unknown {
-  if (typeof input !== "string") requireFewValues(input);
+  if (typeof input !== "string") requireLittleMemory(input);
   const text = typeof input === "string" ? input : new TextDecoder().decode(input);
   try {
     return LONG_NUMBER.test(text) ? JSON.parse(text, keepDigits) : JSON.parse(text);
@@ -26,16 +28,19 @@ export function parseJson(input: string | Uint8Array): unknown {
  * The maximum number of values in a JSON document. Limiting the body size is not enough, because a
  * parsed value can take far more memory than its few bytes of JSON text.
  */
-const MAX_VALUES = 4_000_000;
+const MAX_VALUES = allowance(4_000_000);
 const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");
 
-function requireFewValues(bytes: Uint8Array): void {
+function requireLittleMemory(bytes: Uint8Array): void {
   let count = 0;
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i]!;
     if (byte === COMMA || byte === BRACKET || byte === BRACE) count++;
   }
-  if (count > MAX_VALUES) throw malformedJson(`it has too many values: limit=${MAX_VALUES}`);
+  if (count > MAX_VALUES)
+    throw malformedJson(`it has too many values: limit=${MAX_VALUES} (follows -memory-limit)`);
+  const problem = jsonMemoryProblem(bytes);
+  if (problem) throw malformedJson(problem);
 }
 
 function keepDigits(_key: string, value: unknown, context?: { readonly source?: string }): unknown {

@@ -1,8 +1,9 @@
+import { allowance } from "@hearth/runtime";
 import type { Mapping } from "../../parsed/parsed-call-tree.ts";
 import { FormatError } from "../../parsed/format-error.ts";
 import { Lines } from "../../reading/text.ts";
 
-const MAX_LINES = 1 << 20;
+const MAX_LINES = allowance(1 << 20);
 const EXECUTABLE_RANGE = /^([\da-f]{1,16})-([\da-f]{1,16}) ..x. ([\da-f]{1,16}) \S+ \d+/;
 
 /** Reads the executable ranges from a copy of `/proc/self/maps`, and sorts them by address. */
@@ -11,7 +12,7 @@ export function readMappings(bytes: Uint8Array): Mapping[] {
   for (const lines = new Lines(bytes); lines.next();) {
     if (lines.number > MAX_LINES)
       throw new FormatError(
-        `gperftools: the memory map has too many lines: limit=${MAX_LINES} (not configurable)`,
+        `gperftools: the memory map has too many lines: limit=${MAX_LINES} (follows -memory-limit)`,
       );
     const line = lines.text().trimStart();
     const match = EXECUTABLE_RANGE.exec(line);

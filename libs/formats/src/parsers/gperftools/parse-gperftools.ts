@@ -1,3 +1,4 @@
+import { allowance } from "@hearth/runtime";
 import { PairInterner } from "@hearth/symbols";
 import { ParsedCallTree, ROOT, type Mapping } from "../../parsed/parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../../parsed/format-error.ts";
@@ -9,7 +10,7 @@ import { HEADER_WORDS, openWords, PERIOD_WORD, type Words } from "./words.ts";
 
 const MAX_PERIOD_MICROS = 1e9;
 /** This limit is lower than `MAX_TABLE_ENTRIES` because each address needs a JavaScript object. */
-const MAX_ADDRESSES = 1 << 20;
+const MAX_ADDRESSES = allowance(1 << 20);
 const MAX_HANDLER_FRAMES = 2;
 
 /** A record consists of a sample count, a depth, and that many addresses, leaf first. */
@@ -129,7 +130,7 @@ class NativeStacks {
     const id = this.#addresses.intern(Number(address >> 32n), Number(BigInt.asUintN(32, address)));
     if (id >= MAX_ADDRESSES) {
       throw new FormatError(
-        `gperftools: too many distinct addresses: limit=${MAX_ADDRESSES} (not configurable)`,
+        `gperftools: too many distinct addresses: limit=${MAX_ADDRESSES} (follows -memory-limit)`,
         "record for a shorter time",
       );
     }

@@ -1,3 +1,4 @@
+import { allowance } from "@hearth/runtime";
 import { PairInterner } from "@hearth/symbols";
 import { FormatError } from "../../parsed/format-error.ts";
 import type { LabelSet } from "../../parsed/parsed-profile.ts";
@@ -11,7 +12,7 @@ const FIELDS = ["contextId", "spanName", "traceIdHi", "traceIdLo", "spanId"];
  * The maximum number of labels in all label sets of a recording, which bounds their memory. Each
  * set counts as one label more than it contains.
  */
-const MAX_LABELS = 2_000_000;
+const MAX_LABELS = allowance(2_000_000);
 
 /** Collects the distinct label sets in a recording. */
 export class EventLabels {

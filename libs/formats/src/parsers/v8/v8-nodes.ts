@@ -1,8 +1,9 @@
+import { allowance } from "@hearth/runtime";
 import { ROOT, type ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
 import { isWeight, WEIGHT, type JsonObject, type JsonReader } from "../../reading/json.ts";
 
 /** This limit is lower than `MAX_TABLE_ENTRIES` because each node needs several objects. */
-const MAX_NODES = 1 << 20;
+const MAX_NODES = allowance(1 << 20);
 
 /** A node of a V8 profile, and the stack that leads to it. */
 export interface V8Node {
@@ -93,7 +94,10 @@ export class V8NodeReader {
   #add(fields: JsonObject, caller: number): V8Node {
     const [json, tree] = [this.#json, this.#tree];
     if (++this.#count > MAX_NODES)
-      throw json.error(`too many nodes: limit=${MAX_NODES} (not configurable)`, "record for a shorter time");
+      throw json.error(
+        `too many nodes: limit=${MAX_NODES} (follows -memory-limit)`,
+        "record for a shorter time",
+      );
     const { callFrame } = fields;
     const id = idOf(fields);
     const { functionName, url, lineNumber } = json.object(callFrame ?? fields, pathOf("callFrame", fields));

@@ -1,4 +1,4 @@
-import { RecentMap } from "@hearth/runtime";
+import { allowance, RecentMap } from "@hearth/runtime";
 import type { StoreOutcome } from "../../prepare/batch.ts";
 
 /**
@@ -35,7 +35,7 @@ interface Entry extends Attempt {
  * failed, we forget the attempt and treat the retry as a new profile.
  */
 export class RecentProfiles {
-  readonly #entries = new RecentMap<string, Entry>(MEMORY_BYTES);
+  readonly #entries = new RecentMap<string, Entry>(allowance(MEMORY_BYTES));
 
   /**
    * Looks up the previous attempt to store a profile, and returns one of the following:

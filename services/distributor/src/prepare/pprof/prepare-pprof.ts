@@ -3,7 +3,7 @@ import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/la
 import { checkNotEmpty, mendPprof, openPprof, type Mended, type WorkingProfile } from "@hearth/formats/mend";
 import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
-import { releaseBytes } from "@hearth/runtime";
+import { allowance, releaseBytes } from "@hearth/runtime";
 
 import { labelsToStore, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
 import { buildServices } from "./build-services.ts";
@@ -102,7 +102,7 @@ function decompress({ body, hasGzipEncoding, limits }: PrepareInput, labels: Lab
 }
 
 function maxSizeBytesOf({ maxProfileSizeBytes }: PrepareInput["limits"]): number {
-  return maxProfileSizeBytes || MAX_PROFILE_SIZE_BYTES;
+  return maxProfileSizeBytes || allowance(MAX_PROFILE_SIZE_BYTES);
 }
 
 interface Decompressed {

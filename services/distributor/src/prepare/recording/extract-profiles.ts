@@ -1,6 +1,7 @@
 import { readProfileFile, splitKindSuffix, type ProfileFile, type ProfilePart } from "@hearth/formats";
 import { FORMATS, type FileFormat } from "@hearth/formats/table";
 import { labelValue, type Label } from "@hearth/labels";
+import { allowance } from "@hearth/runtime";
 import type { PrepareLimits, PushedProfile } from "../pprof/index.ts";
 import { ProfileRejectedError } from "../pprof/rejection.ts";
 import { seriesLabels, type PushedRecording, type UploadDescription } from "./pushed-recording.ts";
@@ -72,7 +73,7 @@ function* convertedProfiles(
   };
   if (takesSuffix && description.suffix === undefined) checkUnits(description, options.warn);
   const { baseBytes, factor, maxBytes } = EXPANSION;
-  const limitBytes = Math.min(baseBytes + factor * recording.content.length, maxBytes);
+  const limitBytes = Math.min(baseBytes + factor * recording.content.length, allowance(maxBytes));
   let totalBytes = 0;
   let count = 0;
   for (const part of parts) {
@@ -84,7 +85,8 @@ function* convertedProfiles(
         "-distributor.push.max-profiles",
       );
     totalBytes += profile.body.length;
-    if (totalBytes > limitBytes) throw tooLarge(`${limitBytes} bytes of profiles (not configurable)`);
+    if (totalBytes > limitBytes)
+      throw tooLarge(`${limitBytes} bytes of profiles (follows its size and -memory-limit)`);
     // Number the profiles. Otherwise, the second of two identical profiles would be mistaken for a
     // retry of the first. The clock reading is part of the ID because `from` replaces the time.
     yield clockReading === undefined

@@ -1,6 +1,8 @@
 import { fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
 import { RejectedError } from "@hearth/errors";
+import { jsonMemoryProblem } from "@hearth/formats";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
+import { allowance } from "@hearth/runtime";
 
 /**
  * The maximum number of JSON values in a request. A size limit alone is not enough, because the
@@ -15,7 +17,7 @@ const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");
  * @throws {RejectedError} if the request is invalid.
  */
 export function pushRequestToBinary(json: Uint8Array): Uint8Array<ArrayBuffer> {
-  checkValueCount(json);
+  checkMemory(json);
   try {
     const parsed = JSON.parse(new TextDecoder().decode(json)) as JsonValue;
     return toBinary(PushRequestSchema, fromJson(PushRequestSchema, parsed, { ignoreUnknownFields: true }));
@@ -32,17 +34,17 @@ export function pushRequestToBinary(json: Uint8Array): Uint8Array<ArrayBuffer> {
   }
 }
 
-function checkValueCount(json: Uint8Array): void {
+function checkMemory(json: Uint8Array): void {
   let count = 0;
   for (let i = 0; i < json.length; i++) {
     const byte = json[i]!;
     if (byte === COMMA || byte === BRACKET || byte === BRACE) count++;
   }
-  if (count > MAX_VALUES) {
-    throw new RejectedError({
-      reason: "invalid_request",
-      problem: `JSON request has too many values: limit=${MAX_VALUES}`,
-      remedy: "split it into several requests",
-    });
-  }
+  const limit = allowance(MAX_VALUES);
+  const problem =
+    count > limit
+      ? `JSON request has too many values: limit=${limit} (follows -memory-limit)`
+      : jsonMemoryProblem(json);
+  if (problem)
+    throw new RejectedError({ reason: "invalid_request", problem, remedy: "split it into several requests" });
 }

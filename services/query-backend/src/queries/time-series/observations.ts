@@ -9,12 +9,13 @@ import { ResourceExhaustedError } from "@hearth/errors";
 import type { SeriesIndex } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
+import { allowance } from "@hearth/runtime";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { Exemplar, LabelSet, ObservationKind } from "../../leaf/leaf-request.ts";
 import type { SamplePredicate } from "../../leaf/select-samples.ts";
 
 /** The maximum number of observations per leaf. An observation takes about 70 bytes. */
-const MAX_OBSERVATIONS = 2 ** 21;
+const MAX_OBSERVATIONS = allowance(2 ** 21);
 
 /** A key holds a profile ID or trace ID, a span ID, a group number and a service number. */
 const KEY_WORDS = 8;

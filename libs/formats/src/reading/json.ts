@@ -87,7 +87,9 @@ export class JsonReader {
  * @returns a description of the problem, or undefined if there is none.
  */
 export function jsonMemoryProblem(utf8: Uint8Array): string | undefined {
-  const limitBytes = allowance(MAX_HEAP_BYTES);
+  // At its peak, parsing takes about twice the estimate, for which a small process has no room.
+  const scaledBytes = allowance(MAX_HEAP_BYTES);
+  const limitBytes = scaledBytes < MAX_HEAP_BYTES ? Math.floor(scaledBytes / 2) : scaledBytes;
   if (utf8.length * (OBJECT_BYTES + 2) <= limitBytes) return undefined;
   // A single character beyond Latin-1 makes the whole text take two bytes per character.
   const textBytes = utf8.length * (isAscii(utf8) ? 1 : 2);

@@ -1,11 +1,12 @@
 import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
+import { equals, formatFilters } from "@hearth/wording/filters";
 import { isEquivalentType, profileType, type ProfileType } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
 
 import { paragraph, type Block } from "./report.ts";
 import { times, type Server } from "./server.ts";
-import { noProfiles } from "./sources/server-source.ts";
+import { noProfiles, withMatchers } from "./sources/server-source.ts";
 import { chooseType } from "./sources/type-names.ts";
 
 export interface FleetQuery {
@@ -45,8 +46,12 @@ export interface TypedEvent extends ChangeEvent {
  */
 export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fleet> {
   const { range, selector: labelSelector = "{}", serviceName = "" } = query;
-  const all = await server.services(range, labelSelector);
-  const known = [...all].filter(([name]) => serviceName === "" || name === serviceName);
+  const selector =
+    serviceName === ""
+      ? labelSelector
+      : withMatchers(labelSelector, formatFilters([equals("service_name", serviceName)]));
+  const all = await server.services(range, selector);
+  const known = [...all];
   if (known.length === 0) throw await noProfiles(server, { name: serviceName || labelSelector, range });
   const ids = [...new Set(known.flatMap(([, own]) => own))];
   const list = (profileTypeId: string) =>

@@ -88,6 +88,12 @@ export class Server {
     );
   }
 
+  /** Returns only the names of the services, which are far smaller than {@link services}. */
+  async serviceNames(range: TimeRange): Promise<string[]> {
+    const request = { name: "service_name", ...closedTimes(range) };
+    return (await this.api.call(QuerierService.method.labelValues, request, this.signal)).names;
+  }
+
   link(view: View, params: Params = {}): string {
     const { url, tenant } = this.#site;
     return url.replace(/(?<!\/)\/+$/u, "") + formatAddress(view, { ...params, tenant }).slice(1);

@@ -8,8 +8,12 @@ import type { Caller } from "@hearth/tenancy";
  * keeps state in the bucket also takes `TenantStoreDeps`. See docs/small-services.md.
  */
 export interface SmallServiceDeps {
-  /** Returns a transport for calling the public APIs on behalf of `caller`. It is cheap to call. */
-  readonly publicApi: (caller: Caller) => Transport;
+  /**
+   * Returns a transport for calling the public APIs on behalf of `caller`. It is cheap to call.
+   *
+   * @param onResponse - is told the size of each response before it is decoded, and may throw.
+   */
+  readonly publicApi: (caller: Caller, onResponse?: (sizeBytes: number) => void) => Transport;
   /** Lists the tenants that have stored profiles. */
   readonly listTenants: (signal: AbortSignal) => Promise<readonly string[]>;
   readonly clock: Clock;

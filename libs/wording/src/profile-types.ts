@@ -76,7 +76,9 @@ export function formatterFor(unit: string): Format {
 
 /** Removes duplicates, and puts the most commonly used types first. */
 export function sortTypeIds(ids: Iterable<string>): string[] {
-  return [...new Set(ids)].sort((a, b) => rankOf(a) - rankOf(b) || compareNames(a, b));
+  return Array.from(new Set(ids), (id) => ({ id, rank: rankOf(id) }))
+    .sort((a, b) => a.rank - b.rank || compareNames(a.id, b.id))
+    .map(({ id }) => id);
 }
 
 /** Returns whether two types measure the same thing. For example, SDKs have several IDs for CPU. */

@@ -15,6 +15,10 @@ export interface McpRequest {
   readonly body: Uint8Array;
   readonly caller: Parameters<SmallServiceDeps["publicApi"]>[0];
   readonly site: Site;
+  /** Counts a response toward the memory of the request, and throws if there is no room. */
+  readonly onResponse: (sizeBytes: number) => void;
+  /** Runs a call of the API when it is the tenant's turn. */
+  readonly inTurn: <T>(call: () => Promise<T>, signal: AbortSignal) => Promise<T>;
 }
 
 /**
@@ -33,7 +37,11 @@ export async function answer(request: McpRequest, deps: AnswerDeps, signal: Abor
       version: deps.version,
       hasFiles: false,
       contextFor: (canceled) => ({
-        server: new Server(clientOf(deps.publicApi(caller)), site, AbortSignal.any([signal, canceled])),
+        server: new Server(
+          clientOf(deps.publicApi(caller, request.onResponse), request),
+          site,
+          AbortSignal.any([signal, canceled]),
+        ),
         nowMs: deps.clock.nowMs(),
       }),
       onBug: (error) => deps.logger.error("an MCP tool failed", { error }),
@@ -43,11 +51,14 @@ export async function answer(request: McpRequest, deps: AnswerDeps, signal: Abor
   return await handler.fetch(new Request("http://localhost/mcp", { method: "POST", headers, body, signal }));
 }
 
-function clientOf(transport: Transport): ApiClient {
+function clientOf(transport: Transport, { inTurn }: McpRequest): ApiClient {
   const client: ApiClient = {
     warnings: new Set(),
     async call(method, request, signal) {
-      const { message, header } = await transport.unary(method, signal, undefined, HEADERS, request);
+      const { message, header } = await inTurn(
+        () => transport.unary(method, signal, undefined, HEADERS, request),
+        signal,
+      );
       const warning = header.get("x-hearth-warning");
       if (warning) client.warnings.add(warning);
       return message;

@@ -1,8 +1,10 @@
 import { CanceledError, InvalidArgumentError } from "@hearth/errors";
-import { callerOf, needs, readBody, type Routes } from "@hearth/server";
+import { OwnerSemaphore } from "@hearth/runtime";
+import { callerOf, countWork, needs, readBody, type Routes } from "@hearth/server";
+import { shareOf } from "@hearth/tenancy";
 import type { FastifyRequest } from "fastify";
 
-import type { AnswerDeps } from "./answer.ts";
+import type { AnswerDeps, McpRequest } from "./answer.ts";
 
 export interface McpSettings {
   /** The URL at which people open the UI, or an empty string if only the request can tell. */
@@ -14,9 +16,14 @@ export interface McpSettings {
 
 /** A call of a tool has a few short arguments. */
 const MAX_REQUEST_BYTES = 64 * 1024;
+/** A response is counted only once it has arrived, so few may be on their way at a time. */
+const CONCURRENT_CALLS = { perOwner: 4, total: 16 };
+/** A decoded response and what a tool makes of it take about this many times its size. */
+const DECODED_GROWTH = 8;
 
 /** Serves `POST /mcp`. Every request stands alone, so any query frontend can answer it. */
 export function mcpRoutes(settings: McpSettings, deps: AnswerDeps): Routes {
+  const calls = new OwnerSemaphore(CONCURRENT_CALLS);
   return (app) => {
     app.post("/mcp", needs("read"), async (request, reply) => {
       const caller = callerOf(request.raw);
@@ -29,7 +36,15 @@ export function mcpRoutes(settings: McpSettings, deps: AnswerDeps): Routes {
       const site = { url, tenant: settings.multitenancyEnabled ? tenants.join("|") : "" };
       // Most servers never get such a request, so they need not load the SDK.
       const { answer } = await import("./answer.ts");
-      const response = await answer({ headers: headersOf(request), body, caller, site }, deps, gone.signal);
+      const limits: Pick<McpRequest, "onResponse" | "inTurn"> = {
+        onResponse: (sizeBytes) => countWork(request.raw, DECODED_GROWTH * sizeBytes),
+        inTurn: (call, signal) => calls.run(shareOf(tenants), call, signal),
+      };
+      const response = await answer(
+        { headers: headersOf(request), body, caller, site, ...limits },
+        deps,
+        gone.signal,
+      );
       return await reply
         .code(response.status)
         .headers(Object.fromEntries(response.headers))

@@ -184,7 +184,7 @@ function splitName(name: string): [service: string, matchers: string] {
 /** Explains why a selection is empty. */
 export async function noProfiles(server: Server, { name, range }: Selection): Promise<NoDataError> {
   const { service } = splitSelector(selectorFor(name));
-  const names = [...(await server.services(range)).keys()].sort();
+  const names = await server.serviceNames(range);
   const period = describePeriod(range);
   if (names.length === 0) return new NoDataError(`the server has no profiles from ${period}`);
   if (service === "" || names.includes(service))

@@ -15,6 +15,9 @@ const SHORT_NAMES: Readonly<Record<string, RegExp>> = {
   block: /^block:delay:/u,
 };
 
+/** Naming a type searches all others, and a service may have a thousand. */
+const MAX_NAMED_TYPES = 30;
+
 export const TYPE_NAMES: readonly string[] = Object.keys(SHORT_NAMES);
 
 /**
@@ -26,31 +29,37 @@ export const TYPE_NAMES: readonly string[] = Object.keys(SHORT_NAMES);
  * @throws {NoDataError} if none of the types fits.
  */
 export function chooseType(wanted: string, typeIds: readonly string[], owner: string): string {
-  const id = findType(wanted, typeIds);
+  const id = findType(wanted, sortTypeIds(typeIds));
   if (id !== undefined) return id;
   throw new NoDataError(
     `${owner} has no profiles of the type ${quote(wanted)}; it has ${nameTypes(typeIds).join(", ")}`,
   );
 }
 
-/** Returns the shortest name of each type that {@link chooseType} accepts for it. */
+/**
+ * Returns the shortest name of each type that {@link chooseType} accepts for it. A very long list
+ * ends with the number of types that are left out.
+ */
 export function nameTypes(typeIds: readonly string[]): string[] {
-  return sortTypeIds(typeIds).map((id) => {
+  const sorted = sortTypeIds(typeIds);
+  const short = TYPE_NAMES.map((name) => ({ name, id: findType(name, sorted) }));
+  const names = sorted.slice(0, MAX_NAMED_TYPES).map((id) => {
     const [kind = "", sampleType = ""] = id.split(":");
     return (
-      [...TYPE_NAMES, sampleType, `${kind}:${sampleType}`].find((name) => findType(name, typeIds) === id) ??
+      short.find((each) => each.id === id)?.name ??
+      [sampleType, `${kind}:${sampleType}`].find((name) => findType(name, sorted) === id) ??
       id
     );
   });
+  return sorted.length > names.length ? [...names, `and ${sorted.length - names.length} more`] : names;
 }
 
-function findType(wanted: string, typeIds: readonly string[]): string | undefined {
-  const sorted = sortTypeIds(typeIds);
+function findType(wanted: string, sorted: readonly string[]): string | undefined {
   const name = wanted === "heap" ? "inuse" : wanted;
   const pattern = Object.hasOwn(SHORT_NAMES, name) ? SHORT_NAMES[name] : undefined;
   return (
     sorted.find((id) => id === name || pattern?.test(id)) ??
-    sorted.find((id) => id.split(":")[1] === name) ??
+    sorted.find((id) => id.includes(name) && id.split(":")[1] === name) ??
     sorted.find((id) => id.startsWith(`${name}:`)) ??
     sorted.find((id) => name.includes(":") && isEquivalentType(id, name))
   );

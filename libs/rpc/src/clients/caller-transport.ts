@@ -1,9 +1,11 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import { UnimplementedError } from "@hearth/errors";
 import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
+import { systemClock, Turns } from "@hearth/runtime";
 import type { Caller } from "@hearth/tenancy";
 
-import { decodeAnswer, errorOf } from "../connect-answer.ts";
+import { errorOf } from "../connect-answer.ts";
+import { decodeInParts } from "../decode-in-parts.ts";
 import { encodeRequest } from "../encode-request.ts";
 import { methodPath } from "../service-registration.ts";
 import { timeLeftMs } from "./service-pool.ts";
@@ -13,9 +15,17 @@ import { timeLeftMs } from "./service-pool.ts";
  * calls pass through `hearth.gateway.v1.GatewayService`, so they behave the same in memory and over
  * the network. Failed calls reject with a `DomainError`.
  *
+ * Small services run on the main thread, and a tenant decides how large their responses are. These
+ * are therefore limited, and decoded a little at a time.
+ *
  * @param gatewayFor - returns the transport to a process that serves the RPC service of this name.
+ * @param onResponse - is told the size of each response before it is decoded, and may throw.
  */
-export function callerTransport(caller: Caller, gatewayFor: (serviceName: string) => Transport): Transport {
+export function callerTransport(
+  caller: Caller,
+  gatewayFor: (serviceName: string) => Transport,
+  onResponse?: (sizeBytes: number) => void,
+): Transport {
   return {
     async unary(method, signal, timeoutMs, header, input) {
       const request = {
@@ -30,13 +40,15 @@ export function callerTransport(caller: Caller, gatewayFor: (serviceName: string
       const { httpStatus, headers, body } = await gateway.call(request, options);
       const responseHeader = new Headers(headers);
       if (httpStatus !== 200) throw errorOf(httpStatus, responseHeader, body);
+      const steps = decodeInParts(method.output, body);
+      onResponse?.(body.length);
       return {
         stream: false,
         service: method.parent,
         method,
         header: responseHeader,
         trailer: new Headers(),
-        message: decodeAnswer(method.output, body),
+        message: await new Turns(systemClock).finish(steps, signal ?? new AbortController().signal),
       };
     },
     stream: (method) =>

@@ -76,7 +76,7 @@ export async function connectPublicApis(
     invariant(gateway, `the ${name} is not connected to ${serviceName}`);
     return gateway;
   };
-  return { publicApi: (caller) => callerTransport(caller, gatewayFor), checks };
+  return { publicApi: (caller, onResponse) => callerTransport(caller, gatewayFor, onResponse), checks };
 }
 
 /** Returns the dependencies of a small service, and the checks of {@link connectPublicApis}. */

@@ -33,6 +33,9 @@ interface Request extends Omit<DeleteProfilesRequest, "$typeName" | "$unknown" |
 /** The maximum request size. It is kept small because selectors are parsed on the main thread. */
 const MAX_REQUEST_BYTES = 2 ** 20;
 
+/** The metastore keeps a thousand deletions of a tenant in memory, and lists them in one piece. */
+const MAX_MATCHERS_LENGTH = 8192;
+
 const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
   [DeletionState.UNSPECIFIED]: "",
   [DeletionState.REWRITING]: "rewriting",
@@ -95,6 +98,12 @@ export function profileDeletionService(
 function matchersOf(selector: string): Matcher[] {
   if (selector === "") throw new InvalidArgumentError("selector is required; use {} to select all profiles");
   const conditions = parseUserSelector(selector, `failed to parse selector ${briefQuote(selector)}`);
+  const length = conditions.reduce((sum, { name, value }) => sum + name.length + value.length, 0);
+  if (length > MAX_MATCHERS_LENGTH) {
+    throw new InvalidArgumentError(
+      `the names and values in selector are too long: length=${length} limit=${MAX_MATCHERS_LENGTH} (not configurable); make several deletions`,
+    );
+  }
   return (conditions.length > 0 ? conditions.map(asProfileType) : [EVERY_SERIES]).map(conditionToWire);
 }
 

@@ -1,0 +1,33 @@
+import { create, toBinary } from "@bufbuild/protobuf";
+import { LabelValuesResponseSchema } from "@hearth/proto/types/v1";
+import { atOnce, scaleAllowances } from "@hearth/runtime";
+import { afterEach, expect, it } from "@jest/globals";
+
+import { decodeInParts } from "./decode-in-parts.ts";
+
+const MIB = 2 ** 20;
+const encoded = (names: string[]): Uint8Array =>
+  toBinary(LabelValuesResponseSchema, create(LabelValuesResponseSchema, { names }));
+
+afterEach(() => scaleAllowances(Infinity));
+
+it("decodes a long list in many steps", () => {
+  const names = Array.from({ length: 1000 }, (_, n) => String(n).padEnd(500));
+  const steps = () => decodeInParts(LabelValuesResponseSchema, encoded(names));
+  expect([...steps()].length).toBeGreaterThan(10);
+  expect(atOnce(steps()).names).toEqual(names);
+});
+
+it("refuses a response that is too large for the memory limit, before the first step", () => {
+  const start = () => decodeInParts(LabelValuesResponseSchema, new Uint8Array(5 * MIB));
+  expect(start).not.toThrow();
+  scaleAllowances(512 * MIB);
+  expect(start).toThrow("limit_bytes=4194304 (follows -memory-limit)");
+});
+
+it.each([
+  { problem: "field_bytes=", bytes: encoded(["x".repeat(2 * MIB)]) },
+  { problem: "cannot decode the response", bytes: encoded(["abc"]).subarray(0, 3) },
+])("fails with $problem", ({ problem, bytes }) => {
+  expect(() => atOnce(decodeInParts(LabelValuesResponseSchema, bytes))).toThrow(problem);
+});

@@ -76,6 +76,7 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       timeoutMs: 30_000,
       maxConcurrentQueries: 100,
       maxResponseBytes: 2 ** 30,
+      maxMetadataBytes: 2 ** 30,
     },
     {
       metadata,

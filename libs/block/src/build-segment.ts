@@ -1,5 +1,6 @@
 import { Arena, type Memory } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
+import { compareLabels } from "@hearth/labels";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import type { BlockMeta } from "./block-meta.ts";
 import { packBlockMeta } from "./codec/packed-meta.ts";
@@ -82,7 +83,8 @@ function addDataset(
     .filter(({ columns }) => columns.rows.count > 0);
   if (batches.length === 0) return;
   const parts = batches.map(({ columns }) => columns);
-  const labelSets = indexedLabelSets({ series: parts.flatMap(({ series }) => series) });
+  // The index keeps each distinct list, so the order in which profiles arrived must not matter.
+  const labelSets = indexedLabelSets({ series: parts.flatMap(({ series }) => series) }).sort(compareLabels);
   const problem = segmentNamesProblem({ service, labelSets });
   if (problem !== undefined) throw new InvalidArgumentError(problem);
   if (batches.length <= MAX_LOG_BATCHES) writer.addLog({ tenant, service, labelSets }, batches, memory);

@@ -36,7 +36,7 @@ export {
 export { fetchParts, fetchSections, type RangeReader, type StoredSection } from "./dataset-reader.ts";
 export { fetchBlockMeta, type FetchedBlockMeta } from "./fetch-block-meta.ts";
 export { BLOCK_FORMATS, expectKnownFormat } from "./format-versions.ts";
-export { namesProblem } from "./indexed-labels.ts";
+export { defaultIndexQuotaBytes, INDEX_BYTES, namesProblem } from "./indexed-labels.ts";
 export type {
   MergedBlock,
   MergeDeletions,

@@ -1,5 +1,6 @@
 import type { Labels } from "@hearth/labels";
 import type { ProfileColumns } from "@hearth/profile";
+import { allowance } from "@hearth/runtime";
 
 import { type DatasetMeta, INDEXED_LABELS } from "./block-meta.ts";
 
@@ -14,6 +15,23 @@ const LIMITS = { labelSets: 4_096, labels: 256, length: 16_384 } as const;
  * enough for more than a thousand profile types.
  */
 const MAX_SEGMENT_TEXT_LENGTH = 1 << 20;
+
+/**
+ * Estimates the memory that names take in one partition of the metastore's index. The metastore
+ * counts a tenant's use with it, and distributors count what they are about to add.
+ */
+export const INDEX_BYTES = {
+  service: (name: string): number => 512 + 2 * name.length,
+  /** Each type of each service has a label set, with the type's ID and its parts. */
+  profileType: (id: string): number => 900 + 4 * id.length,
+  /** Each list of types that a dataset of the service has had is kept too. */
+  typeList: (typeCount: number): number => 256 + 24 * typeCount,
+} as const;
+
+/** Returns the default quota of a tenant, in terms of {@link INDEX_BYTES}. */
+export function defaultIndexQuotaBytes(): number {
+  return allowance(128 * 2 ** 20);
+}
 
 /**
  * Reduces the labels of each series to the {@link INDEXED_LABELS} and returns the distinct sets.

@@ -176,6 +176,12 @@ const validation = {
     min: 0,
     doc: "Maximum number of distinct profile types that a tenant sent in the last 10 to 20 minutes, counted by each distributor separately. Above the limit, profiles with new types are refused and others are still accepted. 0: no limit.",
   }),
+  maxIndexBytesPerTenant: setting.sizeBytes({
+    flag: "validation.max-index-bytes-per-tenant",
+    yaml: "limits.max_index_bytes_per_tenant",
+    default: 0,
+    doc: "Quota for a tenant's names in the index, at about 1 KiB for each profile type of each service. Above it, new services and types are refused, and those of the last day are still accepted. 0: a sixteenth of the metastore's memory limit, at most 128 MiB.",
+  }),
   maxSessionsPerSeries: setting.int({
     flag: "validation.max-sessions-per-series",
     yaml: "limits.max_sessions_per_series",

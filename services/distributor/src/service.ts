@@ -8,6 +8,7 @@ import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry"
 import { tenantOfPush } from "@hearth/tenancy";
 import { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
+import type { FetchIndexUsage } from "./admit/index-quota.ts";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
 import type { ArrivalReport } from "./arrivals/report.ts";
 import type { DistributorSettings } from "./config.ts";
@@ -33,6 +34,8 @@ export interface DistributorServiceDeps {
   readonly untilFlushMs?: (() => number) | undefined;
   /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
+  /** Asks the metastore how much of its quota a tenant uses. */
+  readonly fetchIndexUsage?: FetchIndexUsage | undefined;
   readonly limits: LimitsSource;
   readonly clock: Clock;
   readonly random: Random;

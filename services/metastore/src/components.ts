@@ -203,7 +203,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       segmentReads,
       newBlocksWait: () => log.isHeld || catchUp.isBehind,
     }),
-    tenantService({ reader: queryReader, deletions, maxInForce }),
+    tenantService({ reader: queryReader, usageReader: ownerReader, clock, deletions, maxInForce }),
     deletionService({ registry: deletions, reader: queryReader, maxInForce }),
     raftNodeService({
       ...shared,

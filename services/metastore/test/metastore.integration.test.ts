@@ -171,18 +171,16 @@ describe("a single metastore node", () => {
     const query = createClient(MetadataQueryService, transport);
     const matchers = [{ name: "__profile_type__", value: "memory.*", type: MatchType.REGEX }];
     const { blocks } = await query.queryMetadata({ tenants: ["acme"], ...everything, matchers });
-    expect(blocks.map(blockMetaFromWire)).toEqual([
-      block(first, { datasets: [dataset({ labelSets: [labelsOf("shop", MEMORY)] })] }),
-    ]);
+    expect(blocks.map(blockMetaFromWire)).toEqual([block(first, { datasets: [dataset({ labelSets: [] })] })]);
     expect(blocks[0]?.stringTable).not.toContain("cart");
     const labels = await query.queryMetadataLabels({
       tenants: ["acme"],
       ...everything,
       labelNames: ["service_name"],
     });
-    expect(labels.labelSets.map(({ labels }) => labels.map(({ value }) => value))).toEqual([
-      ["cart"],
-      ["shop"],
+    expect(labels.labelSets.map(({ labels }) => labels.map(({ value }) => value).join()).sort()).toEqual([
+      "cart",
+      "shop",
     ]);
   });
 

@@ -62,6 +62,12 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     min: 1024,
     doc: "Memory for the partial results of all running queries together. A query that finds no room is refused, unless its tenant is within its fair share.",
   }),
+  maxMetadataBytes: setting.sizeBytes({
+    flag: "query-frontend.max-metadata-size",
+    default: 2 * 2 ** 30,
+    min: 1024,
+    doc: "Memory for the metadata of all running queries together, at about 1.2 kB for each service in each block. A query that finds no room is refused, unless its tenant is within its fair share.",
+  }),
   maxPointsPerSeries: setting.int({
     flag: "query-frontend.max-points-per-series",
     default: 1_000_000,

@@ -71,12 +71,17 @@ export class FakeMetastore implements MetadataClient {
   tenant: MessageInitShape<typeof GetTenantResponseSchema> = {};
   failure: Error | undefined;
   newBlocksWait = false;
+  memoryBytes = 0n;
 
   async queryMetadata(request: MetadataRequest) {
     this.queries.push(request);
     if (this.failure) throw this.failure;
     const blocks = this.blocks[Math.min(this.queries.length, this.blocks.length) - 1] ?? [];
-    return create(QueryMetadataResponseSchema, { blocks: [...blocks], newBlocksWait: this.newBlocksWait });
+    return create(QueryMetadataResponseSchema, {
+      blocks: [...blocks],
+      newBlocksWait: this.newBlocksWait,
+      memoryBytes: this.memoryBytes,
+    });
   }
 
   async queryMetadataLabels(request: LabelsRequest) {

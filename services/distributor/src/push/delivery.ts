@@ -1,6 +1,7 @@
 import type { ThrottledError } from "@hearth/errors";
 import { untilAborted, type Clock } from "@hearth/runtime";
 import type { Push } from "../admit/admission.ts";
+import { type FetchIndexUsage, IndexQuota } from "../admit/index-quota.ts";
 import type { MeteringGate } from "../admit/metering-gate.ts";
 import type { ProfileCounters } from "../admit/profile-counters.ts";
 import { SeriesLimits } from "../admit/series-limits.ts";
@@ -13,7 +14,7 @@ import { uploadIdOf } from "../prepare/pprof/prepare-input.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import type { NumberProfiles } from "./equal-profiles.ts";
-import type { Prepared } from "./prepared.ts";
+import { batchesOf, type Prepared } from "./prepared.ts";
 import type { PushOutcomes } from "./push-outcome.ts";
 import { reportBatches } from "./reported-profile.ts";
 
@@ -22,6 +23,8 @@ export interface DeliveryDeps {
   readonly aggregator: Aggregator;
   /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
+  /** Without this, the quota for the index counts only what this distributor has admitted. */
+  readonly fetchIndexUsage?: FetchIndexUsage | undefined;
   readonly clock: Clock;
 }
 
@@ -52,12 +55,19 @@ export class Delivery {
   readonly #counters: ProfileCounters;
   readonly #metering: MeteringGate;
   readonly #seriesLimits: SeriesLimits;
+  readonly #indexQuota: IndexQuota;
 
   constructor(deps: DeliveryDeps & { counters: ProfileCounters; metering: MeteringGate }) {
     this.#deps = deps;
     this.#counters = deps.counters;
     this.#metering = deps.metering;
     this.#seriesLimits = new SeriesLimits(deps);
+    this.#indexQuota = new IndexQuota(deps);
+  }
+
+  /** Fetches what {@link check} needs to know about the profiles. It rarely has to wait. */
+  lookUp(push: Push, prepared: readonly Prepared[]): Promise<void> | undefined {
+    return this.#indexQuota.lookUp(push, prepared.flatMap(batchesOf));
   }
 
   /** Selects the profiles that are within the tenant's limits, and gives them their final IDs. */
@@ -117,7 +127,8 @@ export class Delivery {
     signal: AbortSignal,
   ): Promise<void> {
     const { tenant, limits } = push;
-    const limitErrors = batches.map((batch) => this.#seriesLimits.admit(tenant, limits, [batch]));
+    await this.#indexQuota.lookUp(push, batches);
+    const limitErrors = batches.map((batch) => this.#admit(push, [batch]));
     const accepted = batches.filter((_, index) => !limitErrors[index]);
     const refused = batches.filter((_, index) => limitErrors[index]);
     this.#noteBinaries(tenant, accepted);
@@ -138,9 +149,15 @@ export class Delivery {
       if (outcome.type === "rejected") return error;
       const quotaError = checkQuota(outcome.metering);
       if (quotaError) return this.#refuse(quotaError, push, outcome);
-      const limitError = this.#seriesLimits.admit(push.tenant, push.limits, outcome.batches);
+      const limitError = this.#admit(push, outcome.batches);
       return limitError && this.#refuse(limitError, push, outcome);
     });
+  }
+
+  #admit(push: Push, batches: readonly PreparedBatch[]): ThrottledError | undefined {
+    return this.#indexQuota.admit(push, batches, () =>
+      this.#seriesLimits.admit(push.tenant, push.limits, batches),
+    );
   }
 
   #refuse(error: ThrottledError, { tenant }: Push, { counts, metering }: EncodedProfile): Error {

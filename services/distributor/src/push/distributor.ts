@@ -155,6 +155,8 @@ export class Distributor {
         const startMs = this.#deps.clock.monotonicMs();
         const results = await this.#preparation.pushes(present, limited);
         this.#groups.notePrepared(this.#deps.clock.monotonicMs() - startMs);
+        const prepared = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+        await this.#delivery.lookUp(group[0]!, prepared);
         const admitted = present.flatMap((push, index) => this.#admit(push, results[index]!));
         const outcomes = await this.#delivery.send(group[0]!, admitted, limited);
         for (const [index, { answer }] of admitted.entries()) answer.resolve(outcomes[index]!);
@@ -228,6 +230,7 @@ export class Distributor {
     this.#admission.chargeRecording(push, sizeBytes, pushSizeOf(prepared));
     const outcomes: PendingOutcome[] = [];
     for (const round of splitIntoRounds(prepared)) {
+      await this.#delivery.lookUp(push, round);
       const checked = [this.#delivery.check(push, round, numberProfiles)];
       const sent = await this.#withTimeLimit(signal, (limited) =>
         this.#delivery.send(push, checked, limited),

@@ -53,7 +53,7 @@ export function splitIntoRounds(prepared: readonly Prepared[]): Prepared[][] {
   return rounds;
 }
 
-function batchesOf({ outcome }: Prepared): readonly PreparedBatch[] {
+export function batchesOf({ outcome }: Prepared): readonly PreparedBatch[] {
   return outcome.type === "rejected" ? [] : outcome.batches;
 }
 

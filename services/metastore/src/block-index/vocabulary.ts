@@ -1,6 +1,6 @@
-import { fillTemplate, type LabelTemplate, type OpaqueDataset } from "@hearth/block";
+import { INDEX_BYTES, fillTemplate, type LabelTemplate, type OpaqueDataset } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
-import type { Labels } from "@hearth/labels";
+import { labelValue, type Labels } from "@hearth/labels";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
 /**
@@ -29,6 +29,22 @@ export interface VocabularyExtent {
   readonly stringCount: number;
   readonly labelSetCount: number;
   readonly kindCount: number;
+}
+
+/** What a vocabulary holds for one service of a tenant. Sizes are estimates of memory. */
+export interface ServiceNames {
+  readonly kinds: number[];
+  readonly profileTypes: Set<string>;
+  /** The size of the service's name and its label sets. */
+  nameBytes: number;
+  /** The size of its kinds, each of which lists some of the label sets. */
+  listBytes: number;
+}
+
+/** What a vocabulary holds for one tenant. */
+export interface TenantNames {
+  readonly services: Map<string, ServiceNames>;
+  sizeBytes: number;
 }
 
 /**
@@ -63,8 +79,7 @@ export class Vocabulary {
   );
   readonly #resolvedSets: Labels[] = [];
   readonly #resolvedKinds: DatasetKind[] = [];
-  /** The numbers assigned to dataset kinds, keyed by tenant and then by service. */
-  readonly #kindsByService = new Map<string, Map<string, number[]>>();
+  readonly #tenants = new Map<string, TenantNames>();
   /** A cache of the numbers of dataset kinds, keyed by template, tenant and service. */
   readonly #kindsByTemplate = new WeakMap<LabelTemplate, Map<string, Map<string, number>>>();
 
@@ -81,6 +96,10 @@ export class Vocabulary {
     };
   }
 
+  namesOf(tenant: string): Readonly<TenantNames> | undefined {
+    return this.#tenants.get(tenant);
+  }
+
   stringNumber(value: string): number {
     return this.#strings.intern(value, value);
   }
@@ -95,7 +114,7 @@ export class Vocabulary {
   }
 
   kindNumber(kind: DatasetKind): number {
-    const alike = this.#kindsByService.get(kind.tenant)?.get(kind.service) ?? [];
+    const alike = this.#tenants.get(kind.tenant)?.services.get(kind.service)?.kinds ?? [];
     // Fast path: we have usually seen this dataset kind before. Comparing it with the service's
     // known kinds is ten times cheaper than looking up each label.
     for (const number of alike) {
@@ -158,11 +177,22 @@ export class Vocabulary {
   }
 
   #noteService(kind: DatasetKind, number: number): void {
-    let services = this.#kindsByService.get(kind.tenant);
-    if (!services) this.#kindsByService.set(kind.tenant, (services = new Map()));
-    const alike = services.get(kind.service);
-    if (alike) alike.push(number);
-    else services.set(kind.service, [number]);
+    const tenant = this.#tenants.get(kind.tenant) ?? { services: new Map(), sizeBytes: 0 };
+    this.#tenants.set(kind.tenant, tenant);
+    let service: ServiceNames | undefined = tenant.services.get(kind.service);
+    let nameBytes = service ? 0 : INDEX_BYTES.service(kind.service);
+    if (service) service.kinds.push(number);
+    else service = { kinds: [number], profileTypes: new Set(), nameBytes: 0, listBytes: 0 };
+    tenant.services.set(kind.service, service);
+    for (const labels of kind.labelSets) {
+      const type = labelValue(labels, "__profile_type__");
+      if (!service.profileTypes.has(type)) nameBytes += INDEX_BYTES.profileType(type);
+      service.profileTypes.add(type);
+    }
+    const listBytes = INDEX_BYTES.typeList(kind.labelSets.length);
+    service.nameBytes += nameBytes;
+    service.listBytes += listBytes;
+    tenant.sizeBytes += nameBytes + listBytes;
   }
 
   #resolveLabels(parts: readonly number[]): Labels {

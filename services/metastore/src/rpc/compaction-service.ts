@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { type BlockMeta, blockMetaToWire } from "@hearth/block";
+import { blockMetaToWire } from "@hearth/block";
 import { deletionToWire } from "@hearth/block/deletions";
 import {
   CompactionJobSchema,
@@ -16,6 +16,7 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { JobClaim } from "../compaction/job-table.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { JobBroker, WorkOrder } from "../leader/job-broker.ts";
+import { withoutLabels } from "../block-index/without-labels.ts";
 
 /**
  * The maximum request size. Each request becomes a log command of about the same size, so this
@@ -74,11 +75,6 @@ export function orderToWire({
     ),
     leaseMs: BigInt(leaseMs),
   });
-}
-
-/** Labels are most of the metadata, and a merge takes them from the series instead. */
-function withoutLabels(block: BlockMeta): BlockMeta {
-  return { ...block, datasets: block.datasets.map((dataset) => ({ ...dataset, labelSets: [] })) };
 }
 
 function claimToWire({ job, token }: JobClaim): WireClaim {

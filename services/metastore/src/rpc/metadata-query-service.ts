@@ -12,7 +12,7 @@ import {
   type LabelSet,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { allowance, type Clock, Turns } from "@hearth/runtime";
+import { type Stepwise, OwnerSemaphore, allowance, type Clock, Turns } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
   type LabelPredicate,
@@ -34,8 +34,11 @@ interface WireQuery {
   readonly matchers: readonly LabelMatcher[];
 }
 
-/** The budget of the block metadata cache. It holds about 8,000 datasets. */
+/** The budget of the block metadata cache. It holds up to 12,000 datasets. */
 const CACHE_BYTES = 16 * 2 ** 20;
+
+/** Larger responses are built one after another, so that few half-built ones are in memory. */
+const LARGE_BYTES = 2 ** 20;
 
 /** How long a query runs before it lets commands and other queries have their turn. */
 const TURN_MS = 5;
@@ -52,11 +55,17 @@ export function metadataQueryService(deps: {
 }): ServiceRegistration {
   const wire = new WireBlocks(allowance(CACHE_BYTES));
   const turns = new TenantTurns();
+  const large = new OwnerSemaphore({ perOwner: 1, total: 2 });
   return implement(MetadataQueryService, {
     async queryMetadata(request, { protocolName, signal }) {
-      const giveWay = (): Promise<void> => turns.wait(shareOf(request.tenants));
+      const tenant = shareOf(request.tenants);
+      const giveWay = (): Promise<void> => turns.wait(tenant);
       if (hasPattern(request)) await giveWay();
-      const query = { ...decodeQuery(request), daySummaries: request.daySummaries };
+      const query = {
+        ...decodeQuery(request),
+        daySummaries: request.daySummaries,
+        maxMemoryBytes: Number(request.maxMemoryBytes) || Infinity,
+      };
       const { matching, deleted, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
         matching: queryMetadata(index, deletions.scopes, query),
         deleted: request.tenants.flatMap((tenant) => {
@@ -70,22 +79,30 @@ export function metadataQueryService(deps: {
       deps.segmentReads.note(blocks);
       // A caller in this process gets cached messages, which nobody has to encode or decode.
       const isPacked = protocolName !== "in-process";
+      const build = () => own.finish(blocksResponse(blocks, isPacked ? new PackedBlockList() : wire), signal);
+      const memoryBytes = blocks.reduce((sum, block) => sum + block.memoryBytes, 0);
+      const response = await (memoryBytes > LARGE_BYTES ? large.run(tenant, build, signal) : build());
       return {
-        ...(await own.finish(blocksResponse(blocks, isPacked ? new PackedBlockList() : wire), signal)),
+        ...response,
+        memoryBytes: BigInt(memoryBytes),
         newBlocksWait,
         tenantsDeletedMs: Object.fromEntries(deleted),
       };
     },
-    async queryMetadataLabels(request, context) {
-      if (hasPattern(request)) await turns.wait(shareOf(request.tenants));
+    async queryMetadataLabels(request, { signal }) {
+      const giveWay = (): Promise<void> => turns.wait(shareOf(request.tenants));
+      if (hasPattern(request)) await giveWay();
       const query = { ...decodeQuery(request), labelNames: request.labelNames };
-      return deps.reader.read(context.signal, ({ index, deletions }) => {
-        const { labelSets, mayBeDeleted } = queryLabels(index, deletions.scopes, query);
-        return create(QueryMetadataLabelsResponseSchema, {
-          labelSets: labelSets.map(encodeLabels),
-          mayBeDeleted,
-          newBlocksWait: deps.newBlocksWait(),
-        });
+      const { listing, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
+        listing: queryLabels(index, deletions.scopes, query),
+        newBlocksWait: deps.newBlocksWait(),
+      }));
+      const own = new Turns(deps.clock, { turnMs: TURN_MS, giveWay });
+      const { labelSets, mayBeDeleted } = await own.finish(listing, signal);
+      return create(QueryMetadataLabelsResponseSchema, {
+        labelSets: await own.finish(encodeLabelSets(labelSets), signal),
+        mayBeDeleted,
+        newBlocksWait,
       });
     },
   });
@@ -135,6 +152,11 @@ function rememberingAnswers(predicate: LabelPredicate): LabelPredicate {
   };
 }
 
-function encodeLabels(labels: Labels): LabelSet {
-  return create(LabelSetSchema, { labels: labels.map((label) => create(LabelPairSchema, label)) });
+function* encodeLabelSets(sets: readonly Labels[]): Stepwise<LabelSet[]> {
+  const encoded: LabelSet[] = [];
+  for (const labels of sets) {
+    encoded.push(create(LabelSetSchema, { labels: labels.map((label) => create(LabelPairSchema, label)) }));
+    if (encoded.length % 100 === 0) yield;
+  }
+  return encoded;
 }

@@ -1,17 +1,26 @@
 import { create } from "@bufbuild/protobuf";
+import { defaultIndexQuotaBytes } from "@hearth/block";
 import {
+  NamesState,
   DeleteTenantResponseSchema,
   GetTenantResponseSchema,
   GetTenantsResponseSchema,
   TenantService,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
+import type { Clock } from "@hearth/runtime";
 import type { DeletionRegistry } from "../leader/proposals/deletion-registry.ts";
 import { visibleStats } from "../deletions/visible-data.ts";
 import type { Reader } from "../state-reader.ts";
+import { indexUsage } from "../block-index/index-usage.ts";
+
+const STATES = { new: NamesState.NEW, known: NamesState.KNOWN, overgrown: NamesState.OVERGROWN };
 
 export interface TenantServiceDeps {
   readonly reader: Reader;
+  /** Pushes wait for this reader, so it must not wait until the index has caught up. */
+  readonly usageReader: Reader;
+  readonly clock: Clock;
   readonly deletions: DeletionRegistry;
   /** The maximum number of deletions that a tenant can have in force at the same time. */
   readonly maxInForce: number;
@@ -35,6 +44,20 @@ export function tenantService(deps: TenantServiceDeps): ServiceRegistration {
           tenants: index.tenants().filter((tenant) => visibleStats(index, deletions, tenant)),
         }),
       ),
+    getIndexUsage: (request, context) =>
+      deps.usageReader.read(context.signal, ({ index }) => {
+        const quotaBytes = Number(request.quotaBytes) || defaultIndexQuotaBytes();
+        const { usedBytes, states } = indexUsage(index, {
+          ...request,
+          quotaBytes,
+          nowMs: deps.clock.nowMs(),
+        });
+        return {
+          usedBytes: BigInt(usedBytes),
+          quotaBytes: request.quotaBytes || BigInt(quotaBytes),
+          states: states.map((state) => STATES[state]),
+        };
+      }),
     getTenant: (request, context) =>
       deps.reader.read(context.signal, ({ index, deletions }) => {
         const stats = visibleStats(index, deletions, request.tenant);

@@ -1,13 +1,7 @@
-import {
-  asksForFormerName,
-  compareLabels,
-  formerValue,
-  labelValue,
-  type Labels,
-  type NameMatcher,
-} from "@hearth/labels";
+import { asksForFormerName, formerValue, labelValue, type Labels, type NameMatcher } from "@hearth/labels";
 import { type BlockMeta, DAY_SUMMARY_LEVEL } from "@hearth/block";
-import type { Stepwise } from "@hearth/runtime";
+import { InvalidArgumentError } from "@hearth/errors";
+import { allowance, type Stepwise } from "@hearth/runtime";
 import type { Deletion } from "../deletions/deletion.ts";
 import type { DeletionScopes, KindScopes } from "../deletions/deletion-scopes.ts";
 import { datasetScope } from "../deletions/visible-data.ts";
@@ -15,6 +9,12 @@ import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition, SearchRange } from "../block-index/partition.ts";
 import { findRows, type ShardRows } from "../block-index/found-rows.ts";
 import type { DatasetKind } from "../block-index/vocabulary.ts";
+
+/** The memory that a query needs for a dataset's metadata, besides the name of its service. */
+const DATASET_BYTES = 1200;
+/** The limit for a list of label sets, in which each set counts with its text and `SET_BYTES`. */
+const MAX_LIST_BYTES = 128 * 2 ** 20;
+const SET_BYTES = 256;
 
 /** A condition on one label. */
 export type LabelPredicate = NameMatcher;
@@ -29,6 +29,8 @@ export interface MetadataQuery extends SearchRange {
   readonly predicates: readonly LabelPredicate[];
   /** Whether to include the summaries of days that lie within the range. */
   readonly daySummaries?: boolean;
+  /** The limit for the sum of {@link MatchingBlock.memoryBytes}. */
+  readonly maxMemoryBytes?: number;
 }
 
 /**
@@ -47,6 +49,8 @@ export interface MatchingBlock {
   readonly selection: string;
   /** The deletions that may affect rows in the matching datasets, sorted by deletion number. */
   readonly deletions: readonly Deletion[];
+  /** The estimated memory of the matching datasets, once they are decoded. */
+  readonly memoryBytes: number;
   /** Decodes the block's metadata, keeping only the matching datasets and label sets. */
   read(): BlockMeta;
 }
@@ -57,6 +61,8 @@ export interface MatchingBlock {
  *
  * The result reflects the blocks and deletions at the moment of the call. The state may change
  * between the steps, and before the blocks are read.
+ *
+ * @throws {InvalidArgumentError} from a step, if the blocks exceed `maxMemoryBytes`.
  */
 export function queryMetadata(
   index: BlockIndex,
@@ -73,20 +79,33 @@ function* matchBlocks(
 ): Stepwise<MatchingBlock[]> {
   const blocks: MatchingBlock[] = [];
   const matchers = new Map<Partition, KindMatcher>();
+  const { maxMemoryBytes = Infinity } = query;
+  let totalBytes = 0;
   for (const { partition, shard, rows } of found) {
     const kinds = matchers.get(partition) ?? new KindMatcher(partition, query);
     matchers.set(partition, kinds);
     for (const row of rows) {
       yield;
-      const { selection, hidden, deletions } = selectDatasets({ partition, row }, kinds, scopes, query);
+      const { selection, hidden, deletions, memoryBytes } = selectDatasets(
+        { partition, row },
+        kinds,
+        scopes,
+        query,
+      );
       if (selection === "") continue;
       const level = partition.levelOf(row);
       if (level === DAY_SUMMARY_LEVEL && !(query.daySummaries && partition.rowIsInside(row, query))) continue;
+      if ((totalBytes += memoryBytes) > maxMemoryBytes) {
+        throw new InvalidArgumentError(
+          `the query matches too many datasets: limit_bytes=${maxMemoryBytes} (-query-frontend.max-metadata-size); ` +
+            "match fewer services or shorten the time range",
+        );
+      }
       const read = (): BlockMeta =>
         partition.block(row, query, (kind, position) =>
           hidden?.has(position) ? undefined : kinds.match(kind)?.kind,
         );
-      blocks.push({ partition, row, shard, level, selection, deletions, read });
+      blocks.push({ partition, row, shard, level, selection, deletions, memoryBytes, read });
     }
   }
   return blocks;
@@ -105,37 +124,59 @@ export interface LabelAnswer {
 /**
  * Returns the distinct label sets of the matching datasets. If `labelNames` is not empty, only the
  * labels with those names are kept. A label set is omitted if the index shows that all of its rows
- * have been deleted.
+ * have been deleted. The result reflects the state at the moment of the call.
+ *
+ * @throws {InvalidArgumentError} from a step, if the list is too large.
  */
 export function queryLabels(
   index: BlockIndex,
   scopes: DeletionScopes,
   query: MetadataQuery & { labelNames: readonly string[] },
-): LabelAnswer {
-  const names = query.labelNames.length > 0 ? new Set(query.labelNames) : undefined;
+): Stepwise<LabelAnswer> {
+  const partitions = index.partitionsOverlapping(query);
+  const found = partitions.flatMap((partition) => labelSetsInRange(partition, scopes, query));
+  return distinctLabels(found, query.labelNames);
+}
+
+function* distinctLabels(
+  found: readonly FoundLabels[],
+  labelNames: readonly string[],
+): Stepwise<LabelAnswer> {
+  const names = labelNames.length > 0 ? new Set(labelNames) : undefined;
+  const limitBytes = allowance(MAX_LIST_BYTES);
+  const numbers = new Map<string, number>();
   const distinct = new Map<string, Labels>();
   const sure = new Set<string>();
-  for (const partition of index.partitionsOverlapping(query)) {
-    for (const { labels, isSure } of labelSetsInRange(partition, scopes, query)) {
+  let sizeBytes = 0;
+  for (const { labelSets, isSure } of found) {
+    yield;
+    for (const labels of labelSets) {
       const kept = names ? labels.filter((label) => names.has(label.name)) : labels;
       if (kept.length === 0) continue;
-      const key = labelKey(kept);
-      distinct.set(key, kept);
+      const key = labelKey(kept, numbers);
       if (isSure) sure.add(key);
+      if (distinct.has(key)) continue;
+      distinct.set(key, kept);
+      sizeBytes += kept.reduce((sum, { name, value }) => sum + name.length + value.length, SET_BYTES);
+    }
+    if (sizeBytes > limitBytes) {
+      throw new InvalidArgumentError(
+        `the list of services and profile types is too large: limit_bytes=${limitBytes} (follows the metastore's -memory-limit); ` +
+          "shorten the time range",
+      );
     }
   }
-  const labelSets = [...distinct.values()].sort(compareLabels);
-  return { labelSets, mayBeDeleted: sure.size < distinct.size };
+  return { labelSets: [...distinct.values()], mayBeDeleted: sure.size < distinct.size };
 }
 
 /**
- * Builds a string key that uniquely identifies a label set. Each name and value is prefixed with
- * its length, which is a cheap way to avoid ambiguity. Speed matters here, because a query can
- * involve a hundred thousand label sets.
+ * Builds a string key that uniquely identifies a label set. It refers to strings by their number in
+ * `numbers`, because a long name may recur in thousands of sets.
  */
-function labelKey(labels: Labels): string {
+function labelKey(labels: Labels, numbers: Map<string, number>): string {
+  const numberOf = (text: string): number => numbers.get(text) ?? numbers.set(text, numbers.size).size - 1;
   let key = "";
-  for (const { name, value } of labels) key += `${name.length} ${name}${value.length} ${value}`;
+  for (const { name, value } of labels) key += `${numberOf(name)} ${numberOf(value)} `;
   return key;
 }
 
@@ -229,6 +270,7 @@ interface DatasetSelection {
   readonly hidden: ReadonlySet<number> | undefined;
   /** The deletions that may affect rows in the selected datasets. */
   readonly deletions: readonly Deletion[];
+  readonly memoryBytes: number;
 }
 
 const NO_DELETIONS: readonly Deletion[] = [];
@@ -242,6 +284,7 @@ function selectDatasets(
   const { partition, row } = at;
   const isInside = partition.rowIsInside(row, range);
   let selection = "";
+  let memoryBytes = 0;
   let hidden: Set<number> | undefined;
   let deletions: Map<number, Deletion> | undefined;
   partition.forEachDataset(
@@ -258,11 +301,12 @@ function selectDatasets(
       }
       for (const deletion of scope?.deletions ?? []) (deletions ??= new Map()).set(deletion.number, deletion);
       selection += `${here}${match.narrowing} `;
+      memoryBytes += DATASET_BYTES + 2 * match.kind.service.length;
     },
     kinds.isMatch,
   );
   const sorted = deletions ? [...deletions.values()].sort((a, b) => a.number - b.number) : NO_DELETIONS;
-  return { selection, hidden, deletions: sorted };
+  return { selection, hidden, deletions: sorted, memoryBytes };
 }
 
 function overlaps(times: { minTimeMs: number; maxTimeMs: number }, range: SearchRange): boolean {
@@ -274,11 +318,11 @@ function* rowsIn(found: Iterable<ShardRows>): Generator<number> {
 }
 
 /**
- * A label set found in the query's time range. `isSure` is false if deletions may have removed all
+ * Label sets found in the query's time range. `isSure` is false if deletions may have removed all
  * rows that have these labels.
  */
 interface FoundLabels {
-  readonly labels: Labels;
+  readonly labelSets: readonly Labels[];
   readonly isSure: boolean;
 }
 
@@ -291,34 +335,33 @@ interface FoundLabels {
 function labelSetsInRange(partition: Partition, scopes: DeletionScopes, query: MetadataQuery): FoundLabels[] {
   const matcher = new KindMatcher(partition, query);
   const found: FoundLabels[] = [];
-  const unsettled = new Map<number, Set<number>>();
+  const unsettled = new Map<number, readonly number[]>();
   for (let number = 0; number < partition.vocabulary.extent.kindCount; number++) {
     const place = partition.kindPlace(number, query);
     const match = place === "outside" ? undefined : matcher.match(number);
     if (!match) continue;
     const isDeletable = scopes.ofKind(partition, number).length > 0;
     if (place === "inside" && !isDeletable) {
-      for (const labels of match.kind.labelSets) found.push({ labels, isSure: true });
+      found.push({ labelSets: match.kind.labelSets, isSure: true });
     } else {
-      unsettled.set(number, new Set(match.sets ?? match.kind.labelSets.keys()));
+      unsettled.set(number, match.sets ?? [...match.kind.labelSets.keys()]);
     }
   }
-  if (unsettled.size > 0) found.push(...settle(partition, scopes, query, unsettled));
-  return found;
+  return unsettled.size > 0 ? found.concat(settle(partition, scopes, query, unsettled)) : found;
 }
 
 /**
  * Scans individual blocks to find out which of the given label sets have data in the query's time
  * range.
  *
- * @param unsettled - the indexes of the label sets to check, keyed by kind number. A label set is
+ * @param unsettled - the indexes of the label sets to check, keyed by kind number. A kind is
  *   removed from this map once it is known to have data.
  */
 function settle(
   partition: Partition,
   scopes: DeletionScopes,
   query: MetadataQuery,
-  unsettled: Map<number, Set<number>>,
+  unsettled: Map<number, readonly number[]>,
 ): FoundLabels[] {
   const found: FoundLabels[] = [];
   for (const row of rowsIn(findRows([partition], query))) {
@@ -329,12 +372,10 @@ function settle(
       const times = partition.datasetTimes(row, numbers);
       if (!overlaps(times, query)) return;
       const scope = datasetScope(scopes, { partition, row }, number, times);
-      for (const set of sets) {
-        if (scope?.coveredSets[set] === 1) continue;
-        found.push({ labels: partition.vocabulary.kind(number).labelSets[set]!, isSure: !scope });
-        if (!scope) sets.delete(set);
-      }
-      if (sets.size === 0) unsettled.delete(number);
+      const all = partition.vocabulary.kind(number).labelSets;
+      const labelSets = sets.filter((set) => scope?.coveredSets[set] !== 1).map((set) => all[set]!);
+      found.push({ labelSets, isSure: !scope });
+      if (!scope) unsettled.delete(number);
     });
     if (unsettled.size === 0) break;
   }

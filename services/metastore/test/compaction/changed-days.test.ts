@@ -238,6 +238,6 @@ describe("the summary of a day", () => {
     const { index, deletions } = summed().state;
     const gap = { startMs: START_MS + HOUR_MS, endMs: START_MS + 2 * HOUR_MS };
     const query = { ...gap, tenants: ["acme"], predicates: [], labelNames: [] };
-    expect(queryLabels(index, deletions.scopes, query).labelSets).toEqual([]);
+    expect(atOnce(queryLabels(index, deletions.scopes, query)).labelSets).toEqual([]);
   });
 });

@@ -147,7 +147,9 @@ describe("the index, compared with a scan of all blocks", () => {
     const names = fc.subarray(["service_name", "__type__", "pod"]);
     fc.assert(
       fc.property(arbitraryBlocks, arbitraryQuery, names, (blocks, query, labelNames) => {
-        const got = queryLabels(indexOf(blocks), noDeletions(), { ...query, labelNames }).labelSets;
+        const got = atOnce(
+          queryLabels(indexOf(blocks), noDeletions(), { ...query, labelNames }),
+        ).labelSets.toSorted(compareLabels);
         expect(got).toEqual(modelLabels({ blocks }, query, labelNames));
       }),
       { numRuns: 300 },

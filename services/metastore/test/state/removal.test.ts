@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
+import { compareLabels } from "@hearth/labels";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
 import { queryLabels, queryMetadata, type MetadataQuery } from "../../src/state/metadata-query.ts";
@@ -47,7 +48,11 @@ function answersOf(index: BlockIndex): unknown {
     blocks: queries.map((query) =>
       atOnce(queryMetadata(index, noDeletions(), query)).map((found) => found.read()),
     ),
-    labels: queries.map((query) => queryLabels(index, noDeletions(), { ...query, labelNames: [] }).labelSets),
+    labels: queries.map((query) =>
+      atOnce(queryLabels(index, noDeletions(), { ...query, labelNames: [] })).labelSets.toSorted(
+        compareLabels,
+      ),
+    ),
   };
 }
 

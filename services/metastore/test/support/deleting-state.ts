@@ -1,6 +1,7 @@
 import { atOnce } from "@hearth/runtime";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta, packBlockMeta } from "@hearth/block";
+import { compareLabels } from "@hearth/labels";
 import {
   FailureClass,
   JobReportSchema,
@@ -201,10 +202,9 @@ export class DeletingState {
   labels(tenant = "acme") {
     const { index, deletions } = this.state;
     const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
-    return queryLabels(index, deletions.scopes, {
-      ...query,
-      labelNames: ["service_name", "__profile_type__"],
-    });
+    const labelNames = ["service_name", "__profile_type__"];
+    const answer = atOnce(queryLabels(index, deletions.scopes, { ...query, labelNames }));
+    return { ...answer, labelSets: answer.labelSets.toSorted(compareLabels) };
   }
 
   #apply(command: Uint8Array): CommandResult {

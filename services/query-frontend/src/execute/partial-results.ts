@@ -1,7 +1,7 @@
 import { InvalidArgumentError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import { Ledger } from "@hearth/runtime";
 
-const SETTING = "-query-frontend.max-partial-results-size";
+const RESULTS = { name: "partial results", setting: "-query-frontend.max-partial-results-size" };
 
 /** The partial results of one query. Dispose of it when they are no longer held. */
 export interface HeldResults extends Disposable {
@@ -21,8 +21,11 @@ export interface HeldResults extends Disposable {
  */
 export class PartialResults {
   readonly #bytes: Ledger;
+  readonly #subject: typeof RESULTS;
 
-  constructor(budgetBytes: number) {
+  /** Creates a budget. `subject` names its contents and its setting in errors. */
+  constructor(budgetBytes: number, subject = RESULTS) {
+    this.#subject = subject;
     this.#bytes = new Ledger({ capacity: budgetBytes });
   }
 
@@ -54,16 +57,17 @@ export class PartialResults {
   }
 
   #refusal(tenant: string, heldBytes: number): Error | undefined {
-    const limit = `limit_bytes=${this.#bytes.capacity} (${SETTING})`;
+    const { name, setting } = this.#subject;
+    const limit = `limit_bytes=${this.#bytes.capacity} (${setting})`;
     if (heldBytes > this.#bytes.capacity) {
       return new InvalidArgumentError(
-        `the partial results of the query are too large: ${limit}; match fewer series or shorten the time range`,
+        `the ${name} of the query are too large: ${limit}; match fewer series or shorten the time range`,
       );
     }
     if (!this.#bytes.isOverdrawn || this.#bytes.usedBy(tenant) <= this.#bytes.fairShare(tenant))
       return undefined;
     return new ResourceExhaustedError(
-      `the running queries hold too many partial results: ${limit}; retry in a moment`,
+      `the running queries hold too many ${name}: ${limit}; retry in a moment`,
       { retryAfterMs: RETRY_AFTER_MS },
     );
   }

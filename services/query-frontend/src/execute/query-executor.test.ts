@@ -29,6 +29,16 @@ function run({ frontend }: TestFrontend, signal = new AbortController().signal) 
 }
 
 describe("QueryExecutor.run", () => {
+  it("counts the metadata of a query until it ends", async () => {
+    const test = testFrontend({}, { maxMetadataBytes: 3000 });
+    test.metastore.memoryBytes = 2000n;
+    const call = { ...callOf(), tenants: scope.tenants };
+    await test.frontend.executor.withPlans([scope], call, () =>
+      expect(run(test)).rejects.toThrow("-query-frontend.max-metadata-size"),
+    );
+    await run(test);
+  });
+
   it("queries the metastore, then a backend for each leaf, with the same scope", async () => {
     const test = testFrontend({}, { leafBytes: 1 });
     const [first, second] = [blockMeta({ id: "A", shard: 1 }), blockMeta({ id: "B", shard: 2 })];
@@ -45,7 +55,7 @@ describe("QueryExecutor.run", () => {
       matchers: scope.matchers,
     };
     const allowedOmissions = AllowedOmissions.DAMAGED;
-    expect(test.metastore.queries).toEqual([common]);
+    expect(test.metastore.queries).toEqual([{ ...common, maxMemoryBytes: 2n ** 31n }]);
     const maxResponseBytes = 2n ** 26n;
     const symbolizedTenants = scope.tenants.map((tenant) => ({ tenant, maxLocations: 1_000_000 }));
     expect(test.backend.requests).toEqual([

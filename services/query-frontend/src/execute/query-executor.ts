@@ -16,6 +16,7 @@ import {
 } from "../plan/plan-query.ts";
 import type { QueryLimits } from "@hearth/limits";
 import {
+  OwnerSemaphore,
   childController,
   deadline,
   ResponseLimit,
@@ -38,7 +39,7 @@ import type { QueryRange } from "../request/time-range.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
-import type { PartialResults } from "./partial-results.ts";
+import { type HeldResults, PartialResults } from "./partial-results.ts";
 import { leafDeletions, mostStacksOf, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
 import { selectsWholeTypes, withSummaries } from "./planned-summaries.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
@@ -87,6 +88,7 @@ export interface QueryExecutorSettings extends PlanBounds {
   /** Maximum number of queries that one tenant runs concurrently. */
   readonly maxConcurrentQueries: number;
   readonly maxResponseBytes: number;
+  readonly maxMetadataBytes: number;
 }
 
 /**
@@ -108,8 +110,14 @@ export interface QueryExecutorDeps {
   readonly logger: Logger;
 }
 
+/** Counts the metadata of a query for as long as the query runs. */
+interface Planning extends QueryContext {
+  readonly heldMetadata?: HeldResults;
+  readonly tenantsDeletedMs?: Map<string, bigint>;
+}
+
 /** One attempt to answer a query. */
-interface Attempt extends QueryContext {
+interface Attempt extends Planning {
   readonly allowedOmissions: AllowedOmissions;
   readonly progress: QueryProgress;
   /** When tenants were deleted. The metastore reports that together with the blocks. */
@@ -123,12 +131,19 @@ interface Attempt extends QueryContext {
 export class QueryExecutor {
   readonly #deps: QueryExecutorDeps;
   readonly #settings: QueryExecutorSettings;
+  /** A list from the index can take tens of megabytes until it is encoded, so few run at a time. */
+  readonly indexLists: OwnerSemaphore = new OwnerSemaphore({ perOwner: 1, total: 4 });
   readonly #labelCache = new LabelCache();
   readonly #running: RunningQueries;
+  readonly #metadata: PartialResults;
 
   constructor(settings: QueryExecutorSettings, deps: QueryExecutorDeps) {
     this.#settings = settings;
     this.#running = new RunningQueries(settings.maxConcurrentQueries);
+    this.#metadata = new PartialResults(settings.maxMetadataBytes, {
+      name: "lists of blocks",
+      setting: "-query-frontend.max-metadata-size",
+    });
     this.#deps = deps;
   }
 
@@ -169,7 +184,7 @@ export class QueryExecutor {
         throw error;
       }
     };
-    return this.#running.run(context.tenants, () => this.#withReplanning(context, run));
+    return this.#running.run(context.tenants, () => this.#withReplanning(context.tenants, context, run));
   }
 
   /**
@@ -179,12 +194,12 @@ export class QueryExecutor {
    */
   async labels(scope: QueryScope, query: LabelQuery, context: QueryContext): Promise<string[]> {
     return this.#running.run(scope.tenants, () =>
-      this.#withReplanning(context, (attempt) => this.#attemptLabels(scope, query, attempt)),
+      this.#withReplanning(scope.tenants, context, (attempt) => this.#attemptLabels(scope, query, attempt)),
     );
   }
 
   /** Returns the plan that {@link run} would execute, without reading any blocks. */
-  async plan(scope: QueryScope, context: QueryContext): Promise<QueryPlan<PlannedBlock>> {
+  async plan(scope: QueryScope, context: Planning): Promise<QueryPlan<PlannedBlock>> {
     const blocks = await this.#findBlocks(scope, context);
     const maxLeaves = Math.min(this.#settings.maxLeaves, scope.maxLeaves ?? Infinity);
     const plan = await this.#inTurns(planQuery(blocks, { ...this.#settings, maxLeaves }), context.signal);
@@ -227,6 +242,7 @@ export class QueryExecutor {
   }
 
   async #withReplanning<T>(
+    tenants: readonly string[],
     { signal, warnings, usedIndexes }: QueryContext,
     attempt: (attempt: Attempt) => Promise<T>,
   ): Promise<T> {
@@ -240,14 +256,20 @@ export class QueryExecutor {
       tenantsDeletedMs: new Map<string, bigint>(),
     };
     try {
-      return await attempt({ ...context, allowedOmissions: AllowedOmissions.DAMAGED });
+      using heldMetadata = this.#metadata.hold(shareOf(tenants));
+      return await attempt({ ...context, heldMetadata, allowedOmissions: AllowedOmissions.DAMAGED });
     } catch (error) {
       if (isMissingObject(error))
         this.#deps.logger.info("an object has vanished; planning the query again", { error });
       else if (!(error instanceof FramesRenamed)) throw progress.explain(queryError(error, limit.signal));
     }
     try {
-      return await attempt({ ...context, allowedOmissions: AllowedOmissions.DAMAGED_OR_MISSING });
+      using heldMetadata = this.#metadata.hold(shareOf(tenants));
+      return await attempt({
+        ...context,
+        heldMetadata,
+        allowedOmissions: AllowedOmissions.DAMAGED_OR_MISSING,
+      });
     } catch (error) {
       throw progress.explain(queryError(error, limit.signal));
     }
@@ -256,12 +278,19 @@ export class QueryExecutor {
   /** Fetches the metadata of blocks that may hold matching profiles. */
   async #findBlocks(
     scope: QueryScope,
-    { signal, warnings, tenantsDeletedMs }: QueryContext & Partial<Attempt>,
+    { signal, warnings, heldMetadata, tenantsDeletedMs }: Planning,
   ): Promise<readonly PlannedBlock[]> {
     const { tenants, range, matchers, sections } = scope;
     const daySummaries = scope.summaries && selectsWholeTypes(matchers) && { daySummaries: true };
-    const request = { tenants: [...tenants], ...wireRange(range), matchers: [...matchers], ...daySummaries };
+    const request = {
+      tenants: [...tenants],
+      ...wireRange(range),
+      matchers: [...matchers],
+      ...daySummaries,
+      maxMemoryBytes: BigInt(this.#settings.maxMetadataBytes),
+    };
     const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
+    heldMetadata?.add(Number(response.memoryBytes));
     if (response.newBlocksWait) warnings.add(UNREGISTERED_WARNING);
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs)) tenantsDeletedMs?.set(tenant, ms);
     const blocks = await this.#inTurns(plannedBlocks(response, sections), signal);

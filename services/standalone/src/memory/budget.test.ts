@@ -6,7 +6,7 @@ import { planBudget, type Budget } from "./budget.ts";
 
 const MIB = 2 ** 20;
 const TARGETS = ["distributor", "segment-writer", "compaction-worker", "query-frontend", "query-backend"];
-const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|index-memory/u;
+const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|metadata-size|index-memory/u;
 const JOB_MEMORY = "compaction-worker.job-memory";
 const { byFlag } = buildCatalog(schemas);
 

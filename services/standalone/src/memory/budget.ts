@@ -76,6 +76,7 @@ const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; 
   { flag: "distributor.ingestion-body-limit-mb", service: "distributor", fraction: 1 / 4, unitBytes: MIB },
   { flag: "validation.max-recording-size-bytes", service: "distributor", fraction: 1 / 4, unitBytes: 1 },
   { flag: "query-frontend.max-response-size", service: "query-frontend", fraction: 1 / 8, unitBytes: 1 },
+  { flag: "query-frontend.max-metadata-size", service: "query-frontend", fraction: 3 / 8, unitBytes: 1 },
   { flag: "symbolizer.index-memory", service: "compaction-worker", fraction: 1 / 2, unitBytes: 1 },
   { flag: "scrape.max-profile-size", service: "scraper", fraction: 1 / 32, unitBytes: 1 },
 ];

@@ -6,6 +6,7 @@ import type { PlacementRule } from "@hearth/placement";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import {
+  metastoreClients,
   segmentWriterClient,
   segmentWriterMembers,
   type SegmentWriterMember,
@@ -44,12 +45,16 @@ export async function startDistributor(
     logger: context.logger.child("debug-info"),
   });
   context.resources.use(debugInfo);
+  const { tenants } = metastoreClients(
+    await context.transportTo("metastore", context.settings.addresses.metastore),
+  );
   const distributor = new DistributorService(context.settings.distributor, {
     ...context.shared,
     ...context.ingestThreads(),
     limits,
     router,
     untilFlushMs: writer && (() => writer.untilFlushMs()),
+    fetchIndexUsage: (request, signal) => tenants.getIndexUsage(request, { signal }),
     onBinaries: (tenant, buildIds) => debugInfo.noteBinaries(tenant, buildIds),
     logger: context.logger.child("distributor"),
   });

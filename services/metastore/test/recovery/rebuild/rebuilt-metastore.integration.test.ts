@@ -5,6 +5,7 @@ import { createClient, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
+import { compareLabels } from "@hearth/labels";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import {
   CompactionAdminService,
@@ -83,7 +84,9 @@ async function answersOf(transport: Transport, ids: readonly string[]) {
   return {
     blocks: blocks.map(blockMetaFromWire),
     found: found.blocks.map(blockMetaFromWire),
-    labels: (await metadata.queryMetadataLabels(query)).labelSets,
+    labels: (await metadata.queryMetadataLabels(query)).labelSets
+      .map(({ labels }) => labels)
+      .sort(compareLabels),
     tenants: (await tenants.getTenants({})).tenants,
     stats: await Promise.all(
       TENANTS.map(async (tenant) => ({ ...(await tenants.getTenant({ tenant })), lastIngestTimeMs: 0n })),

@@ -7,6 +7,7 @@ import { queryMetadata } from "../../../src/state/metadata-query.ts";
 import { MetastoreState } from "../../../src/state/metastore-state.ts";
 import { block, START_MS, ulidAt } from "../../support/blocks.ts";
 import { deletionRequest } from "../../support/deletions.ts";
+import { withoutLabels } from "../../../src/block-index/without-labels.ts";
 
 const random = seededRandom(1);
 const EVERYTHING = { tenants: ["acme"], startMs: 0, endMs: Infinity, predicates: [] };
@@ -24,8 +25,8 @@ describe("the response to a metadata query", () => {
     state.deletions.request(deletionRequest({ startMs: START_MS + 500 }), START_MS + 2_000);
     const messages = atOnce(blocksResponse(atOnce(start()), new WireBlocks(2 ** 20)));
     const packed = atOnce(blocksResponse(atOnce(start()), new PackedBlockList()));
-    expect(messages.blocks.map(blockMetaFromWire)).toEqual(blocks);
-    expect([...readPackedBlocks(packed.packedBlocks)]).toEqual(blocks);
+    expect(messages.blocks.map(blockMetaFromWire)).toEqual(blocks.map(withoutLabels));
+    expect([...readPackedBlocks(packed.packedBlocks)]).toEqual(blocks.map(withoutLabels));
     const blockDeletions = [0, 1].map((position) => ({ block: position, deletions: [0] }));
     for (const response of [messages, packed])
       expect(response).toMatchObject({ deletions: [{ tenant: "acme" }], blockDeletions });
@@ -45,7 +46,7 @@ describe("the response to a metadata query", () => {
     state.deletions.request(deletionRequest(), START_MS + 2_000);
     expect(state.index.partitions()[0]?.[1] === partition).toBe(false);
     const { packedBlocks, deletions } = atOnce(blocksResponse(atOnce(steps), new PackedBlockList()));
-    expect([...readPackedBlocks(packedBlocks)]).toEqual(blocks);
+    expect([...readPackedBlocks(packedBlocks)]).toEqual(blocks.map(withoutLabels));
     expect(deletions).toEqual([]);
   });
 });

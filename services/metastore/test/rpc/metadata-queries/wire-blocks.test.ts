@@ -6,6 +6,7 @@ import { queryMetadata, type LabelPredicate } from "../../../src/state/metadata-
 import { WireBlocks } from "../../../src/rpc/metadata-queries/wire-blocks.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../support/blocks.ts";
 import { noDeletions } from "../../support/deletions.ts";
+import { withoutLabels } from "../../../src/block-index/without-labels.ts";
 
 const id = ulidAt(START_MS, seededRandom(1));
 const stored = block(id, {
@@ -37,7 +38,7 @@ describe("WireBlocks", () => {
     for (const predicates of [all, shop, cpu]) {
       const [match] = matching(index, predicates);
       const message = wire.of(match!);
-      expect(message).toEqual(blockMetaToWire(match!.read()));
+      expect(message).toEqual(blockMetaToWire(withoutLabels(match!.read())));
       expect(wire.of(matching(index, predicates)[0]!)).toBe(message);
     }
   });

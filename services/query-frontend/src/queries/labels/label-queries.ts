@@ -2,6 +2,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { type Clock, Turns } from "@hearth/runtime";
+import { shareOf } from "@hearth/tenancy";
 
 import type { EncodedLabelSets } from "./answer/label-sets-answer.ts";
 import { LABEL_SECTIONS } from "../../execute/planned-blocks.ts";
@@ -54,20 +55,23 @@ export async function fetchSeries(
 }
 
 /**
- * Fetches the label sets of the matching datasets, for the caller to merge. This normally needs
+ * Fetches the label sets of the matching datasets, and passes them to `merge`. This normally needs
  * only the metastore, but it falls back to reading the blocks if a deletion affects the datasets.
  */
-export async function fetchDatasetLabels(
+export async function mergeDatasetLabels<Merged extends object>(
   frontend: QueryFrontend,
   { labelNames, ...query }: LabelScope & { readonly labelNames: readonly string[] },
   call: QueryCall,
-): Promise<EncodedLabelSets> {
-  const sets = await frontend.executor.datasetLabels(
-    { tenants: call.tenants, ...query, sections: [] },
-    labelNames,
-    call,
-  );
-  return sets ? encodedInParts(sets, frontend.clock) : fetchSeries(frontend, { labelNames, ...query }, call);
+  merge: (reports: EncodedLabelSets) => Promise<Merged>,
+): Promise<Merged> {
+  const { executor, clock } = frontend;
+  const fromIndex = async (): Promise<Merged | undefined> => {
+    const scope = { tenants: call.tenants, ...query, sections: [] };
+    const sets = await executor.datasetLabels(scope, labelNames, call);
+    return sets && merge(await encodedInParts(sets, clock));
+  };
+  const merged = await executor.indexLists.run(shareOf(call.tenants), fromIndex, call.signal);
+  return merged ?? merge(await fetchSeries(frontend, { labelNames, ...query }, call));
 }
 
 const SETS_PER_PART = 1000;

@@ -6,7 +6,7 @@ import {
 } from "@hearth/proto/querier/v1";
 
 import { compareBytes, profileTypeOrNone } from "@hearth/labels";
-import { fetchDatasetLabels } from "./label-queries.ts";
+import { mergeDatasetLabels } from "./label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
 import { lastHour, queriedRange } from "../../request/time-range.ts";
@@ -26,9 +26,10 @@ export async function profileTypes(
   const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs);
   if (!range) return {};
   const labelNames = [PROFILE_TYPE_LABEL];
-  const reports = await fetchDatasetLabels(frontend, { range, matchers: [], labelNames }, call);
   const options = { onlyClassicNames: false, onlyLabelled: false, withTypeParts: false };
-  const answer = await frontend.merger.run("labelSets", { reports, options, format: "binary" }, call);
+  const answer = await mergeDatasetLabels(frontend, { range, matchers: [], labelNames }, call, (reports) =>
+    frontend.merger.run("labelSets", { reports, options, format: "binary" }, call),
+  );
   const { labelsSet } = fromBinary(SeriesResponseSchema, answer);
   const ids = new Set(labelsSet.flatMap(({ labels }) => labels.map(({ value }) => value)));
   return {

@@ -4,7 +4,7 @@ import { type SeriesRequest, SeriesResponseSchema } from "@hearth/proto/querier/
 import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
-import { fetchDatasetLabels, fetchSeries } from "./label-queries.ts";
+import { fetchSeries, mergeDatasetLabels } from "./label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import {
   labelMatchers,
@@ -59,10 +59,11 @@ async function fromMetadata(
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
   const labelNames = [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL];
-  const reports = await fetchDatasetLabels(frontend, { range, matchers: [], labelNames }, call);
   const options = { onlyClassicNames: false, onlyLabelled: false, withTypeParts };
   return writtenAnswer(SeriesResponseSchema, call, (format) =>
-    frontend.merger.run("labelSets", { reports, options, format }, call),
+    mergeDatasetLabels(frontend, { range, matchers: [], labelNames }, call, (reports) =>
+      frontend.merger.run("labelSets", { reports, options, format }, call),
+    ),
   );
 }
 

@@ -1,0 +1,189 @@
+/**
+ * The metastore keeps the names of services and profile types in memory, and cannot refuse them: by
+ * the time it sees a segment, other tenants' profiles are in it too. So distributors enforce the
+ * quota. Only the metastore knows what all of them have added, also before a restart, so we ask it
+ * about names that are new to us. To its number we add what we have admitted since.
+ */
+import { hash } from "node:crypto";
+import { defaultIndexQuotaBytes, INDEX_BYTES } from "@hearth/block";
+import { ThrottledError } from "@hearth/errors";
+import type { TenantLimits } from "@hearth/limits";
+import { type GetIndexUsageResponse, NamesState } from "@hearth/proto/hearth/metastore/v1";
+import { allowance, type Clock, deadline, RecentMap } from "@hearth/runtime";
+import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+
+type Names = Pick<PreparedBatch, "serviceName" | "profileTypes">;
+
+interface Sender {
+  readonly tenant: string;
+  readonly limits: Pick<TenantLimits, "maxIndexBytesPerTenant">;
+}
+
+/** Calls the metastore's `GetIndexUsage`. */
+export type FetchIndexUsage = (
+  request: { tenant: string; quotaBytes: bigint; names: { serviceName: string; profileTypes: string[] }[] },
+  signal: AbortSignal,
+) => Promise<Pick<GetIndexUsageResponse, "usedBytes" | "quotaBytes" | "states">>;
+
+interface Usage {
+  /** The metastore's number at `exactMs`, plus what has been admitted since. */
+  usedBytes: number;
+  exactMs: number;
+  /** The quota according to the metastore's last answer. */
+  quotaBytes: number | undefined;
+  /** Until this time, the tenant's pushes don't ask about names that we know. */
+  freshUntilMs: number;
+}
+
+const NAMES_BYTES = 64 * 2 ** 20;
+const TENANTS_BYTES = 16 * 2 ** 20;
+const USAGE_BYTES = 100;
+/** Names that nobody has pushed for this long are looked up again. */
+const REMEMBERED_MS = 60 * 60_000;
+/** After this time, what we have admitted is part of the metastore's number. */
+const IN_FLIGHT_MS = 60_000;
+const FRESH_MS = 10_000;
+/** Pushes must succeed without a metastore. They wait briefly, and then not at all for a while. */
+const TIMEOUT_MS = 1_000;
+const PAUSE_MS = 10_000;
+/** One question covers names of this size. Any others count as new. */
+const MAX_QUESTION_BYTES = 32 * 2 ** 20;
+/** Longer keys are hashed, to save memory and because V8 hashes very long strings badly. */
+const MAX_KEY_LENGTH = 512;
+const RETRY_AFTER_MS = 60_000;
+const SETTING = "-validation.max-index-bytes-per-tenant";
+
+/** Refuses new services and profile types of a tenant whose part of the index is full. */
+export class IndexQuota {
+  readonly #clock: Clock;
+  readonly #fetch: FetchIndexUsage | undefined;
+  readonly #names = new RecentMap<string, "admitted" | "overgrown">(allowance(NAMES_BYTES));
+  readonly #tenants = new RecentMap<string, Usage>(allowance(TENANTS_BYTES));
+  #pausedUntilMs = -Infinity;
+
+  constructor(deps: { clock: Clock; fetchIndexUsage?: FetchIndexUsage | undefined }) {
+    this.#clock = deps.clock;
+    this.#fetch = deps.fetchIndexUsage;
+  }
+
+  /**
+   * Prepares {@link admit} by asking the metastore, if that is necessary. It never rejects.
+   *
+   * @returns undefined if there is nothing to wait for, which is the usual case.
+   */
+  lookUp(sender: Sender, batches: readonly Names[]): Promise<void> | undefined {
+    const nowMs = this.#clock.monotonicMs();
+    this.#names.expire(nowMs, REMEMBERED_MS);
+    if (!this.#fetch || nowMs < this.#pausedUntilMs) return undefined;
+    const usage = this.#usageOf(sender.tenant);
+    const hasNew = batches.some((batch) => this.#names.get(keyOf(sender.tenant, batch)) !== "admitted");
+    if (!hasNew && nowMs < usage.freshUntilMs) return undefined;
+    usage.freshUntilMs = nowMs + FRESH_MS;
+    const asking = this.#ask(this.#fetch, sender, batches);
+    return hasNew ? asking : undefined;
+  }
+
+  /**
+   * Admits the batches of a profile if all their new names fit. Otherwise, none are admitted.
+   *
+   * @param admitRest - checks any remaining limits. If it returns an error, nothing is counted.
+   */
+  admit(
+    { tenant, limits }: Sender,
+    batches: readonly Names[],
+    admitRest: () => ThrottledError | undefined,
+  ): ThrottledError | undefined {
+    const fresh = new Map<string, number>();
+    let isOvergrown = false;
+    for (const batch of batches) {
+      const key = keyOf(tenant, batch);
+      const state = this.#names.get(key);
+      if (state !== "admitted") fresh.set(key, bytesOf(batch));
+      isOvergrown ||= state === "overgrown";
+    }
+    if (fresh.size === 0) return admitRest();
+    const usage = this.#usageOf(tenant);
+    const quotaBytes = limits.maxIndexBytesPerTenant || (usage.quotaBytes ?? defaultIndexQuotaBytes());
+    const newBytes = [...fresh.values()].reduce((sum, bytes) => sum + bytes, 0);
+    if (usage.usedBytes + newBytes > quotaBytes)
+      return quotaError({ tenant, usedBytes: usage.usedBytes, newBytes, quotaBytes, isOvergrown });
+    const refusal = admitRest();
+    if (refusal) return refusal;
+    usage.usedBytes += newBytes;
+    for (const key of fresh.keys()) this.#names.set(key, "admitted", 0);
+    return undefined;
+  }
+
+  async #ask(fetch: FetchIndexUsage, { tenant, limits }: Sender, batches: readonly Names[]): Promise<void> {
+    const distinct = new Map(batches.map((batch) => [keyOf(tenant, batch), batch]));
+    let sizeBytes = 0;
+    const asked = [...distinct].filter(([, batch]) => (sizeBytes += bytesOf(batch)) <= MAX_QUESTION_BYTES);
+    const names = asked.map(([, { serviceName, profileTypes }]) => ({
+      serviceName,
+      profileTypes: [...profileTypes],
+    }));
+    using limit = deadline(TIMEOUT_MS, this.#clock);
+    const request = { tenant, quotaBytes: BigInt(limits.maxIndexBytesPerTenant), names };
+    const answer = await fetch(request, limit.signal).catch(() => undefined);
+    const nowMs = this.#clock.monotonicMs();
+    if (!answer) {
+      this.#pausedUntilMs = nowMs + PAUSE_MS;
+      return;
+    }
+    const usage = this.#usageOf(tenant);
+    const usedBytes = Number(answer.usedBytes);
+    if (nowMs - usage.exactMs >= IN_FLIGHT_MS) Object.assign(usage, { usedBytes, exactMs: nowMs });
+    usage.usedBytes = Math.max(usage.usedBytes, usedBytes);
+    usage.quotaBytes = Number(answer.quotaBytes);
+    // Beyond its quota, any of a tenant's services may turn out to be overgrown.
+    if (usedBytes > usage.quotaBytes) usage.freshUntilMs = nowMs;
+    for (const [position, [key]] of asked.entries()) {
+      const state = answer.states[position];
+      if (state === NamesState.KNOWN) this.#names.set(key, "admitted", 0);
+      else if (state === NamesState.OVERGROWN) this.#names.set(key, "overgrown", 0);
+    }
+  }
+
+  #usageOf(tenant: string): Usage {
+    const known = this.#tenants.get(tenant);
+    if (known) return known;
+    const usage = {
+      usedBytes: 0,
+      exactMs: this.#clock.monotonicMs(),
+      quotaBytes: undefined,
+      freshUntilMs: 0,
+    };
+    this.#tenants.set(tenant, usage, USAGE_BYTES);
+    return usage;
+  }
+}
+
+function keyOf(tenant: string, { serviceName, profileTypes }: Names): string {
+  let key = `${tenant} ${serviceName.length} ${serviceName}`;
+  for (const type of profileTypes) key += `${type.length} ${type}`;
+  return key.length > MAX_KEY_LENGTH ? hash("sha256", key, "base64") : key;
+}
+
+/** Assumes that none of the names is in the index yet. The metastore corrects that later. */
+function bytesOf({ serviceName, profileTypes }: Names): number {
+  const baseBytes = INDEX_BYTES.service(serviceName) + INDEX_BYTES.typeList(profileTypes.length);
+  return profileTypes.reduce((sum, type) => sum + INDEX_BYTES.profileType(type), baseBytes);
+}
+
+function quotaError(
+  facts: Record<"usedBytes" | "newBytes" | "quotaBytes", number> & { tenant: string; isOvergrown: boolean },
+): ThrottledError {
+  const { tenant, usedBytes, newBytes, quotaBytes, isOvergrown } = facts;
+  const refused = isOvergrown
+    ? "a service whose list of profile types keeps changing"
+    : "new services and profile types";
+  return new ThrottledError(
+    {
+      reason: "series_limit",
+      problem: `the tenant's part of the index is full, refusing ${refused}: used_bytes=${usedBytes} new_bytes=${newBytes} max_index_bytes_per_tenant=${quotaBytes} tenant=${tenant}`,
+      setting: SETTING,
+      remedy: `move variable parts of service_name and of profile types into labels, or raise ${SETTING} globally or in the overrides of this tenant`,
+    },
+    { retryAfterMs: RETRY_AFTER_MS },
+  );
+}

@@ -1,0 +1,45 @@
+import { type BlockIndex, PARTITION_MS } from "./block-index.ts";
+
+/** Names count for a day, so that a nightly job is still known when it runs again. */
+const RECENT_MS = 24 * 60 * 60_000;
+/**
+ * Known names can still fill the index, with ever new lists of their types. At this multiple of the
+ * quota, that is stopped too.
+ */
+const OVERGROWN_FACTOR = 2;
+
+export interface UsageQuestion {
+  readonly tenant: string;
+  readonly quotaBytes: number;
+  readonly names: readonly { readonly serviceName: string; readonly profileTypes: readonly string[] }[];
+  readonly nowMs: number;
+}
+
+export interface IndexUsage {
+  /** The size of the tenant's names in the recent partition that has the most. */
+  readonly usedBytes: number;
+  /** The state of each of the names. See `NamesState` in metastore.proto. */
+  readonly states: readonly ("new" | "known" | "overgrown")[];
+}
+
+/**
+ * Measures a tenant's part of the index. Every partition repeats the names that are still in use,
+ * so their sum would grow with the retention period, however small the fleet is.
+ */
+export function indexUsage(index: BlockIndex, question: UsageQuestion): IndexUsage {
+  const { tenant, quotaBytes, names, nowMs } = question;
+  const recent = index
+    .partitions()
+    .filter(([number]) => (number + 1) * PARTITION_MS > nowMs - RECENT_MS)
+    .flatMap(([, partition]) => partition.vocabulary.namesOf(tenant) ?? []);
+  const usedBytes = Math.max(0, ...recent.map(({ sizeBytes }) => sizeBytes));
+  const isFarBeyond = usedBytes >= OVERGROWN_FACTOR * quotaBytes;
+  const states = names.map(({ serviceName, profileTypes }) => {
+    const found = recent.flatMap(({ services }) => services.get(serviceName) ?? []);
+    if (isFarBeyond && found.some(({ listBytes, nameBytes }) => listBytes > 2 * nameBytes))
+      return "overgrown";
+    const isKnown = (type: string): boolean => found.some((service) => service.profileTypes.has(type));
+    return profileTypes.every(isKnown) ? "known" : "new";
+  });
+  return { usedBytes, states };
+}

@@ -1,0 +1,8 @@
+import type { BlockMeta } from "@hearth/block";
+
+const NONE: readonly never[] = [];
+
+/** Labels are most of the metadata, and merges and queries take them from the series instead. */
+export function withoutLabels(block: BlockMeta): BlockMeta {
+  return { ...block, datasets: block.datasets.map((dataset) => ({ ...dataset, labelSets: NONE })) };
+}

@@ -15,7 +15,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await server[Symbol.asyncDispose]();
-  await folder.remove();
+  folder.remove();
 }, TIMEOUT_MS);
 
 async function ingest(name: string, format = "folded", body = "main;work 7"): Promise<string> {

@@ -12,7 +12,7 @@ const KEY = "hearth.allowances";
 
 // Browsers have no such module, and no limit.
 const threads = globalThis.process?.getBuiltinModule?.("node:worker_threads");
-let fraction = Number((threads?.isMainThread === false && threads.getEnvironmentData(KEY)) || 1);
+let fraction = threads && !threads.isMainThread ? Number(threads.getEnvironmentData(KEY) ?? 1) : 1;
 
 /**
  * Scales a limit to the memory of the process. In a worker thread, the result never changes. Code

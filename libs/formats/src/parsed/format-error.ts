@@ -1,5 +1,5 @@
 import { MalformedProfileError } from "@hearth/errors";
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 
 /**
  * Thrown when a file cannot be read. Parsers create messages that start with the format's name and

@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import { StringInterner } from "@hearth/symbols";
 import type { ParsedCallTree } from "../parsed/parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../parsed/format-error.ts";

@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import { FormatError } from "../parsed/format-error.ts";
 import { isAscii } from "../platform/node.ts";
 import { VALUE_LIMIT } from "./profiles.ts";

@@ -1,5 +1,5 @@
 import { SATURATED } from "@hearth/columns/protobuf";
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 
 /**
  * A decoded OTLP profile export in columnar form. All encodings and OTLP versions are decoded to

@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import { jsonMemoryProblem } from "../../reading/json.ts";
 import { malformedJson } from "./json-values.ts";
 

@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import type { Mapping } from "../../parsed/parsed-call-tree.ts";
 import { FormatError } from "../../parsed/format-error.ts";
 import { Lines } from "../../reading/text.ts";

@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import { PairInterner } from "@hearth/symbols";
 import { ParsedCallTree, ROOT, type Mapping } from "../../parsed/parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../../parsed/format-error.ts";

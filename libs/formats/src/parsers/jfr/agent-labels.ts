@@ -7,7 +7,7 @@
  */
 import { InvalidArgumentError } from "@hearth/errors";
 import { bytesTag, numberTag, WireReader } from "@hearth/columns/protobuf";
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import { FormatError } from "../../parsed/format-error.ts";
 import { decodeModifiedUtf8 } from "./modified-utf8.ts";
 

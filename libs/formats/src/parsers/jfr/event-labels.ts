@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import { PairInterner } from "@hearth/symbols";
 import { FormatError } from "../../parsed/format-error.ts";
 import type { LabelSet } from "../../parsed/parsed-profile.ts";

@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import type { ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
 import { FormatError } from "../../parsed/format-error.ts";
 import type { ChunkReader } from "./chunk-reader.ts";

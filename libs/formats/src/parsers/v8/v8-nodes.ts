@@ -1,4 +1,4 @@
-import { allowance } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import { ROOT, type ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
 import { isWeight, WEIGHT, type JsonObject, type JsonReader } from "../../reading/json.ts";
 

@@ -23,7 +23,7 @@ export interface RequestMetrics {
   readonly requestBytes: Histogram<"method" | "route">;
   readonly responseBytes: Histogram<"method" | "route">;
   readonly inflightRequests: Gauge<"method" | "route">;
-  readonly connectionsCut: Counter<"state">;
+  readonly connectionsCut: Counter<"limit" | "authenticated">;
   readonly responsesCut: Counter;
 }
 
@@ -52,8 +52,8 @@ export function requestMetrics(registry: MetricRegistry): RequestMetrics {
     inflightRequests: gauge("inflight_requests", "Requests in progress.", ["method", "route"]),
     connectionsCut: counter(
       "connections_cut_total",
-      "Connections closed because there were too many: those waiting for their client, or new ones.",
-      ["state"],
+      "Connections and HTTP/2 streams that were cut because of their number or their memory.",
+      ["limit", "authenticated"],
     ),
     responsesCut: counter(
       "responses_cut_total",

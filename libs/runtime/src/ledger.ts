@@ -60,10 +60,14 @@ export class Ledger<Owner = string> {
     return [...this.#used.keys()].at(-1);
   }
 
-  /** Returns the owner that uses the most. In an overdrawn ledger, it is above its fair share. */
-  largest(): Owner | undefined {
+  /**
+   * Returns the owner that uses the most, apart from `except`. In an overdrawn ledger, the largest
+   * owner is above its fair share.
+   */
+  largest(except: readonly Owner[] = []): Owner | undefined {
     let largest: [Owner, number] | undefined;
-    for (const entry of this.#used) if (entry[1] > (largest?.[1] ?? 0)) largest = entry;
+    for (const entry of this.#used)
+      if (entry[1] > (largest?.[1] ?? 0) && !except.includes(entry[0])) largest = entry;
     return largest?.[0];
   }
 }

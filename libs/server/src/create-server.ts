@@ -15,7 +15,9 @@ import { admitByRole, auditInterceptor, callRoles, declaredCalls } from "./acces
 import { type DeclaredRoute, guardRoutes } from "./access/route-roles.ts";
 import { identifyCaller } from "./access/callers.ts";
 import { internalGuard } from "./access/internal-guard.ts";
-import { limitByOpenFiles, reportConnectionLimit } from "./connections/connection-limit.ts";
+import { ownerOfClient, ownerOfPeer } from "./access/owners.ts";
+import { limitConnections } from "./connections/connection-limit.ts";
+import type { OpenConnections } from "./connections/open-connections.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./connections/dual-protocol-server.ts";
 import { directRoute } from "./routing/direct-route.ts";
 import type { TlsSource } from "./connections/tls-acceptor.ts";
@@ -119,6 +121,8 @@ export interface ServerDeps {
   readonly observer?: RequestObserver | undefined;
   /** While the process is short of memory, the requests of clients get less of it. */
   readonly shortage?: MemoryShortage | undefined;
+  /** The limit that all ports of a process share. By default, `settings.limits` makes one. */
+  readonly connections?: OpenConnections | undefined;
 }
 
 export const defaultLimits: ConnectionLimits = {
@@ -128,6 +132,7 @@ export const defaultLimits: ConnectionLimits = {
   stallTimeoutMs: 180_000,
   maxConcurrentStreams: 250,
   maxConnections: 10_000,
+  maxConnectionBytes: 2 ** 30,
   maxUnreadBytes: 128 * 2 ** 20,
 };
 
@@ -155,12 +160,11 @@ export class HearthServer implements AsyncDisposable {
     this.#clock = deps.clock;
     this.#drain = new Drain(deps.clock);
     acceptAnyUtf8();
-    const maxConnections = limitByOpenFiles(settings.limits.maxConnections);
-    this.#server = new DualProtocolServer({ ...settings.limits, maxConnections }, settings.tls);
+    const connections = deps.connections ?? limitConnections(settings.limits, deps);
+    this.#server = new DualProtocolServer(settings.limits, settings.tls, connections);
     this.#server.on("handshakeError", ({ code }: NodeJS.ErrnoException) =>
       deps.logger.debug("TLS handshake failed", { code }),
     );
-    reportConnectionLimit(this.#server, maxConnections, deps);
     const { services: operatorServices, access } = deps.operator ?? NO_OPERATOR;
     const services = [
       ...deps.services,
@@ -187,19 +191,25 @@ export class HearthServer implements AsyncDisposable {
       multitenancyEnabled: deps.callers?.multitenancyEnabled ?? false,
       identify: auth?.identify,
     };
-    this.#app = createApp(this.#server, { ...settings, callers, memory }, (request, response, caller) => {
-      if (refusesStranger(request, response)) return true;
-      this.#drain.noteRequest(request.url ?? "");
-      if (this.#drain.hasBegun) closeAfterResponse(request, response);
-      // Nearly every answer depends on the tenant, which shared caches know nothing about. Routes
-      // with public content replace this header.
-      if (deps.callers) response.setHeader("cache-control", "private, no-store");
-      responses?.follow(request, response, shareOf(caller.tenants));
-      if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
-      // Skip the fast path while the server is closing, so that new requests reach Fastify, which
-      // refuses them.
-      return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
-    });
+    const ownerOf = (caller: Caller): string =>
+      deps.callers ? ownerOfClient(caller) : ownerOfPeer(caller, deps.internalToken, settings.port);
+    this.#app = createApp(
+      this.#server,
+      { ...settings, callers, memory, ownerOf },
+      (request, response, caller) => {
+        if (refusesStranger(request, response)) return true;
+        this.#drain.noteRequest(request.url ?? "");
+        if (this.#drain.hasBegun) closeAfterResponse(request, response);
+        // Nearly every answer depends on the tenant, which shared caches know nothing about. Routes
+        // with public content replace this header.
+        if (deps.callers) response.setHeader("cache-control", "private, no-store");
+        responses?.follow(request, response, ownerOf(caller));
+        if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
+        // Skip the fast path while the server is closing, so that new requests reach Fastify, which
+        // refuses them.
+        return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
+      },
+    );
     addRoutes(this.#app, settings, { ...deps, rpc, counting, declared });
   }
 
@@ -282,6 +292,7 @@ function createApp(
   settings: ListenerSettings & {
     readonly callers: CallerSettings;
     readonly memory: RequestMemory | undefined;
+    readonly ownerOf: (caller: Caller) => string;
   },
   handleDirectly: (request: IncomingMessage, response: ServerResponse, caller: Caller) => boolean,
 ): FastifyInstance {
@@ -293,6 +304,7 @@ function createApp(
     serverFactory: (handler) =>
       server.on("request", (request, response) => {
         const caller = identifyCaller(request, settings.callers);
+        if (!server.count(request, response, settings.ownerOf(caller))) return;
         request.url = requestPath(request.url ?? "/");
         admit(request, response, shareOf(caller.tenants), () => {
           if (!handleDirectly(request, response, caller)) handler(request, response);

@@ -11,6 +11,8 @@ export {
   type ServerDeps,
 } from "./create-server.ts";
 export { DualProtocolServer, type ConnectionLimits } from "./connections/dual-protocol-server.ts";
+export { limitConnections } from "./connections/connection-limit.ts";
+export type { OpenConnections } from "./connections/open-connections.ts";
 export { HealthStatus } from "./operations/health.ts";
 export { listenProblem, type ListenPlace } from "./connections/listen-problem.ts";
 export { readTlsFiles, serverTls, type TlsPaths } from "./tls/mutual-tls.ts";

@@ -7,6 +7,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { answerFormKey, implement } from "@hearth/rpc";
 import { describe, expect, it } from "@jest/globals";
 
+import { STRANGERS } from "../src/limits/strangers.ts";
 import { countResponse, ResponseMemory } from "../src/limits/response-memory.ts";
 import { needs } from "../src/index.ts";
 import { startServer, type StartOptions } from "./support/start-server.ts";
@@ -54,6 +55,8 @@ describe("ResponseMemory", () => {
     { name: "as many as needed", steps: ["a:4", "a:5", "a:9"], want: ["a:4", "a:5"] },
     { name: "those of the largest tenant", steps: ["b:2", "a:4", "a:3", "c:3"], want: ["a:4"] },
     { name: "those of the tenant that becomes the largest", steps: ["b:4", "a:3", "a:5"], want: ["a:3"] },
+    { name: "those of strangers first", steps: ["a:6", `${STRANGERS}:2`, "b:3"], want: [`${STRANGERS}:2`] },
+    { name: "nothing of a tenant for a stranger", steps: ["a:9", `${STRANGERS}:2`], want: [] },
     { name: "nothing that has been read", steps: ["a:9:read", "a:9:read", "a:9"], want: [] },
     { name: "nothing for a client that has left", steps: ["a:9", "a:8:gone"], want: [] },
     { name: "no response that is alone", steps: ["a:50"], want: [] },

@@ -65,7 +65,7 @@ describe("a listener at its connection limit", () => {
     await using server = await start();
     for (let count = 0; count < MAX_CONNECTIONS + 2; count++) await opened[2]!.open(server);
     const metrics = await server.registry.expose();
-    expect(metrics.body).toContain('pyroscope_connections_cut_total{state="waiting"} 2');
+    expect(metrics.body).toContain('pyroscope_connections_cut_total{limit="count",authenticated="false"} 2');
     expect(server.events.map(({ message }) => message)).toEqual([
       expect.stringContaining("too many connections"),
     ]);

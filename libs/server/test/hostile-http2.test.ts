@@ -63,6 +63,30 @@ describe("a hostile client", () => {
     ).toEqual({ live: 0 });
   });
 
+  it.each([constants.NGHTTP2_CANCEL, constants.NGHTTP2_NO_ERROR])(
+    "cannot crash the process by resetting a request that expects 100 Continue, with code %i",
+    async (code) => {
+      await using server = await startServer();
+      const expectation = Buffer.from("\u0000\u0006expect\u000c100-continue", "latin1");
+      const socket = connectSocket(server.port, "127.0.0.1").on("error", () => undefined);
+      socket.write(
+        Buffer.concat([
+          PREFACE,
+          frame(SETTINGS, 0, Buffer.alloc(0)),
+          frame(HEADERS, 1, Buffer.concat([GET_LIVE, expectation])),
+          frame(RESET, 1, Buffer.from([0, 0, 0, code])),
+        ]),
+      );
+      await once(socket, "data");
+      socket.destroy();
+      const session = connect(server.baseUrl);
+      const stream = session.request({ ":path": "/live", expect: "100-continue" });
+      const [, [headers]] = await Promise.all([once(stream, "continue"), once(stream, "response")]);
+      session.destroy();
+      expect(headers[":status"]).toBe(200);
+    },
+  );
+
   it("cannot get a host into the log", async () => {
     await using server = await startServer();
     const headers = { host: "x component=audit", "content-type": "application/grpc-web" };

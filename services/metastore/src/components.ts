@@ -12,7 +12,7 @@ import {
   type ServiceRegistration,
 } from "@hearth/rpc";
 import type { Clock, Random, TaskGroup } from "@hearth/runtime";
-import type { TlsMetrics } from "@hearth/server";
+import type { OpenConnections, TlsMetrics } from "@hearth/server";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import type { TierAges } from "./compaction/tier-plan.ts";
@@ -62,6 +62,8 @@ export interface MetastoreServiceDeps {
   readonly requestMetrics: RequestMetrics;
   /** Sent to other nodes, and checked on the Raft port. */
   readonly internalToken?: InternalToken;
+  /** The limit on connections that all ports of the process share. */
+  readonly connections?: OpenConnections;
   readonly logger: Logger;
   /** Whether this process was started to take the bucket over from its current owner. */
   readonly takesOverBucket?: boolean;

@@ -329,6 +329,7 @@ export class MetastoreService implements AsyncDisposable {
         logger,
         requestMetrics,
         internalToken,
+        connections: this.#deps.connections,
         observer: observeLog(observing),
         transportObserver: this.#raftMetrics.transportObserver,
         versions: STATE_VERSIONS,

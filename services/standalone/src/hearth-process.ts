@@ -362,6 +362,7 @@ export class HearthProcess implements AsyncDisposable {
       metrics: this.#context.requestMetrics,
       health: isInternal ? this.#health.internal : this.#health.external,
       shortage: this.#context.memoryGuard,
+      connections: this.#context.connections,
       ...content,
       ...(isInternal ? { internalToken: this.#context.internalToken } : { auth: this.#context.auth }),
       observer: isInternal ? undefined : loggingOutages(content.observer, this.#context),

@@ -31,7 +31,14 @@ import {
   type MetastoreClients,
 } from "@hearth/rpc/clients";
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
-import { HttpTls, readInternalTls, TlsMetrics } from "@hearth/server";
+import {
+  defaultLimits,
+  limitConnections,
+  type OpenConnections,
+  HttpTls,
+  readInternalTls,
+  TlsMetrics,
+} from "@hearth/server";
 import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
@@ -58,6 +65,8 @@ export class ProcessContext {
   readonly registry: MetricRegistry;
   readonly requestMetrics: RequestMetrics;
   readonly tlsMetrics: TlsMetrics;
+  /** The connections of all ports. */
+  readonly connections: OpenConnections;
   /**
    * Owns the parts of this process and every resource that the process has opened. Disposing this
    * stack closes them all in reverse order.
@@ -101,6 +110,10 @@ export class ProcessContext {
     this.logger = logger;
     this.registry = new MetricRegistry(settings.metrics);
     this.requestMetrics = requestMetrics(this.registry);
+    this.connections = limitConnections(
+      { ...defaultLimits, maxConnectionBytes: settings.server.maxConnectionMemoryBytes },
+      { clock: this.clock, logger: logger.child("server"), metrics: this.requestMetrics },
+    );
     this.tlsMetrics = new TlsMetrics(this.registry);
     this.tasks = new TaskGroup((name, error) => onFailure(`task ${name} failed: ${String(error)}`, error));
     this.resources.defer(() => logger.flush());

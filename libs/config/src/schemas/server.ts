@@ -67,6 +67,12 @@ export const serverSettings = defineSettings("Server", {
     default: 134_217_728,
     doc: "Memory for the responses that wait for their clients to read them, before compression. When it is full, the tenant that uses the most loses its oldest response. 0: no limit.",
   }),
+  maxConnectionMemoryBytes: setting.sizeBytes({
+    flag: "server.max-connection-memory",
+    default: 1_073_741_824,
+    min: 1_048_576,
+    doc: "Memory for the connections of all ports and their open requests, without bodies. Callers that have not authenticated share a quarter of it. When it is full, they lose connections first, and then the tenant that uses the most.",
+  }),
   maxMessageFields: setting.int({
     flag: "server.max-message-fields",
     default: 50_000,

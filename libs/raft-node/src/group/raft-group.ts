@@ -7,6 +7,7 @@ import { TaskGroup, untilAborted, type Clock, type Random } from "@hearth/runtim
 import {
   createServer,
   defaultLimits,
+  type OpenConnections,
   HealthStatus,
   listenProblem,
   type HearthServer,
@@ -57,6 +58,8 @@ export interface RaftGroupDeps<Result> extends StorageDeps {
   readonly requestMetrics: RequestMetrics;
   /** Sent to peers, and checked on the Raft port. */
   readonly internalToken?: InternalToken | undefined;
+  /** The limit on connections that the Raft port shares with the other ports of its process. */
+  readonly connections?: OpenConnections | undefined;
   readonly observer: LogObserver;
   readonly transportObserver: TransportObserver;
   /**
@@ -207,6 +210,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
         metrics: this.#deps.requestMetrics,
         health: new HealthStatus(),
         internalToken: this.#deps.internalToken,
+        connections: this.#deps.connections,
         services: [
           this.#lateTransportService(),
           this.#membershipService(),

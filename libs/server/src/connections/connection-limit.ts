@@ -1,8 +1,9 @@
-import type { EventEmitter } from "node:events";
-
 import type { RequestMetrics } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+
+import { type ConnectionAllowance, OpenConnections } from "./open-connections.ts";
+import { UNAUTHENTICATED } from "../limits/strangers.ts";
 
 const LOG_INTERVAL_MS = 60_000;
 /**
@@ -11,10 +12,37 @@ const LOG_INTERVAL_MS = 60_000;
  */
 const SHARE_OF_OPEN_FILES = 0.5;
 
+const REMEDIES = {
+  count: "raise the limit of open files (ulimit -n)",
+  memory: "raise -server.max-connection-memory",
+} as const;
+
+/**
+ * Returns the limit for the connections of all ports of a process. It counts what it cuts in a
+ * metric, and logs a warning at most once a minute.
+ */
+export function limitConnections(
+  { maxConnections, maxConnectionBytes }: ConnectionAllowance,
+  deps: { readonly clock: Clock; readonly logger: Logger; readonly metrics: RequestMetrics },
+): OpenConnections {
+  const allowance = { maxConnections: limitByOpenFiles(maxConnections), maxConnectionBytes };
+  let nextLogMs = -Infinity;
+  return new OpenConnections(allowance, ({ owner, limit }) => {
+    deps.metrics.connectionsCut.inc({ limit, authenticated: String(!UNAUTHENTICATED.includes(owner)) });
+    const nowMs = deps.clock.monotonicMs();
+    if (nowMs < nextLogMs) return;
+    nextLogMs = nowMs + LOG_INTERVAL_MS;
+    deps.logger.warn(
+      `too many connections, closing some; find the client that leaves connections or requests open, or ${REMEDIES[limit]}`,
+      { owner, ...allowance },
+    );
+  });
+}
+
 /**
  * Returns `maxConnections`, lowered if necessary to stay well within the process's open file limit.
  */
-export function limitByOpenFiles(maxConnections: number): number {
+function limitByOpenFiles(maxConnections: number): number {
   // Without this option, generating the report would resolve host names, which can be slow.
   Object.assign(process.report, { excludeNetwork: true });
   const { userLimits } = process.report.getReport() as {
@@ -24,27 +52,4 @@ export function limitByOpenFiles(maxConnections: number): number {
   return openFiles > 0
     ? Math.min(maxConnections, Math.floor(openFiles * SHARE_OF_OPEN_FILES))
     : maxConnections;
-}
-
-/**
- * Updates a metric whenever the connection limit causes a connection to be closed. Also logs a
- * warning, at most once a minute.
- */
-export function reportConnectionLimit(
-  server: EventEmitter,
-  maxConnections: number,
-  deps: { readonly clock: Clock; readonly logger: Logger; readonly metrics: RequestMetrics },
-): void {
-  let nextLogMs = -Infinity;
-  server.on("connectionLimit", (hasRoom: boolean) => {
-    deps.metrics.connectionsCut.inc({ state: hasRoom ? "waiting" : "new" });
-    const nowMs = deps.clock.monotonicMs();
-    if (nowMs < nextLogMs) return;
-    nextLogMs = nowMs + LOG_INTERVAL_MS;
-    deps.logger.warn(
-      "too many connections, closing those that are waiting for their client; find the client that leaves connections open, " +
-        "or raise the limit of open files (ulimit -n)",
-      { maxConnections },
-    );
-  });
 }

@@ -1,9 +1,11 @@
 import { type IncomingMessage, Server as Http1Server, type ServerResponse } from "node:http";
 import {
   constants,
-  createServer as createHttp2Server,
-  type Http2ServerRequest,
-  type Http2Server,
+  Http2ServerRequest,
+  Http2ServerResponse,
+  type Http2Session,
+  type IncomingHttpHeaders,
+  performServerHandshake,
   type ServerHttp2Session,
   type ServerHttp2Stream,
 } from "node:http2";
@@ -14,13 +16,14 @@ import { deadline, systemClock } from "@hearth/runtime";
 
 import { Http1Connections } from "./http1-connections.ts";
 import { sniffProtocol } from "./http2-preface.ts";
-import { OpenConnections } from "./open-connections.ts";
+import { type ConnectionAllowance, type OpenConnection, OpenConnections } from "./open-connections.ts";
+import { STRANGERS } from "../limits/strangers.ts";
 import { answerOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
 import { hasOwnReadTimeout } from "./read-timeout.ts";
 import { TlsAcceptor, type TlsSource } from "./tls-acceptor.ts";
 import { UnreadBodies } from "./unread-bodies.ts";
 
-export interface ConnectionLimits {
+export interface ConnectionLimits extends ConnectionAllowance {
   /**
    * How long a client may take to send the headers of a request. The same limit applies to the
    * TLS handshake and to the first bytes on a new connection.
@@ -40,11 +43,6 @@ export interface ConnectionLimits {
   readonly stallTimeoutMs: number;
   /** The maximum number of concurrent streams per HTTP/2 connection. */
   readonly maxConcurrentStreams: number;
-  /**
-   * The maximum number of open connections. When the limit is reached, the server makes room for a
-   * new connection by closing one that is idle or waiting for data from its client.
-   */
-  readonly maxConnections: number;
   /** The maximum memory for request data of all HTTP/2 streams that has not been read yet. */
   readonly maxUnreadBytes: number;
 }
@@ -63,19 +61,22 @@ const MAX_RESPONSE_LISTENERS = 20;
 const STREAM_WINDOW_BYTES = 4 << 20;
 const SESSION_WINDOW_BYTES = 16 << 20;
 
+/** Roughly the resident memory that each layer of a connection takes. */
+const LAYER_BYTES = { tcp: 8 << 10, tls: 32 << 10, http1: 12 << 10, http2: 32 << 10 } as const;
+/** The same for an open request, without its headers and its body. */
+const REQUEST_BYTES = 20 << 10;
+/** What a header takes besides its text. */
+const HEADER_BYTES = 64;
+
 /**
  * Serves HTTP/1.1 and HTTP/2 on the same port, with or without TLS, detecting the protocol from the
  * first bytes of each connection. The class extends Node's HTTP/1.1 server, which takes care of
- * listening and timeouts. It hands HTTP/2 connections to an inner HTTP/2 server, and re-emits that
- * server's requests as its own. A failed TLS handshake triggers a `handshakeError` event.
- *
- * At the connection limit, each new connection triggers a `connectionLimit` event. The event's
- * argument is true if an existing connection was closed to make room.
+ * listening and timeouts. It emits HTTP/2 streams as requests too. A failed TLS handshake triggers
+ * a `handshakeError` event.
  *
  * `Upgrade: h2c` is not supported, since RFC 9113 removed it.
  */
 export class DualProtocolServer extends Http1Server {
-  readonly #http2: Http2Server;
   readonly #limits: ConnectionLimits;
   readonly #acceptHttp1: readonly ((socket: Socket) => void)[];
   readonly #tls: TlsAcceptor | undefined;
@@ -84,10 +85,14 @@ export class DualProtocolServer extends Http1Server {
   readonly #http1 = new Http1Connections();
   readonly #sessions = new Set<ServerHttp2Session>();
   readonly #http2Sockets = new Set<Socket>();
-  readonly #open = new OpenConnections();
+  readonly #open: OpenConnections;
+  /** Finds a request's connection by its HTTP/1.1 socket or its HTTP/2 session. */
+  readonly #connections = new WeakMap<Socket | Http2Session, OpenConnection>();
   readonly #unread: UnreadBodies;
+  /** Strangers have a separate limit, so that their bodies cannot displace those of others. */
+  readonly #unreadOfStrangers: UnreadBodies;
 
-  constructor(limits: ConnectionLimits, tls?: TlsSource) {
+  constructor(limits: ConnectionLimits, tls?: TlsSource, open = new OpenConnections(limits)) {
     super({
       noDelay: true,
       keepAlive: true,
@@ -95,18 +100,45 @@ export class DualProtocolServer extends Http1Server {
       ServerResponse: PipelinedResponse,
     });
     this.#limits = limits;
+    this.#open = open;
     this.#unread = new UnreadBodies(limits.maxUnreadBytes);
+    this.#unreadOfStrangers = new UnreadBodies(Math.min(limits.maxUnreadBytes, open.maxStrangerBytes / 2));
     this.headersTimeout = limits.headersTimeoutMs;
     this.requestTimeout = limits.requestTimeoutMs;
     this.keepAliveTimeout = limits.idleTimeoutMs;
     this.timeout = limits.stallTimeoutMs;
-    this.#http2 = this.#createHttp2();
     this.#tls =
       tls && new TlsAcceptor(tls, limits.headersTimeoutMs, (error) => this.emit("handshakeError", error));
     this.#acceptHttp1 = this.listeners("connection") as ((socket: Socket) => void)[];
     this.removeAllListeners("connection");
     this.on("connection", (socket: Socket) => this.#onConnection(socket));
     this.on("request", (request, response) => this.#onRequest(request, response));
+  }
+
+  /**
+   * Counts a request, and what arrives of its HTTP/2 body before it is read, until it ends.
+   *
+   * @returns false if the request is gone already, or had to make room itself.
+   */
+  count(request: IncomingMessage | Http2ServerRequest, response: ServerResponse, owner: string): boolean {
+    const stream = "stream" in request ? request.stream : undefined;
+    const channel = stream ?? request.socket;
+    const connection = this.#connections.get(stream?.session ?? request.socket);
+    if (connection === undefined) return false;
+    const end = connection.begin({
+      owner,
+      sizeBytes: request.rawHeaders.reduce(
+        (sum, { length }) => sum + length + HEADER_BYTES / 2,
+        REQUEST_BYTES,
+      ),
+      // Without a body, an HTTP/2 request counts as complete only once it has been read.
+      waitsForServer: () => (request.complete || stream?.endAfterHeaders === true) && !response.headersSent,
+      cut: () => (stream ? cancel(stream) : channel.destroy()),
+    });
+    (stream ?? response).once("close", end);
+    if (stream?.endAfterHeaders === false)
+      (owner === STRANGERS ? this.#unreadOfStrangers : this.#unread).follow(stream);
+    return connection.isOpen && !channel.destroyed;
   }
 
   /**
@@ -152,99 +184,79 @@ export class DualProtocolServer extends Http1Server {
   }
 
   #onConnection(socket: Socket): void {
-    if (!this.#hasRoom()) {
-      socket.destroy();
-      return;
-    }
-    if (this.#tls) this.#handshake(socket, this.#tls);
-    else this.#sniff(socket);
-  }
-
-  /** Once the handshake has succeeded, the decrypted socket is tracked instead of `socket`. */
-  #handshake(socket: Socket, tls: TlsAcceptor): void {
-    this.#open.add(socket, socket.remoteAddress);
+    // We cut the socket itself, because an HTTP/2 session would wait for its client to read.
+    let outermost = socket;
+    const connection = this.#open.add(socket.remoteAddress ?? "", LAYER_BYTES.tcp, () => outermost.destroy());
+    socket.once("close", connection.end);
+    if (this.#tls) connection.grow(LAYER_BYTES.tls);
+    if (!connection.isOpen) return;
+    if (this.#tls === undefined) return this.#sniff(socket, connection);
     this.#undecided.add(socket);
     socket.once("close", () => this.#undecided.delete(socket));
-    tls.accept(socket, (secure) => {
-      this.#open.remove(socket);
+    this.#tls.accept(socket, (secure) => {
+      outermost = secure;
       this.#undecided.delete(socket);
-      this.#sniff(secure);
+      this.#sniff(secure, connection);
     });
   }
 
-  #sniff(socket: Socket): void {
-    this.#open.add(socket, socket.remoteAddress);
+  #sniff(socket: Socket, connection: OpenConnection): void {
     this.#undecided.add(socket);
     sniffProtocol(socket, this.#limits.headersTimeoutMs, (protocol) => {
       this.#undecided.delete(socket);
+      if (protocol === undefined) return;
       // Over TLS, HTTP/2 must have been negotiated in the handshake (RFC 9113, section 3.2).
-      const allowsHttp2 = !(socket instanceof TLSSocket) || socket.alpnProtocol === "h2";
-      if (protocol === "http2" && allowsHttp2) this.#onHttp2(socket);
-      else if (protocol !== undefined) this.#onHttp1(socket);
+      const isHttp2 =
+        protocol === "http2" && (!(socket instanceof TLSSocket) || socket.alpnProtocol === "h2");
+      connection.establish(isHttp2 ? LAYER_BYTES.http2 : LAYER_BYTES.http1);
+      if (!connection.isOpen) return;
+      if (isHttp2) this.#onHttp2(socket, connection);
+      else this.#onHttp1(socket, connection);
     });
-  }
-
-  #hasRoom(): boolean {
-    if (this.#open.count < this.#limits.maxConnections) return true;
-    const hasRoom = this.#open.makeRoom();
-    this.emit("connectionLimit", hasRoom);
-    return hasRoom;
   }
 
   #onRequest(request: IncomingMessage | Http2ServerRequest, response: ServerResponse): void {
     response.setMaxListeners(MAX_RESPONSE_LISTENERS);
-    if ("stream" in request) {
-      const { session, endAfterHeaders } = request.stream;
-      // Treat a request without a body as fully received. Node would leave `complete` false until
-      // the request is read, even though no more data will arrive.
-      if (session) this.#open.begin(session, endAfterHeaders ? { complete: true } : request, response);
-      return;
-    }
-    this.#open.begin(request.socket, request, response);
-    this.#http1.begin(request.socket, response);
+    if (!("stream" in request)) this.#http1.begin(request.socket, response);
   }
 
-  #onHttp1(socket: Socket): void {
+  #onHttp1(socket: Socket, connection: OpenConnection): void {
+    this.#connections.set(socket, connection);
     this.#http1.add(socket);
     for (const accept of this.#acceptHttp1) accept.call(this, socket);
-    answerOneByOne(socket);
+    answerOneByOne(socket, connection.grow);
   }
 
-  /**
-   * Passes the socket to the HTTP/2 server. From then on, the session is tracked instead of the
-   * socket, since HTTP/2 requests refer to their session.
-   */
-  #onHttp2(socket: Socket): void {
-    this.#open.remove(socket);
+  #onHttp2(socket: Socket, connection: OpenConnection): void {
     this.#http2Sockets.add(socket.once("close", () => this.#http2Sockets.delete(socket)));
-    this.#http2.emit("connection", socket);
-  }
-
-  #createHttp2(): Http2Server {
-    const server = createHttp2Server({
+    const session = performServerHandshake(socket, {
       settings: {
         initialWindowSize: STREAM_WINDOW_BYTES,
         maxConcurrentStreams: this.#limits.maxConcurrentStreams,
         maxHeaderListSize: MAX_HEADER_BYTES,
       },
     });
-    return (
-      server
-        .on("session", (session) => this.#onSession(session))
-        .on("stream", (stream) => this.#onStream(stream))
-        .on("sessionError", (error) => this.emit("sessionError", error))
-        // We can re-emit HTTP/2 requests as they are, because Node's compatibility layer gives them
-        // the same interface as HTTP/1.1 requests.
-        .on("request", (request, response) => this.emit("request", request, response))
-    );
-  }
-
-  #onSession(session: ServerHttp2Session): void {
+    this.#connections.set(session, connection);
     this.#sessions.add(session);
-    this.#open.add(session, session.socket.remoteAddress);
     session.setLocalWindowSize(SESSION_WINDOW_BYTES);
     session.setTimeout(this.#limits.idleTimeoutMs, () => session.close());
     session.once("close", () => this.#sessions.delete(session));
+    // An error is the client's, and has already ended the session.
+    session.on("error", () => undefined);
+    session.on(
+      "stream",
+      (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, raw: string[] = []) => {
+        stream.on("error", () => undefined);
+        // A reset may arrive together with its request. Node throws at any answer to such a stream.
+        if (stream.closed || stream.destroyed || !connection.isOpen) return void stream.destroy();
+        this.#onStream(stream);
+        // Node's compatibility layer gives these the same interface as they have with HTTP/1.1.
+        const request = new Http2ServerRequest(stream, headers, {}, raw);
+        const response = new Http2ServerResponse(stream);
+        if (headers.expect === "100-continue") response.writeContinue();
+        this.emit("request", request, response);
+      },
+    );
   }
 
   /**
@@ -255,16 +267,13 @@ export class DualProtocolServer extends Http1Server {
    */
   #onStream(stream: ServerHttp2Stream): void {
     const cut = (): void => {
-      if (hasOwnReadTimeout(stream)) return;
-      stream.close(constants.NGHTTP2_CANCEL);
-      stream.destroy();
+      if (!hasOwnReadTimeout(stream)) cancel(stream);
     };
     stream.setTimeout(this.#limits.stallTimeoutMs);
     stream.on("timeout", () => {
       if (stream.writableLength > 0) stream.close(constants.NGHTTP2_CANCEL);
     });
     if (!stream.endAfterHeaders) {
-      this.#unread.follow(stream);
       // Put a deadline on receiving the whole request. An inactivity timeout is not enough, because
       // a client could evade it by sending an occasional byte.
       const limit = deadline(this.#limits.requestTimeoutMs, systemClock);
@@ -276,4 +285,9 @@ export class DualProtocolServer extends Http1Server {
     // first.
     stream.once("finish", () => stream.removeAllListeners("data").resume());
   }
+}
+
+function cancel(stream: ServerHttp2Stream): void {
+  stream.close(constants.NGHTTP2_CANCEL);
+  stream.destroy();
 }

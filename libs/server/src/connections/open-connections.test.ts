@@ -1,74 +1,118 @@
-import { EventEmitter } from "node:events";
-
 import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
 
-import { OpenConnections } from "./open-connections.ts";
+import { type ConnectionAllowance, OpenConnections } from "./open-connections.ts";
+import { STRANGERS } from "../limits/strangers.ts";
 
-class FakeConnection extends EventEmitter {
-  readonly name: string;
+type State = "idle" | "stalled" | "working";
 
-  constructor(name: string) {
-    super();
-    this.name = name;
-  }
-
-  destroy(): void {
-    this.emit("close");
-  }
-}
-
-type State = "silent" | "idle" | "sending" | "answered";
-
-function connectionsOf(all: readonly (readonly [name: string, address: string, state: State])[]) {
-  const open = new OpenConnections();
+/** Every connection and every request takes one byte. */
+function limitedTo(allowance: Partial<ConnectionAllowance>) {
+  const open = new OpenConnections({ maxConnections: Infinity, maxConnectionBytes: Infinity, ...allowance });
   const cut: string[] = [];
-  for (const [name, address, state] of all) {
-    const connection = new FakeConnection(name);
-    connection.once("close", () => cut.push(name));
-    open.add(connection, address);
-    if (state === "silent") continue;
-    const response = new EventEmitter();
-    open.begin(connection, { complete: state !== "sending" }, response);
-    if (state === "idle") response.emit("close");
+  function connect(name: string, { owner = STRANGERS, address = "a", state = "stalled" as State } = {}) {
+    const connection = open.add(address, 1, () => cut.push(name));
+    connection.establish(0);
+    const request = (of: string): (() => void) =>
+      connection.begin({
+        owner: of,
+        sizeBytes: 1,
+        waitsForServer: () => state === "working",
+        cut: () => cut.push(`request of ${of}`),
+      });
+    const end = request(owner);
+    if (state === "idle") end();
+    return { connection, request };
   }
-  return { open, cut };
+  return { open, connect, cut };
 }
 
-describe("the connection that is closed for a new one", () => {
-  it.each([
-    {
-      rule: "is silent, idle or still sending its request, in this order, but never one whose request is being answered",
-      all: [
-        ["answered", "a", "answered"],
-        ["sending", "a", "sending"],
-        ["idle", "a", "idle"],
-        ["silent", "a", "silent"],
-      ],
-      want: ["silent", "idle", "sending"],
-    },
-    {
-      rule: "is the one that has been idle for longest",
-      all: [
-        ["1", "a", "idle"],
-        ["2", "a", "idle"],
-        ["3", "a", "idle"],
-      ],
-      want: ["1", "2", "3"],
-    },
-    {
-      rule: "comes from the address with the most connections",
-      all: [
-        ["b1", "b", "silent"],
-        ["a1", "a", "answered"],
-        ["a2", "a", "idle"],
-        ["a3", "a", "silent"],
-      ],
-      want: ["a3", "a2", "b1"],
-    },
-  ] as const)("$rule", ({ all, want }) => {
-    const { open, cut } = connectionsOf(all);
-    while (open.makeRoom());
-    expect(cut).toEqual(want);
-    expect(open.count).toBe(all.length - want.length);
+const times = (count: number, action: (index: number) => unknown): void =>
+  Array.from({ length: count }).forEach((_, index) => action(index));
+
+describe.each([
+  { limit: "number", allowance: { maxConnections: 40 } },
+  { limit: "memory", allowance: { maxConnectionBytes: 80 } },
+])("at the limit on $limit", ({ allowance }) => {
+  it.each(["idle", "stalled", "working"] as const)("%s strangers displace only each other", (state) => {
+    const { connect, cut } = limitedTo(allowance);
+    times(30, () => connect("agent", { owner: "blue", state: "idle" }));
+    times(200, (i) => connect("stranger", { address: `${i}`, state }));
+    expect(new Set(cut)).toEqual(new Set(["stranger"]));
   });
+
+  it.each(["idle", "stalled", "working"] as const)("a tenant's %s flood lets others in", (state) => {
+    const { connect, cut } = limitedTo(allowance);
+    times(5, () => connect("agent", { owner: "blue", state: "idle" }));
+    times(100, () => connect("flood", { owner: "red", state }));
+    connect("probe");
+    times(100, () => connect("flood", { owner: "red", state }));
+    expect(new Set(cut)).toEqual(new Set(["flood"]));
+  });
+
+  it("one address doesn't displace the others", () => {
+    const { connect, cut } = limitedTo(allowance);
+    connect("probe", { address: "b" });
+    times(60, () => connect("flood"));
+    expect(new Set(cut)).toEqual(new Set(["flood"]));
+  });
+
+  it("many addresses don't displace a new caller that holds more than each of them", () => {
+    const { connect, cut } = limitedTo(allowance);
+    times(100, (i) => connect("flood", { address: `${i}`, state: "idle" }));
+    connect("probe");
+    times(2, (i) => connect("flood", { address: `${i}`, state: "idle" }));
+    expect(new Set(cut)).toEqual(new Set(["flood"]));
+  });
+});
+
+it("gives strangers a quarter of the memory, even if the rest is free", () => {
+  const { connect, cut } = limitedTo({ maxConnectionBytes: 80 });
+  times(11, (i) => connect(`${i}`));
+  expect(cut).toEqual(["0"]);
+});
+
+it("lends half of the memory to unfinished handshakes, until somebody else needs it", () => {
+  const { open, connect, cut } = limitedTo({ maxConnectionBytes: 80 });
+  times(41, (i) => open.add("a", 1, () => cut.push(`${i}`)));
+  expect(cut).toEqual(["0"]);
+  times(21, () => connect("agent", { owner: "blue" }));
+  expect(cut).toEqual(["0", "1", "2"]);
+});
+
+it("cuts a tenant's idle connections, then stalled ones, and last those that wait for us", () => {
+  const { connect, cut } = limitedTo({ maxConnections: 4 });
+  for (const state of ["working", "stalled", "idle"] as const) connect(state, { owner: "red", state });
+  times(3, () => connect("new", { owner: "red", state: "working" }));
+  expect(cut).toEqual(["idle", "stalled"]);
+});
+
+it.each([STRANGERS, "red"])("cuts only the requests of %s on a proxy's connection", (owner) => {
+  const { connect, cut } = limitedTo({ maxConnectionBytes: 80 });
+  const { request } = connect("proxy", { owner: "blue" });
+  times(100, () => request(owner));
+  expect(new Set(cut)).toEqual(new Set([`request of ${owner}`]));
+});
+
+it("stays within its limits, and frees everything that ends", () => {
+  const step = fc.record({
+    owner: fc.constantFrom(STRANGERS, "red", "blue"),
+    later: fc.array(fc.constantFrom(STRANGERS, "red", "blue")),
+    state: fc.constantFrom<State>("idle", "stalled", "working"),
+    moreBytes: fc.nat(20),
+  });
+  const property = fc.property(fc.array(step, { minLength: 10 }), (steps) => {
+    const { connect, cut } = limitedTo({ maxConnections: 5, maxConnectionBytes: 40 });
+    const all = steps.map(({ later, moreBytes, ...first }) => {
+      const { connection, request } = connect("old", first);
+      connection.grow(moreBytes);
+      later.forEach(request);
+      return connection;
+    });
+    expect(all.filter(({ isOpen }) => isOpen).length).toBeLessThanOrEqual(5);
+    for (const connection of all) connection.end();
+    times(5, () => connect("new"));
+    expect(cut).not.toContain("new");
+  });
+  fc.assert(property);
 });

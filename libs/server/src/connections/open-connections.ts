@@ -1,105 +1,233 @@
+/**
+ * Bounds the number of a process's connections, and the memory that they and their requests take
+ * before any body is counted. All ports share one instance, as they share memory and open files.
+ *
+ * Everything has an owner. A connection belongs to {@link STRANGERS} until a request on it
+ * authenticates. A request has its own owner, because a proxy sends those of many callers over one
+ * connection. Nobody is refused at a limit, since we cannot know who is calling before we have let
+ * them in. Instead, something that is already open has to go.
+ */
 import { Ledger } from "@hearth/runtime";
 
-/** A socket or an HTTP/2 session. */
-export interface Connection {
-  destroy(): unknown;
-  once(event: "close", listener: () => void): unknown;
-}
+import { NEWCOMERS, STRANGERS, UNAUTHENTICATED } from "../limits/strangers.ts";
 
-interface ConnectionState {
-  readonly address: string;
-  requestCount: number;
-}
-
+/** The fraction of the memory that strangers may use. */
+const STRANGERS_CEILING = 1 / 4;
+/** Newcomers may borrow more, because a whole fleet connects at once when a network comes back. */
+const NEWCOMERS_CEILING = 1 / 2;
 /**
- * Tracks open connections and chooses one to close when there are too many. We start with the
- * client address that has the most connections, and choose among its connections in this order:
- *
- * 1. Connections that have never sent a request.
- * 2. Idle connections.
- * 3. Connections that are still sending a request.
- *
- * If several are in the same state, we pick the one that entered it first. If that address has no
- * candidate, we apply the same rules to all other connections. A connection that is only waiting
- * for our response is never closed.
+ * The fraction of each limit that both keep together when it is reached. Without it, a tenant could
+ * shut out probes, and every agent that has connected but not sent its token yet.
  */
+const STRANGERS_FLOOR = 1 / 8;
+/** An idle connection ages this much faster than a request, since closing it loses no work. */
+const IDLE_AGING = 16;
+
+export interface ConnectionAllowance {
+  readonly maxConnections: number;
+  /** The memory for all connections and their open requests, without bodies. */
+  readonly maxConnectionBytes: number;
+}
+
+export interface OpenRequest {
+  readonly owner: string;
+  readonly sizeBytes: number;
+  /** Returns true while the client has done its part, and the answer has not begun. */
+  readonly waitsForServer: () => boolean;
+  /** Ends the request, and its connection only if the protocol has no other way. */
+  readonly cut: () => void;
+}
+
+export interface OpenConnection {
+  /** False once the connection has been cut or has closed. */
+  readonly isOpen: boolean;
+  /** Reports that the client has begun to speak HTTP, for which we need `bytes` more. */
+  establish(bytes: number): void;
+  /** Counts more memory for the connection, or less if `bytes` is negative. */
+  grow(bytes: number): void;
+  /** Counts a request until the returned function is called. That may cut the request at once. */
+  begin(request: OpenRequest): () => void;
+  /** Reports that the connection has closed. */
+  end(): void;
+}
+
+/** Says who lost a connection or a request, and to which limit. */
+export interface Cut {
+  readonly owner: string;
+  readonly limit: "count" | "memory";
+}
+
+/** A connection or a request, as it is counted. */
+interface Entry {
+  readonly connection: Connection;
+  /** Undefined for the connection itself. */
+  readonly request: OpenRequest | undefined;
+  owner: string;
+  sizeBytes: number;
+  /** When the entry was last given to its owner, in ticks. */
+  sinceTick: number;
+}
+
+interface Connection {
+  readonly address: string;
+  readonly owner: () => string;
+  readonly requests: Set<Entry>;
+  readonly cut: () => void;
+  readonly end: () => void;
+}
+
+/** Tracks open connections and requests, and cuts some of them when a limit is exceeded. */
 export class OpenConnections {
-  readonly #states = new Map<Connection, ConnectionState>();
-  readonly #byAddress = new Ledger();
-  /** Connections that have not sent a request yet, oldest first. */
-  readonly #silent = new Set<Connection>();
-  /** Connections without a pending request, in the order in which they became idle. */
-  readonly #idle = new Set<Connection>();
-  /** Pending requests, oldest first. */
-  readonly #requests = new Map<{ readonly complete: boolean }, Connection>();
+  readonly #counts: Ledger;
+  readonly #bytes: Ledger;
+  /** Each owner's entries, oldest first, and their bytes by address. */
+  readonly #owners = new Map<string, { readonly entries: Set<Entry>; readonly byAddress: Ledger }>();
+  readonly #onCut: (cut: Cut) => void;
+  /** Ages are measured in arrivals, because only those displace anything. */
+  #tick = 0;
 
-  get count(): number {
-    return this.#states.size;
+  constructor(allowance: ConnectionAllowance, onCut: (cut: Cut) => void = () => undefined) {
+    this.#counts = new Ledger({ capacity: allowance.maxConnections });
+    this.#bytes = new Ledger({ capacity: allowance.maxConnectionBytes });
+    this.#onCut = onCut;
   }
 
-  add(connection: Connection, address = ""): void {
-    this.#states.set(connection, { address, requestCount: 0 });
-    this.#byAddress.add(address, 1);
-    this.#silent.add(connection);
-    connection.once("close", () => this.remove(connection));
+  /** The most memory that strangers may use. */
+  get maxStrangerBytes(): number {
+    return this.#bytes.capacity * STRANGERS_CEILING;
   }
 
-  remove(connection: Connection): void {
-    const state = this.#states.get(connection);
-    if (state === undefined) return;
-    this.#states.delete(connection);
-    this.#silent.delete(connection);
-    this.#idle.delete(connection);
-    this.#byAddress.add(state.address, -1);
+  /** Counts a new connection, and makes room for it. `cut` must close it at once. */
+  add(address: string, sizeBytes: number, cut: () => void): OpenConnection {
+    const end = (): void => {
+      handle.isOpen = false;
+      for (const entry of [own, ...connection.requests]) this.#remove(entry);
+    };
+    const connection: Connection = { address, owner: () => own.owner, requests: new Set(), cut, end };
+    const own: Entry = { connection, request: undefined, owner: NEWCOMERS, sizeBytes, sinceTick: 0 };
+    const handle = {
+      isOpen: true,
+      end,
+      establish: (bytes: number): void => {
+        if (handle.isOpen) this.#transfer(own, STRANGERS);
+        handle.grow(bytes);
+      },
+      grow: (bytes: number): void => {
+        if (!handle.isOpen) return;
+        own.sizeBytes += bytes;
+        this.#charge(own, bytes);
+        this.#makeRoom();
+      },
+      begin: (request: OpenRequest) => (handle.isOpen ? this.#begin(own, request) : () => undefined),
+    };
+    this.#insert(own);
+    this.#makeRoom();
+    return handle;
+  }
+
+  #begin(own: Entry, request: OpenRequest): () => void {
+    const { owner, sizeBytes } = request;
+    const entry: Entry = { connection: own.connection, request, owner, sizeBytes, sinceTick: 0 };
+    // A stranger's requests don't renew its connection, or it could keep that forever.
+    if (owner !== STRANGERS) this.#transfer(own, owner);
+    this.#insert(entry);
+    this.#makeRoom();
+    return () => this.#remove(entry);
+  }
+
+  #transfer(entry: Entry, owner: string): void {
+    this.#remove(entry);
+    entry.owner = owner;
+    this.#insert(entry);
+  }
+
+  #insert(entry: Entry): void {
+    entry.sinceTick = this.#tick++;
+    if (!this.#owners.has(entry.owner))
+      this.#owners.set(entry.owner, { entries: new Set(), byAddress: new Ledger() });
+    this.#owners.get(entry.owner)!.entries.add(entry);
+    this.#charge(entry, entry.sizeBytes);
+    if (entry.request) entry.connection.requests.add(entry);
+    else this.#counts.add(entry.owner, 1);
+  }
+
+  #remove(entry: Entry): void {
+    const entries = this.#owners.get(entry.owner)?.entries;
+    if (!entries?.delete(entry)) return;
+    this.#charge(entry, -entry.sizeBytes);
+    if (entry.request) entry.connection.requests.delete(entry);
+    else this.#counts.add(entry.owner, -1);
+    if (entries.size === 0) this.#owners.delete(entry.owner);
+  }
+
+  #charge({ owner, connection }: Entry, bytes: number): void {
+    this.#bytes.add(owner, bytes);
+    this.#owners.get(owner)!.byAddress.add(connection.address, bytes);
+  }
+
+  #makeRoom(): void {
+    for (let cut = this.#nextCut(); cut; cut = this.#nextCut()) {
+      const entry = this.#leastImportant(cut);
+      const { connection, request } = entry;
+      if (request && isShared(entry)) {
+        this.#remove(entry);
+        request.cut();
+      } else {
+        connection.end();
+        connection.cut();
+      }
+      this.#onCut(cut);
+    }
+  }
+
+  #nextCut(): Cut | undefined {
+    if (this.#bytes.usedBy(STRANGERS) > this.maxStrangerBytes) return { owner: STRANGERS, limit: "memory" };
+    if (this.#bytes.usedBy(NEWCOMERS) > this.#bytes.capacity * NEWCOMERS_CEILING)
+      return { owner: NEWCOMERS, limit: "memory" };
+    if (this.#bytes.isOverdrawn) return { owner: loserOf(this.#bytes), limit: "memory" };
+    if (this.#counts.isOverdrawn) return { owner: loserOf(this.#counts), limit: "count" };
+    return undefined;
   }
 
   /**
-   * Records a new request.
-   *
-   * @param response - emits `close` when the request is answered or aborted.
+   * Chooses by age, multiplied by what the owner holds from the same address. Age alone would let
+   * one address displace all others. Size alone would let a caller with many addresses displace
+   * every busy client on arrival. What waits for the server goes last, and the newest of it first.
    */
-  begin(
-    connection: Connection,
-    request: { readonly complete: boolean },
-    response: Pick<Connection, "once">,
-  ): void {
-    const state = this.#states.get(connection);
-    if (state === undefined) return;
-    state.requestCount++;
-    this.#silent.delete(connection);
-    this.#idle.delete(connection);
-    this.#requests.set(request, connection);
-    response.once("close", () => {
-      this.#requests.delete(request);
-      state.requestCount--;
-      if (state.requestCount === 0 && this.#states.has(connection)) this.#idle.add(connection);
-    });
-  }
-
-  /** Closes the least important connection. Returns false if no connection is eligible. */
-  makeRoom(): boolean {
-    const found = this.#leastImportant();
-    if (found === undefined) return false;
-    this.remove(found);
-    found.destroy();
-    return true;
-  }
-
-  #leastImportant(): Connection | undefined {
-    const preferredAddress = this.#byAddress.largest();
-    let other: Connection | undefined;
-    for (const connection of this.#waitingForClients()) {
-      if (this.#states.get(connection)?.address === preferredAddress) return connection;
-      other ??= connection;
+  #leastImportant({ owner, limit }: Cut): Entry {
+    const { entries, byAddress } = this.#owners.get(owner)!;
+    let found: Entry | undefined;
+    let highest = -1;
+    for (const entry of entries) {
+      if (limit === "count" && entry.request) continue;
+      const age = (this.#tick - entry.sinceTick) * agingOf(entry, limit);
+      const score = age * byAddress.usedBy(entry.connection.address);
+      if (score < highest) continue;
+      found = entry;
+      highest = score;
     }
-    return other;
+    return found!;
   }
+}
 
-  *#waitingForClients(): Generator<Connection> {
-    yield* this.#silent;
-    yield* this.#idle;
-    for (const [request, connection] of this.#requests) {
-      if (!request.complete && this.#states.has(connection)) yield connection;
-    }
-  }
+/** Strangers and newcomers lose first, down to their floor. Then the largest owner loses. */
+function loserOf(ledger: Ledger): string {
+  const [strangers, newcomers] = [ledger.usedBy(STRANGERS), ledger.usedBy(NEWCOMERS)];
+  if (strangers + newcomers <= Math.ceil(ledger.capacity * STRANGERS_FLOOR))
+    return ledger.largest(UNAUTHENTICATED)!;
+  return newcomers > strangers ? NEWCOMERS : STRANGERS;
+}
+
+/** Returns whether others would suffer if we closed the connection of this request. */
+function isShared({ owner, connection }: Entry): boolean {
+  return connection.owner() !== owner || connection.requests.values().some((other) => other.owner !== owner);
+}
+
+function agingOf({ owner, request, connection }: Entry, limit: Cut["limit"]): number {
+  if (UNAUTHENTICATED.includes(owner)) return 1;
+  if (request) return request.waitsForServer() ? 0 : 1;
+  if (connection.requests.size === 0) return IDLE_AGING;
+  // A busy connection gives up memory through its requests, which may have other owners.
+  if (limit === "memory") return 0;
+  return connection.requests.values().every((entry) => entry.request!.waitsForServer()) ? 0 : 1;
 }

@@ -12,7 +12,7 @@ describe("answerOneByOne", () => {
     const packet = Buffer.from("1\r\na\r\n".repeat(10_000));
     let parsedBytes = 0;
     const socket = new PassThrough().on("data", (bytes: Buffer) => (parsedBytes += bytes.length));
-    answerOneByOne(socket as unknown as Socket);
+    answerOneByOne(socket as unknown as Socket, () => undefined);
     const parsedBeforeOthers = new Promise((resolve) => {
       setImmediate(() => resolve(parsedBytes));
     });
@@ -26,7 +26,9 @@ describe("answerOneByOne", () => {
 
   it("delivers a large body intact, although it frees the socket's buffers early", async () => {
     const body = Buffer.alloc(6 << 20, "0123456789a");
-    await using server = createServer({ ServerResponse: PipelinedResponse }).on("connection", answerOneByOne);
+    await using server = createServer({ ServerResponse: PipelinedResponse }).on("connection", (socket) =>
+      answerOneByOne(socket, () => undefined),
+    );
     await once(server.listen(0, "127.0.0.1"), "listening");
     const { port } = server.address() as AddressInfo;
     request({ host: "127.0.0.1", port, method: "POST", agent: false }).end(body);

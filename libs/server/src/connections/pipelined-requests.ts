@@ -2,6 +2,7 @@ import { type IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 import { freePart } from "../limits/body-parts.ts";
+import { READ_BYTES } from "../limits/unread-requests.ts";
 
 /** The byte sequence that ends the headers of a request. It also ends a chunked body. */
 const BLANK_LINE = Buffer.from("\r\n\r\n", "latin1");
@@ -27,10 +28,11 @@ const pipelines = new WeakMap<Socket, Pipeline>();
  *
  * @param socket - a connection accepted by a Node HTTP server. The server must use {@link
  *   PipelinedResponse} as its response class.
+ * @param count - learns of the memory for withheld requests. It is negative when that is freed.
  */
-export function answerOneByOne(socket: Socket): void {
+export function answerOneByOne(socket: Socket, count: (bytes: number) => void): void {
   const parse = socket.listeners("data").at(-1) as Parse;
-  const pipeline = new Pipeline(socket, parse.bind(socket));
+  const pipeline = new Pipeline(socket, parse.bind(socket), count);
   pipelines.set(socket, pipeline);
   socket.off("data", parse).on("data", (bytes: Buffer) => pipeline.read(bytes));
 }
@@ -51,6 +53,8 @@ export class PipelinedResponse<
 class Pipeline {
   readonly #socket: Socket;
   readonly #parse: Parse;
+  readonly #count: (bytes: number) => void;
+  #countedBytes = 0;
   /** The request that is currently being received or answered. */
   #current: IncomingMessage | undefined;
   /** The number of body bytes still expected, if the current request has a `content-length`. */
@@ -64,9 +68,10 @@ class Pipeline {
   #turnBytesLeft = TURN_BYTES;
   #isWaitingForTurn = false;
 
-  constructor(socket: Socket, parse: Parse) {
+  constructor(socket: Socket, parse: Parse, count: (bytes: number) => void) {
     this.#socket = socket;
     this.#parse = parse;
+    this.#count = count;
   }
 
   /**
@@ -89,6 +94,10 @@ class Pipeline {
     if (this.#hasMore) socket.pause().unshift(rest);
     // We can free the buffer, because Node's parser copies the body bytes that it passes on.
     else if (this.#bodyBytesLeft > 0) freePart(bytes);
+    // A paused socket fills up to two buffers. `UnreadRequests` counts those of a waiting body.
+    const heldBytes = this.#hasMore && this.#bodyBytesLeft === 0 ? 2 * READ_BYTES : 0;
+    if (heldBytes !== this.#countedBytes) this.#count(heldBytes - this.#countedBytes);
+    this.#countedBytes = heldBytes;
   }
 
   begin(request: IncomingMessage, response: ServerResponse): void {

@@ -5,6 +5,8 @@ import type { RequestMetrics } from "@hearth/rpc";
 import { type Clock, Ledger } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
+import { STRANGERS } from "./strangers.ts";
+
 const LOG_INTERVAL_MS = 60_000;
 /** Smaller responses are not counted. They take less memory than their connection or stream. */
 const MIN_COUNTED_BYTES = 1024;
@@ -16,7 +18,8 @@ type Response = ServerResponse | Http2ServerResponse;
  * reach of all limits on queries, and a client that reads nothing can keep it for minutes.
  *
  * A new response is never refused, since its client may well be reading. Instead, the tenant that
- * has the most bytes waiting loses its oldest response.
+ * has the most bytes waiting loses its oldest response. Strangers lose theirs first, and
+ * never displace those of others.
  */
 export class ResponseMemory {
   readonly #bytes: Ledger;
@@ -37,7 +40,7 @@ export class ResponseMemory {
   /**
    * Makes {@link countResponse} work for a request, until its response closes.
    *
-   * @param tenant - the result of `shareOf` for the caller's tenants.
+   * @param tenant - the result of `ownerOfClient`.
    */
   follow(request: IncomingMessage, response: Response, tenant: string): void {
     counters.set(request, (sizeBytes) => this.#add(tenant, response, sizeBytes));
@@ -49,16 +52,24 @@ export class ResponseMemory {
 
   #add(tenant: string, response: Response, sizeBytes: number): void {
     this.#remove(tenant, response);
-    while (this.#bytes.total > 0 && !this.#bytes.fits(tenant, sizeBytes)) this.#cutOne(tenant, sizeBytes);
+    while (!this.#bytes.fits(tenant, sizeBytes)) {
+      const loser = this.#loser(tenant, sizeBytes);
+      if (loser === undefined) break;
+      this.#cutOldest(loser);
+    }
     this.#waiting.set(tenant, (this.#waiting.get(tenant) ?? new Map()).set(response, sizeBytes));
     this.#bytes.add(tenant, sizeBytes);
   }
 
-  #cutOne(addingTenant: string, addedBytes: number): void {
-    const largest = this.#bytes.largest()!;
+  #loser(addingTenant: string, addedBytes: number): string | undefined {
+    if (this.#waiting.has(STRANGERS)) return STRANGERS;
+    const largest = this.#bytes.largest();
+    if (largest === undefined || addingTenant === STRANGERS) return undefined;
     const ownBytes = this.#bytes.usedBy(addingTenant);
-    const loser =
-      ownBytes > 0 && ownBytes + addedBytes > this.#bytes.usedBy(largest) ? addingTenant : largest;
+    return ownBytes > 0 && ownBytes + addedBytes > this.#bytes.usedBy(largest) ? addingTenant : largest;
+  }
+
+  #cutOldest(loser: string): void {
     const [oldest] = this.#waiting.get(loser)!.keys();
     this.#remove(loser, oldest!);
     cut(oldest!);

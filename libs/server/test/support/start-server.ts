@@ -36,6 +36,7 @@ export interface StartOptions {
   readonly operator?: ServerDeps["operator"];
   readonly auth?: ServerDeps["auth"];
   readonly internalToken?: ServerDeps["internalToken"];
+  readonly connections?: ServerDeps["connections"];
   /** Whether to start an internal listener. The default is a multi-tenant listener for clients. */
   readonly isInternal?: boolean;
 }
@@ -70,6 +71,7 @@ export async function startServer(options: StartOptions = {}): Promise<RunningSe
       },
       auth: options.auth,
       internalToken: options.internalToken,
+      connections: options.connections,
       ...(options.isInternal ? {} : { callers: { multitenancyEnabled: true } }),
     },
   );

@@ -8,6 +8,8 @@ const MIB = 2 ** 20;
 const TARGETS = ["distributor", "segment-writer", "compaction-worker", "query-frontend", "query-backend"];
 const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|metadata-size|index-memory/u;
 const JOB_MEMORY = "compaction-worker.job-memory";
+const CONNECTION_MEMORY = "server.max-connection-memory";
+const OVERLAPPING = [JOB_MEMORY, CONNECTION_MEMORY];
 const { byFlag } = buildCatalog(schemas);
 
 function budgetOf(memoryMib: number, cpus: number, ...argv: string[]): Budget {
@@ -37,7 +39,9 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
     (mib, cpus, names) => {
       const target = `-target=${names.join()}`;
       const { sizes, threads } = budgetOf(mib, cpus, target);
-      const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag) && flag !== JOB_MEMORY);
+      const held = [...sizes].filter(
+        ([flag]) => !LIMITS_ON_ONE_ITEM.test(flag) && !OVERLAPPING.includes(flag),
+      );
       const jobCount = threads.get("compaction-worker.job-concurrency") ?? 0;
       expect(jobCount * (sizes.get(JOB_MEMORY) ?? 0)).toBeLessThan((mib - 128) * MIB);
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
@@ -72,6 +76,10 @@ it.each([
   { mib: 512, flag: "-scrape.max-targets=9000", want: { maxTargets: 9000 } },
 ])("fits the scraper into $mib MiB with $flag", ({ mib, flag, want }) => {
   expect(budgetOf(mib, 2, "-scrape.targets=a=a:1", flag).settings.scrape).toMatchObject(want);
+});
+
+it.each(["all", "metastore", "segment-writer"])("limits the connections of %s", (target) => {
+  expect(budgetOf(512, 2, `-target=${target}`).sizes.get(CONNECTION_MEMORY)).toBeLessThanOrEqual(64 * MIB);
 });
 
 it("prefers -memory-limit to the container's limit", () => {

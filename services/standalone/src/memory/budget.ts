@@ -103,6 +103,9 @@ const MEMORY_PER_JOB_BYTES = 288 * MIB;
 /** The working memory of all query threads. Queues are rarely full, so it may overlap with them. */
 const WORKING_FRACTION = 1 / 3;
 
+/** The memory of connections. It overlaps too, because only a flood or a large fleet fills it. */
+const CONNECTIONS_FRACTION = 1 / 6;
+
 /** What cannot be counted, such as garbage and the working memory of tasks, gets this weight. */
 const UNCOUNTED_WEIGHT = 2;
 
@@ -140,6 +143,11 @@ export function planBudget(
   }
   for (const { flag, service, fraction, unitBytes } of SINGLE_ITEMS)
     if (runs(service)) choose(flag, Math.min(wholeMib(dataBytes * fraction) / unitBytes, settings.get(flag)));
+  const connectionsFlag = "server.max-connection-memory";
+  choose(
+    connectionsFlag,
+    Math.min(wholeMib(dataBytes * CONNECTIONS_FRACTION), settings.get(connectionsFlag)),
+  );
   if (runs("query-backend")) {
     const bytes = wholeMib((dataBytes * WORKING_FRACTION) / threads.get("query-backend.worker-threads")!);
     choose("query-backend.working-memory", Math.min(bytes, settings.get("query-backend.working-memory")));

@@ -43,6 +43,7 @@ export async function startMetastore(
     requestMetrics: context.requestMetrics,
     tlsMetrics: context.tlsMetrics,
     internalToken: context.internalToken,
+    connections: context.connections,
     ...deps,
     objectStore: await context.openObjectStore(),
     build: thisBuild,

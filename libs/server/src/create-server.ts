@@ -125,6 +125,9 @@ export interface ServerDeps {
   readonly connections?: OpenConnections | undefined;
 }
 
+/** Node accepts one connection per turn, and its default of 511 would overflow in a burst. */
+const BACKLOG = 4096;
+
 export const defaultLimits: ConnectionLimits = {
   headersTimeoutMs: 10_000,
   requestTimeoutMs: 60_000,
@@ -222,7 +225,7 @@ export class HearthServer implements AsyncDisposable {
     const { host, port } = this.#settings;
     await this.#app.ready();
     await listenOn(host, async (address) => {
-      await this.#app.listen({ host: address, port });
+      await this.#app.listen({ host: address, port, backlog: BACKLOG });
     });
     if (host === "localhost") this.#closeLoopback = await alsoListenOnLoopback(this.#server, this.port);
   }

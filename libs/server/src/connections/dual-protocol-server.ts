@@ -243,20 +243,21 @@ export class DualProtocolServer extends Http1Server {
     session.once("close", () => this.#sessions.delete(session));
     // An error is the client's, and has already ended the session.
     session.on("error", () => undefined);
-    session.on(
-      "stream",
-      (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, raw: string[] = []) => {
-        stream.on("error", () => undefined);
-        // A reset may arrive together with its request. Node throws at any answer to such a stream.
-        if (stream.closed || stream.destroyed || !connection.isOpen) return void stream.destroy();
-        this.#onStream(stream);
-        // Node's compatibility layer gives these the same interface as they have with HTTP/1.1.
-        const request = new Http2ServerRequest(stream, headers, {}, raw);
-        const response = new Http2ServerResponse(stream);
-        if (headers.expect === "100-continue") response.writeContinue();
-        this.emit("request", request, response);
-      },
-    );
+    session.on("stream", (stream, headers, _flags, rawHeaders?: string[]) => {
+      stream.on("error", () => undefined);
+      // A reset may arrive together with its request. Node throws at any answer to such a stream.
+      if (stream.closed || stream.destroyed || !connection.isOpen) stream.destroy();
+      else this.#onStream(stream, headers, rawHeaders ?? []);
+    });
+  }
+
+  /** Node's compatibility layer gives a stream the same interface as an HTTP/1.1 request. */
+  #onStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: string[]): void {
+    this.#limitTime(stream);
+    const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
+    const response = new Http2ServerResponse(stream);
+    if (headers.expect === "100-continue") response.writeContinue();
+    this.emit("request", request, response);
   }
 
   /**
@@ -265,7 +266,7 @@ export class DualProtocolServer extends Http1Server {
    * been sent, we read and discard any further request data, because unread data would keep the
    * stream open.
    */
-  #onStream(stream: ServerHttp2Stream): void {
+  #limitTime(stream: ServerHttp2Stream): void {
     const cut = (): void => {
       if (!hasOwnReadTimeout(stream)) cancel(stream);
     };

@@ -6,11 +6,17 @@ import { STRANGERS } from "../limits/strangers.ts";
 
 type State = "idle" | "stalled" | "working";
 
+interface Caller {
+  readonly owner?: string;
+  readonly address?: string;
+  readonly state?: State;
+}
+
 /** Every connection and every request takes one byte. */
 function limitedTo(allowance: Partial<ConnectionAllowance>) {
   const open = new OpenConnections({ maxConnections: Infinity, maxConnectionBytes: Infinity, ...allowance });
   const cut: string[] = [];
-  function connect(name: string, { owner = STRANGERS, address = "a", state = "stalled" as State } = {}) {
+  function connect(name: string, { owner = STRANGERS, address = "a", state = "stalled" }: Caller = {}) {
     const connection = open.add(address, 1, () => cut.push(name));
     connection.establish(0);
     const request = (of: string): (() => void) =>

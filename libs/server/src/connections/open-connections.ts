@@ -220,7 +220,7 @@ function loserOf(ledger: Ledger): string {
 
 /** Returns whether others would suffer if we closed the connection of this request. */
 function isShared({ owner, connection }: Entry): boolean {
-  return connection.owner() !== owner || connection.requests.values().some((other) => other.owner !== owner);
+  return connection.owner() !== owner || [...connection.requests].some((other) => other.owner !== owner);
 }
 
 function agingOf({ owner, request, connection }: Entry, limit: Cut["limit"]): number {
@@ -229,5 +229,5 @@ function agingOf({ owner, request, connection }: Entry, limit: Cut["limit"]): nu
   if (connection.requests.size === 0) return IDLE_AGING;
   // A busy connection gives up memory through its requests, which may have other owners.
   if (limit === "memory") return 0;
-  return connection.requests.values().every((entry) => entry.request!.waitsForServer()) ? 0 : 1;
+  return [...connection.requests].every((entry) => entry.request!.waitsForServer()) ? 0 : 1;
 }

@@ -120,6 +120,11 @@ export const SUITES = {
     about: "Injects faults into a group of three metastore processes.",
     file: "test/raft/run.ts",
   },
+  hostile: {
+    about: "Runs all known attacks against one server in 512 MiB, beside a well-behaved tenant.",
+    needs: "Linux and root",
+    file: "test/hostile/run.ts",
+  },
   fuzz: {
     about: "Sends mutated input to the decoders, parsers and endpoints.",
     file: "test/fuzz/run.ts",

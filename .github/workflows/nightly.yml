@@ -43,6 +43,17 @@ jobs:
       - run: npm run tools -- ${{ matrix.suite }}
       - run: npm run suite -- ${{ matrix.suite }} ${{ matrix.options }}
 
+  hostile:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      # The suite creates a cgroup, which only root may do.
+      - run: sudo env "PATH=$PATH" npm run suite -- hostile
+
   kubernetes:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

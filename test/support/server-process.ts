@@ -39,6 +39,8 @@ export interface ServerOptions {
   readonly env?: Readonly<NodeJS.ProcessEnv>;
   /** An installed `hearth` command to run in `dir`, instead of the code in this repository. */
   readonly program?: string;
+  /** A command that runs the server, whose own command line is appended to it. */
+  readonly launcher?: readonly string[];
   /** The ports to listen on. By default, free ports are chosen automatically. */
   readonly ports?: { readonly http: number; readonly rpc: number };
   /**
@@ -121,7 +123,8 @@ export class ServerProcess implements AsyncDisposable {
     const flags = [...ownFlags(options.dir, ports), "-query-backend.warm-up=false", ...(options.flags ?? [])];
     const { program } = options;
     const script = options.isTuned ? START_ARGUMENTS : [options.build ?? entryPoint()];
-    this.#child = spawn(program ?? process.execPath, program ? flags : [...script, ...flags], {
+    const command = [...(options.launcher ?? []), ...(program ? [program] : [process.execPath, ...script])];
+    this.#child = spawn(command[0]!, [...command.slice(1), ...flags], {
       cwd: program ? options.dir : undefined,
       env: { ...cleanEnvironment(), ...options.env },
       stdio: ["ignore", "pipe", "pipe"],

@@ -51,7 +51,7 @@ process.exitCode = await main();
 async function main(): Promise<number> {
   const problem = usageProblem();
   if (problem !== undefined) {
-    console.error(problem);
+    say(problem);
     return 2;
   }
   await using resources = new AsyncDisposableStack();
@@ -66,9 +66,9 @@ async function main(): Promise<number> {
 
   const results = await besiege(server, cgroup, cluster);
   const { text, hasPassed } = report(results, values.verbose);
-  if (values.verbose) console.log(server.logs.replaceAll(/^.* component=audit .*\n/gmu, ""));
-  else if (results.death !== undefined) console.log(server.logs.slice(-3_000));
-  console.log(text);
+  if (values.verbose) say(server.logs.replaceAll(/^.* component=audit .*\n/gmu, ""));
+  else if (results.death !== undefined) say(server.logs.slice(-3_000));
+  say(text);
   return hasPassed ? 0 : 1;
 }
 
@@ -119,9 +119,7 @@ async function besiege(server: ServerProcess, cgroup: MemoryCgroup, cluster: Fak
     const client = new Client({ url: server.url, tenant, address, timeoutMs: 60_000, signal: over.signal });
     return { name, client, pauseMs, delayMs: index * START_GAP_MS, rounds: prepare(client, cluster) };
   });
-  console.log(
-    `hostile: ${names.length} attacks for ${seconds} s against ${server.url}, process ${server.pid}`,
-  );
+  say(`hostile: ${names.length} attacks for ${seconds} s against ${server.url}, process ${server.pid}`);
 
   const startMs = systemClock.monotonicMs();
   let death: string | undefined;
@@ -170,4 +168,8 @@ async function keepAttacking(attack: {
 
 function peakResidentBytesOf(pid: number): number {
   return 1024 * Number(/VmHWM:\s+(\d+)/u.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0);
+}
+
+function say(text: string): void {
+  process.stdout.write(`${text}\n`);
 }

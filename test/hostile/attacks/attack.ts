@@ -13,7 +13,7 @@ export interface Attack {
   /** The pause between two rounds. The default is 10 seconds. */
   readonly pauseMs?: number;
   /** Builds the attack's inputs before the run, so that doing so cannot delay the good tenant. */
-  prepare(client: Client, cluster: FakeCluster): Rounds;
+  readonly prepare: (client: Client, cluster: FakeCluster) => Rounds;
 }
 
 export interface Rounds {

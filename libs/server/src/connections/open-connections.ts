@@ -44,11 +44,11 @@ export interface OpenConnection {
   /** Reports that the client has begun to speak HTTP, for which we need `bytes` more. */
   establish(bytes: number): void;
   /** Counts more memory for the connection, or less if `bytes` is negative. */
-  grow(bytes: number): void;
+  readonly grow: (bytes: number) => void;
   /** Counts a request until the returned function is called. That may cut the request at once. */
   begin(request: OpenRequest): () => void;
   /** Reports that the connection has closed. */
-  end(): void;
+  readonly end: () => void;
 }
 
 /** Says who lost a connection or a request, and to which limit. */

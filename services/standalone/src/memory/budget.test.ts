@@ -9,7 +9,7 @@ const TARGETS = ["distributor", "segment-writer", "compaction-worker", "query-fr
 const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|metadata-size|index-memory/u;
 const JOB_MEMORY = "compaction-worker.job-memory";
 const CONNECTION_MEMORY = "server.max-connection-memory";
-const OVERLAPPING = [JOB_MEMORY, CONNECTION_MEMORY];
+const OVERLAPPING = new Set([JOB_MEMORY, CONNECTION_MEMORY]);
 const { byFlag } = buildCatalog(schemas);
 
 function budgetOf(memoryMib: number, cpus: number, ...argv: string[]): Budget {
@@ -39,9 +39,7 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
     (mib, cpus, names) => {
       const target = `-target=${names.join()}`;
       const { sizes, threads } = budgetOf(mib, cpus, target);
-      const held = [...sizes].filter(
-        ([flag]) => !LIMITS_ON_ONE_ITEM.test(flag) && !OVERLAPPING.includes(flag),
-      );
+      const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag) && !OVERLAPPING.has(flag));
       const jobCount = threads.get("compaction-worker.job-concurrency") ?? 0;
       expect(jobCount * (sizes.get(JOB_MEMORY) ?? 0)).toBeLessThan((mib - 128) * MIB);
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);

@@ -41,6 +41,7 @@ export const mutualTlsFlags = ["-server.grpc-tls", "-metastore.raft.tls"].flatMa
   `${prefix}-ca-path=${TEST_CERTIFICATE}.crt`,
   `${prefix}-cert-path=${TEST_CERTIFICATE}.crt`,
   `${prefix}-key-path=${TEST_CERTIFICATE}.key`,
+  `${prefix}-allowed-names=localhost`,
 ]);
 
 /**

@@ -63,4 +63,4 @@ export {
   type SnapshotHeader,
 } from "./replicated-log/snapshot-file.ts";
 export { type SnapshotSource, SnapshotStore } from "./replicated-log/snapshot-store.ts";
-export { readPeerTls, type TransportObserver } from "./transport/index.ts";
+export { type TransportObserver } from "./transport/index.ts";

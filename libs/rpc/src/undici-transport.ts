@@ -4,7 +4,7 @@ import type { Transport } from "@connectrpc/connect";
 import { DomainError, ResourceExhaustedError, UnavailableError, UnimplementedError } from "@hearth/errors";
 import { deadline, releaseBytes, remainingMs, systemClock, untilAborted } from "@hearth/runtime";
 import { traceHeaders } from "@hearth/telemetry";
-import { type Dispatcher, Pool } from "undici";
+import { buildConnector, type Dispatcher, Pool } from "undici";
 
 import { abortReason } from "./abort-reason.ts";
 import { type CallToken, tokenHeader, tokenRefusal } from "./call-token.ts";
@@ -32,11 +32,13 @@ export interface UndiciTransportSettings {
   readonly readMaxBytes: number;
   /** The certificates for mutual TLS. They are ignored for an `http` origin. */
   readonly tls?: ClientTls;
+  /** The name that the server was found under, if `origin` has its IP address instead. */
+  readonly hostName?: string | undefined;
   /** The token to send to an internal port. */
   readonly token?: CallToken | undefined;
 }
 
-/** Certificates for mutual TLS, in PEM format. */
+/** Certificates for mutual TLS, in PEM format. They may change, so read them per connection. */
 export interface ClientTls {
   /**
    * The CA certificates used to verify the server's certificate. The system's default CAs are not
@@ -64,9 +66,13 @@ export type ClosableTransport = Transport & AsyncDisposable;
  * unreachable or disconnects. When the transport is disposed, it waits for pending calls to finish.
  */
 export function undiciTransport(settings: UndiciTransportSettings): ClosableTransport {
+  const { tls, hostName } = settings;
+  const socket = { timeout: settings.connectTimeoutMs, noDelay: true };
   const pool = new Pool(settings.origin, {
     connections: settings.maxConnections,
-    connect: { timeout: settings.connectTimeoutMs, noDelay: true, ...tlsOptions(settings.tls) },
+    connect: tls
+      ? (to, done) => buildConnector({ ...socket, ...tlsOptions(tls, hostName) })(to, done)
+      : socket,
     ...(settings.socketPath !== undefined && { socketPath: settings.socketPath }),
     // Disable undici's timeouts. Some responses take a long time to start, and every call has its
     // own deadline anyway.
@@ -103,10 +109,9 @@ export function undiciTransport(settings: UndiciTransportSettings): ClosableTran
 }
 
 /** Returns options for `tls.connect`. */
-export function tlsOptions(tls: ClientTls | undefined) {
-  if (tls === undefined) return {};
+export function tlsOptions(tls: ClientTls, hostName?: string) {
   const [ca, cert, key] = [tls.ca, tls.cert, tls.key].map((pem) => Buffer.from(pem));
-  const { serverName } = tls;
+  const { serverName = hostName } = tls;
   const identity = serverName !== undefined && {
     checkServerIdentity: (_: string, peer: PeerCertificate) => checkServerIdentity(serverName, peer),
   };

@@ -113,7 +113,7 @@ export interface ServerDeps {
   readonly callers?: CallerSettings;
   /** Checks credentials and roles on a client-facing listener. It overrides `operator.access`. */
   readonly auth?: Auth | undefined;
-  /** Checks the callers of an internal listener, unless it has TLS, which is then mutual. */
+  /** Checks the callers of an internal listener. If that has TLS, it is mutual. */
   readonly internalToken?: InternalToken | undefined;
   /** The functions for operators on a client-facing listener, and who may change things there. */
   readonly operator?: OperatorFunctions | undefined;

@@ -16,7 +16,14 @@ import { implement } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 
-import { type ConnectionLimits, defaultLimits, HttpTls, httpTlsSettings, TlsMetrics } from "../src/index.ts";
+import {
+  type ConnectionLimits,
+  defaultLimits,
+  CertificateFiles,
+  handshakeOptions,
+  httpTlsSettings,
+  TlsMetrics,
+} from "../src/index.ts";
 import type { HttpTlsSettings } from "../src/tls/http-tls-settings.ts";
 import { CA_PATH, NODE, STRANGER } from "./support/certificates.ts";
 import { startServer } from "./support/start-server.ts";
@@ -33,18 +40,19 @@ const PARTIAL_HELLO = Buffer.from([22, 3, 1, 2, 0, 1]);
 async function openTls(changes: Partial<HttpTlsSettings> = {}, nowMs = 0) {
   const registry = new MetricRegistry();
   const reloads: string[] = [];
-  const tls = await HttpTls.open(
-    { ...defaultsOf(httpTlsSettings), ...NODE, ...changes },
+  const settings = { ...defaultsOf(httpTlsSettings), ...NODE, ...changes };
+  const tls = await CertificateFiles.open(
+    { ...settings, use: "http", handshake: handshakeOptions(settings) },
     {
       clock: { ...systemClock, nowMs: () => nowMs },
       metrics: new TlsMetrics(registry),
       audit: { recordReload: (_, problem) => void reloads.push(problem ?? "success") },
     },
   );
-  return { tls: tls!, registry, reloads };
+  return { tls, registry, reloads };
 }
 
-function listen(tls: HttpTls, limits: Partial<ConnectionLimits> = {}) {
+function listen(tls: CertificateFiles, limits: Partial<ConnectionLimits> = {}) {
   return startServer({
     services: [implement(QuerierService, { labelNames: () => ({ names: ["pod"] }) })],
     settings: {

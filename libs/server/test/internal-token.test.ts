@@ -141,15 +141,21 @@ describe("an internal port", () => {
     expect(await kept.next()).toMatchObject({ done: false });
   });
 
-  it("needs no token if it requires a certificate", async () => {
+  it.each([
+    { own: ["a"], sent: [], want: Code.Unavailable },
+    { own: ["a"], sent: ["a"], want: "ok" },
+    { own: [], sent: [], want: "ok" },
+  ])("with mutual TLS and the secrets $own, answers $want to $sent", async ({ own, sent, want }) => {
     const self = join(import.meta.dirname, "..", "..", "rpc", "test", "certificates", "self");
     const paths = { caPath: `${self}.crt`, certPath: `${self}.crt`, keyPath: `${self}.key` };
     const tls = await readTlsFiles(paths, "-tls");
     const settings = { tls: serverTls(tls) };
-    await using own = await startServer({ services, isInternal: true, internalToken: token, settings });
-    const origin = `https://127.0.0.1:${own.port}`;
-    await using transport = undiciTransport({ ...defaultPoolSettings, origin, tls });
-    expect(await outcomeOf(createClient(SegmentWriterService, transport).push({}))).toBe("ok");
+    // Whether there is a token file makes no difference.
+    const internalToken = processWith(own, own.length === 0).token;
+    await using port = await startServer({ services, isInternal: true, internalToken, settings });
+    const to = { origin: `https://127.0.0.1:${port.port}`, tls, token: processWith(sent).token };
+    await using transport = undiciTransport({ ...defaultPoolSettings, ...to });
+    expect(await outcomeOf(createClient(SegmentWriterService, transport).push({}))).toBe(want);
   });
 
   it("has a token that is worthless on the port for clients", async () => {

@@ -6,8 +6,11 @@ import { describe, expect, it } from "@jest/globals";
 import { Code } from "@hearth/errors";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
 import { type ClientTls, implement, undiciTransport } from "@hearth/rpc";
+import { memoryLogger } from "@hearth/telemetry/testing";
+import { ManualClock } from "@hearth/testing";
 
-import { readTlsFiles, serverTls } from "../src/index.ts";
+import { mutualTls, readTlsFiles, serverTls } from "../src/index.ts";
+import { CA_PATH, NODE } from "./support/certificates.ts";
 import { startServer } from "./support/start-server.ts";
 
 const SELF = join(import.meta.dirname, "..", "..", "rpc", "test", "certificates", "self");
@@ -15,6 +18,10 @@ const tls = await readTlsFiles(
   { caPath: `${SELF}.crt`, certPath: `${SELF}.crt`, keyPath: `${SELF}.key` },
   "-tls",
 );
+
+const LIMITS = { maxConnections: 1, connectTimeoutMs: 60_000, defaultTimeoutMs: 60_000, readMaxBytes: 1_000 };
+const clock = new ManualClock();
+const services = [implement(QueryBackendService, { invoke: () => ({}) })];
 
 function listen(invoke = async () => ({}), gracefulShutdownTimeoutMs = 60_000) {
   const settings = { tls: serverTls(tls), gracefulShutdownTimeoutMs, maxCallMs: 60_000 };
@@ -26,14 +33,8 @@ function listen(invoke = async () => ({}), gracefulShutdownTimeoutMs = 60_000) {
 }
 
 async function call(port: number, changes: Partial<ClientTls> = {}, tenant = "acme"): Promise<Code | "ok"> {
-  const limits = {
-    maxConnections: 1,
-    connectTimeoutMs: 60_000,
-    defaultTimeoutMs: 60_000,
-    readMaxBytes: 1_000,
-  };
   await using transport = undiciTransport({
-    ...limits,
+    ...LIMITS,
     origin: `https://127.0.0.1:${port}`,
     tls: { ...tls, ...changes },
   });
@@ -69,6 +70,31 @@ describe("an internal listener with mutual TLS", () => {
       isInternal: true,
     });
     expect(await call(server.port, { ...files[sides.caller], ca })).toBe("ok");
+  });
+
+  it.each([
+    { allowedNames: ["other", "LocalHost"], want: "ok" },
+    { allowedNames: ["127.0.0.1"], want: "ok" },
+    { allowedNames: ["hearth-cluster", "127.0.0.2", "host", "*.localhost"], want: Code.Unavailable },
+    { allowedNames: ["rpc test"], want: Code.Unavailable },
+  ])("answers $want to localhost if it allows $allowedNames", async ({ allowedNames, want }) => {
+    const { logger, events } = memoryLogger();
+    const own = mutualTls({ current: tls }, { allowedNames, flag: "-names" }, { clock, logger });
+    await using server = await startServer({ services, settings: { tls: serverTls(own) }, isInternal: true });
+    expect(await call(server.port)).toBe(want);
+    expect(events).toHaveLength(want === "ok" ? 0 : 1);
+  });
+
+  it("and its callers use reloaded certificates for new connections", async () => {
+    const files = { current: tls };
+    const own = mutualTls(files, { allowedNames: ["localhost"], flag: "" }, { clock, ...memoryLogger() });
+    await using server = await startServer({ services, settings: { tls: serverTls(own) }, isInternal: true });
+    const origin = `https://127.0.0.1:${server.port}`;
+    await using older = undiciTransport({ ...LIMITS, origin, tls: own });
+    expect(await call(server.port)).toBe("ok");
+    files.current = await readTlsFiles({ caPath: CA_PATH, ...NODE }, "-tls");
+    expect(await call(server.port)).toBe(Code.Unavailable);
+    await createClient(QueryBackendService, older).invoke({ tenants: ["acme"] });
   });
 
   it("is not closed until its calls have ended, and aborts them at its time limit", async () => {

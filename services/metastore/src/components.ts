@@ -12,7 +12,7 @@ import {
   type ServiceRegistration,
 } from "@hearth/rpc";
 import type { Clock, Random, TaskGroup } from "@hearth/runtime";
-import type { OpenConnections, TlsMetrics } from "@hearth/server";
+import type { MutualTls, OpenConnections } from "@hearth/server";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import type { TierAges } from "./compaction/tier-plan.ts";
@@ -53,7 +53,8 @@ import type { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
 import type { MetastoreState } from "./state/metastore-state.ts";
 
 export interface MetastoreServiceDeps {
-  readonly tlsMetrics?: TlsMetrics;
+  /** Without it, the connections between nodes are not encrypted. */
+  readonly peerTls?: MutualTls | undefined;
   readonly objectStore: ObjectStore;
   readonly clock: Clock;
   readonly random: Random;

@@ -54,6 +54,11 @@ export const metastoreSettings = defineSettings(
       default: "",
       doc: "PEM file with the unencrypted private key of this node.",
     }),
+    tlsAllowedNames: setting.list({
+      flag: "metastore.raft.tls-allowed-names",
+      default: [],
+      doc: "DNS names or IP addresses, one of which another node's certificate must have, as in -server.grpc-tls-allowed-names. Empty: the names of that port, if both use the same certificate file. Without names, mutual TLS needs -auth.secret-file.",
+    }),
     applyTimeoutMs: setting.durationMs({
       flag: "metastore.raft.apply-timeout",
       default: "5s",

@@ -1,11 +1,6 @@
 import type { DiskError } from "@hearth/errors";
 import { nameOf } from "@hearth/raft";
-import {
-  undiciTransport,
-  type ClientTls,
-  type ClosableTransport,
-  type ServiceRegistration,
-} from "@hearth/rpc";
+import { undiciTransport, type ClosableTransport, type ServiceRegistration } from "@hearth/rpc";
 import { TaskGroup } from "@hearth/runtime";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import { createComponents, type Components, type MetastoreServiceDeps } from "./components.ts";
@@ -28,7 +23,6 @@ import {
   type Standing,
   HARD_STATE_FILE,
   type LogStatus,
-  readPeerTls,
 } from "@hearth/raft-node";
 import { backupObserver } from "./recovery/backup/backup-observer.ts";
 import { BackupSchedule } from "./recovery/backup/backup-schedule.ts";
@@ -83,11 +77,6 @@ export class MetastoreService implements AsyncDisposable {
    */
   #caughtUpSinceMs: number | undefined;
   #services: readonly ServiceRegistration[] = [];
-  /**
-   * The TLS certificates for connections between nodes, or undefined if those connections are not
-   * encrypted.
-   */
-  #tls: ClientTls | undefined;
 
   constructor(settings: MetastoreSettings, deps: MetastoreServiceDeps) {
     this.#settings = settings;
@@ -159,7 +148,7 @@ export class MetastoreService implements AsyncDisposable {
    * returned transport.
    */
   connectPeer(name: string): ClosableTransport {
-    const tls = this.#tls;
+    const tls = this.#deps.peerTls;
     return undiciTransport({
       ...PEER_CONNECTION,
       origin: `${tls ? "https" : "http"}://${name}`,
@@ -302,8 +291,6 @@ export class MetastoreService implements AsyncDisposable {
     const { snapshots } = files;
     this.#directory = files.directory;
     const cluster = clusterOf(settings);
-    this.#tls = await tlsOf(settings);
-    if (this.#tls) this.#deps.tlsMetrics?.noteInUse("raft", this.#tls.cert);
     const importing = { ...files, stateMachine: new SuccessorStateMachine(), objectStore, logger };
     await importAtStart(importing, { ...settings, ...cluster }, this.#tasks.signal);
     if (settings.backupEnabled) {
@@ -339,7 +326,7 @@ export class MetastoreService implements AsyncDisposable {
       },
       {
         listen: hasPeers(settings) ? parseBindAddress(settings) : undefined,
-        tls: this.#tls,
+        tls: this.#deps.peerTls,
         ...cluster,
         trailingEntries: settings.trailingLogs,
         trailingBytes: TRAILING_BYTES,
@@ -350,16 +337,6 @@ export class MetastoreService implements AsyncDisposable {
       },
     );
   }
-}
-
-/**
- * Reads the certificates for connections between nodes.
- *
- * @returns the certificates, or undefined if TLS is not configured.
- * @throws {FailedPreconditionError} if a file cannot be read. The error names the file.
- */
-async function tlsOf({ tlsCaPath: caPath, tlsCertPath: certPath, tlsKeyPath: keyPath }: MetastoreSettings) {
-  return caPath === "" ? undefined : await readPeerTls({ caPath, certPath, keyPath });
 }
 
 /**

@@ -38,6 +38,7 @@ import {
   adminListener,
   internalListener,
   publicListener,
+  requireKnownPeers,
   requireProtectedPorts,
   type Listener,
 } from "./listeners.ts";
@@ -135,6 +136,7 @@ export class HearthProcess implements AsyncDisposable {
    */
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
+    requireKnownPeers(this.#settings);
     if (this.#hasInternalListener) requireProtectedPorts(this.#context);
     const threads = this.#context.resources.use(new RunningThreads());
     this.#context.memoryGuard = startMemoryWatch(this.#budget, threads, this.#context);
@@ -163,7 +165,7 @@ export class HearthProcess implements AsyncDisposable {
         ? undefined
         : await this.#listen(adminListener(this.#settings), this.#adminContent(parts, ui.admin));
     const internalServer = this.#hasInternalListener
-      ? await this.#listen(await internalListener(this.#context), {
+      ? await this.#listen(internalListener(this.#context), {
           services: this.#context.services,
           routes: [],
         })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 
-import { requireProtectedPorts } from "./listeners.ts";
+import { mutualTlsSettings, requireKnownPeers, requireProtectedPorts } from "./listeners.ts";
 import { schemas } from "./settings.ts";
 
 const OFF = { file: "", secretFile: "", grpcCa: "", raftCa: "", metastoreHasPeers: false };
@@ -33,5 +33,31 @@ describe("a process with an internal port", () => {
     [{ metastoreHasPeers: true, grpcCa: "ca" }, /on the Raft port: .* with -metastore.raft.tls-ca-path$/u],
   ])("names the open ports if it has a token file and %j", (given, message) => {
     expect(() => check(given)).toThrow(message);
+  });
+});
+
+describe("mutual TLS", () => {
+  const settingsWith = (grpc: object, raft: object, secretFile = "") => ({
+    auth: { ...defaultsOf(schemas.auth), secretFile },
+    internalTls: { ...defaultsOf(schemas.internalTls), caPath: "ca", certPath: "a", ...grpc },
+    metastore: { ...defaultsOf(schemas.metastore), tlsCaPath: "ca", tlsCertPath: "a", ...raft },
+  });
+
+  it("needs allowed names on each port, or a shared secret", () => {
+    expect(() => requireKnownPeers(settingsWith({}, {}))).toThrow(
+      "in -server.grpc-tls-allowed-names and -metastore.raft.tls-allowed-names, or",
+    );
+    expect(() => requireKnownPeers(settingsWith({ serverName: "x" }, { tlsCertPath: "b" }))).toThrow(
+      "in -metastore.raft.tls-allowed-names, or",
+    );
+    expect(() => requireKnownPeers(settingsWith({}, {}, "secret"))).not.toThrow();
+  });
+
+  it.each([
+    [{ serverName: "x" }, {}, ["x"], ["x"]],
+    [{ serverName: "x", allowedNames: ["y"] }, { tlsAllowedNames: ["z"] }, ["y"], ["z"]],
+  ])("with %j and %j allows %j and %j", (grpc, raft, ...want) => {
+    const ports = mutualTlsSettings(settingsWith(grpc, raft));
+    expect([ports.grpc.allowedNames, ports.raft.allowedNames]).toEqual(want);
   });
 });

@@ -35,8 +35,11 @@ import {
   defaultLimits,
   limitConnections,
   type OpenConnections,
-  HttpTls,
-  readInternalTls,
+  CertificateFiles,
+  type CertificateSettings,
+  handshakeOptions,
+  type MutualTls,
+  mutualTls,
   TlsMetrics,
 } from "@hearth/server";
 import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
@@ -44,6 +47,7 @@ import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { type MemoryGuard, Threads } from "@hearth/worker-pool";
 import { maxCallMs } from "./call-limit.ts";
+import { mutualTlsSettings } from "./listeners.ts";
 import type { HearthSettings } from "./settings.ts";
 
 const THREAD_IDLE_MS = 60_000;
@@ -93,7 +97,9 @@ export class ProcessContext {
   readonly #storage = new AsyncDisposableStack();
   readonly #pools = new Map<string, ServicePool>();
   #authFiles: AuthFiles | undefined;
-  #httpTls: HttpTls | undefined;
+  #audit: AuditLog | undefined;
+  #httpTls: CertificateFiles | undefined;
+  #internalTls: MutualTls | undefined;
   #ingestThreads: Threads | undefined;
   #objectStore: Promise<ObjectStore> | undefined;
   #metastoreGroup: MetastoreGroup | undefined;
@@ -223,20 +229,40 @@ export class ProcessContext {
     });
     this.#authFiles = files;
     this.tasks.spawn("auth", (stop) => files.reloadUntil(stop));
-    const audit = new AuditLog(logger.child("audit"), this.clock);
-    const tls = await HttpTls.open(this.settings.httpTls, {
-      clock: this.clock,
-      metrics: this.tlsMetrics,
-      audit,
-    });
-    this.#httpTls = tls;
-    if (tls) this.tasks.spawn("tls", (stop) => tls.reloadUntil(stop));
+    this.#audit = new AuditLog(logger.child("audit"), this.clock);
+    const { httpTls } = this.settings;
+    if (httpTls.certPath !== "") {
+      const handshake = handshakeOptions(httpTls);
+      this.#httpTls = await this.#openCertificate({ ...httpTls, use: "http", handshake });
+    }
+    this.#internalTls = await this.openMutualTls("grpc");
+  }
+
+  /** Reads the certificate of an internal port. Returns undefined if the port has no TLS. */
+  async openMutualTls(use: "grpc" | "raft"): Promise<MutualTls | undefined> {
+    const settings = mutualTlsSettings(this.settings)[use];
+    if (settings.caPath === "") return undefined;
+    return mutualTls(await this.#openCertificate({ ...settings, use }), settings, this);
+  }
+
+  async #openCertificate(settings: CertificateSettings): Promise<CertificateFiles> {
+    invariant(this.#audit, "openAuth has been called");
+    const deps = { clock: this.clock, metrics: this.tlsMetrics, audit: this.#audit };
+    const files = await CertificateFiles.open(settings, deps);
+    this.tasks.spawn("tls", (stop) => files.reloadUntil(this.settings.httpTls.reloadPeriodMs, stop));
+    return files;
   }
 
   /** The certificate of the ports for clients and operators, or undefined without TLS. */
-  get httpTls(): HttpTls | undefined {
+  get httpTls(): CertificateFiles | undefined {
     invariant(this.#authFiles, "openAuth has been called");
     return this.#httpTls;
+  }
+
+  /** The certificate for calls between processes, or undefined without mutual TLS. */
+  get internalTls(): MutualTls | undefined {
+    invariant(this.#authFiles, "openAuth has been called");
+    return this.#internalTls;
   }
 
   /** Undefined without `-auth.file`. */
@@ -344,7 +370,7 @@ export class ProcessContext {
   async openPool(address: string): Promise<ServicePool> {
     const known = this.#pools.get(address);
     if (known) return known;
-    const tls = await readInternalTls(this.settings.internalTls);
+    const tls = this.internalTls;
     const pool = new ServicePool(
       parseTarget(address),
       { ...defaultPoolSettings, token: this.internalToken, ...(tls && { tls }) },

@@ -84,7 +84,7 @@ auth.oidc.groups-claim: {{ quote .groupsClaim }}
 {{- end }}
 
 {{- define "hearth.hasMutualTls" -}}
-{{ and (concat . (list "server.grpc-tls-ca-path" "server.grpc_tls_config.client_ca_file") | include "hearth.setting") (concat . (list "metastore.raft.tls-ca-path" "metastore.raft.tls_ca_path") | include "hearth.setting") }}
+{{ or (concat . (list "server.grpc-tls-ca-path" "server.grpc_tls_config.client_ca_file") | include "hearth.setting") (concat . (list "metastore.raft.tls-ca-path" "metastore.raft.tls_ca_path") | include "hearth.setting") }}
 {{- end }}
 
 {{/* Only the components that serve the UI get the client secret. */}}
@@ -153,8 +153,8 @@ would fail, and the first new metastore node would never become ready.
 {{- $fewestPods := eq (last .).target "all" | ternary 2 1 }}
 {{- if ge (dig "spec" "replicas" 0 $running | int) $fewestPods }}
 {{- $hasFlag := toJson $running.spec.template | contains "-auth.secret-file=" }}
-{{- if not (or $hasFlag (concat . (list "auth.secret-file" "auth.secret_file") | include "hearth.setting") (include "hearth.hasMutualTls" .)) }}
-- auth.existingSecret is set, but the running pods lack the shared secret, so the new ones would refuse their calls. First upgrade with auth.sharedSecret.existingSecret and without auth.existingSecret, and wait until all pods are replaced.
+{{- if not (or $hasFlag (concat . (list "auth.secret-file" "auth.secret_file") | include "hearth.setting")) }}
+- auth.existingSecret is set, but the running pods lack the shared secret, so the new ones would refuse their calls. First upgrade with auth.sharedSecret.existingSecret and without auth.existingSecret, and wait until all pods are replaced.{{ if include "hearth.hasMutualTls" . }} With mutual TLS, the secret is required at once, so delete all pods after that upgrade.{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}

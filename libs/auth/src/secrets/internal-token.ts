@@ -9,7 +9,7 @@ import type { Secrets } from "./secrets.ts";
 export interface InternalTokenDeps {
   /** Undefined without `-auth.secret-file`. */
   readonly secrets: { readonly current: Secrets } | undefined;
-  /** Whether callers must send the token. Until then, it is only sent. */
+  /** Whether a port without mutual TLS requires the token. Until then, it is only sent. */
   readonly isRequired: boolean;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly logger: Logger;

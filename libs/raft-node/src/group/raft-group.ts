@@ -2,7 +2,7 @@ import type { InternalToken } from "@hearth/auth";
 import { membersOf, nameOf } from "@hearth/raft";
 import { UnavailableError } from "@hearth/errors";
 import { RaftTransportService } from "@hearth/proto/hearth/raft/v1";
-import { implement, type ClientTls, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
+import { implement, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { TaskGroup, untilAborted, type Clock, type Random } from "@hearth/runtime";
 import {
   createServer,
@@ -11,6 +11,7 @@ import {
   HealthStatus,
   listenProblem,
   type HearthServer,
+  type MutualTls,
   serverTls,
 } from "@hearth/server";
 import type { Logger } from "@hearth/telemetry";
@@ -75,7 +76,7 @@ export interface RaftGroupDeps<Result> extends StorageDeps {
 export interface RaftGroupSettings extends RaftLogSettings {
   /** The address on which this node listens for peers, or undefined if it runs alone. */
   readonly listen: { readonly host: string; readonly port: number } | undefined;
-  readonly tls: ClientTls | undefined;
+  readonly tls: MutualTls | undefined;
   /** Interval between checks of the members' states. Default: 5 s. */
   readonly checkEveryMs?: number | undefined;
 }

@@ -19,4 +19,3 @@ export {
   type QueueLimits,
   type RaftTransportSettings,
 } from "./transport-settings.ts";
-export { readPeerTls } from "./transport-tls.ts";

@@ -1,9 +1,8 @@
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
-import { serverTls, type TlsPaths } from "@hearth/server";
+import { readTlsFiles, serverTls, type TlsPaths } from "@hearth/server";
 import { ManualClock } from "@hearth/testing";
-import { readPeerTls } from "../../src/transport/transport-tls.ts";
 import { listen } from "./support/listening-node.ts";
 import { heartbeat } from "./support/samples.ts";
 import { sender } from "./support/sending-node.ts";
@@ -11,6 +10,7 @@ import { sender } from "./support/sending-node.ts";
 const folder = join(import.meta.dirname, "certificates");
 const NODE = pathsOf("node");
 const STRANGER = pathsOf("stranger");
+const readPeerTls = (paths: TlsPaths) => readTlsFiles(paths, "-metastore.raft.tls");
 function pathsOf(name: string): TlsPaths {
   return {
     caPath: join(folder, "ca.crt"),

@@ -213,7 +213,7 @@ export class ServicePool implements Transport, AsyncDisposable {
     const settings = {
       ...this.#settings,
       origin: `${tls ? "https" : "http"}://${host}:${port}`,
-      ...(tls && { tls: { ...tls, serverName: tls.serverName ?? hostName } }),
+      hostName,
     };
     return new HealthCheckedTransport(id, {
       ...this.#deps,

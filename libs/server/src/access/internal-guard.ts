@@ -16,13 +16,14 @@ const STREAMING = /^application\/(?:connect\+|grpc)/iu;
  * Returns a handler that responds with 401, and returns true, unless a request has the internal
  * token. It runs before any routing, so it covers every path and protocol of the port.
  *
- * @param hasMutualTls - if true, the handshake has already shown that the caller is one of us.
+ * @param hasMutualTls - if true, the token is required exactly if this process has a shared secret.
+ *   Without one, the handshake has checked the caller's name.
  */
 export function internalGuard(
   token: InternalToken | undefined,
   hasMutualTls: boolean,
 ): (request: IncomingMessage, response: ServerResponse) => boolean {
-  if (!token?.isRequired || hasMutualTls) return () => false;
+  if (!token || !(hasMutualTls ? token.current !== undefined : token.isRequired)) return () => false;
   return (request, response) => {
     const sent = request.headers[INTERNAL_TOKEN_HEADER];
     if (typeof sent !== "string" || !token.accepts(sent)) {

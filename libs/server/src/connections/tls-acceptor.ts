@@ -8,6 +8,8 @@ import { protocolOf } from "./http2-preface.ts";
 /** Supplies the options for new connections. A reload replaces `current` with a new object. */
 export interface TlsSource {
   readonly current: TlsOptions;
+  /** Decides whether a client that has passed the handshake may stay. By default, all may. */
+  readonly admits?: ((socket: TLSSocket) => boolean) | undefined;
 }
 
 /** Every TLS connection starts with a record of this type (RFC 8446, section 5.1). */
@@ -89,7 +91,7 @@ export class TlsAcceptor {
     const succeed = this.#pending.get(addressesOf(socket));
     // If certificates are optional, Node also lets a client with an invalid one through.
     const isImpostor = !socket.authorized && socket.getPeerX509Certificate() !== undefined;
-    if (succeed === undefined || isImpostor) {
+    if (succeed === undefined || isImpostor || this.#source.admits?.(socket) === false) {
       socket.destroy();
       return;
     }

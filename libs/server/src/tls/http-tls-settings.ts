@@ -71,7 +71,7 @@ export const httpTlsSettings = defineSettings(
       yaml: "server.http_tls_config.reload_period",
       default: "10s",
       min: "10ms",
-      doc: "How often to reread the certificate, the key and the certificate authorities.",
+      doc: "How often to reread the certificates, keys and certificate authorities of all ports, including those for mutual TLS.",
     }),
   },
   ({ certPath, keyPath, caPath, clientAuth, minVersion, cipherSuites }) => {

@@ -1,7 +1,4 @@
-import { defineSettings, setting, type SettingsOf } from "@hearth/config";
-import type { ClientTls } from "@hearth/rpc";
-
-import { readTlsFiles } from "./mutual-tls.ts";
+import { defineSettings, setting } from "@hearth/config";
 
 /**
  * The settings for mutual TLS between Hearth processes. Each process uses a single certificate,
@@ -34,6 +31,12 @@ export const internalTlsSettings = defineSettings(
       default: "",
       doc: "Name that the certificates of other parts must contain. Empty: the host name in their address or SRV record.",
     }),
+    allowedNames: setting.list({
+      flag: "server.grpc-tls-allowed-names",
+      yaml: "server.grpc_tls_config.allowed_names",
+      default: [],
+      doc: "DNS names or IP addresses, one of which a caller's certificate must have. In *.example.com, the star stands for one label. Empty: -server.grpc-tls-server-name. Without both, mutual TLS needs -auth.secret-file.",
+    }),
   },
   ({ caPath, certPath, keyPath }) =>
     new Set([caPath === "", certPath === "", keyPath === ""]).size === 1
@@ -42,20 +45,3 @@ export const internalTlsSettings = defineSettings(
           "-server.grpc-tls-ca-path, -server.grpc-tls-cert-path and -server.grpc-tls-key-path must be given together",
         ],
 );
-
-/**
- * Loads the certificates and the private key for mutual TLS between Hearth processes.
- *
- * @returns undefined if internal TLS is not configured.
- * @throws {FailedPreconditionError} if a file cannot be used. The error message names the setting
- *   that points to the file.
- */
-export async function readInternalTls(
-  settings: SettingsOf<typeof internalTlsSettings>,
-): Promise<ClientTls | undefined> {
-  if (settings.caPath === "") return undefined;
-  return {
-    ...(await readTlsFiles(settings, "-server.grpc-tls")),
-    serverName: settings.serverName || undefined,
-  };
-}

@@ -1,56 +1,96 @@
+/*
+ * An authority often issues certificates for a whole company, so its signature does not show that a
+ * caller is one of our processes. The caller's certificate must also have an allowed name.
+ */
+import type { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+
+import { shorten } from "@hearth/errors";
 import type { ClientTls } from "@hearth/rpc";
+import { type Clock, TokenBucket } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
 
 import type { TlsSource } from "../connections/tls-acceptor.ts";
-import { checkPems, readPem } from "./pem-files.ts";
+import type { Pems } from "./pem-files.ts";
 
-/**
- * The paths of the files needed for mutual TLS. The client and the server each present a
- * certificate, and accept the other side's certificate only if it was issued by a configured CA.
- */
-export interface TlsPaths {
-  /** PEM file with the trusted certificate authorities. */
-  readonly caPath: string;
-  /**
-   * The PEM file with this node's certificate. The certificate must be valid for both client and
-   * server authentication, and must contain the host name that peers use to reach this node.
-   */
-  readonly certPath: string;
-  /** PEM file with the unencrypted private key. */
-  readonly keyPath: string;
+/** The certificates with which a process both calls its peers and checks their calls. */
+export type MutualTls = ClientTls & Pick<TlsSource, "admits">;
+
+export interface PeerNames {
+  /** A caller needs one of these names. If there are none, the shared secret must identify it. */
+  readonly allowedNames: readonly string[];
+  /** The flag that sets `allowedNames`. */
+  readonly flag: string;
+  readonly serverName?: string | undefined;
 }
 
-/**
- * Reads and validates the CA, certificate and key files.
- *
- * @param flagPrefix - the prefix shared by the three path flags, such as `-server.grpc-tls`.
- * @throws {FailedPreconditionError} if a file is unusable. The message names the flag to fix.
- */
-export async function readTlsFiles(
-  { caPath, certPath, keyPath }: TlsPaths,
-  flagPrefix: string,
-): Promise<ClientTls> {
-  const ca = await readPem(`${flagPrefix}-ca-path`, caPath, "CERTIFICATE");
-  const cert = await readPem(`${flagPrefix}-cert-path`, certPath, "CERTIFICATE");
-  const key = await readPem(`${flagPrefix}-key-path`, keyPath, "PRIVATE KEY");
-  checkPems({ ca, cert, key }, flagPrefix);
-  return { ca, cert, key };
-}
+/** Refused callers retry many times per second, so the log gets only a sample. */
+const LOG_RATE = { ratePerSecond: 0.1, burst: 3 };
+/** A certificate for `*.example.com` may belong to anybody there, so it stands for no one name. */
+const EXACTLY = { subject: "never", wildcards: false, singleLabelSubdomains: true } as const;
 
-/**
- * Returns TLS options that make a server require a client certificate issued by one of the
- * configured CAs.
- */
-export function serverTls({ ca, cert, key }: ClientTls): TlsSource {
+/** Returns a view of `files` that follows their reloads, and that checks the names of callers. */
+export function mutualTls(
+  files: { readonly current: Pems },
+  { allowedNames, flag, serverName }: PeerNames,
+  { clock, logger }: { readonly clock: Pick<Clock, "monotonicMs">; readonly logger: Logger },
+): MutualTls {
+  const logBudget = new TokenBucket(LOG_RATE, clock);
   return {
-    current: {
-      ca: Buffer.from(ca),
-      cert: Buffer.from(cert),
-      key: Buffer.from(key),
-      requestCert: true,
-      rejectUnauthorized: true,
-      minVersion: "TLSv1.3",
-      // We need HTTP/2 for streams and HTTP/1.1 for all other calls.
-      ALPNProtocols: ["h2", "http/1.1"],
+    get ca() {
+      return files.current.ca;
+    },
+    get cert() {
+      return files.current.cert;
+    },
+    get key() {
+      return files.current.key;
+    },
+    serverName,
+    admits(socket) {
+      if (allowedNames.length === 0) return true;
+      const certificate = socket.getPeerX509Certificate();
+      if (certificate && allowedNames.some((name) => hasName(certificate, name))) return true;
+      if (logBudget.tryTake())
+        logger.warn(`refused a caller whose certificate has none of the names in ${flag}`, {
+          address: socket.remoteAddress,
+          names: shorten(certificate?.subjectAltName ?? ""),
+        });
+      return false;
     },
   };
+}
+
+/** Returns the TLS options of a port that requires a certificate from each caller. */
+export function serverTls(tls: MutualTls): TlsSource {
+  let built: ReturnType<typeof serverOptions> | undefined;
+  let builtFrom: Uint8Array | undefined;
+  return {
+    get current() {
+      // A reload that finds any change replaces all three buffers.
+      if (builtFrom !== tls.cert) built = undefined;
+      builtFrom = tls.cert;
+      return (built ??= serverOptions(tls));
+    },
+    admits: tls.admits,
+  };
+}
+
+function serverOptions({ ca, cert, key }: ClientTls): TlsSource["current"] {
+  return {
+    ca: Buffer.from(ca),
+    cert: Buffer.from(cert),
+    key: Buffer.from(key),
+    requestCert: true,
+    rejectUnauthorized: true,
+    minVersion: "TLSv1.3",
+    // We need HTTP/2 for streams and HTTP/1.1 for all other calls.
+    ALPNProtocols: ["h2", "http/1.1"],
+  };
+}
+
+function hasName(certificate: X509Certificate, name: string): boolean {
+  if (isIP(name) !== 0) return certificate.checkIP(name) !== undefined;
+  // For OpenSSL, a leading dot stands for any subdomain.
+  return certificate.checkHost(name.startsWith("*.") ? name.slice(1) : name, EXACTLY) !== undefined;
 }

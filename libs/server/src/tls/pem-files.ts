@@ -5,11 +5,42 @@ import { createSecureContext } from "node:tls";
 import { fileProblem } from "@hearth/config";
 import { FailedPreconditionError } from "@hearth/errors";
 
-export async function readPem(
-  flag: string,
-  path: string,
-  holds: "CERTIFICATE" | "PRIVATE KEY",
-): Promise<Buffer> {
+export interface TlsPaths {
+  /** The PEM file with the trusted certificate authorities, or an empty string for none. */
+  readonly caPath: string;
+  readonly certPath: string;
+  /** The PEM file with the unencrypted private key. */
+  readonly keyPath: string;
+}
+
+export interface Pems {
+  /** It is empty if there is no file with authorities, so that no client is trusted. */
+  readonly ca: Buffer;
+  readonly cert: Buffer;
+  readonly key: Buffer;
+}
+
+/**
+ * Reads and validates the CA, certificate and key files.
+ *
+ * @param flagPrefix - the prefix shared by the three path flags, such as `-server.grpc-tls`.
+ * @param known - is returned, without being checked again, if the files have the same content.
+ * @throws {FailedPreconditionError} if a file is unusable. The message names the flag to fix.
+ */
+export async function readTlsFiles(
+  { caPath, certPath, keyPath }: TlsPaths,
+  flagPrefix: string,
+  known?: Pems,
+): Promise<Pems> {
+  const cert = await readPem(`${flagPrefix}-cert-path`, certPath, "CERTIFICATE");
+  const key = await readPem(`${flagPrefix}-key-path`, keyPath, "PRIVATE KEY");
+  const ca = caPath === "" ? Buffer.alloc(0) : await readPem(`${flagPrefix}-ca-path`, caPath, "CERTIFICATE");
+  if (known?.ca.equals(ca) && known.cert.equals(cert) && known.key.equals(key)) return known;
+  checkPems({ ca, cert, key }, flagPrefix);
+  return { ca, cert, key };
+}
+
+async function readPem(flag: string, path: string, holds: "CERTIFICATE" | "PRIVATE KEY"): Promise<Buffer> {
   const pem = await readFile(path).catch((error: unknown) => {
     throw new FailedPreconditionError(fileProblem(flag, path, error), { cause: error });
   });
@@ -19,18 +50,9 @@ export async function readPem(
   return pem;
 }
 
-/**
- * Checks that TLS can work with these files.
- *
- * @param flagPrefix - the prefix shared by the path flags, such as `-server.grpc-tls`.
- * @throws {FailedPreconditionError} with a message that names the flag to fix.
- */
-export function checkPems(
-  { ca, cert, key }: { readonly ca?: Buffer; readonly cert: Buffer; readonly key: Buffer },
-  flagPrefix: string,
-): void {
+function checkPems({ ca, cert, key }: Pems, flagPrefix: string): void {
   // Node would silently skip a damaged authority.
-  if (ca) explain(`${flagPrefix}-ca-path contains a damaged certificate`, () => certificatesIn(ca));
+  explain(`${flagPrefix}-ca-path contains a damaged certificate`, () => certificatesIn(ca));
   const [own] = explain(`${flagPrefix}-cert-path contains a damaged certificate`, () => certificatesIn(cert));
   explain(`${flagPrefix}-cert-path and ${flagPrefix}-key-path must be a matching certificate and key`, () => {
     createSecureContext({ cert, key });

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { RaftMembershipService } from "@hearth/proto/hearth/raft/v1";
 import { undiciTransport, type ClientTls } from "@hearth/rpc";
+import { readTlsFiles, type TlsPaths } from "@hearth/server";
 
-import { readPeerTls } from "@hearth/raft-node";
 import { MetastoreGroup } from "../support/metastore-group.ts";
 
 const certificates = join(import.meta.dirname, "../../../../libs/raft-node/test/transport/certificates");
@@ -17,6 +17,7 @@ const pathsOf = (name: string): { caPath: string; certPath: string; keyPath: str
   certPath: join(certificates, `${name}.crt`),
   keyPath: join(certificates, `${name}.key`),
 });
+const readPeerTls = (paths: TlsPaths) => readTlsFiles(paths, "-tls");
 
 describe("a group that uses certificates", () => {
   let folder: string;

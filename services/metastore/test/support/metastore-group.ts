@@ -12,6 +12,7 @@ import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { RaftNodeService, type NodeInfo } from "@hearth/proto/raft_node";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { systemClock, systemRandom } from "@hearth/runtime";
+import { readTlsFiles } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 
 import { MetastoreService, metastoreSettings, type MetastoreSettings } from "../../src/index.ts";
@@ -136,8 +137,10 @@ export async function startMember(
 ): Promise<GroupMember> {
   const { name } = options;
   const settings = memberSettings(folder, options);
+  const { tlsCaPath: caPath, tlsCertPath: certPath, tlsKeyPath: keyPath } = settings;
   const registry = new MetricRegistry();
   const metastore = new MetastoreService(settings, {
+    peerTls: caPath === "" ? undefined : await readTlsFiles({ caPath, certPath, keyPath }, "-tls"),
     objectStore: bucket,
     clock: clockOfBlocks,
     random: systemRandom,

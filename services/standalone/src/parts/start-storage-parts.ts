@@ -41,7 +41,7 @@ export async function startMetastore(
   const metastore = new MetastoreService(context.settings.metastore, {
     ...context.shared,
     requestMetrics: context.requestMetrics,
-    tlsMetrics: context.tlsMetrics,
+    peerTls: await context.openMutualTls("raft"),
     internalToken: context.internalToken,
     connections: context.connections,
     ...deps,

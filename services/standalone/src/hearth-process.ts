@@ -38,10 +38,10 @@ import {
   adminListener,
   internalListener,
   publicListener,
-  requireKnownPeers,
   requireProtectedPorts,
   type Listener,
 } from "./listeners.ts";
+import { requireKnownPeers } from "./mutual-tls-settings.ts";
 import { planBudget, type Budget } from "./memory/budget.ts";
 import { readContainerLimits } from "./memory/container-limits.ts";
 import { startMemoryWatch } from "./memory/start-memory-watch.ts";

@@ -1,7 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 
-import { mutualTlsSettings, requireKnownPeers, requireProtectedPorts } from "./listeners.ts";
+import { requireProtectedPorts } from "./listeners.ts";
+import { mutualTlsSettings, requireKnownPeers } from "./mutual-tls-settings.ts";
 import { schemas } from "./settings.ts";
 
 const OFF = { file: "", secretFile: "", grpcCa: "", raftCa: "", metastoreHasPeers: false };

@@ -1,13 +1,6 @@
 /** Translates the settings of the server into those of its three ports. */
 import { FailedPreconditionError } from "@hearth/errors";
-import {
-  defaultLimits,
-  serverTls,
-  type ListenerSettings,
-  type ListenPlace,
-  type PeerNames,
-  type TlsPaths,
-} from "@hearth/server";
+import { defaultLimits, serverTls, type ListenerSettings, type ListenPlace } from "@hearth/server";
 import { maxCallMs } from "./call-limit.ts";
 import type { ProcessContext } from "./process-context.ts";
 import type { HearthSettings } from "./settings.ts";
@@ -79,45 +72,6 @@ export function requireProtectedPorts({
     `-auth.file is set, but anybody could act as any tenant on ${open.map(({ port }) => port).join(" and ")}: ` +
       `give all processes the same -auth.secret-file, which "openssl rand -hex 32" can fill, ` +
       `or turn on mutual TLS with ${open.map(({ tls }) => `${tls}-ca-path`).join(" and ")}`,
-  );
-}
-
-type PeerSettings = Pick<HearthSettings, "internalTls" | "metastore">;
-
-/** Returns the settings for mutual TLS on the internal port and on the Raft port. */
-export function mutualTlsSettings({
-  internalTls,
-  metastore,
-}: PeerSettings): Record<"grpc" | "raft", TlsPaths & PeerNames> {
-  const { serverName, allowedNames, certPath } = internalTls;
-  const names = allowedNames.length > 0 || serverName === "" ? allowedNames : [serverName];
-  const inherits = metastore.tlsAllowedNames.length === 0 && metastore.tlsCertPath === certPath;
-  return {
-    grpc: {
-      ...internalTls,
-      serverName: serverName || undefined,
-      allowedNames: names,
-      flag: "-server.grpc-tls-allowed-names",
-    },
-    raft: {
-      caPath: metastore.tlsCaPath,
-      certPath: metastore.tlsCertPath,
-      keyPath: metastore.tlsKeyPath,
-      allowedNames: inherits ? names : metastore.tlsAllowedNames,
-      flag: "-metastore.raft.tls-allowed-names",
-    },
-  };
-}
-
-/** @throws {FailedPreconditionError} if mutual TLS would admit any certificate of its authority. */
-export function requireKnownPeers(settings: PeerSettings & Pick<HearthSettings, "auth">): void {
-  const flags = Object.values(mutualTlsSettings(settings))
-    .filter(({ caPath, allowedNames }) => caPath !== "" && allowedNames.length === 0)
-    .map(({ flag }) => flag);
-  if (flags.length === 0 || settings.auth.secretFile !== "") return;
-  throw new FailedPreconditionError(
-    "mutual TLS is on, but anybody with a certificate from the same authority could act as any tenant: " +
-      `list the names of Hearth's certificates in ${flags.join(" and ")}, or give all processes the same -auth.secret-file`,
   );
 }
 

@@ -47,7 +47,7 @@ import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { type MemoryGuard, Threads } from "@hearth/worker-pool";
 import { maxCallMs } from "./call-limit.ts";
-import { mutualTlsSettings } from "./listeners.ts";
+import { mutualTlsSettings } from "./mutual-tls-settings.ts";
 import type { HearthSettings } from "./settings.ts";
 
 const THREAD_IDLE_MS = 60_000;

@@ -3,11 +3,11 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import { fileProblem } from "@hearth/config";
-import { CLIENT_VARIABLES } from "@hearth/config/command-line";
 import { Option } from "commander";
 import { UsageError } from "../command.ts";
 import type { Context } from "../define-command.ts";
 import { ServerApi, type Fetch, type ServerAddress } from "./server-api.ts";
+import { DEFAULT_URL, serverVariables } from "./server-variables.ts";
 
 export interface ServerFlags {
   readonly url?: string | undefined;
@@ -19,8 +19,6 @@ export interface ServerFlags {
   readonly certFile?: string;
   readonly keyFile?: string;
 }
-
-export const DEFAULT_URL = "http://localhost:4040";
 
 /** @param role - the role that the command needs. */
 export function serverOptions(role: string): Option[] {
@@ -52,14 +50,15 @@ export interface Connection {
  */
 export function openConnection(flags: ServerFlags, context: Context, ownCertPath?: string): Connection {
   const { host, resources } = context;
-  const url = flags.url ?? fromEnvironment("url", host.env) ?? DEFAULT_URL;
+  const variables = serverVariables(flags.url, host.env);
+  const { url, withheld } = variables;
   const parsed = URL.parse(url);
   if (!parsed || !/^https?:$/u.test(parsed.protocol))
     throw new UsageError(`the server's URL must start with http:// or https://: ${url}`);
   if (parsed.password !== "" || parsed.username !== "")
     throw new UsageError("the server's URL must not have credentials; set HEARTH_TOKEN instead");
-  const tenant = flags.tenant ?? flags.tenantId ?? fromEnvironment("tenant", host.env) ?? "";
-  const address = { url, tenant, token: readToken(flags, context) };
+  const tenant = flags.tenant ?? flags.tenantId ?? variables.tenant;
+  const address = { url, tenant, token: readToken(flags, variables.token, context), withheld };
   const trust = tlsOptions(flags, context, ownCertPath);
   // Loading the HTTP client takes as long as analyzing a small file, which needs none.
   let opening: Promise<Fetch> | undefined;
@@ -75,24 +74,14 @@ export function connect(flags: ServerFlags, role: string, context: Context): Ser
   });
 }
 
-export function fromEnvironment(
-  what: keyof typeof CLIENT_VARIABLES,
-  env: NodeJS.ProcessEnv,
-): string | undefined {
-  return CLIENT_VARIABLES[what].map((name) => env[name]).find(Boolean);
-}
-
 type Trust = Pick<
   ConnectionOptions,
   "ca" | "cert" | "key" | "allowPartialTrustChain" | "checkServerIdentity"
 >;
 
 /** Returns the token, or an empty string if none is given. */
-function readToken({ token, tokenFile }: ServerFlags, { host, pathOf }: Context): string {
-  const text =
-    tokenFile === undefined
-      ? (token ?? fromEnvironment("token", host.env) ?? "")
-      : read("--token-file", pathOf(tokenFile));
+function readToken({ token, tokenFile }: ServerFlags, variable: string, { pathOf }: Context): string {
+  const text = tokenFile === undefined ? (token ?? variable) : read("--token-file", pathOf(tokenFile));
   // The error for an invalid header would show the token.
   if (/[^!-~]/u.test(text.trim())) throw new UsageError("the token must be a single word");
   return text.trim();

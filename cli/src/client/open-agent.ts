@@ -7,5 +7,6 @@ export function openAgent(
   resources: AsyncDisposableStack,
 ): Fetch {
   const dispatcher = resources.adopt(new Agent({ connect }), (agent) => agent.destroy());
-  return (address, request) => fetch(address, { ...request, dispatcher });
+  // A redirect would take the client certificate, the tenant and the body to another server.
+  return (address, request) => fetch(address, { ...request, dispatcher, redirect: "manual" });
 }

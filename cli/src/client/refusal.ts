@@ -48,9 +48,11 @@ export function readRefusal(status: number, text: string): Refusal {
 /** Returns what to append to a refusal for the caller's token or tenant, or an empty string. */
 export function accessAdvice(
   { code, reason }: Refusal,
-  { role, token }: { role: string; token: string },
+  { role, token, withheld }: { role: string; token: string; withheld?: string | undefined },
 ): string {
   if (reason === "NO_TENANT") return "; give --tenant, or set HEARTH_TENANT";
+  if (code === "unauthenticated" && token === "" && withheld !== undefined)
+    return `; ${withheld} was not sent, because it is for another server: set HEARTH_URL and HEARTH_TOKEN together, or give --token-file`;
   if (code === "unauthenticated") return "; give a valid token in HEARTH_TOKEN, --token-file or --token";
   // A server without authentication denies some requests too, and no token would cure that.
   if (code !== "permission_denied" || token === "") return "";

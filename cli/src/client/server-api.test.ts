@@ -1,6 +1,10 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { expect, it } from "@jest/globals";
 
+import { openAgent } from "./open-agent.ts";
 import { ServerApi } from "./server-api.ts";
 
 const details = [{ debug: { domain: "hearth", reason: "NO_TENANT" } }];
@@ -28,3 +32,17 @@ it.each([
     await expect(call).rejects.toThrow(want);
   },
 );
+
+it("follows no redirect", async () => {
+  const paths: unknown[] = [];
+  await using server = createServer((request, response) => {
+    paths.push(request.url);
+    response.writeHead(307, { location: "/elsewhere" }).end();
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  await using resources = new AsyncDisposableStack();
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const api = new ServerApi({ url, tenant: "", token: "t" }, "read", openAgent({}, resources));
+  await expect(api.get("a", new AbortController().signal)).rejects.toThrow("redirects to /elsewhere");
+  expect(paths).toEqual(["/a"]);
+});

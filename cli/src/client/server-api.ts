@@ -8,7 +8,7 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from "@bufbuild/protobuf";
-import { FailedPreconditionError, isRetryable, UnavailableError } from "@hearth/errors";
+import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from "@hearth/errors";
 import type { ApiClient } from "@hearth/reports";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
@@ -21,6 +21,8 @@ export interface ServerAddress {
   readonly tenant: string;
   /** The token, or an empty string for a server without authentication. */
   readonly token: string;
+  /** The variable whose token is not sent, because it was set for another server. */
+  readonly withheld?: string | undefined;
 }
 
 /** How uploads wait for a server that is busy or restarting. */
@@ -97,7 +99,7 @@ export class ServerApi implements ApiClient {
     content: { body: string | Blob; type: string } | undefined,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const { url, tenant, token } = this.address;
+    const { url, tenant, token, withheld } = this.address;
     const headers = {
       // Without this parameter, the server hides labels with dots, such as `service.version`.
       accept: "*/*; allow-utf8-labelnames=true",
@@ -123,11 +125,17 @@ export class ServerApi implements ApiClient {
         : `check --url or HEARTH_URL${code && ` (${code})`}`;
       throw new UnavailableError(`cannot reach the server; ${advice}: url=${url}`, { cause: error });
     }
+    if (response.status >= 300 && response.status < 400) {
+      const target = shorten(response.headers.get("location") ?? "");
+      throw new FailedPreconditionError(
+        `the server redirects to ${target}; if you trust that server, name it in --url: url=${url}`,
+      );
+    }
     if (!response.ok) {
       const refusal = readRefusal(response.status, new TextDecoder().decode(bytes));
       throw hasTemporaryStatus(response)
         ? new UnavailableError(refusal.message)
-        : new RefusedError(refusal, accessAdvice(refusal, { role: this.#role, token }));
+        : new RefusedError(refusal, accessAdvice(refusal, { role: this.#role, token, withheld }));
     }
     const warning = response.headers.get("x-hearth-warning");
     if (warning) this.warnings.add(warning);

@@ -17,7 +17,7 @@ export type RecommendedCommand =
   | "rebuild-index"
   | "recover-metastore";
 
-/** The variables from which commands learn how to call a server. The first one that is set wins. */
+/** The variables that tell commands how to call a server. The first one that applies wins. */
 export const CLIENT_VARIABLES = {
   url: ["HEARTH_URL", "PROFILECLI_URL"],
   tenant: ["HEARTH_TENANT", "HEARTH_TENANT_ID", "PROFILECLI_TENANT_ID"],

@@ -3,13 +3,8 @@ import { resolve } from "node:path";
 import { FailedPreconditionError } from "@hearth/errors";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { Option } from "commander";
-import {
-  DEFAULT_URL,
-  fromEnvironment,
-  openConnection,
-  serverOptions,
-  type ServerFlags,
-} from "../../client/connection.ts";
+import { openConnection, serverOptions, type ServerFlags } from "../../client/connection.ts";
+import { DEFAULT_URL, urlVariable } from "../../client/server-variables.ts";
 import { EXIT, stopSignal } from "../../command.ts";
 import { defineCommand } from "../../define-command.ts";
 import { taskOf, type DeleteFlags } from "./delete-arguments.ts";
@@ -47,9 +42,11 @@ export const run = defineCommand<DeleteFlags & ServerFlags & { serverPid?: strin
   async run(_, flags, context) {
     const { host, terminal } = context;
     const task = taskOf(flags, userInfo().username);
-    const url = flags.url ?? (flags.serverPid === undefined ? fromEnvironment("url", host.env) : undefined);
+    const url = flags.url ?? (flags.serverPid === undefined ? urlVariable(host.env) : undefined);
     const found = url === undefined ? await findAddress(flags.serverPid, host) : { url };
-    const { address, fetch } = openConnection({ ...flags, url: found.url }, context, found.certPath);
+    // A URL from a variable must not count as one that the command line has chosen.
+    const chosen = url === undefined ? found.url : flags.url;
+    const { address, fetch } = openConnection({ ...flags, url: chosen }, context, found.certPath);
     const deps = {
       api: new DeletionApi(address, fetch),
       clock: systemClock,

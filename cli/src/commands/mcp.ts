@@ -8,7 +8,7 @@ import { serveStdio } from "@modelcontextprotocol/server/stdio";
 import { openConnection, serverOptions, type ServerFlags } from "../client/connection.ts";
 import { ServerApi } from "../client/server-api.ts";
 import { defineCommand } from "../define-command.ts";
-import { findFiles, readLocalFile } from "../sources/local-files.ts";
+import { readForAssistant } from "../sources/assistant-files.ts";
 
 export const run = defineCommand<ServerFlags>({
   description:
@@ -32,10 +32,8 @@ export const run = defineCommand<ServerFlags>({
             server: new Server(api, address, signal),
             nowMs: systemClock.nowMs(),
             async openFile(name, type) {
-              const paths = await findFiles(name, pathOf(name));
-              if (!paths) return undefined;
-              // Standard input carries the protocol, so it cannot be a profile.
-              const files = await Promise.all(paths.map((path) => readLocalFile(path, undefined)));
+              const files = await readForAssistant(name, pathOf(name));
+              if (!files) return undefined;
               for (const warning of files.flatMap(({ content }) => content.warnings))
                 api.warnings.add(warning);
               return new FileSource(name, files, type);

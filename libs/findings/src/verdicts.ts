@@ -60,3 +60,13 @@ export function isCodeChange(finding: Judged): boolean {
 export function isUndecided(finding: Judged): boolean {
   return meaningOf(finding).code === "unknown";
 }
+
+/** Puts a name from a profile into a sentence, between backticks that the name cannot end. */
+export function inBackticks(name: string): string {
+  return `\`${name.replaceAll("`", "'")}\``;
+}
+
+/** Puts a version or the like into a sentence. Only a plain word needs no backticks. */
+export function asWord(name: string): string {
+  return /^[\w.+:/@-]{1,64}$/u.test(name) ? name : inBackticks(name);
+}

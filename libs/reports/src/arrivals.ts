@@ -9,9 +9,9 @@ import { plural } from "@hearth/wording/numbers";
 import { formatAgo, formatClock } from "@hearth/wording/times";
 
 import { describePeriod } from "./period.ts";
-import { paragraph, table, text, value, type Block, type Paragraph, type Report } from "./report.ts";
+import { message, paragraph, table, text, value, type Block, type Paragraph, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
-import { NoDataError, quote, suggest } from "./sources/no-data.ts";
+import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
 
 const MAX_PROBLEMS = 5;
 const HOUR_MS = 3_600_000;
@@ -76,7 +76,7 @@ export function summarizeArrivals(arrivals: Arrivals): Block {
       )} ${outcome}`,
   );
   const period = describePeriod({ fromMs: Number(nowMs) - HOUR_MS, toMs: Number(nowMs) });
-  const problem = arrivalsProblem(arrivals);
+  const problem = arrivalsProblem(arrivals, quoteIfOdd);
   return {
     ...paragraph(
       `From ${period}: ${outcomes.join(", ") || "nothing arrived"}.`,
@@ -89,12 +89,15 @@ export function summarizeArrivals(arrivals: Arrivals): Block {
 /** Describes one push, with the remedy if something was wrong with it. */
 export function describeArrival(arrival: Arrival): Paragraph {
   const { timeMs, serviceName, profileCount, format, problem, remedy, warnings = [] } = arrival;
-  const what = `${plural(Number(profileCount), "profile")} ${outcomeOf(arrival)}${format ? ` (${format})` : ""}`;
+  const what = `${plural(Number(profileCount), "profile")} ${outcomeOf(arrival)}${format ? ` (${quoteIfOdd(format)})` : ""}`;
   const sentences = [problem, remedy, ...warnings].flatMap((each) =>
     each ? each.replace(/^./u, (first) => first.toUpperCase()).replace(/\.?$/u, ".") : [],
   );
   return {
-    ...paragraph(sentences.join(" "), isAccepted(arrival) ? "quiet" : "more"),
+    ...paragraph(
+      sentences.length > 0 ? message(sentences.join(" ")) : "",
+      isAccepted(arrival) ? "quiet" : "more",
+    ),
     headline: text`${formatClock(Number(timeMs), true)} ${serviceName ? value(serviceName) : "unknown service"}: ${what}.`,
   };
 }

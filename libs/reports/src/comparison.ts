@@ -1,4 +1,3 @@
-import { InvalidArgumentError } from "@hearth/errors";
 import type { Comparison } from "@hearth/findings";
 import { changedCalls } from "@hearth/wording/changed-calls";
 import { sidesOfRelease } from "@hearth/wording/events";
@@ -12,7 +11,7 @@ import { fetchFleet } from "./fleet.ts";
 import { describePeriod } from "./period.ts";
 import { callPair, location, paragraph, sentence, table, text, type Block, type Report } from "./report.ts";
 import { times, type Server } from "./server.ts";
-import { NoDataError, quote, suggest } from "./sources/no-data.ts";
+import { NoDataError, QuestionError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
 
@@ -21,7 +20,7 @@ const MAX_COMPARED_ROWS = 200;
 /**
  * Compares two sources.
  *
- * @throws {InvalidArgumentError} if the sides measure different things.
+ * @throws {QuestionError} if the sides measure different things.
  */
 export function reportComparison({ a, b }: Sides<Source>, limit: number): Promise<Report> {
   return a instanceof ServerSource && b instanceof ServerSource
@@ -67,7 +66,7 @@ export async function sidesOfVersion(
   const { range } = selection;
   const { selector, type } = await ServerSource.open(server, selection);
   const { service: serviceName, filters } = splitSelector(selector);
-  if (serviceName === "") throw new InvalidArgumentError("releases belong to a service, so name one");
+  if (serviceName === "") throw new QuestionError("releases belong to a service, so name one");
   const { releases } = (await fetchFleet(server, { range, type: type.id, serviceName })).services[0]!;
   const release =
     releases.findLast((each) => each.version === version) ??
@@ -102,7 +101,9 @@ function describeTotals({ finding, totalChange, loadChange, sameWorkChange }: Co
 
 async function compareOnServer({ a, b }: Sides<ServerSource>): Promise<Comparison> {
   if (a.type.id !== b.type.id)
-    throw new InvalidArgumentError(`the sides have different profile types: a=${a.type.id} b=${b.type.id}`);
+    throw new QuestionError(
+      `the sides have different profile types: a=${quoteIfOdd(a.type.id)} b=${quoteIfOdd(b.type.id)}`,
+    );
   return await a.server.analysis("compareProfiles", {
     profileTypeId: a.type.id,
     a: { labelSelector: a.selector, ...times(a.range) },

@@ -6,8 +6,9 @@ import type { TimeRange } from "@hearth/wording/time-range";
 
 import { paragraph, type Block } from "./report.ts";
 import { times, type Server } from "./server.ts";
+import { quote } from "./sources/no-data.ts";
 import { noProfiles, withMatchers } from "./sources/server-source.ts";
-import { chooseType } from "./sources/type-names.ts";
+import { chooseType, reportedType } from "./sources/type-names.ts";
 
 export interface FleetQuery {
   readonly range: TimeRange;
@@ -56,7 +57,7 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
   const ids = [...new Set(known.flatMap(([, own]) => own))];
   const list = (profileTypeId: string) =>
     server.analysis("listChanges", { profileTypeId, labelSelector, serviceName, ...times(range) });
-  const chosen = query.type && chooseType(query.type, ids, serviceName || "the server");
+  const chosen = query.type && chooseType(query.type, ids, serviceName ? quote(serviceName) : "the server");
   const [reports, heaps] = await Promise.all([
     Promise.all((chosen ? ids.filter((id) => isEquivalentType(id, chosen)) : [""]).map(list)),
     Promise.all(ids.filter((id) => !chosen && profileType(id).name === "Live heap").map(list)),
@@ -92,7 +93,7 @@ export function isCurrentRegression({ finding, isOver }: ChangeEvent): boolean {
 }
 
 export function typeOf({ profileTypeId = "" }: { readonly profileTypeId?: string }): ProfileType {
-  return profileType(profileTypeId);
+  return reportedType(profileTypeId);
 }
 
 export function pendingNote({ pendingChecks }: Fleet): Block[] {

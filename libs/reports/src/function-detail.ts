@@ -7,7 +7,6 @@ import {
   type Graph,
   type VersionLines,
 } from "@hearth/analysis";
-import { InvalidArgumentError } from "@hearth/errors";
 import { formatShare, plural } from "@hearth/wording/numbers";
 import { formatTime } from "@hearth/wording/times";
 import { hasOnlyFirstLine, shortVersion } from "@hearth/wording/verdicts";
@@ -23,7 +22,7 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
-import { NoDataError, quote, suggest } from "./sources/no-data.ts";
+import { NoDataError, QuestionError, quote, suggest } from "./sources/no-data.ts";
 import { ServerSource } from "./sources/server-source.ts";
 import type { Source } from "./sources/source.ts";
 
@@ -43,7 +42,7 @@ const HISTORY_STEPS = 6;
  * Describes one function.
  *
  * @throws {NoDataError} if no function has the name.
- * @throws {InvalidArgumentError} if several have it.
+ * @throws {QuestionError} if several have it.
  */
 export async function reportFunction(source: Source, options: DetailOptions): Promise<Report> {
   const { found, total } = await findFunction(source, options.functionName);
@@ -94,7 +93,7 @@ export async function findFunction(
   const largest = (fitting.length > 0 ? fitting : functions).toSorted((a, b) => b.total - a.total);
   if (fitting.length > 1) {
     const names = largest.slice(0, 5).map(({ name }) => quote(name));
-    throw new InvalidArgumentError(
+    throw new QuestionError(
       `${fitting.length} functions match ${quote(wanted)}; choose one, such as ${names.join(" or ")}`,
     );
   }

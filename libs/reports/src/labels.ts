@@ -2,7 +2,7 @@ import { NO_VALUE } from "@hearth/wording/names";
 import { formatShare } from "@hearth/wording/numbers";
 
 import { paragraph, table, value, type Block, type Report, type Text } from "./report.ts";
-import { NoDataError, quote, suggest } from "./sources/no-data.ts";
+import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
 import type { LabelAmount, LabelBreakdown, Source } from "./sources/source.ts";
 
 /** The number of values that the overview shows for each label. */
@@ -37,7 +37,7 @@ function valueTable({ type }: Source, { name, values, valueCount }: LabelBreakdo
     const amount = level === undefined ? type.formatTotal(total) : type.formatLevel(level);
     return { cells: [formatShare(share), amount, nameOf(each)], share };
   });
-  return table("value", [">Share", `>${type.name}`, name], rows, valueCount);
+  return table("value", [">Share", `>${type.name}`, quoteIfOdd(name)], rows, valueCount);
 }
 
 function overview(labels: readonly LabelBreakdown[], limit: number): Block {

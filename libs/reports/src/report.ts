@@ -53,18 +53,20 @@ export interface Row {
 
 /** A name that comes from a profile. A value is a service, a label, a version or the like. */
 export interface Name {
-  readonly kind: "function" | "value" | "location";
+  readonly kind: "function" | "value" | "location" | "message";
   readonly text: string;
 }
 
 export type Text = string | Name | readonly Text[];
 
-/** Says how to write each kind of text. The functions get printable text. */
-export type Style = Readonly<Record<Name["kind"] | "words", (text: string) => string>>;
+type Write = (text: string) => string;
+
+/** Says how to write each kind of text, which is printable. By default, a message is words. */
+export type Style = Readonly<Record<Exclude<Name["kind"], "message"> | "words", Write> & { message?: Write }>;
 
 export function spell(content: Text, style: Style): string {
   if (typeof content === "string") return style.words(typeable(printable(content)));
-  if ("kind" in content) return style[content.kind](printable(content.text));
+  if ("kind" in content) return (style[content.kind] ?? style.words)(printable(content.text));
   return content.map((part) => spell(part, style)).join("");
 }
 
@@ -79,6 +81,11 @@ export function code(functionName: string): Name {
 
 export function value(name: string): Name {
   return { kind: "value", text: name };
+}
+
+/** Marks a sentence from elsewhere, such as the server, which may have names anywhere in it. */
+export function message(words: string): Name {
+  return { kind: "message", text: words };
 }
 
 /** Returns a source position such as `shop/sku.go:42`, or no text if the profiles have none. */

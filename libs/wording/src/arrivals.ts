@@ -27,13 +27,16 @@ export function recentRejections({ arrivals = [], nowMs }: Arrivals): Arrival[] 
 }
 
 /** Describes the worst problem with the tenant's profiles, if there is any. */
-export function arrivalsProblem(arrivals: Arrivals): string | undefined {
+export function arrivalsProblem(
+  arrivals: Arrivals,
+  quote = (name: string): string => name,
+): string | undefined {
   if (arrivals.missingDistributors?.length)
     return `${plural(arrivals.missingDistributors.length, "distributor")} did not respond`;
   const rejected = recentRejections(arrivals);
   const [name, ...others] = new Set(rejected.map(({ serviceName }) => serviceName));
   if (rejected.length === 0) return undefined;
-  return `Some profiles ${name && others.length === 0 ? `of ${name} ` : ""}were rejected`;
+  return `Some profiles ${name && others.length === 0 ? `of ${quote(name)} ` : ""}were rejected`;
 }
 
 /** Applies an update from the stream, which lists only new and changed arrivals and services. */

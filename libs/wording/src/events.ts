@@ -1,5 +1,5 @@
 import type { ChangeEvent, Release, ServiceChanges } from "@hearth/findings";
-import { isCodeChange, isUndecided } from "@hearth/findings/verdicts";
+import { asWord, isCodeChange, isUndecided } from "@hearth/findings/verdicts";
 
 import type { Params } from "./address.ts";
 import { equals, formatFilters, splitSelector } from "./filters.ts";
@@ -43,7 +43,7 @@ export function describeCoincidence({ finding, coincidingRelease }: ChangeEvent)
   const verdict = isUndecided(finding)
     ? "it is not known whether it is responsible"
     : "nothing points to it as the cause";
-  return `${shortVersion(coincidingRelease.version)} arrived at about the same time, but ${verdict}.`;
+  return `${asWord(shortVersion(coincidingRelease.version))} arrived at about the same time, but ${verdict}.`;
 }
 
 /** Returns the newest release in a range, unless an event on screen is newer or mentions it. */

@@ -1,3 +1,4 @@
+import { asWord, inBackticks } from "../verdicts.ts";
 import type { Finding, FindingCause } from "./finding.ts";
 
 export interface Subject {
@@ -20,11 +21,11 @@ const BYTE_UNITS = ["B", "kB", "MB", "GB", "TB"];
 export function summarize(finding: Omit<Finding, "summary">, subject: Subject, oldHeap = 0): string {
   const { verdict, change, causes, relatedName } = finding;
   const resource = resourceOf(subject.profileTypeId);
-  const first = `\`${causes[0]?.functionName}\``;
+  const first = inBackticks(causes[0]?.functionName ?? "");
   if (verdict === "leak") {
     const held =
       resource === "memory" ? `Memory held by ${first}` : `The number of ${resource} under ${first}`;
-    const since = subject.version ? ` since ${subject.version}` : "";
+    const since = subject.version ? ` since ${asWord(subject.version)}` : "";
     // The growth may be that of a caller of the named function, so it gets a sentence of its own.
     const amount = resource === "memory" ? bytes : count;
     return (
@@ -42,15 +43,15 @@ export function summarize(finding: Omit<Finding, "summary">, subject: Subject, o
     );
     const range = `${Math.round(100 * Math.min(low!, high!))}–${percent(Math.max(low!, high!))}`;
     return (
-      `${subject.version ? `${subject.version} needs` : "The same work now needs"} about ${percent(change)} ` +
+      `${subject.version ? `${asWord(subject.version)} needs` : "The same work now needs"} about ${percent(change)} ` +
       `${change > 0 ? "more" : "less"} ${resource}${subject.version ? " for the same work" : ""} ` +
       `(likely ${range}). ${placeOf(causes[0]!, change)}`
     );
   }
   if (verdict === "mix")
-    return `Everything under \`${relatedName}\` grew together. It probably ran more often.`;
+    return `Everything under ${inBackticks(relatedName)} grew together. It probably ran more often.`;
   if (verdict === "moved")
-    return `Cost moved from \`${relatedName}\` to ${first}; the sum is about the same.`;
+    return `Cost moved from ${inBackticks(relatedName)} to ${first}; the sum is about the same.`;
   if (verdict === "unclear") return "Cannot tell: too much changed to separate load from code.";
   if (verdict === "uniform") {
     const [traffic, machines] = subject.totalChange > 0 ? ["more", "slower"] : ["less", "faster"];
@@ -69,7 +70,7 @@ export function summarize(finding: Omit<Finding, "summary">, subject: Subject, o
 
 function placeOf({ functionName, callee, change }: FindingCause, total: number): string {
   const part = change / total >= 0.5 ? "Most of it" : "The clearest part";
-  return `${part} is in \`${functionName}\`${callee === "" ? "" : `, calling \`${callee}\``}.`;
+  return `${part} is in ${inBackticks(functionName)}${callee === "" ? "" : `, calling ${inBackticks(callee)}`}.`;
 }
 
 function resourceOf(profileTypeId: string): string {
@@ -78,7 +79,8 @@ function resourceOf(profileTypeId: string): string {
   if (unit === "bytes") return "memory";
   if (unit.endsWith("seconds")) return "time";
   if (sampleType.startsWith("goroutine")) return "goroutines";
-  return /objects|live/u.test(sampleType) ? "objects" : sampleType.replaceAll("_", " ") || "samples";
+  if (/objects|live/u.test(sampleType)) return "objects";
+  return /^\w{1,40}$/u.test(sampleType) ? sampleType.replaceAll("_", " ") : "samples";
 }
 
 function moved(change: number): string {

@@ -1,16 +1,19 @@
-import { omittedRows, spell, type Block, type Report, type Style } from "../index.ts";
+import { message, omittedRows, spell, type Block, type Report, type Style } from "../report.ts";
 
 /** A result becomes part of an assistant's context, where every byte has a price. */
 export const MAX_RESULT_BYTES = 4000;
 
 const MAX_NAME_LENGTH = 120;
-const MAX_WORDS_LENGTH = 600;
+const MAX_MESSAGE_LENGTH = 600;
+const MAX_WORDS_BYTES = 1000;
+const MAX_WARNING_LENGTH = 250;
 const MAX_LINK_BYTES = 800;
 const MAX_WARNINGS = 2;
 
 /** Names are untrusted, so they are quoted and cannot end their quotes. */
 const STYLE: Style = {
-  words: (words) => elided(words, MAX_WORDS_LENGTH),
+  words: (words) => cut(words, MAX_WORDS_BYTES),
+  message: (words) => JSON.stringify(elided(words, MAX_MESSAGE_LENGTH)),
   function: (name) => `\`${elided(name, MAX_NAME_LENGTH).replaceAll("`", "'")}\``,
   value: (name) => JSON.stringify(elided(name, MAX_NAME_LENGTH)),
   location: (path) => JSON.stringify(elided(path, MAX_NAME_LENGTH)),
@@ -24,7 +27,9 @@ export function plainText(
   const end = [
     ...[...warnings]
       .slice(0, MAX_WARNINGS)
-      .map((warning) => cut(`Warning: ${spell(warning, STYLE)}`, MAX_WORDS_LENGTH)),
+      .map((warning) =>
+        cut(`Warning: ${spell(message(elided(warning, MAX_WARNING_LENGTH)), STYLE)}`, MAX_WORDS_BYTES),
+      ),
     // A link with a huge name in it still leads to the right page without its parameters.
     ...(link === undefined
       ? []
@@ -67,7 +72,18 @@ function cut(text: string, maxBytes: number): string {
   if (sizeOf(text) <= maxBytes) return text;
   const mark = "… (cut)";
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(maxBytes - sizeOf(mark)));
-  return text.slice(0, read) + mark;
+  return withoutOpenQuote(text.slice(0, read)) + mark;
+}
+
+/** A quote that stayed open would pair with the next one, and leave that one's name outside. */
+function withoutOpenQuote(text: string): string {
+  let start: number | undefined;
+  for (let at = 0; at < text.length; at++) {
+    if (start === undefined) start = text[at] === '"' || text[at] === "`" ? at : undefined;
+    else if (text[at] === text[start]) start = undefined;
+    else if (text[at] === "\\" && text[start] === '"') at++;
+  }
+  return text.slice(0, start);
 }
 
 function sizeOf(text: string): number {

@@ -1,9 +1,8 @@
 import { joinRuns, withPathsOf, type Run } from "@hearth/analysis";
-import { InvalidArgumentError } from "@hearth/errors";
 import { compareProfiles, type Comparison } from "@hearth/findings";
 
 import { totalOf } from "../sources/file-source.ts";
-import { quote } from "../sources/no-data.ts";
+import { QuestionError, quote, quoteIfOdd } from "../sources/no-data.ts";
 import type { Sides, Source } from "../sources/source.ts";
 
 /**
@@ -32,11 +31,11 @@ export function compareRuns(
   );
 }
 
-/** @throws {InvalidArgumentError} if the values of the sides have different units. */
+/** @throws {QuestionError} if the values of the sides have different units. */
 export function commonType({ a, b }: Sides<Source>): string {
   if (a.type.unit === b.type.unit) return a.type.id;
-  throw new InvalidArgumentError(
-    `cannot compare ${a.type.unit} in ${quote(a.name)} with ${b.type.unit} in ${quote(b.name)}`,
+  throw new QuestionError(
+    `cannot compare ${quoteIfOdd(a.type.unit)} in ${quote(a.name)} with ${quoteIfOdd(b.type.unit)} in ${quote(b.name)}`,
   );
 }
 

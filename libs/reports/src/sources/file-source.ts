@@ -15,12 +15,12 @@ import type { TypedCallTree } from "@hearth/formats";
 import type { FileContent } from "@hearth/formats/local-file";
 import { typesOfFile } from "@hearth/wording/file-types";
 import { plural, type Format } from "@hearth/wording/numbers";
-import { profileType, type ProfileType } from "@hearth/wording/profile-types";
+import type { ProfileType } from "@hearth/wording/profile-types";
 
 import { text, value, type Text } from "../report.ts";
 import { quote } from "./no-data.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
-import { chooseType } from "./type-names.ts";
+import { chooseType, reportedType } from "./type-names.ts";
 
 export interface LocalFile {
   readonly path: string;
@@ -49,7 +49,7 @@ export class FileSource implements Source {
   constructor(name: string, files: readonly LocalFile[], wantedType?: string) {
     this.name = name;
     this.files = files;
-    this.type = profileType(pick(files[0]!, wantedType).id);
+    this.type = reportedType(pick(files[0]!, wantedType).id);
     this.format = this.type.formatTotal;
     this.gaps = files.flatMap(({ path, content }) => content.losses.map((warning) => `${path}: ${warning}`));
     this.#runs = files.map((file) => pick(file, this.type.id).run);

@@ -1,7 +1,15 @@
-import { closest, NotFoundError, shorten } from "@hearth/errors";
+import { closest, InvalidArgumentError, NotFoundError, shorten } from "@hearth/errors";
+
+/*
+ * Assistants read the messages of these errors as our own words. Every name in one must therefore
+ * go through `quote`.
+ */
 
 /** The question was valid, but there are no samples that could answer it. */
 export class NoDataError extends NotFoundError {}
+
+/** The question has to be put in another way. */
+export class QuestionError extends InvalidArgumentError {}
 
 const MAX_SUGGESTIONS = 5;
 /** Long names are not compared, because the time grows with the square of the length. */
@@ -24,8 +32,14 @@ export function suggest(wanted: string, names: readonly string[]): string {
   return `; there ${names.length > 1 ? "are" : "is"} ${quoted(names, ", ")}${more}`;
 }
 
+/** Puts a name between quotes that it cannot end. It cannot open a pair of backticks either. */
 export function quote(name: string): string {
-  return `"${shorten(name)}"`;
+  return JSON.stringify(shorten(name)).replaceAll("`", String.raw`\u0060`);
+}
+
+/** Quotes a name unless it is a single plain word, as the names of types and labels usually are. */
+export function quoteIfOdd(name: string): string {
+  return /^[\w.:/-]{1,100}$/u.test(name) ? name : quote(name);
 }
 
 function quoted(names: readonly string[], separator: string): string {

@@ -10,13 +10,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import type { Params } from "@hearth/wording/address";
 import { equals, formatFilters, splitSelector } from "@hearth/wording/filters";
 import type { Format } from "@hearth/wording/numbers";
-import {
-  isEquivalentType,
-  profileType,
-  sortTypeIds,
-  typeParam,
-  type ProfileType,
-} from "@hearth/wording/profile-types";
+import { isEquivalentType, sortTypeIds, typeParam, type ProfileType } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
 
 import { describePeriod } from "../period.ts";
@@ -24,7 +18,7 @@ import { text, value, type Text } from "../report.ts";
 import { closedTimes, times, type Server } from "../server.ts";
 import { NoDataError, quote, suggest } from "./no-data.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
-import { chooseType } from "./type-names.ts";
+import { chooseType, reportedType } from "./type-names.ts";
 
 export interface Selection {
   /** A service, a selector, or a service with matchers: `checkout{region="eu"}`. */
@@ -71,7 +65,7 @@ export class ServerSource implements Source {
     this.name = name;
     this.selector = selectorFor(name);
     this.range = range;
-    this.type = profileType(usage.profileTypeId);
+    this.type = reportedType(usage.profileTypeId);
     this.usage = usage;
     this.format = (amount) => this.type.formatLevel((amount / usage.total) * usage.level);
   }

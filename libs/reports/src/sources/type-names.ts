@@ -1,6 +1,6 @@
-import { isEquivalentType, sortTypeIds } from "@hearth/wording/profile-types";
+import { isEquivalentType, profileType, sortTypeIds, type ProfileType } from "@hearth/wording/profile-types";
 
-import { NoDataError, quote } from "./no-data.ts";
+import { NoDataError, quote, quoteIfOdd } from "./no-data.ts";
 
 /** Short names for the profile types that every SDK calls something else. */
 const SHORT_NAMES: Readonly<Record<string, RegExp>> = {
@@ -36,6 +36,12 @@ export function chooseType(wanted: string, typeIds: readonly string[], owner: st
   );
 }
 
+/** Describes a type for a report. Its sender chooses its name, so an odd one is quoted. */
+export function reportedType(id: string): ProfileType {
+  const type = profileType(id);
+  return /^[\w-]{1,30}(?: [\w-]{1,30}){0,4}$/u.test(type.name) ? type : { ...type, name: quote(type.name) };
+}
+
 /**
  * Returns the shortest name of each type that {@link chooseType} accepts for it. A very long list
  * ends with the number of types that are left out.
@@ -45,10 +51,10 @@ export function nameTypes(typeIds: readonly string[]): string[] {
   const short = TYPE_NAMES.map((name) => ({ name, id: findType(name, sorted) }));
   const names = sorted.slice(0, MAX_NAMED_TYPES).map((id) => {
     const [kind = "", sampleType = ""] = id.split(":");
-    return (
+    return quoteIfOdd(
       short.find((each) => each.id === id)?.name ??
-      [sampleType, `${kind}:${sampleType}`].find((name) => findType(name, sorted) === id) ??
-      id
+        [sampleType, `${kind}:${sampleType}`].find((name) => findType(name, sorted) === id) ??
+        id,
     );
   });
   return sorted.length > names.length ? [...names, `and ${sorted.length - names.length} more`] : names;

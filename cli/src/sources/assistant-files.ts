@@ -1,0 +1,43 @@
+/*
+ * An assistant can name any path, and names in profiles can talk it into doing so. It must learn
+ * nothing about the content of a file that is not a profile.
+ */
+import { realpath } from "node:fs/promises";
+import { FORMATS, formatNamed } from "@hearth/formats/table";
+import { NoDataError, QuestionError, quote, type LocalFile } from "@hearth/reports";
+import { UsageError } from "../command.ts";
+import { findFiles, readLocalFile } from "./local-files.ts";
+
+/** Reads the files that `findFiles` finds. Its errors and warnings quote none of their content. */
+export async function readForAssistant(name: string, path: string): Promise<LocalFile[] | undefined> {
+  const paths = await findFiles(name, path).catch((error: unknown) => {
+    throw error instanceof NoDataError ? new NoDataError(`the folder ${quote(name)} has no profiles`) : error;
+  });
+  return paths && (await Promise.all(paths.map(readProfile)));
+}
+
+async function readProfile(path: string): Promise<LocalFile> {
+  // A link could give any file the extension of a profile.
+  const realPath = await realpath(path).catch(() => path);
+  // Standard input carries the protocol, so it cannot be a profile.
+  const file = await readLocalFile(realPath, undefined).catch((error: unknown) => {
+    if (error instanceof UsageError) throw error;
+    // Parsers quote their input, in too many ways to filter.
+    return undefined;
+  });
+  if (!file || !isMeantAsProfile(file)) {
+    throw new QuestionError(
+      `the file ${quote(path)} is not a profile with samples; folded stacks count only if the name ends in .folded or .collapsed`,
+    );
+  }
+  const note = (warnings: readonly string[]): string[] =>
+    warnings.length > 0 ? [`${path} has defects, so some samples may be missing`] : [];
+  const { warnings, losses } = file.content;
+  return { ...file, path, content: { ...file.content, warnings: note(warnings), losses: note(losses) } };
+}
+
+/** Formats without a signature match other files by accident, as in the line `password 1234`. */
+function isMeantAsProfile({ path, content: { format } }: LocalFile): boolean {
+  const extension = path.replace(/\.gz$/u, "").split(".").at(-1)!;
+  return FORMATS[format].isDetected === "always" || formatNamed(extension) === format;
+}

@@ -264,7 +264,7 @@ describe("OIDC", () => {
     expect(setCookies.at(-1)).toMatch(
       /^hearth_session=[\w-]{1,300}; Max-Age=3600; HttpOnly; Secure; SameSite=Lax$/u,
     );
-    expect(lastAudit()).toMatch(/user:ann@example.com.*sign in.*subject=ann groups=devs.*success/u);
+    expect(lastAudit()).toMatch(/user:http:[^#]+#ann.*ann@example.com.*sign in.*groups=devs.*success/u);
     expect(await visitor.session()).toMatchObject({ type: "user", name: "ann@example.com", tenant: "shop" });
     await clock.advance(HOUR_MS);
     expect(await visitor.session()).toMatchObject({ type: "anonymous" });

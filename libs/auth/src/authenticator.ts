@@ -54,7 +54,7 @@ export class Authenticator {
     if (session.type === "token") return this.#identifyToken(session.sha256, "cookie");
     const { groups } = this.#deps.file.current;
     const grants = session.groups.flatMap((name) => groups.get(name) ?? []);
-    return { type: "user", name: session.name, sentAs: "cookie", grants };
+    return { type: "user", userId: session.userId, name: session.name, sentAs: "cookie", grants };
   }
 
   #identifyToken(sha256: string, sentAs: Identity["sentAs"]): Identity {

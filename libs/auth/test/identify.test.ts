@@ -75,7 +75,13 @@ describe("a session", () => {
 
   it("has one grant for each of a user's groups that the file knows", () => {
     const { auth, cookieOf, session } = setUp();
-    const cookie = cookieOf({ ...session, type: "user", name: "ann", groups: ["shop", "ads", "chess"] });
+    const cookie = cookieOf({
+      ...session,
+      type: "user",
+      userId: "i#1",
+      name: "ann",
+      groups: ["shop", "ads", "chess"],
+    });
     expect(auth.identify({ cookie }).grants.map(({ tenants }) => tenants)).toEqual([
       new Set(["shop"]),
       new Set(["ads"]),

@@ -45,10 +45,15 @@ export type ServiceRoles<S extends DescService = DescService> =
   | RequiredRole
   | { readonly [Name in keyof S["method"]]: RequiredRole | AuditedMethod<S["method"][Name]> };
 
-export interface AuditedMethod<Method extends Pick<DescMethod, "input"> = DescMethod> {
+export interface AuditedMethod<Method extends Pick<DescMethod, "input" | "output"> = DescMethod> {
   readonly role: RequiredRole;
-  /** Names the thing that a request is aimed at, for the audit log. */
-  target(request: MessageShape<Method["input"]>): string;
+  /**
+   * Tells the audit log what a call was aimed at. Describe what the handler understood, because a
+   * caller can pad or disguise the text that it sends.
+   *
+   * @param response - undefined if the call has failed.
+   */
+  target(request: MessageShape<Method["input"]>, response?: MessageShape<Method["output"]>): string;
 }
 
 export interface ServiceOptions<S extends DescService> extends Partial<

@@ -22,6 +22,8 @@ export interface Identity {
   readonly type: "token" | "user" | "anonymous";
   /** The name of the token or the user, or an empty string if it is unknown. */
   readonly name: string;
+  /** Identifies a user as `ISSUER#SUBJECT`. Unlike the name, they cannot choose or change it. */
+  readonly userId?: string;
   readonly sentAs: "bearer" | "basic" | "cookie" | "nothing";
   /** A user has one grant per group. A role applies only to the tenants of its own grant. */
   readonly grants: readonly Grant[];
@@ -33,8 +35,9 @@ export function covers({ tenants }: Grant, tenant: string): boolean {
   return tenants === "all" || tenants.has(tenant);
 }
 
-/** Names an identity in logs and records, such as `token:grafana` or `user:ann@example.com`. */
-export function identityName({ type, name }: Pick<Identity, "type" | "name">): string {
+/** Names an identity in logs and records, such as `token:grafana` or `user:ISSUER#SUBJECT`. */
+export function identityName({ type, name, userId }: Pick<Identity, "type" | "name" | "userId">): string {
   if (type === "anonymous") return type;
-  return name === "" ? "unknown" : `${type}:${name}`;
+  const id = type === "user" ? userId : name;
+  return id ? `${type}:${id}` : "unknown";
 }

@@ -7,9 +7,9 @@ import {
   type ServiceRegistration,
   tenantsKey,
   unknownFieldsOf,
+  type AuditedMethod,
 } from "@hearth/rpc";
 import { onlyReads } from "@hearth/server";
-import type { Role } from "@hearth/tenancy";
 
 import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
@@ -38,7 +38,7 @@ export function implementQueries<Service extends DescService, Frontend extends Q
   service: Service,
   frontend: Frontend,
   queries: { readonly [Name in keyof Service["method"]]: Query<Service["method"][Name], NoInfer<Frontend>> },
-  otherRoles: { readonly [Name in keyof Service["method"]]?: Role } = {},
+  otherRoles: { readonly [Name in keyof Service["method"]]?: AuditedMethod<Service["method"][Name]> } = {},
 ): ServiceRegistration {
   const handlers = Object.entries<Query<DescMethod, Frontend>>(queries).map(([name, query]) => [
     name,

@@ -71,7 +71,12 @@ export function queryServices(
         listFindings,
         refreshFindings,
       },
-      { refreshFindings: "edit" },
+      {
+        refreshFindings: {
+          role: "edit",
+          target: ({ profileTypeIds }) => [...new Set(profileTypeIds)].join(","),
+        },
+      },
     ),
   ];
 }

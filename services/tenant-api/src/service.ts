@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError, shorten } from "@hearth/errors";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
@@ -77,7 +77,11 @@ function drilldownServices(deps: TenantApiDeps): ServiceRegistration[] {
         roles: {
           listRecordingRules: "read",
           getRecordingRule: "read",
-          upsertRecordingRule: { role: "edit", target: ({ id, metricName }) => id || metricName },
+          upsertRecordingRule: {
+            role: "edit",
+            target: ({ id, metricName }, response) =>
+              `id=${shorten(response?.rule?.id ?? id)} metric=${shorten(response?.rule?.metricName ?? metricName)}`,
+          },
           deleteRecordingRule: { role: "edit", target: ({ id }) => id },
         },
       },
@@ -91,7 +95,7 @@ function drilldownServices(deps: TenantApiDeps): ServiceRegistration[] {
           get: "read",
           list: "read",
           diff: "read",
-          upload: { role: "edit", target: ({ name }) => name },
+          upload: { role: "edit", target: ({ name }, response) => response?.id ?? shorten(name) },
         },
         async jsonToBinary(json, tenant, signal, { name }) {
           if (name === "Upload") return pool.run("uploadToBinary", json, [], signal, tenant);

@@ -17,7 +17,8 @@ export interface AuditEvent {
 }
 
 const AUDITED_ROLES: ReadonlySet<RequiredRole> = new Set(["edit", "delete", "operate"]);
-const MAX_TARGET_LENGTH = 1000;
+/** This leaves room for the mark of a cut within the length that the log allows a field. */
+const MAX_TARGET_LENGTH = 8000;
 const LIMITED_RATE = { ratePerSecond: 1, burst: 60 };
 const ALLOWANCES_BYTES = 2 ** 20;
 
@@ -96,6 +97,8 @@ function fieldsOf(
   const forwardedFor = headers["x-forwarded-for"];
   return {
     identity: identity && identityName(identity),
+    // Users can often choose their name, so it is only an aid for the reader.
+    ...(identity?.type === "user" && identity.name !== "" && { name: identity.name }),
     address: remoteAddress,
     // Any client can set this header, so it is no substitute for the address.
     ...(forwardedFor !== undefined && { forwardedFor: shorten(maskTokens(String(forwardedFor))) }),
@@ -103,7 +106,13 @@ function fieldsOf(
       maskTokens((caller.tenants.length > 0 ? caller.tenants : caller.namedTenants).join("|")),
     ),
     action,
-    ...(target && { target: maskTokens(target.slice(0, MAX_TARGET_LENGTH)) }),
+    ...(target && { target: cutTarget(target) }),
     outcome,
   };
+}
+
+function cutTarget(target: string): string {
+  const masked = maskTokens(target);
+  if (masked.length <= MAX_TARGET_LENGTH) return masked;
+  return `${masked.slice(0, MAX_TARGET_LENGTH)}… (cut from ${target.length} characters)`;
 }

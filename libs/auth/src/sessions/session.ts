@@ -11,7 +11,12 @@ export const SESSION_COOKIE = "hearth_session";
 
 export type Session = { readonly expiresUnixMs: number } & (
   | { readonly type: "token"; readonly sha256: string }
-  | { readonly type: "user"; readonly name: string; readonly groups: readonly string[] }
+  | {
+      readonly type: "user";
+      readonly userId: string;
+      readonly name: string;
+      readonly groups: readonly string[];
+    }
 );
 
 /** Returns the value of the session cookie. */

@@ -1,5 +1,5 @@
 /** Enforces the roles that RPC services declare in `implement`. */
-import type { DescMethod } from "@bufbuild/protobuf";
+import type { DescMethod, Message } from "@bufbuild/protobuf";
 import { Code, type HandlerContext, type Interceptor } from "@connectrpc/connect";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { type Auth, isAudited } from "@hearth/auth";
@@ -59,14 +59,16 @@ export function auditInterceptor({ audit }: Auth, roles: CallRoles): Interceptor
     const declared = roles.get(request.method)!;
     if (!isAudited(declared.role)) return next(request);
     const action = methodPath(request.method);
-    const target = request.stream ? undefined : declared.target?.(request.message);
+    const targetOf = (response?: Message) =>
+      request.stream ? undefined : declared.target?.(request.message, response);
     const caller = request.contextValues.get(callerKey)!;
     try {
       const response = await next(request);
+      const target = targetOf(response.stream ? undefined : response.message);
       audit.record(caller, { action, target, outcome: "success" });
       return response;
     } catch (error) {
-      audit.record(caller, { action, target, outcome: codeToString(toConnectError(error).code) });
+      audit.record(caller, { action, target: targetOf(), outcome: codeToString(toConnectError(error).code) });
       throw error;
     }
   };

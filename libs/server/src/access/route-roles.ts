@@ -9,6 +9,7 @@ import { callerOf } from "./callers.ts";
 declare module "fastify" {
   interface FastifyContextConfig {
     readonly role?: RequiredRole;
+    readonly target?: FormTarget | undefined;
   }
   interface FastifyInstance {
     /** Everything that a client-facing listener serves. The list is complete once it listens. */
@@ -17,6 +18,9 @@ declare module "fastify" {
     readonly requireRole: (reply: FastifyReply, role: RequiredRole) => void;
   }
 }
+
+/** Tells the audit log what the handler makes of a form. The form itself may be padded. */
+type FormTarget = (form: URLSearchParams) => string;
 
 export interface DeclaredRoute {
   /** An HTTP method, or "RPC" for a call over Connect, gRPC or gRPC-Web. */
@@ -30,8 +34,11 @@ export interface DeclaredRoute {
 export const CHALLENGE = ["www-authenticate", 'Bearer realm="hearth"'] as const;
 
 /** Returns the options with which a route declares its role: `app.get(path, needs("read"), …)`. */
-export function needs(role: RequiredRole): { readonly config: { readonly role: RequiredRole } } {
-  return { config: { role } };
+export function needs(
+  role: RequiredRole,
+  target?: FormTarget,
+): { readonly config: { readonly role: RequiredRole; readonly target?: FormTarget } } {
+  return { config: { role, ...(target && { target }) } };
 }
 
 /**
@@ -68,7 +75,8 @@ export function guardRoutes(scope: FastifyInstance, auth: Auth | undefined, decl
 /** Wraps the handler, because Fastify's hooks miss requests whose client leaves early. */
 function audited(handler: RouteHandlerMethod, { audit }: Auth): RouteHandlerMethod {
   return async function auditedHandler(request, reply) {
-    const target = request.body instanceof URLSearchParams ? request.body.toString() : undefined;
+    const { body, routeOptions } = request;
+    const target = body instanceof URLSearchParams ? routeOptions.config.target?.(body) : undefined;
     let outcome = "failure";
     try {
       const result: unknown = await handler.call(this, request, reply);

@@ -1,6 +1,6 @@
 import { createClient, type Client, type Transport } from "@connectrpc/connect";
 import { toJson } from "@bufbuild/protobuf";
-import { Code, DomainError } from "@hearth/errors";
+import { Code, DomainError, shorten } from "@hearth/errors";
 import {
   CompactionAdminService,
   GetCompactionReportResponseSchema,
@@ -63,17 +63,13 @@ export async function registerCompactionRoutes(
         return sendPage(reply, renderCompactionPage(report, blocks, { hasForms: mayOperate(request) }));
       }),
     );
-    scope.post("/compaction", needs("operate"), (request, reply) => {
-      const form = formOf(request);
-      const givenUp = form.getAll(GIVE_UP);
-      const ids = form.getAll("release");
-      if (ids.length === 0 && givenUp.length === 0) {
+    scope.post("/compaction", needs("operate", describeChange), (request, reply) => {
+      const change = changeOf(formOf(request));
+      if (!change) {
         const reason = `no block named: set release to a block id or ${RELEASE_ALL}, or ${GIVE_UP} to a block id`;
         return refuse(request, reply, { code: Code.InvalidArgument, reason, back: BACK });
       }
       return orRefuse(request, reply, async () => {
-        const blocks = ids.includes(RELEASE_ALL) ? [] : ids;
-        const change = givenUp.length > 0 ? { blocks: givenUp, giveUp: true } : { blocks };
         const answer = await admin.releaseBlocks(change, { timeoutMs: TIMEOUT_MS });
         return wantsJson(request)
           ? sendJson(reply, toJson(ReleaseBlocksResponseSchema, answer))
@@ -98,4 +94,19 @@ async function orRefuse(
     if (!(error instanceof DomainError)) throw error;
     return refuse(request, reply, { code: error.code, reason: error.message, back: BACK });
   }
+}
+
+/** Returns undefined if the form names no block. A release without blocks is for all of them. */
+function changeOf(form: URLSearchParams): { blocks: string[]; giveUp?: true } | undefined {
+  const givenUp = form.getAll(GIVE_UP);
+  if (givenUp.length > 0) return { blocks: givenUp, giveUp: true };
+  const ids = form.getAll("release");
+  return ids.length === 0 ? undefined : { blocks: ids.includes(RELEASE_ALL) ? [] : ids };
+}
+
+function describeChange(form: URLSearchParams): string {
+  const change = changeOf(form);
+  if (!change) return "";
+  const blocks = [...new Set(change.blocks)].map(shorten);
+  return `${change.giveUp ? "give up" : "release"} ${blocks.length > 0 ? `blocks=${blocks.join(",")}` : "all blocks"}`;
 }

@@ -45,7 +45,9 @@ export async function registerNodesRoutes(app: FastifyInstance, deps: NodesRoute
         ? sendJson(reply, view)
         : sendPage(reply, renderNodesPage(view, { hasForms: mayOperate(request) }));
     });
-    scope.post("/metastore-nodes", needs("operate"), (request, reply) => answerAction(deps, request, reply));
+    scope.post("/metastore-nodes", needs("operate", describeAction), (request, reply) =>
+      answerAction(deps, request, reply),
+    );
     scope.get("/metastore-client-test", needs("operate"), (_, reply) =>
       sendPage(reply, renderClientTestPage(undefined)),
     );
@@ -73,6 +75,11 @@ async function answerAction(
     return refuse(request, reply, { code: error.code, reason: error.message, back });
   }
   return reply.redirect(back);
+}
+
+function describeAction(form: URLSearchParams): string {
+  const action = parseAction(form);
+  return typeof action === "string" ? "" : `${action.type} ${action.serverId}`;
 }
 
 async function fetchGroup({ nodes }: NodesRoutesDeps): Promise<GroupView> {

@@ -9,7 +9,7 @@ it.each([
   { claim: "https://example.com/groups", claims: { "https://example.com/groups": ["a"] }, want: ["a"] },
   { claim: "realm.roles", claims: { realm: null }, want: [] },
 ])("finds the groups $want in the claim $claim", ({ claim, claims, want }) => {
-  expect(userOf({ sub: "1", ...claims }, claim).groups).toEqual(want);
+  expect(userOf({ iss: "https://id", sub: "1", ...claims }, claim).groups).toEqual(want);
 });
 
 it.each([
@@ -17,5 +17,5 @@ it.each([
   { claims: { email: "a@example.com", email_verified: false, preferred_username: "ann" }, want: "ann" },
   { claims: { email: {} }, want: "1" },
 ])("names a user $want", ({ claims, want }) => {
-  expect(userOf({ sub: "1", ...claims }, "groups").name).toBe(want);
+  expect(userOf({ iss: "https://id", sub: "1", ...claims }, "groups").name).toBe(want);
 });

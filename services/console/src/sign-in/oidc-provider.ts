@@ -1,5 +1,4 @@
 /** Talks to an OpenID Connect provider. This module is loaded only when somebody signs in. */
-import { shorten } from "@hearth/errors";
 import { outboundFetch } from "@hearth/rpc/outbound";
 import * as client from "openid-client";
 
@@ -18,8 +17,8 @@ export interface Challenge {
 }
 
 export interface OidcUser {
-  /** The provider's permanent ID of the user. */
-  readonly subject: string;
+  /** The issuer and the subject, which identify a user for good. An issuer never contains `#`. */
+  readonly userId: string;
   readonly name: string;
   readonly groups: readonly string[];
 }
@@ -104,11 +103,14 @@ export class OidcProvider {
   };
 }
 
-export function userOf(claims: Claims & { readonly sub: string }, groupsClaim: string): OidcUser {
+export function userOf(
+  claims: Claims & { readonly iss: string; readonly sub: string },
+  groupsClaim: string,
+): OidcUser {
   const email = claims["email_verified"] === false ? undefined : claims["email"];
   const name = [email, claims["preferred_username"]].find((each) => isText(each)) ?? claims.sub;
   return {
-    subject: shorten(claims.sub),
+    userId: `${claims.iss}#${claims.sub}`,
     name: name.slice(0, MAX_NAME_LENGTH),
     groups: [...new Set([claimAt(claims, groupsClaim)].flat().filter((each) => isText(each)))],
   };

@@ -134,11 +134,11 @@ export class SignIn {
     // People can be in thousands of groups, so the cookie keeps only those that have rights.
     const groups = user.groups.filter((name) => auth.file.current.groups.has(name));
     const expiresUnixMs = clock.nowMs() + USER_SESSION_MS;
-    const session: Session = { type: "user", name: user.name, groups, expiresUnixMs };
+    const session: Session = { type: "user", userId: user.userId, name: user.name, groups, expiresUnixMs };
     const attempt = {
       returnPath,
       identity: auth.identifySession(session),
-      target: `subject=${user.subject} groups=${(groups.length > 0 ? groups : user.groups).join(",")}`,
+      target: `groups=${(groups.length > 0 ? groups : user.groups).join(",")}`,
       isSecure: redirectUrl.startsWith("https:"),
     };
     return groups.length > 0 ? this.#admit(reply, session, attempt) : this.#fail(reply, "no_group", attempt);

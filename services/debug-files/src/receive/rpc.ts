@@ -2,6 +2,7 @@ import { create, toBinary, toJsonString, type MessageInitShape } from "@bufbuild
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
 import type { HandlerContext } from "@connectrpc/connect";
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import { normalizeBuildId } from "@hearth/object-store";
 import {
   DebuginfoService,
   FileMetadata_Type,
@@ -52,7 +53,10 @@ export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
         shouldInitiateUpload: "write",
         uploadFinished: "write",
         listDebuginfo: "read",
-        deleteDebuginfo: { role: "delete", target: ({ gnuBuildId }) => gnuBuildId },
+        deleteDebuginfo: {
+          role: "delete",
+          target: ({ gnuBuildId }) => normalizeBuildId(gnuBuildId) ?? gnuBuildId,
+        },
       },
     },
   );

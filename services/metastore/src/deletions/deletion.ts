@@ -51,7 +51,7 @@ export const DELETION_LIMITS = {
   matchers: 64,
   nameLength: 1_024,
   valueLength: 4_096,
-  requestedByLength: 256,
+  requestedByLength: 1_000,
   reasonLength: 1_000,
   /**
    * The maximum number of deletions that a tenant can have in force. Operators can configure a

@@ -15,7 +15,7 @@ import {
   type DeletionSchema,
   ProfileDeletionService,
 } from "@hearth/proto/hearth/deletion/v1";
-import { type DeletionStatus, DeletionState, type LabelMatcher } from "@hearth/proto/hearth/metastore/v1";
+import { type DeletionStatus, DeletionState } from "@hearth/proto/hearth/metastore/v1";
 import { callerKey, implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
 import { identityName, onlyTenant } from "@hearth/tenancy";
 import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-store";
@@ -52,6 +52,7 @@ export function profileDeletionService(
   metastore: DeletionClient,
   tenantDeletions: Pick<TenantDeletions, "catchUp">,
 ): ServiceRegistration {
+  const understood = new WeakMap<DeleteProfilesRequest, Matcher[]>();
   const run = async (request: Request, context: HandlerContext) => {
     const response = await requestDeletion(metastore, request, context);
     if (!request.dryRun) await tenantDeletions.catchUp(context.signal);
@@ -60,8 +61,11 @@ export function profileDeletionService(
   const registration = implement(
     ProfileDeletionService,
     {
-      deleteProfiles: (request, context) =>
-        run({ ...request, matchers: matchersOf(request.selector) }, context),
+      deleteProfiles(request, context) {
+        const matchers = matchersOf(request.selector);
+        understood.set(request, matchers);
+        return run({ ...request, matchers }, context);
+      },
       deleteTenant: (request, context) => run({ ...request, matchers: [], start: 0n, end: 0n }, context),
       async listDeletions(_, context) {
         return { deletions: (await list(metastore, 0n, context)).map(deletionOf) };
@@ -77,15 +81,15 @@ export function profileDeletionService(
       roles: {
         deleteProfiles: {
           role: "delete",
-          target: ({ selector, start, end, dryRun }) =>
-            `${dryRun ? "dry run: " : ""}start=${start} end=${end} ${selector}`,
+          target: (request, response) =>
+            auditTarget(request, understood.get(request), response?.deletion?.number),
         },
         deleteTenant: {
           role: "delete",
           target: ({ dryRun }) => `${dryRun ? "dry run: " : ""}the whole tenant`,
         },
         listDeletions: "delete",
-        getDeletion: "delete",
+        getDeletion: { role: "delete", target: ({ number }) => `number=${number}` },
       },
     },
   );
@@ -188,7 +192,22 @@ function deletionOf(status: DeletionStatus): Wire<typeof DeletionSchema> {
   };
 }
 
-function selectorOf(matchers: readonly LabelMatcher[]): string {
+/**
+ * Describes a deletion for the audit log. Short matchers come first, so that long ones cannot push
+ * them out of the line. The number leads to the complete record.
+ */
+function auditTarget(
+  { selector, start, end, dryRun }: DeleteProfilesRequest,
+  matchers: readonly Matcher[] | undefined,
+  number: bigint | undefined,
+): string {
+  if (!matchers) return `invalid selector ${briefQuote(selector.trim())}`;
+  const sorted = matchers.toSorted((a, b) => a.name.length + a.value.length - b.name.length - b.value.length);
+  const kind = dryRun ? "dry run: " : number === undefined ? "" : `number=${number} `;
+  return `${kind}start=${start} end=${end} ${selectorOf(sorted)}`;
+}
+
+function selectorOf(matchers: readonly Matcher[]): string {
   const text = matchers.map(conditionFromWire).map(conditionText).join(", ");
   return text === conditionText(EVERY_SERIES) ? "{}" : `{${text}}`;
 }

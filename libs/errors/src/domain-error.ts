@@ -15,12 +15,14 @@ export type FailureClass = (typeof FAILURE_CLASSES)[number];
 interface DomainErrorOptions extends ErrorOptions {
   readonly retryAfterMs?: number | undefined;
   readonly failureClass?: FailureClass | undefined;
+  readonly operatorFacts?: string | undefined;
 }
 
 /**
  * The base class for expected failures. The code and message are sent to clients, so the message
- * must not contain file paths, stack traces or the names of other tenants. Errors that do not
- * extend this class are reported to clients as `internal error`.
+ * must not contain file paths, internal addresses, text from other servers, stack traces or the
+ * names of other tenants. Errors that do not extend this class are reported to clients as
+ * `internal error`.
  */
 export abstract class DomainError extends Error {
   /** The error code. It determines the HTTP status, the gRPC status, and whether clients retry. */
@@ -31,6 +33,8 @@ export abstract class DomainError extends Error {
   readonly rejection: Rejection | undefined;
   /** Overrides the class that the code implies. Read the class with `failureClassOf`. */
   declare readonly failureClass?: FailureClass;
+  /** Facts such as an internal address. The log and `failureText` show them, but no client. */
+  declare readonly operatorFacts?: string;
 
   constructor(what: string | RejectionFacts | Rejection, options: DomainErrorOptions = {}) {
     const stated = typeof what !== "string" && "problem" in what ? rejection(what) : what;
@@ -39,6 +43,7 @@ export abstract class DomainError extends Error {
     this.name = new.target.name;
     this.retryAfterMs = options.retryAfterMs;
     if (options.failureClass) this.failureClass = options.failureClass;
+    if (options.operatorFacts) this.operatorFacts = options.operatorFacts;
   }
 }
 
@@ -128,7 +133,7 @@ export class UnavailableError extends DomainError {
 export class NotLeaderError extends UnavailableError {
   readonly leader: GroupMember | undefined;
 
-  constructor(message: string, options: ErrorOptions & { leader?: GroupMember | undefined } = {}) {
+  constructor(message: string, options: DomainErrorOptions & { leader?: GroupMember | undefined } = {}) {
     super(message, options);
     this.leader = options.leader;
   }

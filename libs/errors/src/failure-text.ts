@@ -10,6 +10,13 @@ export function failureText(error: unknown): string {
   if (error instanceof DomainError && "report" in error) return String(error.report);
   const failure = diskErrorOf(error, "a file");
   if (failure) return failure.report;
-  if (error instanceof DomainError) return error.message;
+  if (error instanceof DomainError) return operatorMessage(error);
   return error instanceof Error && error.stack !== undefined ? error.stack : String(error);
+}
+
+/** Returns an error's message with the first `operatorFacts` of it or of its causes. */
+export function operatorMessage(error: Error): string {
+  for (let cause: unknown = error; cause instanceof DomainError; cause = cause.cause)
+    if (cause.operatorFacts) return `${error.message}: ${cause.operatorFacts}`;
+  return error.message;
 }

@@ -28,7 +28,7 @@ export {
 } from "./domain-error.ts";
 export { DiskError, diskErrorOf, withDiskErrors } from "./disk-error.ts";
 export { failureClassOf, impliedFailureClass } from "./failure-class.ts";
-export { failureText } from "./failure-text.ts";
+export { failureText, operatorMessage } from "./failure-text.ts";
 export { assertNever, invariant, InvariantError } from "./invariant.ts";
 export {
   inContext,

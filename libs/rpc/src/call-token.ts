@@ -32,6 +32,7 @@ export function tokenRefusal(
   if (responseHeader.get("www-authenticate") !== INTERNAL_CHALLENGE) return undefined;
   token?.noteRefusedBy(origin);
   return new UnavailableError(
-    `another process refused the internal token; give all processes the same -auth.secret-file: address=${origin}`,
+    "another process refused the internal token; give all processes the same -auth.secret-file",
+    { operatorFacts: `address=${origin}` },
   );
 }

@@ -3,8 +3,9 @@ import { CanceledError } from "@hearth/errors";
 import { activeTraceId, type Logger } from "@hearth/telemetry";
 
 import { abortReason, isAbort } from "./abort-reason.ts";
-import { requestIdKey, tenantsKey } from "./call-context.ts";
+import { callerKey, requestIdKey, tenantsKey } from "./call-context.ts";
 import { isExpected, toConnectError } from "./error-mapping.ts";
+import { RAFT_NODE_TYPE } from "./raft-node-detail.ts";
 import { methodPath } from "./service-registration.ts";
 
 type Call = Parameters<ReturnType<Interceptor>>[0];
@@ -52,6 +53,9 @@ function mapAndLog(logger: Logger, request: Call, thrown: unknown): ConnectError
   // because it says why the call was aborted.
   const error = request.signal.aborted && isAbort(thrown) ? abortReason(request.signal) : thrown;
   const mapped = toConnectError(error);
+  // The leader's address is a hint for our own processes.
+  if (request.contextValues.get(callerKey))
+    mapped.details = mapped.details.filter((detail) => !("type" in detail && detail.type === RAFT_NODE_TYPE));
   if (isOurFault(error, mapped)) {
     logger.error("request failed", {
       method: methodPath(request.method),

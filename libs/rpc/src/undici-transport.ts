@@ -204,5 +204,8 @@ function webHeaders(headers: Dispatcher.ResponseData["headers"]): Headers {
  */
 function transportError(error: unknown, origin: string): DomainError {
   if (error instanceof DomainError) return error;
-  return new UnavailableError(`cannot reach another process: address=${origin}`, { cause: error });
+  return new UnavailableError("cannot reach another process", {
+    cause: error,
+    operatorFacts: `address=${origin}`,
+  });
 }

@@ -43,7 +43,7 @@ describe("HttpClient", () => {
 
   it.each([
     { name: "an unknown certificate", path: "/", ca: undefined, want: "self-signed" },
-    { name: "a redirect", path: "/moved", ca: cert, want: "status 307: elsewhere" },
+    { name: "a redirect", path: "/moved", ca: cert, want: /status 307$/u },
     { name: "a huge response", path: "/huge", ca: cert, want: "exceeded max size" },
     { name: "silence", path: "/silent", ca: cert, want: "took too long" },
   ])("fails on $name", async ({ path, ca, want }) => {

@@ -55,7 +55,12 @@ describe("a call over TLS", () => {
 
   it("fails if the server's authority is not trusted", async () => {
     await using end = await against(undefined);
-    await expect(end.client.push({})).rejects.toMatchObject({ code: Code.Unavailable });
+    // Clients may see the message, so only operators get the address.
+    await expect(end.client.push({})).rejects.toMatchObject({
+      code: Code.Unavailable,
+      message: "cannot reach another process",
+      operatorFacts: expect.stringContaining("127.0.0.1"),
+    });
     expect(end.subjects).toEqual([]);
   });
 });

@@ -109,7 +109,8 @@ function describeError(error: Error): string {
   const messages: string[] = [];
   let current: unknown = error;
   for (let depth = 0; depth < MAX_CAUSES && isError(current); depth++) {
-    messages.push(`${current.name}: ${current.message}`);
+    const facts = "operatorFacts" in current ? `: ${String(current.operatorFacts)}` : "";
+    messages.push(`${current.name}: ${current.message}${facts}`);
     current = current.cause;
   }
   const expected = "code" in error;

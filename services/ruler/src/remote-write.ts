@@ -1,6 +1,6 @@
 /** A client for version 1.0 of Prometheus's remote write protocol. */
 import { WireWriter } from "@hearth/columns/protobuf";
-import { DeadlineExceededError, shorten } from "@hearth/errors";
+import { DeadlineExceededError } from "@hearth/errors";
 import { credentialsOf, type HttpClient } from "@hearth/rpc/outbound";
 import { nextRound, throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -50,7 +50,7 @@ export class Receiver {
     await nextRound();
     const body = snappy.compress(message);
     for (let attempt = 0; ; attempt++) {
-      const { delivery, error } = await this.#send(tenant, body, stop);
+      const { delivery, answer, error } = await this.#send(tenant, body, stop);
       this.#deps.metrics.requests.inc({ result: delivery.type });
       if (delivery.type === "accepted") return delivery;
       const pauseMs = RETRY_PAUSES_MS[attempt];
@@ -59,6 +59,7 @@ export class Receiver {
         this.#deps.logger.warn("cannot deliver recorded samples", {
           tenant,
           problem: delivery.problem,
+          answer,
           error,
         });
         return delivery;
@@ -67,22 +68,22 @@ export class Receiver {
     }
   }
 
+  /** Tenants see the delivery's problem, so the receiver's text and address are only logged. */
   async #send(
     tenant: string,
     body: Uint8Array,
     stop: AbortSignal,
-  ): Promise<{ delivery: Delivery; error?: unknown }> {
+  ): Promise<{ delivery: Delivery; answer?: string; error?: unknown }> {
     try {
       const request = { method: "POST", url: this.#url, headers: this.#headers(tenant), body } as const;
       const { status, text } = await this.#deps.client.exchange(request, stop);
       if (status < 300) return { delivery: { type: "accepted" } };
-      const answer = `status ${status}${text.trim() && `: ${shorten(text.trim())}`}`;
-      return REFUSALS.has(status)
-        ? { delivery: { type: "refused", problem: `the receiver refused the samples with ${answer}` } }
-        : { delivery: { type: "failed", problem: `the receiver answered with ${answer}` } };
+      const delivery: Delivery = REFUSALS.has(status)
+        ? { type: "refused", problem: `the receiver refused the samples with status ${status}` }
+        : { type: "failed", problem: `the receiver answered with status ${status}` };
+      return { delivery, answer: text };
     } catch (error) {
       throwIfAborted(stop);
-      // Tenants see the problem, so the receiver's address appears only in the log.
       const { code } = error as { code?: unknown };
       const problem =
         error instanceof DeadlineExceededError

@@ -3,6 +3,10 @@ import { storageFailure, UnavailableError } from "@hearth/errors";
 import type { OperationFacts, RequestError } from "./bucket-client.ts";
 
 const MAX_EXPLANATION_CHARACTERS = 600;
+/** The code comes from the server, or from a proxy. Clients see it only if it looks like one. */
+const PLAIN_CODE = /^(?:[A-Z]\w{0,59}|[a-zA-Z]{1,60}|HTTP \d{3})$/u;
+/** An error may repeat the request's URL, whose query can hold a signature. */
+const QUERY_VALUE = /([?&][\w-]{1,60}=)[^\s&"']+/gu;
 
 /**
  * Thrown when the storage service fails or rejects a request. The code is always `unavailable`,
@@ -15,11 +19,16 @@ export class StorageError extends UnavailableError {
   readonly report: string;
 
   constructor(failure: RequestError, { name, permission, identity, bucket, endpoint }: OperationFacts) {
-    super(storageFailure({ problem: `object storage failed with ${failure.code} on ${name}` }));
+    const code = PLAIN_CODE.test(failure.code) ? failure.code : "an unknown error";
+    super(storageFailure({ problem: `object storage failed with ${code} on ${name}` }));
     this.failure = failure;
-    const explanation = failure.message.replaceAll(/\s+/gu, " ").trim().slice(0, MAX_EXPLANATION_CHARACTERS);
+    const explanation = failure.message
+      .replaceAll(/\s+/gu, " ")
+      .trim()
+      .replaceAll(QUERY_VALUE, "$1***")
+      .slice(0, MAX_EXPLANATION_CHARACTERS);
     this.report = [
-      `${failure.code} on ${name} as ${identity}`,
+      `${code} on ${name} as ${identity}`,
       ...(failure.kind === "denied" ? [`needs ${permission}`] : []),
       ...(explanation === "" ? [] : [explanation.replace(/\.$/u, "")]),
       `bucket=${bucket} endpoint=${endpoint}`,

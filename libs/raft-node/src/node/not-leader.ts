@@ -9,7 +9,8 @@ import { nameOf, type NodeId } from "@hearth/raft";
 export function notLeader(leader: NodeId | undefined): NotLeaderError {
   if (leader === undefined) return new NotLeaderError("the metastore currently has no leader");
   const address = nameOf(leader);
-  return new NotLeaderError(`another node leads the metastore: leader=${leader} address=${address}`, {
+  return new NotLeaderError("another node leads the metastore", {
+    operatorFacts: `leader=${leader}`,
     leader: { id: leader, address },
   });
 }

@@ -51,9 +51,9 @@ export class Connection implements Transport, AsyncDisposable {
     if (refuses(this.#breaker, this.#clock.monotonicMs())) {
       if (isStorageFailure(this.#lastFailure)) throw this.#lastFailure;
       const last = this.#lastFailure instanceof Error ? `: ${this.#lastFailure.message}` : "";
-      throw new UnavailableError(
-        `circuit breaker is open after failed calls, retry later: address=${this.address.id}${last}`,
-      );
+      throw new UnavailableError(`circuit breaker is open after failed calls, retry later${last}`, {
+        operatorFacts: `address=${this.address.id}`,
+      });
     }
     this.#breaker = stepAdmit(this.#breaker);
     let outcome: Outcome = "answered";

@@ -173,6 +173,8 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
   }
 
   #unhealthyError(): UnavailableError {
-    return new UnavailableError(`another process does not answer health checks: address=${this.#address}`);
+    return new UnavailableError("another process does not answer health checks", {
+      operatorFacts: `address=${this.#address}`,
+    });
   }
 }

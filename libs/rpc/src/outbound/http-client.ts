@@ -1,8 +1,9 @@
 import { unescape } from "node:querystring";
-import { shorten, UnavailableError } from "@hearth/errors";
+import { UnavailableError } from "@hearth/errors";
 import { deadline, untilAborted, type Clock } from "@hearth/runtime";
 
 import { outboundPool, type OutboundPool } from "./connections.ts";
+import { errorExcerpt } from "./error-excerpt.ts";
 
 export interface HttpClientOptions {
   readonly timeoutMs: number;
@@ -45,10 +46,13 @@ export class HttpClient implements AsyncDisposable {
   async send(request: HttpRequest, signal: AbortSignal): Promise<string> {
     const { status, text } = await this.exchange(request, signal);
     if (status < 300) return text;
-    throw new UnavailableError(`the server answered with status ${status}: ${shorten(text.trim())}`);
+    throw new UnavailableError(`the server answered with status ${status}`, { operatorFacts: text });
   }
 
-  /** Like {@link send}, but returns the response whatever its status is. */
+  /**
+   * Like {@link send}, but returns the response whatever its status is. Unless that is 2xx, the
+   * text is only an {@link errorExcerpt}.
+   */
   async exchange(
     { method, url, headers, body }: HttpRequest,
     signal: AbortSignal,
@@ -63,7 +67,12 @@ export class HttpClient implements AsyncDisposable {
       signal: limit.signal,
     });
     const response = await untilAborted(sent, limit.signal);
-    return { status: response.statusCode, text: await response.body.text() };
+    const [status, text] = [response.statusCode, await response.body.text()];
+    return {
+      status,
+      text:
+        status < 300 ? text : errorExcerpt(text, url, { ...this.#options.headers, ...credentialsOf(url) }),
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,7 +1,7 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import type { DescService } from "@bufbuild/protobuf";
 import { metastoreClients, type Connection } from "@hearth/rpc/clients";
-import { diskErrorOf, isStorageFailure } from "@hearth/errors";
+import { diskErrorOf, isStorageFailure, operatorMessage } from "@hearth/errors";
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
 import { checkReadAccess, StorageError, type ObjectStore } from "@hearth/object-store";
 
@@ -65,7 +65,7 @@ export function metastoreCheck(transport: Transport, address: string): Readiness
         await index.getBlocks({}, { timeoutMs: TIMEOUT_MS });
         return undefined;
       } catch (error) {
-        return `no metastore is serving at ${address}; check its /ready, or correct -metastore.address: ${(error as Error).message}`;
+        return `no metastore is serving at ${address}; check its /ready, or correct -metastore.address: ${operatorMessage(error as Error)}`;
       }
     },
   };
@@ -135,6 +135,6 @@ async function problemOf(
   } catch (error) {
     // After several failed calls, the connection repeats their error without asking the process.
     if (isStorageFailure(error)) return { check: STORAGE, reason: error.message, isRunning: true };
-    return { reason: (error as Error).message, isRunning: false };
+    return { reason: operatorMessage(error as Error), isRunning: false };
   }
 }

@@ -97,7 +97,7 @@ describe("collected arrivals", () => {
   });
 
   it("continue after a cursor despite slow clocks, outages and restarts", async () => {
-    const { a, b, list } = twoDistributors();
+    const { a, b, list, collector } = twoDistributors();
     b.nowMs -= 60_000;
     for (const each of [a, b]) each.receive({ service: "seen" });
     const first = await list();
@@ -105,6 +105,8 @@ describe("collected arrivals", () => {
     b.isDown = true;
     const second = await list({ cursor: first.cursor });
     expect(second).toMatchObject({ arrivals: [], missingDistributors: [{ address: "b", problem: "down" }] });
+    const ofTenant = { ...create(ListArrivalsRequestSchema), hidesAddresses: true };
+    expect((await collector.list("acme", ofTenant)).missingDistributors).toMatchObject([{ address: "" }]);
     b.isDown = false;
     a.log = new ArrivalLog("restarted");
     a.receive({ service: "new" });

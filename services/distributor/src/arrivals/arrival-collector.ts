@@ -18,6 +18,8 @@ export interface KnownDistributors {
   readonly problem?: string | undefined;
 }
 
+export type ArrivalsQuery = ListArrivalsRequest & { readonly hidesAddresses?: boolean };
+
 export interface ArrivalCollectorDeps {
   readonly distributors: () => KnownDistributors;
   readonly clock: Pick<Clock, "nowMs">;
@@ -50,7 +52,7 @@ export class ArrivalCollector {
    */
   async list(
     tenant: string,
-    request: ListArrivalsRequest = create(ListArrivalsRequestSchema),
+    request: ArrivalsQuery = create(ListArrivalsRequestSchema),
     signal?: AbortSignal,
   ): Promise<ListArrivalsResponse> {
     await this.waitForTurn(tenant);
@@ -95,7 +97,7 @@ export class ArrivalCollector {
  */
 export function listCollected(
   { logs, summary, missing, nowMs }: Collected,
-  request: ListArrivalsRequest,
+  request: ArrivalsQuery,
 ): ListArrivalsResponse {
   const cursor = decodeCursor(request.cursor);
   // Keep the positions in the logs that we could not read, so that their arrivals are not listed
@@ -111,7 +113,7 @@ export function listCollected(
     ...summary,
     arrivals: selectArrivals(logs, { ...request, cursor }),
     cursor: encodeCursor(next),
-    missingDistributors: missing,
+    missingDistributors: request.hidesAddresses ? missing.map((each) => ({ ...each, address: "" })) : missing,
     nowMs: BigInt(nowMs),
   });
 }

@@ -34,9 +34,7 @@ export function fileDiscovery(config: FileConfig, baseDir: string, clock: Pick<C
       throw new InvalidArgumentError(`it is larger than ${limitBytes} bytes, so split it`);
     const text = await readFile(path, "utf8");
     if (text === texts.get(path)) return;
-    const groups = targetGroups.safeParse(
-      isJson ? JSON.parse(text) : parseYaml(text, { prettyErrors: false }),
-    );
+    const groups = targetGroups.safeParse(parse(text, isJson));
     if (!groups.success) throw new InvalidArgumentError(issuesOf(groups.error)[0]!);
     await sink.set(path, candidatesOf(groups.data, { __meta_filepath: path }));
     texts.set(path, text);
@@ -53,4 +51,13 @@ export function fileDiscovery(config: FileConfig, baseDir: string, clock: Pick<C
   };
   const poll = polling(refresh, { intervalMs: config.refresh_interval, remedy: REMEDY }, clock);
   return (sink, stop) => poll(sink, stop).finally(() => texts.clear());
+}
+
+/** Tenants see the error, so it leaves out the parser's message, which quotes the file. */
+function parse(text: string, isJson: boolean): unknown {
+  try {
+    return isJson ? JSON.parse(text) : parseYaml(text, { prettyErrors: false });
+  } catch (cause) {
+    throw new InvalidArgumentError(`it is not valid ${isJson ? "JSON" : "YAML"}`, { cause });
+  }
 }

@@ -1,6 +1,6 @@
 import { access } from "node:fs/promises";
 import { createClient, type Transport } from "@connectrpc/connect";
-import { DomainError, FailedPreconditionError, UnavailableError } from "@hearth/errors";
+import { DomainError, FailedPreconditionError, UnavailableError, operatorMessage } from "@hearth/errors";
 import {
   defaultRebuildSettings,
   expectReadableBucket,
@@ -166,7 +166,9 @@ async function connectToOwner(
   const takeOverAloud = () =>
     takeOver().catch((error: unknown) => {
       const problem =
-        error instanceof DomainError && OUTAGE_RETRIES.isRetryable(error) ? error.message : lastProblem;
+        error instanceof DomainError && OUTAGE_RETRIES.isRetryable(error)
+          ? operatorMessage(error)
+          : lastProblem;
       if (problem !== lastProblem) terminal.stdout.write(`Waiting for the metastore: ${problem}\n`);
       lastProblem = problem;
       throw error;

@@ -40,10 +40,7 @@ export async function discoverDistributors(context: ProcessContext): Promise<() 
   const pool = await context.openPool(address);
   return () => ({
     members: [...own, ...membersOf(pool)],
-    problem:
-      pool.members.length > 0
-        ? undefined
-        : `no distributor was found at ${address}; check -distributor.address`,
+    problem: pool.members.length > 0 ? undefined : "no distributor was found; check -distributor.address",
   });
 }
 

@@ -18,6 +18,6 @@ export async function startIngestThread(
     await withTimeLimit(START_LIMIT, clock, (signal) => service.startThread(signal));
   } catch (error) {
     const cause = error instanceof UnavailableError ? (error.cause ?? error) : error;
-    throw new UnavailableError(`cannot start the ingest thread: ${String(cause)}`, { cause });
+    throw new UnavailableError("cannot start the ingest thread", { cause, operatorFacts: String(cause) });
   }
 }

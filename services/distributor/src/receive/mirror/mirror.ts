@@ -1,5 +1,4 @@
-import { shorten } from "@hearth/errors";
-import { credentialsOf, outboundPool, type OutboundPool } from "@hearth/rpc/outbound";
+import { credentialsOf, errorExcerpt, outboundPool, type OutboundPool } from "@hearth/rpc/outbound";
 import { type Clock, deadline, TaskGroup } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
@@ -101,7 +100,10 @@ export class Mirror implements AsyncDisposable {
     if (statusCode < 300) return body.dump();
     // Read only the first chunk of the error response. It is enough to explain the failure, and the
     // full body could be arbitrarily large.
-    for await (const chunk of body) throw new Error(`status ${statusCode}: ${shorten(String(chunk))}`);
+    for await (const chunk of body)
+      throw new Error(
+        `status ${statusCode}: ${errorExcerpt(String(chunk), this.#url, credentialsOf(this.#url))}`,
+      );
     throw new Error(`status ${statusCode}`);
   }
 

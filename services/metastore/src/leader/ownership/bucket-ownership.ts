@@ -17,7 +17,13 @@ import type { StateReader } from "../../state-reader.ts";
 import { bucketContent } from "./bucket-content.ts";
 import type { OwnerClaim } from "../../state/owner-claim.ts";
 import { encodeOwner, readOwner, type FoundOwner } from "./owner-record.ts";
-import { isSignedWith, livingOwnerProblem, planOwnership, type OwnershipPlan } from "./plan-ownership.ts";
+import {
+  isSignedWith,
+  livingOwnerProblem,
+  planOwnership,
+  withoutHost,
+  type OwnershipPlan,
+} from "./plan-ownership.ts";
 import { answerRollCall, RollCall } from "./roll-call.ts";
 
 export interface BucketOwnershipDeps {
@@ -226,7 +232,7 @@ export class BucketOwnership {
     const { problem } = this;
     if (problem === undefined) return;
     throw this.#verdict.type === "foreign"
-      ? new FailedPreconditionError(problem)
+      ? new FailedPreconditionError(withoutHost(problem))
       : new UnavailableError(problem);
   }
 

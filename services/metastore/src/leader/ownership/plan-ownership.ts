@@ -91,3 +91,8 @@ function refuse(problem: string, facts: string): OwnershipPlan {
 function factsOf({ ownerId, since, host }: OwnerRecord): string {
   return `owner=${ownerId} since=${since} host=${host}`;
 }
+
+/** Returns the reason for a refusal as tenants may see it. Readiness and the log have all of it. */
+export function withoutHost(reason: string): string {
+  return reason.split(" host=", 1)[0]!;
+}

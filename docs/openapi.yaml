@@ -212,6 +212,10 @@ paths:
                     type: array
                     items:
                       type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /pyroscope/ingest:
@@ -300,6 +304,10 @@ paths:
                     type: array
                     items:
                       type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /v1development/profiles:
@@ -335,6 +343,10 @@ paths:
                 $ref: "#/components/schemas/opentelemetry.proto.collector.profiles.v1development.ExportProfilesServ\
                   iceResponse"
             application/x-protobuf: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           description: The export failed. The body is a `google.rpc.Status` in the encoding of the request, or
             an `Error` if the request was refused before it was decoded.
@@ -377,6 +389,10 @@ paths:
                 $ref: "#/components/schemas/opentelemetry.proto.collector.profiles.v1development.ExportProfilesServ\
                   iceResponse"
             application/x-protobuf: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           description: The export failed. The body is a `google.rpc.Status` in the encoding of the request, or
             an `Error` if the request was refused before it was decoded.
@@ -411,6 +427,10 @@ paths:
       responses:
         "200":
           description: The file has arrived.
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /pyroscope/render:
@@ -475,6 +495,10 @@ paths:
             text/plain:
               schema:
                 type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /pyroscope/render-diff:
@@ -539,6 +563,10 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Flamebearer"
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /pyroscope/label-values:
@@ -582,6 +610,10 @@ paths:
                   - "null"
                 items:
                   type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /api/v1/changes:
@@ -632,6 +664,10 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListChangesResponse"
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /api/v1/pgo:
@@ -677,6 +713,10 @@ paths:
               schema:
                 type: string
                 contentMediaType: application/octet-stream
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /api/v1/rules/metrics:
@@ -694,6 +734,10 @@ paths:
             text/plain:
               schema:
                 type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /mcp:
@@ -732,6 +776,10 @@ paths:
             application/json:
               schema:
                 type: object
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         "406":
           description: A JSON-RPC error, or an ordinary one for a batch or a body that is too large.
           content:
@@ -807,6 +855,8 @@ paths:
             text/html:
               schema:
                 type: string
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /sign-out:
@@ -819,6 +869,8 @@ paths:
       responses:
         "204":
           description: The cookie is removed.
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /oidc-start:
@@ -917,6 +969,10 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Readiness"
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         "503":
           description: A check has failed.
           content:
@@ -954,6 +1010,10 @@ paths:
             text/plain:
               schema:
                 type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /debug/pprof/profile:
     get:
       operationId: ownCpuProfile
@@ -977,6 +1037,10 @@ paths:
               schema:
                 type: string
                 contentMediaType: application/octet-stream
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /debug/pprof/heap:
     get:
       operationId: ownHeapProfile
@@ -1000,6 +1064,10 @@ paths:
               schema:
                 type: string
                 contentMediaType: application/octet-stream
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /debug/pprof/allocs:
     get:
       operationId: ownAllocationProfile
@@ -1023,6 +1091,10 @@ paths:
               schema:
                 type: string
                 contentMediaType: application/octet-stream
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /api/v1/status/buildinfo:
     get:
       operationId: buildInfo
@@ -1036,6 +1108,10 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/BuildInfo"
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /api/v1/status/routes:
     get:
       operationId: routes
@@ -1061,6 +1137,10 @@ paths:
                           type: string
                         role:
                           type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /api/v1/status/config:
     get:
       operationId: config
@@ -1074,6 +1154,10 @@ paths:
             text/plain:
               schema:
                 type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /api/v1/status/config/diff:
     get:
       operationId: configDiff
@@ -1087,6 +1171,10 @@ paths:
             text/plain:
               schema:
                 type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /api/v1/status/config/default:
     get:
       operationId: configDefault
@@ -1100,6 +1188,10 @@ paths:
             text/plain:
               schema:
                 type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /compaction:
     get:
       operationId: compactionReport
@@ -1116,6 +1208,10 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/hearth.metastore.v1.GetCompactionReportResponse"
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           description: "The request failed. The body is a page, or JSON with `Accept: application/json`."
           content:
@@ -1156,6 +1252,10 @@ paths:
                 $ref: "#/components/schemas/hearth.metastore.v1.ReleaseBlocksResponse"
         "302":
           description: The request succeeded. The redirect leads back to the page.
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           description: "The request failed. The body is a page, or JSON with `Accept: application/json`."
           content:
@@ -1181,6 +1281,10 @@ paths:
             application/json:
               schema:
                 type: object
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /metastore-nodes:
     get:
       operationId: metastoreNodes
@@ -1197,6 +1301,10 @@ paths:
             application/json:
               schema:
                 type: object
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
     post:
       operationId: changeMetastoreNodes
       tags:
@@ -1226,6 +1334,10 @@ paths:
       responses:
         "302":
           description: The request succeeded. The redirect leads back to the page.
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           description: "The request failed. The body is a page, or JSON with `Accept: application/json`."
           content:
@@ -1248,6 +1360,10 @@ paths:
             text/html:
               schema:
                 type: string
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
     post:
       operationId: testMetastoreClient
       tags:
@@ -1263,6 +1379,10 @@ paths:
             application/json:
               schema:
                 type: object
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
   /push.v1.PusherService/Push:
     post:
       operationId: PusherService_Push
@@ -1288,6 +1408,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/push.v1.PushResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /debuginfo.v1alpha1.DebuginfoService/ShouldInitiateUpload:
@@ -1315,6 +1439,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/debuginfo.v1alpha1.ShouldInitiateUploadResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /debuginfo.v1alpha1.DebuginfoService/UploadFinished:
@@ -1342,6 +1470,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/debuginfo.v1alpha1.UploadFinishedResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /debuginfo.v1alpha1.DebuginfoService/ListDebuginfo:
@@ -1367,6 +1499,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/debuginfo.v1alpha1.ListDebuginfoResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /debuginfo.v1alpha1.DebuginfoService/DeleteDebuginfo:
@@ -1392,6 +1528,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/debuginfo.v1alpha1.DeleteDebuginfoResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/ProfileTypes:
@@ -1418,6 +1558,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.ProfileTypesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/LabelValues:
@@ -1444,6 +1588,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/types.v1.LabelValuesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/LabelNames:
@@ -1471,6 +1619,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/types.v1.LabelNamesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/Series:
@@ -1497,6 +1649,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.SeriesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/SelectMergeStacktraces:
@@ -1523,6 +1679,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.SelectMergeStacktracesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/SelectMergeSpanProfile:
@@ -1550,6 +1710,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.SelectMergeSpanProfileResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/SelectMergeProfile:
@@ -1577,6 +1741,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/google.v1.Profile"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/SelectSeries:
@@ -1603,6 +1771,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.SelectSeriesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/SelectHeatmap:
@@ -1629,6 +1801,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.SelectHeatmapResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/Diff:
@@ -1655,6 +1831,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.DiffResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/GetProfileStats:
@@ -1682,6 +1862,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/types.v1.GetProfileStatsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/AnalyzeQuery:
@@ -1708,6 +1892,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.AnalyzeQueryResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /querier.v1.QuerierService/QueryAnomalies:
@@ -1734,6 +1922,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/querier.v1.QueryAnomaliesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/AnalyzeProfile:
@@ -1760,6 +1952,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.AnalyzeProfileResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/CompareProfiles:
@@ -1786,6 +1982,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.CompareProfilesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/GetFunctionHistory:
@@ -1812,6 +2012,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.GetFunctionHistoryResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/ListProfiles:
@@ -1838,6 +2042,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListProfilesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/GetLineCosts:
@@ -1864,6 +2072,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.GetLineCostsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/ListTopFunctions:
@@ -1890,6 +2102,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListTopFunctionsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/GetLabelTotals:
@@ -1916,6 +2132,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.GetLabelTotalsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/GetGroupTotals:
@@ -1943,6 +2163,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.GetGroupTotalsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/ListChanges:
@@ -1969,6 +2193,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListChangesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/ListFindings:
@@ -1995,6 +2223,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListFindingsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.AnalysisService/RefreshFindings:
@@ -2022,6 +2254,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.RefreshFindingsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.BinariesService/ListUnsymbolizedBinaries:
@@ -2049,6 +2285,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListUnsymbolizedBinariesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /capabilities.v1.FeatureFlagsService/GetFeatureFlags:
@@ -2074,6 +2314,8 @@ paths:
               schema:
                 $ref: "#/components/schemas/capabilities.v1.GetFeatureFlagsResponse"
             application/proto: {}
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /settings.v1.SettingsService/Get:
@@ -2100,6 +2342,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/settings.v1.GetSettingsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /settings.v1.SettingsService/Set:
@@ -2127,6 +2373,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/settings.v1.SetSettingsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /settings.v1.SettingsService/Delete:
@@ -2153,6 +2403,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/settings.v1.DeleteSettingsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /settings.v1.RecordingRulesService/ListRecordingRules:
@@ -2178,6 +2432,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/settings.v1.ListRecordingRulesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /settings.v1.RecordingRulesService/GetRecordingRule:
@@ -2203,6 +2461,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/settings.v1.GetRecordingRuleResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /settings.v1.RecordingRulesService/UpsertRecordingRule:
@@ -2230,6 +2492,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/settings.v1.UpsertRecordingRuleResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /settings.v1.RecordingRulesService/DeleteRecordingRule:
@@ -2255,6 +2521,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/settings.v1.DeleteRecordingRuleResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.RulerService/ListRuleStatuses:
@@ -2280,6 +2550,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListRuleStatusesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /adhocprofiles.v1.AdHocProfileService/Upload:
@@ -2306,6 +2580,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/adhocprofiles.v1.AdHocProfilesGetResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /adhocprofiles.v1.AdHocProfileService/Get:
@@ -2332,6 +2610,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/adhocprofiles.v1.AdHocProfilesGetResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /adhocprofiles.v1.AdHocProfileService/List:
@@ -2358,6 +2640,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/adhocprofiles.v1.AdHocProfilesListResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /adhocprofiles.v1.AdHocProfileService/Diff:
@@ -2384,6 +2670,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/adhocprofiles.v1.AdHocProfilesDiffResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /vcs.v1.VCSService/GithubApp:
@@ -2410,6 +2700,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/vcs.v1.GithubAppResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /vcs.v1.VCSService/GithubLogin:
@@ -2436,6 +2730,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/vcs.v1.GithubLoginResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /vcs.v1.VCSService/GithubRefresh:
@@ -2462,6 +2760,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/vcs.v1.GithubRefreshResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /vcs.v1.VCSService/GetFile:
@@ -2488,6 +2790,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/vcs.v1.GetFileResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /vcs.v1.VCSService/GetCommit:
@@ -2513,6 +2819,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/vcs.v1.GetCommitResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /vcs.v1.VCSService/GetCommits:
@@ -2538,6 +2848,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/vcs.v1.GetCommitsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /version.v1.Version/Version:
@@ -2563,6 +2877,8 @@ paths:
               schema:
                 $ref: "#/components/schemas/version.v1.VersionResponse"
             application/proto: {}
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.deletion.v1.ProfileDeletionService/DeleteProfiles:
@@ -2591,6 +2907,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.deletion.v1.DeleteProfilesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.deletion.v1.ProfileDeletionService/DeleteTenant:
@@ -2618,6 +2938,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.deletion.v1.DeleteProfilesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.deletion.v1.ProfileDeletionService/ListDeletions:
@@ -2645,6 +2969,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.deletion.v1.ListDeletionsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.deletion.v1.ProfileDeletionService/GetDeletion:
@@ -2671,6 +2999,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.deletion.v1.GetDeletionResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.ArrivalsService/ListArrivals:
@@ -2696,6 +3028,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListArrivalsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.ArrivalsService/WatchArrivals:
@@ -2730,6 +3066,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListArrivalsResponse"
             application/connect+proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.LimitsService/GetLimits:
@@ -2755,6 +3095,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.GetLimitsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.ScrapeService/ListScrapeTargets:
@@ -2780,6 +3124,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListScrapeTargetsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.ClusterService/ListProcesses:
@@ -2804,6 +3152,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListProcessesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.ClusterService/GetMetricHistory:
@@ -2830,6 +3182,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.GetMetricHistoryResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.ClusterService/ListRefusedPushes:
@@ -2856,6 +3212,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListRefusedPushesResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /hearth.v1.ClusterService/ListChangedSettings:
@@ -2881,6 +3241,10 @@ paths:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListChangedSettingsResponse"
             application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /grpc.health.v1.Health/Check:
@@ -2905,6 +3269,8 @@ paths:
               schema:
                 $ref: "#/components/schemas/grpc.health.v1.HealthCheckResponse"
             application/proto: {}
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
   /grpc.health.v1.Health/Watch:
@@ -2936,6 +3302,8 @@ paths:
               schema:
                 $ref: "#/components/schemas/grpc.health.v1.HealthCheckResponse"
             application/connect+proto: {}
+        "403":
+          $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
 components:
@@ -2963,6 +3331,24 @@ components:
       schema:
         type: string
   responses:
+    Unauthenticated:
+      description: The credentials are missing, unknown or expired, or the request names no valid tenant.
+      headers:
+        WWW-Authenticate:
+          description: Asks for a bearer token, if the credentials are the problem.
+          schema:
+            type: string
+      content:
+        application/json:
+          schema:
+            $ref: "#/components/schemas/Error"
+    Forbidden:
+      description: The caller lacks the role that docs/roles.md lists, in this tenant or at all. Changes
+        from a page of another site are refused too.
+      content:
+        application/json:
+          schema:
+            $ref: "#/components/schemas/Error"
     Error:
       description: The request failed. If its HTTP method is wrong (405), or an RPC has the wrong content
         type (415), the body is plain text.

@@ -16,6 +16,21 @@ headers:
     description: Why the answer may be incomplete, or which parameters were ignored.
     schema: { type: string }
 responses:
+  Unauthenticated:
+    description: >-
+      The credentials are missing, unknown or expired, or the request names no valid tenant.
+    headers:
+      WWW-Authenticate:
+        description: Asks for a bearer token, if the credentials are the problem.
+        schema: { type: string }
+    content: &refusal
+      application/json:
+        schema: { $ref: "#/components/schemas/Error" }
+  Forbidden:
+    description: >-
+      The caller lacks the role that docs/roles.md lists, in this tenant or at all. Changes from a
+      page of another site are refused too.
+    content: *refusal
   Error:
     description: >-
       The request failed. If its HTTP method is wrong (405), or an RPC has the wrong content type (415),

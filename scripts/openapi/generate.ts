@@ -14,11 +14,12 @@ import { parse, stringify } from "yaml";
 
 import { MessageSchemas } from "./message-schemas.ts";
 import { publicServiceNames } from "./public-services.ts";
+import { type Paths, withRefusals } from "./refusals.ts";
 import { servicePaths, serviceTag } from "./rpc-operations.ts";
 
 interface PlainRoutes {
   readonly tags: readonly object[];
-  readonly paths: object;
+  readonly paths: Paths;
 }
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -63,7 +64,10 @@ function describeApi(registry: FileRegistry): object {
   return {
     ...base,
     tags: [...base.tags, ...services.map(serviceTag)],
-    paths: { ...base.paths, ...Object.fromEntries(rpcPaths.filter(([path]) => !(path in base.paths))) },
+    paths: withRefusals({
+      ...base.paths,
+      ...(Object.fromEntries(rpcPaths.filter(([path]) => !(path in base.paths))) as Paths),
+    }),
     components: { ...components, schemas: { ...components.schemas, ...schemas.all } },
   };
 }

@@ -473,6 +473,9 @@ paths:
             text/plain: *text
             application/json:
               schema: { $ref: "#/components/schemas/Readiness" }
+        # Only `verbose` needs a role.
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
         "503": { description: A check has failed., content: *readiness }
         default: *error
   /live:

@@ -7,6 +7,7 @@ import { mapAhead } from "@hearth/runtime";
 import type { DeclaredRoute } from "@hearth/server";
 import { type RequiredRole, ROLES } from "@hearth/tenancy";
 
+import { operations, responseProblems } from "../openapi/description.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import {
   bearer,
@@ -105,6 +106,39 @@ describe("the declarations", () => {
     expect(changing.filter((path) => !harmless.test(path))).toEqual([]);
   });
 });
+
+it(
+  "docs/openapi.yaml describes every refusal, and each route that needs a role has both",
+  async () => {
+    const open = new Set(
+      routes.client
+        .filter(({ role }) => role === "none")
+        .map(({ method, path }) => `${method === "RPC" ? "POST" : method} ${path}`),
+    );
+    const problems: string[] = [];
+    for (const operation of operations) {
+      const { route, responses, requestBody } = operation;
+      if (!open.has(route) && !(responses["401"] && responses["403"])) problems.push(`${route}: 401 or 403`);
+      // A stream's refusal is its last message.
+      if (requestBody?.content["application/connect+json"]) continue;
+      const [method = "", path = ""] = route.split(" ");
+      for (const headers of [{}, bearer("foreign"), { origin: "http://evil.test" }]) {
+        const response = await fetch(`${server.urls.client}${path}?verbose`, {
+          method,
+          redirect: "manual",
+          headers: { ...headers, "x-scope-orgid": TENANT, "content-type": "application/json" },
+          ...(method === "POST" && { body: "{}" }),
+        });
+        if (![401, 403].includes(response.status)) await response.body?.cancel();
+        else if (!responses[response.status]) problems.push(`${route}: ${response.status}`);
+        else
+          problems.push(...(await responseProblems(operation, response)).map((text) => `${route}: ${text}`));
+      }
+    }
+    expect(problems).toEqual([]);
+  },
+  TIMEOUT_MS,
+);
 
 describe.each(["client", "admin"] as const)("on the %s port, every route and protocol", (port) => {
   it.each(CREDENTIALS)(
@@ -219,6 +253,29 @@ describe("a guarded server", () => {
     await until("the audit log has the deletion", () => server.process.logs.includes(line));
     expect(server.process.logs).not.toMatch(/hearth_[\da-f]{8}/u);
   });
+
+  it(
+    "records what it has understood, however a request is padded",
+    async () => {
+      const padding = Array.from({ length: 3 }, (_, i) => `a${i}!="${"x".repeat(4000)}",`).join("");
+      const selector = `${" ".repeat(9000)}{${padding} service_name = 'payroll'}`;
+      await call(DELETE_TENANT.replace(/Tenant$/u, "Profiles"), bearer("foreign"), {
+        selector,
+        dryRun: true,
+      });
+      const body = new URLSearchParams({ padding: "x".repeat(1100), remove: "node-7", "current-term": "1" });
+      await (
+        await fetch(`${server.urls.admin}/metastore-nodes`, {
+          method: "POST",
+          headers: bearer("operate"),
+          body,
+        })
+      ).text();
+      await until("the audit log has both", () => server.process.logs.includes('target="remove node-7"'));
+      expect(server.process.logs).toMatch(/\{service_name=\\"payroll\\", a0.*… \(cut from \d+ characters\)/u);
+    },
+    TIMEOUT_MS,
+  );
 
   it(
     "ends the streams of a revoked token, and survives a broken file",

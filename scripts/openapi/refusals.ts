@@ -1,0 +1,42 @@
+/** Adds the statuses 401 and 403 to the operations that need a role. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+export type Paths = Readonly<Record<string, Readonly<Record<string, { readonly responses: object }>>>>;
+
+const ROLES_PAGE = join(import.meta.dirname, "..", "..", "docs", "roles.md");
+
+const REFUSALS = {
+  401: { $ref: "#/components/responses/Unauthenticated" },
+  403: { $ref: "#/components/responses/Forbidden" },
+};
+
+/** An operation's own description of these statuses is kept. */
+export function withRefusals(paths: Paths): Paths {
+  const open = openRoutes();
+  const items = Object.entries(paths).map(([path, item]) => {
+    const operations = Object.entries(item).map(([method, operation]) => {
+      // Even without a role, a POST may be refused because it comes from another site's page.
+      const always = method === "post" ? { 403: REFUSALS[403] } : {};
+      const refusals = open.has(`${method.toUpperCase()} ${path}`) ? always : REFUSALS;
+      return [method, { ...operation, responses: { ...refusals, ...operation.responses } }];
+    });
+    return [path, Object.fromEntries(operations) as Paths[string]];
+  });
+  return Object.fromEntries(items) as Paths;
+}
+
+/**
+ * Returns the routes that need no role. We read the page that is generated from the server's
+ * declarations, because starting a server would make this generator slow.
+ */
+function openRoutes(): Set<string> {
+  const rows = readFileSync(ROLES_PAGE, "utf8").split("\n");
+  return new Set(
+    rows.flatMap((row) => {
+      const [role, group = "", ...names] = row.split("`").filter((_, index) => index % 2 === 1);
+      if (role !== "none") return [];
+      return names.map((name) => (name.startsWith("/") ? `${group} ${name}` : `POST /${group}/${name}`));
+    }),
+  );
+}

@@ -4,7 +4,6 @@
  */
 const { existsSync, readFileSync, rmSync } = require("node:fs");
 const { registerHooks } = require("node:module");
-const { join } = require("node:path");
 const { isMainThread, threadName } = require("node:worker_threads");
 
 /** The last line of `Progress.begin`, which runs whenever a thread starts to work for an owner. */
@@ -15,7 +14,7 @@ const FAULTS = {
     for (;;);
   },
   allocate() {
-    for (const kept = []; ; ) kept.push(Buffer.alloc(4 * 2 ** 20, 1));
+    for (const kept = []; ;) kept.push(Buffer.alloc(4 * 2 ** 20, 1));
   },
   crash() {
     process.exit(1);
@@ -24,7 +23,7 @@ const FAULTS = {
 
 if (!isMainThread) {
   globalThis.misbehave = (owner) => {
-    const path = join(process.env.PLANTED_FAULTS, threadName);
+    const path = `${process.env.PLANTED_FAULTS}/${threadName}`;
     if (owner !== "red" || !existsSync(path)) return;
     const fault = readFileSync(path, "utf8");
     rmSync(path);
@@ -33,7 +32,7 @@ if (!isMainThread) {
   registerHooks({
     load(url, context, next) {
       const loaded = next(url, context);
-      const source = String(loaded.source);
+      const source = Buffer.from(loaded.source ?? "").toString();
       if (!source.includes(BEGINNING)) return loaded;
       return { ...loaded, source: source.replace(BEGINNING, `${BEGINNING} misbehave(owner);`) };
     },

@@ -40,9 +40,7 @@ export class FairQueue<T extends { readonly owner: string }> {
 
   /** Like {@link take}, but skips the owners whose next task is not eligible. */
   takeIf(isEligible: (task: T) => boolean): T | undefined {
-    const owner = this.#debts.next(
-      this.#waiting.keys().filter((each) => isEligible(this.#waiting.get(each)![0]!)),
-    );
+    const owner = this.#debts.next(this.#eligibleOwners(isEligible));
     if (owner === undefined) return undefined;
     const queue = this.#waiting.get(owner)!;
     const task = queue.shift();
@@ -72,5 +70,9 @@ export class FairQueue<T extends { readonly owner: string }> {
     const waiting = [...this.#waiting.values()].flat();
     this.#waiting.clear();
     return waiting;
+  }
+
+  *#eligibleOwners(isEligible: (task: T) => boolean): Generator<string> {
+    for (const [owner, queue] of this.#waiting) if (isEligible(queue[0]!)) yield owner;
   }
 }

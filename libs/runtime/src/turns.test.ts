@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { type Stepwise, Turns } from "./turns.ts";
+import { MAX_SKIPPED_ROUNDS, nextRound, noteAccepted, type Stepwise, Turns } from "./turns.ts";
 
 /**
  * Runs a computation made up of 20 parts, each of which takes `partMs`.
@@ -64,5 +64,21 @@ describe("Turns", () => {
     { partMs: 0, parts: [] },
   ])("yields after 10 ms: parts of $partMs ms", async ({ partMs, parts }) => {
     expect(await partsWithTurn(partMs)).toEqual(parts);
+  });
+});
+
+describe("nextRound", () => {
+  it.each([
+    { name: "none", acceptedRounds: 0, want: 1 },
+    { name: "a few", acceptedRounds: 3, want: 4 },
+    { name: "endless", acceptedRounds: Infinity, want: MAX_SKIPPED_ROUNDS + 1 },
+  ])("gives way to new connections, but not forever: $name", async ({ acceptedRounds, want }) => {
+    const state = { isOver: false, rounds: 0 };
+    void nextRound().then(() => (state.isOver = true));
+    while (!state.isOver) {
+      if (state.rounds++ < acceptedRounds) noteAccepted();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    expect(state.rounds).toBe(want);
   });
 });

@@ -82,7 +82,25 @@ export function atOnce<Result>(steps: Stepwise<Result>): Result {
   }
 }
 
-/** Resolves in the next iteration of the event loop. */
+/** How many rounds in a row computations give way to new connections. */
+export const MAX_SKIPPED_ROUNDS = 16;
+let acceptedCount = 0;
+
+/**
+ * Notes that a port has accepted a connection. Node accepts only one per iteration of the event
+ * loop, so if each iteration also ran all computations, a burst would wait for many seconds.
+ */
+export function noteAccepted(): void {
+  acceptedCount++;
+}
+
+/** Resolves in the next iteration of the event loop, or a few later while connections arrive. */
 export function nextRound(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
+  return new Promise((resolve) => {
+    const check = (seenCount: number, skipsLeft: number): void => {
+      if (acceptedCount === seenCount || skipsLeft === 0) resolve();
+      else setImmediate(check, acceptedCount, skipsLeft - 1);
+    };
+    setImmediate(check, acceptedCount, MAX_SKIPPED_ROUNDS);
+  });
 }

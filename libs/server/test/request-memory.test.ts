@@ -127,6 +127,13 @@ describe("a burst of large bodies", () => {
     expect(() => countBody(sent[1]!.request, 1)).toThrow("short");
   });
 
+  it("does not shut out a small tenant when a shortage begins", () => {
+    const { memory, shortage, sent } = burst(1);
+    countBody(sent[0]!.request, 20 * MIB);
+    shortage.isShort = true;
+    expect(() => countBody(requestOf(memory, "b", 1000).request, 1000)).not.toThrow();
+  });
+
   it("counts the work on a body, but not so much that the body could never pass", () => {
     const { memory, sent } = burst(2);
     countWork(sent[0]!.request, MIB);

@@ -117,7 +117,11 @@ export class ProcessContext {
     this.registry = new MetricRegistry(settings.metrics);
     this.requestMetrics = requestMetrics(this.registry);
     this.connections = limitConnections(
-      { ...defaultLimits, maxConnectionBytes: settings.server.maxConnectionMemoryBytes },
+      {
+        ...defaultLimits,
+        maxConnectionBytes: settings.server.maxConnectionMemoryBytes,
+        isMemoryShort: () => this.memoryGuard?.isShort === true,
+      },
       { clock: this.clock, logger: logger.child("server"), metrics: this.requestMetrics },
     );
     this.tlsMetrics = new TlsMetrics(this.registry);

@@ -12,7 +12,7 @@ import {
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 
-import { deadline, systemClock } from "@hearth/runtime";
+import { deadline, noteAccepted, systemClock } from "@hearth/runtime";
 
 import { Http1Connections } from "./http1-connections.ts";
 import { sniffProtocol } from "./http2-preface.ts";
@@ -65,6 +65,8 @@ const SESSION_WINDOW_BYTES = 16 << 20;
 const LAYER_BYTES = { tcp: 8 << 10, tls: 32 << 10, http1: 12 << 10, http2: 32 << 10 } as const;
 /** The same for an open request, without its headers and its body. */
 const REQUEST_BYTES = 20 << 10;
+/** An HTTP/2 request with a body takes this much more, mostly for the stages of an RPC. */
+const STREAMED_BODY_BYTES = 44 << 10;
 /** What a header takes besides its text. */
 const HEADER_BYTES = 64;
 
@@ -129,7 +131,7 @@ export class DualProtocolServer extends Http1Server {
       owner,
       sizeBytes: request.rawHeaders.reduce(
         (sum, { length }) => sum + length + HEADER_BYTES / 2,
-        REQUEST_BYTES,
+        REQUEST_BYTES + (stream?.endAfterHeaders === false ? STREAMED_BODY_BYTES : 0),
       ),
       // Without a body, an HTTP/2 request counts as complete only once it has been read.
       waitsForServer: () => (request.complete || stream?.endAfterHeaders === true) && !response.headersSent,
@@ -184,6 +186,7 @@ export class DualProtocolServer extends Http1Server {
   }
 
   #onConnection(socket: Socket): void {
+    noteAccepted();
     // We cut the socket itself, because an HTTP/2 session would wait for its client to read.
     let outermost = socket;
     const connection = this.#open.add(socket.remoteAddress ?? "", LAYER_BYTES.tcp, () => outermost.destroy());

@@ -122,3 +122,13 @@ it("stays within its limits, and frees everything that ends", () => {
   });
   fc.assert(property);
 });
+
+it("takes memory back from the largest owners while the process is short of it", () => {
+  const memory = { isShort: false };
+  const { connect, cut } = limitedTo({ maxConnectionBytes: 80, isMemoryShort: () => memory.isShort });
+  times(30, () => connect("hoarder", { owner: "red" }));
+  expect(cut).toEqual([]);
+  memory.isShort = true;
+  connect("agent", { owner: "blue" });
+  expect(cut).toEqual(Array.from({ length: 20 }, () => "hoarder"));
+});

@@ -20,6 +20,8 @@ const NEWCOMERS_CEILING = 1 / 2;
  * shut out probes, and every agent that has connected but not sent its token yet.
  */
 const STRANGERS_FLOOR = 1 / 8;
+/** While the process is short of memory, a single owner keeps at most this fraction. */
+const SHORTAGE_CEILING = 1 / 4;
 /** An idle connection ages this much faster than a request, since closing it loses no work. */
 const IDLE_AGING = 16;
 
@@ -27,6 +29,8 @@ export interface ConnectionAllowance {
   readonly maxConnections: number;
   /** The memory for all connections and their open requests, without bodies. */
   readonly maxConnectionBytes: number;
+  /** Tells whether the process as a whole is short of memory. */
+  readonly isMemoryShort?: (() => boolean) | undefined;
 }
 
 export interface OpenRequest {
@@ -83,6 +87,7 @@ export class OpenConnections {
   /** Each owner's entries, oldest first, and their bytes by address. */
   readonly #owners = new Map<string, { readonly entries: Set<Entry>; readonly byAddress: Ledger }>();
   readonly #onCut: (cut: Cut) => void;
+  readonly #isMemoryShort: ConnectionAllowance["isMemoryShort"];
   /** Ages are measured in arrivals, because only those displace anything. */
   #tick = 0;
 
@@ -90,6 +95,7 @@ export class OpenConnections {
     this.#counts = new Ledger({ capacity: allowance.maxConnections });
     this.#bytes = new Ledger({ capacity: allowance.maxConnectionBytes });
     this.#onCut = onCut;
+    this.#isMemoryShort = allowance.isMemoryShort;
   }
 
   /** The most memory that strangers may use. */
@@ -186,7 +192,10 @@ export class OpenConnections {
       return { owner: NEWCOMERS, limit: "memory" };
     if (this.#bytes.isOverdrawn) return { owner: loserOf(this.#bytes), limit: "memory" };
     if (this.#counts.isOverdrawn) return { owner: loserOf(this.#counts), limit: "count" };
-    return undefined;
+    const largest = this.#isMemoryShort?.() ? this.#bytes.largest([NEWCOMERS]) : undefined;
+    const isTooLarge =
+      largest !== undefined && this.#bytes.usedBy(largest) > this.#bytes.capacity * SHORTAGE_CEILING;
+    return isTooLarge ? { owner: largest, limit: "memory" } : undefined;
   }
 
   /**

@@ -1,6 +1,8 @@
 import { type IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
+import { nextRound } from "@hearth/runtime";
+
 import { freePart } from "../limits/body-parts.ts";
 import { READ_BYTES } from "../limits/unread-requests.ts";
 
@@ -105,7 +107,7 @@ class Pipeline {
     this.#bodyBytesLeft = Number(request.headers["content-length"] ?? 0);
     response.once("close", () => {
       // If another request is waiting on this connection, let other connections run first.
-      if (this.#hasMore) setImmediate(() => this.#end());
+      if (this.#hasMore) void nextRound().then(() => this.#end());
       else this.#end();
     });
   }
@@ -113,7 +115,7 @@ class Pipeline {
   #waitForTurn(): void {
     if (this.#isWaitingForTurn) return;
     this.#isWaitingForTurn = true;
-    setImmediate(() => {
+    void nextRound().then(() => {
       this.#isWaitingForTurn = false;
       this.#turnBytesLeft = TURN_BYTES;
       this.#socket.resume();

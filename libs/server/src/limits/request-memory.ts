@@ -132,7 +132,10 @@ export class RequestMemory {
     const ofTenant = this.#held.usedBy(account.owner) + bytes;
     const all = this.#held.total + bytes;
     const own = account.heldBytes + bytes;
-    const limits = limitsFor(ofTenant, this.#currentMaxBytes * account.fraction);
+    // What others took before a shortage began must not shut out a tenant that needs next to
+    // nothing.
+    const isTiny = ofTenant <= this.#maxBytes * SHORTAGE_FRACTION * SMALL_TENANT_FRACTION;
+    const limits = limitsFor(ofTenant, (isTiny ? this.#maxBytes : this.#currentMaxBytes) * account.fraction);
     if ((ofTenant > own && ofTenant > limits.maxOfTenant) || (all > own && all > limits.maxOfAll))
       throw this.#shortage?.isShort ? this.#shortage.refusal() : tooMuch({ ofTenant, all, ...limits });
     account.heldBytes = own;

@@ -1,3 +1,4 @@
+import { EventEmitter } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { describe, expect, it } from "@jest/globals";
@@ -21,9 +22,8 @@ async function startedByTurn(all: readonly Sent[]): Promise<Sent[][]> {
   for (const sent of all) {
     const { address: remoteAddress, tenant = "", url, isGone: destroyed = false } = sent;
     const request = { socket: { remoteAddress }, url };
-    turns.add(request as unknown as IncomingMessage, { destroyed } as ServerResponse, tenant, () =>
-      started.at(-1)!.push(sent),
-    );
+    const response = Object.assign(new EventEmitter(), { destroyed }) as ServerResponse;
+    turns.add(request as unknown as IncomingMessage, response, tenant, () => started.at(-1)!.push(sent));
   }
   do {
     started.push([]);
@@ -52,6 +52,12 @@ describe("concurrent requests", () => {
     }));
     const turns = await startedByTurn([...flood, other]);
     expect(turns[1]).toContain(other);
+  });
+
+  it("do not delay another tenant by coming from many addresses", async () => {
+    const flood = Array.from({ length: STARTS_PER_TURN * 10 }, (_, index) => ({ address: `a${index}` }));
+    const other = { tenant: "b" };
+    expect((await startedByTurn([...flood, other]))[1]).toContain(other);
   });
 
   it("do not start if their client has disconnected", async () => {

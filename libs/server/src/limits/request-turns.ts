@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerResponse } from "node:http2";
-import { FairQueue } from "@hearth/runtime";
+import { FairQueue, nextRound } from "@hearth/runtime";
 
 /**
  * The maximum number of requests to start in one turn of the event loop. Starting a request takes
@@ -9,7 +9,7 @@ import { FairQueue } from "@hearth/runtime";
 export const STARTS_PER_TURN = 20;
 
 interface WaitingRequest {
-  /** The client address, tenant and path. */
+  /** The client address and the path. */
   readonly owner: string;
   readonly response: ServerResponse;
   readonly begin: () => void;
@@ -17,12 +17,13 @@ interface WaitingRequest {
 
 /**
  * Starts requests a few at a time, so that a burst of thousands of requests does not block the main
- * thread. Each combination of client address, tenant and path has its own queue, and the queues are
- * served round-robin. A flood of pushes from one tenant therefore cannot hold up health probes or
- * other tenants. A queued request is dropped if its client disconnects.
+ * thread. Tenants take turns, and all callers without one count as a single tenant. Within a
+ * tenant's turns, each combination of client address and path has its own queue. So neither a flood
+ * of pushes nor one from many addresses can hold up other tenants.
  */
 export class RequestTurns {
-  readonly #waiting = new FairQueue<WaitingRequest>();
+  /** The waiting requests of each tenant. The first tenant in the map is served next. */
+  readonly #waiting = new Map<string, FairQueue<WaitingRequest>>();
   /**
    * The number of requests started in the current turn of the event loop. Whenever this count is
    * above 0, a call to `#nextTurn` is already scheduled.
@@ -36,22 +37,31 @@ export class RequestTurns {
    * @param share - the result of `shareOf` for the caller's tenants.
    */
   add(request: IncomingMessage, response: ServerResponse, share: string, begin: () => void): void {
-    if (this.#startedCount < STARTS_PER_TURN) this.#begin(begin);
-    else this.#waiting.add({ owner: queueOf(request, share), response, begin });
+    if (this.#startedCount < STARTS_PER_TURN) return this.#begin(begin);
+    if (isClosed(response)) return;
+    const queue = this.#waiting.get(share) ?? new FairQueue();
+    const waiting = { owner: queueOf(request), response, begin };
+    this.#waiting.set(share, queue);
+    queue.add(waiting);
+    // Nothing counts the memory of a closed request, so it must not wait for its turn to go.
+    response.once("close", () => queue.drop(waiting));
   }
 
   #begin(begin: () => void): void {
-    if (this.#startedCount === 0) setImmediate(() => this.#nextTurn());
+    if (this.#startedCount === 0) void nextRound().then(() => this.#nextTurn());
     this.#startedCount++;
     begin();
   }
 
   #nextTurn(): void {
     this.#startedCount = 0;
-    while (this.#startedCount < STARTS_PER_TURN) {
-      const next = this.#waiting.take();
-      if (next === undefined) return;
-      if (!isClosed(next.response)) this.#begin(next.begin);
+    // A tenant that is set again moves to the end, where this loop meets it again.
+    for (const [share, queue] of this.#waiting) {
+      if (this.#startedCount >= STARTS_PER_TURN) return;
+      const next = queue.take();
+      this.#waiting.delete(share);
+      if (!queue.isEmpty) this.#waiting.set(share, queue);
+      if (next && !isClosed(next.response)) this.#begin(next.begin);
     }
   }
 }
@@ -61,6 +71,6 @@ function isClosed(response: ServerResponse | Http2ServerResponse): boolean {
   return "stream" in response ? response.stream.destroyed : response.destroyed;
 }
 
-function queueOf({ socket, url = "" }: IncomingMessage, share: string): string {
-  return JSON.stringify([socket.remoteAddress, share, url.split("?", 1)[0]]);
+function queueOf({ socket, url = "" }: IncomingMessage): string {
+  return JSON.stringify([socket.remoteAddress, url.split("?", 1)[0]]);
 }

@@ -2,6 +2,7 @@ import { extname } from "node:path";
 
 import { NotFoundError } from "@hearth/errors";
 import { combineQueryLimits, type LimitsSource } from "@hearth/limits";
+import { systemClock } from "@hearth/runtime";
 import { acceptsEncoding, callerOf, needs } from "@hearth/server";
 import {
   ASSET_PATH,
@@ -30,6 +31,8 @@ export interface UiOptions extends SessionOptions {
   readonly baseUrl: string;
 }
 
+const SOURCE_CHECK_MS = 1_000;
+
 /** The encodings of precompressed assets, best first. */
 const ENCODINGS = [
   { name: "br", extension: ".br" },
@@ -45,7 +48,7 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
       const withSlash = path === "" ? redirectToSlash(request.url) : undefined;
       if (withSlash !== undefined) return reply.redirect(withSlash);
       if (mustSignIn(request, "read")) return redirectToSignIn(reply);
-      const { manifest } = await options.loader.latest();
+      const { manifest } = await recentBundle(options.loader);
       const config = escapeHtml(pageConfig(request, options));
       const session = escapeHtml(JSON.stringify(sessionOf(request, options)) ?? "");
       return reply
@@ -71,7 +74,7 @@ export function registerUiSupport(app: FastifyInstance, options: UiOptions): voi
     ["icon.svg", "icon"],
   ] as const)
     app.get(`/ui/${name}`, needs("none"), async (_, reply) =>
-      reply.redirect(`../${ASSET_PATH}/${(await loader.latest()).manifest[key]}`),
+      reply.redirect(`../${ASSET_PATH}/${(await recentBundle(loader)).manifest[key]}`),
     );
   const roleOf = (path: string) =>
     app.declaredRoutes.find((route) => route.method === "GET" && route.path === `/${path}`)?.role;
@@ -141,4 +144,14 @@ function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiO
     maxQueryLengthMs: combined?.maxQueryLengthMs ?? 0,
     maxQueryLookbackMs: combined?.maxQueryLookbackMs ?? 0,
   };
+}
+
+const checkedMs = new WeakMap<BundleLoader, number>();
+
+/** In a clone, looking for changed sources takes milliseconds, and needs no token. */
+function recentBundle(loader: BundleLoader): Promise<Bundle> {
+  const nowMs = systemClock.monotonicMs();
+  if (nowMs - (checkedMs.get(loader) ?? -Infinity) < SOURCE_CHECK_MS) return loader.current();
+  checkedMs.set(loader, nowMs);
+  return loader.latest();
 }

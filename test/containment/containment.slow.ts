@@ -124,7 +124,13 @@ describe.each(Object.entries(POOLS))("the %s pool", (role, work) => {
   it(
     "works for the faulty tenant again afterward",
     async () => {
-      await expect(work(new Tenant(server.url, "red"), () => false).then(() => "done")).resolves.toBe("done");
+      const attempt = () =>
+        work(new Tenant(server.url, "red"), () => false).then(
+          () => true,
+          () => false,
+        );
+      // After repeated faults, its work is paused for a moment.
+      await expect(until(attempt)).resolves.toBeUndefined();
     },
     TIMEOUT_MS,
   );

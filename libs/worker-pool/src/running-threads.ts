@@ -15,22 +15,22 @@ export interface RunningThread {
   cpuMs(): Promise<number>;
   /** Resolves only when the thread can be interrupted. */
   sizeBytes(): Promise<number>;
-  /**
-   * Ends the thread. With a `cause`, the owner of its current work is blamed and gets the error.
-   */
-  end(cause?: DomainError): Promise<void>;
+  /** Ends the thread. With a `cause`, the owner of its current work is normally blamed for it. */
+  end(cause?: DomainError, options?: { readonly blamesOwner: boolean }): Promise<void>;
 }
 
 export interface ThreadLoss {
   readonly cause: unknown;
-  /** The owner that the thread was working for. */
+  /** The owner that is to blame, or an empty string. */
   readonly owner: string;
 }
 
-/** What the watchdog needs to know about a thread's current work. */
+/** What the watchdog and the memory guard know about a thread's current work. */
 export interface ThreadWork {
   /** This number changes with every step. */
   readonly steps: number;
+  /** How much input the work has received. */
+  readonly inputBytes: number;
   /** How many times the watchdog's limit the current step may take. */
   readonly patience: number;
   /** Whether a caller of the work has given up. */

@@ -70,6 +70,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   /** The running threads, keyed by slot. */
   readonly #threads = new Map<number, { thread: Thread; encode: ThreadSetup<Request>["encode"] }>();
   readonly #suspects = new Suspects();
+  readonly #blamedThreads = new WeakSet<Thread>();
   /** The number of unanswered calls in the isolated slot. */
   #isolatedCount = 0;
   #isolatedUntilMs = -Infinity;
@@ -96,6 +97,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
    *   code.
    * @throws {StalledError | MemoryLimitError} if the owner's work has stalled the thread or filled
    *   the memory.
+   * @throws {ResourceExhaustedError} if that has happened repeatedly, and its work is paused.
    * @throws {UnavailableError} if the threads have been shut down, or if the owner's work has
    *   killed the thread.
    */
@@ -127,6 +129,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     const { isolatedSlot, messages } = this.#options;
     for (let attempt = 1; ; attempt++) {
       if (this.#isClosed) throw new UnavailableError(messages.closed);
+      this.#suspects.throwIfPaused(owner, this.#options.clock.monotonicMs());
       const slot = this.isIsolated(owner) ? isolatedSlot : target.slot;
       const { thread, encode } = this.#threads.get(slot) ?? this.#start(slot);
       if (slot === isolatedSlot) this.#isolatedCount++;
@@ -134,7 +137,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
         return await thread.call(encode(request), { owner, signal });
       } catch (error) {
         if (!(error instanceof ThreadLostError)) throw error;
-        if (error.isBlamed) this.#isolate(owner);
+        if (error.isBlamed) this.#isolate(owner, thread);
         // Work that was only too slow to share a thread gets more time in the isolated one.
         const mayMove = error.cause instanceof StalledError && error.wasShared && slot !== isolatedSlot;
         const isRepeated = owner !== "" && (!error.isBlamed || mayMove) && attempt < MAX_ATTEMPTS;
@@ -145,7 +148,10 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     }
   }
 
-  #isolate(owner: string): void {
+  #isolate(owner: string, lost: Thread): void {
+    // All of the owner's calls report the same loss.
+    if (this.#blamedThreads.has(lost)) return;
+    this.#blamedThreads.add(lost);
     const nowMs = this.#options.clock.monotonicMs();
     this.#suspects.add(owner, nowMs);
     this.#isolatedUntilMs = nowMs + SUSPECT_MS;

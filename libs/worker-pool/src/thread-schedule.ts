@@ -38,7 +38,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
   readonly #usualThreads: number;
   readonly #urgent = new FairQueue<T>();
   readonly #ordinary = new FairQueue<T>();
-  readonly #suspects = new Suspects();
+  readonly suspects: Suspects = new Suspects();
   /** Start time of each running task. */
   readonly #running = new Map<T, number>();
   /** The time since which tasks have been waiting without a break. */
@@ -77,7 +77,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
   end(task: T, nowMs: number, { isSuspect = false } = {}): void {
     this.#queueOf(task).charge(task.owner, nowMs - this.#running.get(task)!);
     this.#running.delete(task);
-    if (isSuspect) this.#suspects.add(task.owner, nowMs);
+    if (isSuspect) this.suspects.add(task.owner, nowMs);
   }
 
   /** Removes a task from the queue. Returns false if the task was not queued. */
@@ -98,7 +98,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
     if (this.#running.size > this.#maxThreads) return undefined;
     for (const startMs of this.#running.values()) if (nowMs - startMs < PATIENCE_MS) return undefined;
     const busy = new Set(Array.from(this.#running.keys(), ({ owner }) => owner));
-    const isEligible = ({ owner }: T): boolean => !busy.has(owner) && !this.#suspects.has(owner, nowMs);
+    const isEligible = ({ owner }: T): boolean => !busy.has(owner) && !this.suspects.has(owner, nowMs);
     const urgent = this.#urgent.takeIf(isEligible);
     // Shared tasks (whose owner is `""`) may use the spare thread only if they are urgent. The
     // reason is that a shared task may include work for an owner that already occupies a thread.

@@ -84,13 +84,14 @@ export class Thread implements RunningThread {
     if (this.#calls.size === 0 && !this.#hasEnded) return undefined;
     // Before its first step, a thread is loading our own code. After its end, it may be stuck in
     // native code. Ending it would help in neither case.
-    if (steps === 0 || this.#hasEnded) return { steps, patience: Infinity, isAbandoned: false };
+    if (steps === 0 || this.#hasEnded) return { steps, inputBytes, patience: Infinity, isAbandoned: false };
     const signals = [...this.#calls.values()]
       .filter((call) => call.owner === owner)
       .map(({ signal }) => signal);
     const mayTakeLong = signals.some(({ aborted }) => !aborted) && !this.#isShared;
     return {
       steps,
+      inputBytes,
       patience: mayTakeLong ? (this.#options.patience ?? 1) + inputBytes / PATIENCE_BYTES : 1,
       isAbandoned: signals.some(({ aborted }) => aborted),
     };
@@ -127,10 +128,10 @@ export class Thread implements RunningThread {
     }
   }
 
-  async end(cause?: DomainError): Promise<void> {
+  async end(cause?: DomainError, { blamesOwner = true } = {}): Promise<void> {
     const exited = this.worker.terminate();
     // Native code cannot be interrupted, so callers and the next thread don't wait for the exit.
-    this.#failCalls(cause);
+    this.#failCalls(cause, blamesOwner);
     await exited;
   }
 
@@ -140,13 +141,13 @@ export class Thread implements RunningThread {
     return owners.size > 1;
   }
 
-  #failCalls(cause: unknown): void {
+  #failCalls(cause: unknown, blamesOwner = true): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#options.onEnd();
     // Without a cause, a pool has ended the thread for reasons of its own.
-    const blamed = cause === undefined ? undefined : this.#progress.owner;
-    if (blamed !== undefined) this.#lost.resolve({ cause, owner: blamed });
+    const blamed = cause !== undefined && blamesOwner ? this.#progress.owner : undefined;
+    if (cause !== undefined) this.#lost.resolve({ cause, owner: blamed ?? "" });
     const wasShared = this.#isShared;
     for (const { owner, reject } of this.#calls.values())
       reject(new ThreadLostError(cause, { isBlamed: owner === blamed, wasShared }));

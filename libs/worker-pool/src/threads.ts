@@ -49,6 +49,9 @@ export interface TaskThreads {
   prefer?(entryPath: string): void;
 }
 
+/** The memory budget has no room for the spare thread, so it ends soon after its last task. */
+const SPARE_IDLE_MS = 3_000;
+
 /**
  * A set of worker threads shared by several pools. Each thread loads a task's code on first use and
  * keeps its own compiled copy. Sharing the threads therefore uses less memory than giving each pool
@@ -127,7 +130,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
   async #run(task: Task): Promise<void> {
     let isSuspect = false;
     try {
-      task.outcome.resolve(await this.#callThread(task.call));
+      task.outcome.resolve(await this.#callThread(task.call, task.isUrgent));
     } catch (error) {
       isSuspect = error instanceof ThreadLostError && error.isBlamed;
       task.outcome.reject(error instanceof ThreadLostError ? errorOfLoss(error, task) : error);
@@ -136,7 +139,11 @@ export class Threads implements TaskThreads, AsyncDisposable {
     this.#startTasks();
   }
 
-  async #callThread({ transfer, signal, endsWhenAborted, ...call }: ThreadCall): Promise<unknown> {
+  async #callThread(
+    { transfer, signal, endsWhenAborted, ...call }: ThreadCall,
+    isUrgent: boolean,
+  ): Promise<unknown> {
+    if (!isUrgent) this.#schedule.suspects.throwIfPaused(call.owner, systemClock.monotonicMs());
     const thread = [...this.#idle.keys()].at(-1) ?? this.#startThread();
     this.#idle.delete(thread);
     const end = (): void => void thread.end();
@@ -167,8 +174,12 @@ export class Threads implements TaskThreads, AsyncDisposable {
     this.#isSweeping = true;
     while (this.#idle.size > 0) {
       const [thread, sinceMs] = this.#idle.entries().next().value!;
-      const leftMs = sinceMs + this.#settings.idleTimeoutMs - systemClock.monotonicMs();
-      if (leftMs > 0) await sleepInBackground(leftMs);
+      const timeoutMs = Math.min(
+        this.#settings.idleTimeoutMs,
+        this.count > this.maxThreads ? SPARE_IDLE_MS : Infinity,
+      );
+      const leftMs = sinceMs + timeoutMs - systemClock.monotonicMs();
+      if (leftMs > 0) await sleepInBackground(Math.min(leftMs, SPARE_IDLE_MS));
       else void thread.end();
     }
     this.#isSweeping = false;

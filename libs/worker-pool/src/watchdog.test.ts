@@ -23,7 +23,9 @@ async function watch(behavior: Behavior): Promise<{ endedAt: number | undefined;
   const thread: WatchedThread = {
     role: "query",
     get work() {
-      return behavior.isIdle ? undefined : { steps: Math.floor(elapsedMs() / stepMs), patience, isAbandoned };
+      return behavior.isIdle
+        ? undefined
+        : { steps: Math.floor(elapsedMs() / stepMs), inputBytes: 0, patience, isAbandoned };
     },
     cpuMs: async () => elapsedMs() * cpuShare,
     end: async () => void (endedAt ??= Math.floor(elapsedMs() / 1000)),

@@ -1,10 +1,10 @@
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { CanceledError, Code, NotFoundError, StalledError } from "@hearth/errors";
+import { CanceledError, Code, MemoryLimitError, NotFoundError, StalledError } from "@hearth/errors";
 import { ManualClock } from "@hearth/testing";
 
 import { RunningThreads, StatefulThreads } from "../src/index.ts";
-import { SUSPECT_MS } from "../src/suspects.ts";
+import { PAUSE_MS, SUSPECT_MS } from "../src/suspects.ts";
 import type { Command } from "./stateful-worker.ts";
 
 const never = new AbortController().signal;
@@ -93,6 +93,23 @@ describe("StatefulThreads", () => {
     await threads.endUnusedIsolation();
     await call("threadId", { owner: "red" });
     expect(threads.slots).toEqual([0]);
+  });
+
+  it("pauses an owner that kills a second thread", async () => {
+    await Promise.allSettled([call("receive", { owner: "red" }), call("exit", { owner: "red" })]);
+    await expect(call("exit", { owner: "red" })).rejects.toMatchObject(DIED);
+    await expect(call("threadId", { owner: "red" })).rejects.toThrow("paused");
+    await clock.advance(PAUSE_MS);
+    await expect(call("threadId", { owner: "red" })).resolves.toBeGreaterThan(0);
+  });
+
+  it("repeats all calls if a thread is ended through no fault of theirs", async () => {
+    using running = new RunningThreads();
+    const waiting = call("receive");
+    await call("threadId");
+    await running.all[0]!.end(new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }), { blamesOwner: false });
+    ports[1]?.postMessage("hello");
+    expect([await waiting, threads.slots]).toEqual(["hello", [0]]);
   });
 
   it("gives work that has stalled a shared thread one more chance, with more time", async () => {

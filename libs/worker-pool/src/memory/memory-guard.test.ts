@@ -1,14 +1,16 @@
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
+import type { ThreadWork } from "../running-threads.ts";
 import { type GuardedThread, MemoryGuard } from "./memory-guard.ts";
 
 const MIB = 2 ** 20;
 
 /** A process with a limit of 1,000 MiB. A thread without a size never answers. */
-function guarded(usedMib: number, threadsMib: readonly (number | undefined)[]) {
+function guarded(usedMib: number, threadsMib: readonly (number | undefined)[], work?: ThreadWork) {
   const clock = new ManualClock();
   const events: string[] = [];
   const threads = threadsMib.map((mib, index): GuardedThread => ({
+    work,
     sizeBytes: async () => (mib === undefined ? new Promise<number>(() => {}) : mib * MIB),
     end: async () => void events.push(`end ${index}`),
   }));
@@ -26,9 +28,11 @@ it.each([
   { usedMib: 740, threadsMib: [500], isShort: false, events: [] },
   { usedMib: 760, threadsMib: [500], isShort: false, events: ["shed"] },
   { usedMib: 860, threadsMib: [500], isShort: true, events: ["shed"] },
-  { usedMib: 930, threadsMib: [100, 500, undefined], isShort: true, events: ["end 1", "shed"] },
-  { usedMib: 930, threadsMib: [20, undefined], isShort: true, events: ["end 1", "shed"] },
-  { usedMib: 930, threadsMib: [20], isShort: true, events: ["shed"] },
+  { usedMib: 920, threadsMib: [100, 500, undefined], isShort: true, events: ["end 1", "shed"] },
+  { usedMib: 920, threadsMib: [20, undefined], isShort: true, events: ["shed"] },
+  { usedMib: 960, threadsMib: [20, undefined], isShort: true, events: ["end 1", "shed"] },
+  { usedMib: 960, threadsMib: [20], isShort: true, events: ["end 0", "shed"] },
+  { usedMib: 920, threadsMib: [20], isShort: true, events: ["shed"] },
 ])("at $usedMib MiB with threads of $threadsMib: $events", async ({ usedMib, threadsMib, ...want }) => {
   const { guard, events, checkAndWait } = guarded(usedMib, threadsMib);
   await checkAndWait(100);
@@ -42,4 +46,26 @@ it.each([
   const { events, checkAndWait } = guarded(usedMib, []);
   for (let second = 0; second < 120; second++) await checkAndWait(1_000);
   expect(events).toHaveLength(count);
+});
+
+it.each([
+  { rule: "large work at once", usedMib: 920, inputBytes: MIB, stepsPerCheck: 1, endedAt: 1 },
+  {
+    rule: "small work once it has had a check's time",
+    usedMib: 920,
+    inputBytes: 0,
+    stepsPerCheck: 0,
+    endedAt: 2,
+  },
+  { rule: "no small work that advances", usedMib: 920, inputBytes: 0, stepsPerCheck: 1, endedAt: undefined },
+  { rule: "any work when the end is near", usedMib: 970, inputBytes: 0, stepsPerCheck: 1, endedAt: 1 },
+])("ends $rule", async ({ usedMib, inputBytes, stepsPerCheck, endedAt }) => {
+  const work = { steps: 1, inputBytes, patience: 1, isAbandoned: false };
+  const { events, checkAndWait } = guarded(usedMib, [500], work);
+  const isEnded: boolean[] = [];
+  for (let check = 0; check < 3; check++, work.steps += stepsPerCheck) {
+    await checkAndWait(100);
+    isEnded.push(events.includes("end 0"));
+  }
+  expect(isEnded.indexOf(true) + 1 || undefined).toBe(endedAt);
 });

@@ -13,7 +13,9 @@ const SHED_SHARE = 0.75;
 /** The share from which the process takes on less work. */
 const SHORT_SHARE = 0.85;
 /** The share from which the largest thread is ended. */
-const CRITICAL_SHARE = 0.92;
+const CRITICAL_SHARE = 0.9;
+/** The share from which that happens however small the thread is, and whatever it is doing. */
+const FINAL_SHARE = 0.94;
 
 /** A thread can fill about 25 MB of new memory in this time. */
 const CHECK_MS = 25;
@@ -25,12 +27,16 @@ const RELAXED_CHECK_MS = 100;
  */
 const SHED_INTERVAL_MS = 60_000;
 const SHORT_SHED_INTERVAL_MS = 2_000;
+/** A shortage lasts this long after its cause, or all that has waited would start at each dip. */
+const SHORTAGE_MS = 3_000;
 /** Ending a smaller thread would not help, since its successor needs nearly as much. */
-const MIN_ENDED_BYTES = 32 * 2 ** 20;
+const MIN_ENDED_BYTES = 48 * 2 ** 20;
+/** Work with less input has probably only inherited the garbage of earlier work. */
+const SMALL_INPUT_BYTES = 512 * 1024;
 
 export type GuardAction = "shed" | "end_thread";
 
-export type GuardedThread = Pick<RunningThread, "sizeBytes" | "end">;
+export type GuardedThread = Pick<RunningThread, "work" | "sizeBytes" | "end">;
 
 export interface MemoryGuardDeps {
   readonly clock: Clock;
@@ -42,8 +48,13 @@ export interface MemoryGuardDeps {
 export class MemoryGuard {
   readonly #limitBytes: number;
   readonly #deps: MemoryGuardDeps;
+  /** The last size that each thread has reported. A busy machine can delay its answer. */
+  readonly #sizes = new WeakMap<GuardedThread, number>();
+  /** The step of small work that the previous check has let go on. */
+  #spared: { readonly thread: GuardedThread; readonly steps: number } | undefined;
   #usedBytes = 0;
   #shedMs = -Infinity;
+  #shortUntilMs = -Infinity;
 
   constructor(limitBytes: number, deps: MemoryGuardDeps) {
     this.#limitBytes = limitBytes;
@@ -52,7 +63,7 @@ export class MemoryGuard {
 
   /** Whether work that can wait should wait. */
   get isShort(): boolean {
-    return this.#usedBytes >= this.#limitBytes * SHORT_SHARE;
+    return this.#deps.clock.monotonicMs() < this.#shortUntilMs;
   }
 
   /** Returns the error for work that is refused because memory is short. */
@@ -75,6 +86,8 @@ export class MemoryGuard {
     const { clock, memory, onAction } = this.#deps;
     memory.tidy();
     this.#usedBytes = memory.usedBytes();
+    if (this.#usedBytes >= this.#limitBytes * SHORT_SHARE)
+      this.#shortUntilMs = clock.monotonicMs() + SHORTAGE_MS;
     if (this.#usedBytes >= this.#limitBytes * CRITICAL_SHARE) await this.#endLargestThread();
     if (this.#usedBytes < this.#limitBytes * SHED_SHARE) return;
     const intervalMs = this.isShort ? SHORT_SHED_INTERVAL_MS : SHED_INTERVAL_MS;
@@ -86,17 +99,27 @@ export class MemoryGuard {
 
   async #endLargestThread(): Promise<void> {
     const { clock, threads, onAction } = this.#deps;
-    // A thread that does not answer is ended only if no other one is large.
-    const late = clock.sleep(CHECK_MS).then(() => MIN_ENDED_BYTES);
-    const measure = async (thread: GuardedThread) => ({
-      thread,
-      sizeBytes: await Promise.race([thread.sizeBytes(), late]),
-    });
-    const measured = await Promise.all(threads.all.map(measure));
-    const [largest] = measured.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
-    if (largest === undefined || largest.sizeBytes < MIN_ENDED_BYTES) return;
+    const measuring = threads.all.map(async (thread) => this.#sizes.set(thread, await thread.sizeBytes()));
+    await Promise.race([Promise.all(measuring), clock.sleep(CHECK_MS)]);
+    const isFinal = this.#usedBytes >= this.#limitBytes * FINAL_SHARE;
+    // A thread that has never answered is either new or busy in native code.
+    const sizeOf = (thread: GuardedThread): number =>
+      this.#sizes.get(thread) ?? (isFinal ? MIN_ENDED_BYTES : 0);
+    const [largest] = threads.all.toSorted((a, b) => sizeOf(b) - sizeOf(a));
+    if (largest === undefined) return;
+    const isAtFault = (this.#sizes.get(largest) ?? 0) >= MIN_ENDED_BYTES && !this.#spares(largest);
+    if (!isAtFault && !isFinal) return;
     onAction("end_thread");
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
-    await largest.thread.end(new MemoryLimitError(use, "too_large"));
+    await largest.end(new MemoryLimitError(use, "too_large"), { blamesOwner: isAtFault });
+  }
+
+  /** Gives small work until the next check to finish its step. */
+  #spares(thread: GuardedThread): boolean {
+    const { work } = thread;
+    if (work === undefined || work.inputBytes >= SMALL_INPUT_BYTES) return false;
+    if (this.#spared?.thread === thread && this.#spared.steps === work.steps) return false;
+    this.#spared = { thread, steps: work.steps };
+    return true;
   }
 }

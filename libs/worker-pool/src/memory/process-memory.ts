@@ -22,7 +22,9 @@ export const processMemory: ProcessMemory = {
 export interface ThreadHeap {
   /** The young generation takes twice this size. A smaller one is collected more often. */
   readonly semiSpaceBytes: number;
-  /** Whether all heaps are collected when they have grown by half, instead of when they triple. */
+  /**
+   * Whether all heaps are collected when they have grown by a quarter, instead of when they triple.
+   */
   readonly isTight: boolean;
   /** It only lowers the limit that the main thread has. */
   readonly maxOldBytes: number;
@@ -36,7 +38,7 @@ export function sizeThreadHeaps({ semiSpaceBytes, isTight, maxOldBytes }: Thread
   setFlagsFromString(`--max-semi-space-size=${Math.ceil(semiSpaceBytes / MIB)}`);
   // Buffers count as growth of a heap. By default, a steady load of pushes would make V8 mark the
   // main thread's whole heap every few seconds.
-  setFlagsFromString(`--heap-growing-percent=${isTight ? 50 : 200}`);
+  setFlagsFromString(`--heap-growing-percent=${isTight ? 25 : 200}`);
   if (isTight) setFlagsFromString("--initial-heap-size=0");
   if (maxOldBytes < getHeapStatistics().heap_size_limit)
     setFlagsFromString(`--max-old-space-size=${Math.ceil(maxOldBytes / MIB)}`);

@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { BroadcastChannel } from "node:worker_threads";
+import { BroadcastChannel, isMainThread } from "node:worker_threads";
 import { systemClock, type Clock } from "@hearth/runtime";
 
 const CHANNEL = "hearth: memory is short";
@@ -20,6 +20,10 @@ const SHORT_GROWTH_BYTES = 8 * 2 ** 20;
 /** A larger heap would stop the thread for too long. V8 shrinks it in steps, but later. */
 const MAX_IDLE_HEAP_BYTES = 96 * 2 ** 20;
 
+/** A thread rests this many times as long as shedding took, or it would do little else. */
+const SHED_REST_FACTOR = 15;
+
+let nextShedMs = -Infinity;
 const sheddings: (() => void)[] = [];
 let bytesAfterCollection = 0;
 let leastArrayBytes = 0;
@@ -93,7 +97,13 @@ export function bufferCollector(growthBytes: number): () => void {
 
 function shed(): void {
   for (const dropCaches of sheddings) dropCaches();
+  if (systemClock.monotonicMs() < nextShedMs) return;
+  // The guard runs on the main thread, and the others could fill the memory during a long pause.
+  if (isMainThread && getHeapStatistics().used_heap_size > MAX_IDLE_HEAP_BYTES) return;
+  const startMs = systemClock.monotonicMs();
   collectIfGrown(sheddings.length > 0 ? 0 : SHORT_GROWTH_BYTES);
+  const endMs = systemClock.monotonicMs();
+  nextShedMs = endMs + SHED_REST_FACTOR * (endMs - startMs);
 }
 
 /** @returns whether it has collected. */

@@ -36,12 +36,18 @@ export function encodePyroscopeTree(tree: Tree): Uint8Array<ArrayBuffer> {
   return out.written().slice();
 }
 
-function checkNameBytes({ names: { offsets }, name }: Tree): void {
+/** Returns the size of a tree's names if each node spells out its own. */
+export function repeatedNameBytes({ names: { offsets }, name }: Tree): number {
   let sizeBytes = 0;
   for (const index of name) if (index !== FOLDED) sizeBytes += offsets[index + 1]! - offsets[index]!;
+  return sizeBytes;
+}
+
+function checkNameBytes(tree: Tree): void {
+  const sizeBytes = repeatedNameBytes(tree);
   if (sizeBytes <= MAX_NAME_BYTES) return;
   throw new InvalidArgumentError(
-    `the tree is too large: the names of its ${name.length} nodes have ${sizeBytes} bytes, and the limit is ${MAX_NAME_BYTES}. ` +
+    `the tree is too large: the names of its ${tree.name.length} nodes have ${sizeBytes} bytes, and the limit is ${MAX_NAME_BYTES}. ` +
       "Lower max_nodes, or request a flame graph or pprof, which contain each name once",
   );
 }

@@ -19,6 +19,7 @@ import { mergePprof, type PprofParts } from "../queries/pprof/answer/merge-pprof
 import { encodeRender, encodeRenderDiff } from "../queries/trees/answer/render-answers.ts";
 import { encodeSeriesAnswer } from "../queries/time-series/answer/series-answer.ts";
 import { encodeStringsAnswer } from "../queries/labels/answer/strings-answer.ts";
+import { namesCost, stacksCost } from "./expansion.ts";
 
 /**
  * The final step of a query: it merges the backends' partial results, truncates and encodes. Input
@@ -33,6 +34,8 @@ interface MergeTask<Input> {
    * merging one byte of a flame graph. The default is `sizeBytes`, the total size of the parts.
    */
   readonly cost?: (sizeBytes: number, input: Input) => number;
+  /** Estimates further work that only the content of the parts reveals. It decodes them. */
+  readonly expansion?: (parts: readonly Uint8Array[]) => number;
 }
 
 interface TreesInput {
@@ -61,6 +64,7 @@ const TASKS = {
   tree: task({
     encode: ({ trees, maxNodes }: TreesInput) => encodeMergedTree(trees, maxNodes),
     parts: ({ trees }) => trees,
+    expansion: namesCost,
   }),
   diff: task({
     encode: ({ left, right, maxNodes, format }: DiffInput, limit) =>
@@ -72,10 +76,10 @@ const TASKS = {
     parts: (response) => [response],
     cost: (sizeBytes) => 16 * sizeBytes,
   }),
-  pprof: task({ encode: mergePprof, parts: ({ columns }) => columns }),
+  pprof: task({ encode: mergePprof, parts: ({ columns }) => columns, expansion: stacksCost }),
   // Drawing a graph is quadratic in its nodes, so even a small profile may take long.
   dot: task({ encode: drawDot, parts: ({ columns }) => columns, cost: () => Infinity }),
-  binaries: task({ encode: encodeBinariesAnswer, parts: ({ columns }) => columns }),
+  binaries: task({ encode: encodeBinariesAnswer, parts: ({ columns }) => columns, expansion: stacksCost }),
   timeSeries: task({
     encode: encodeSeriesAnswer,
     parts: ({ reports }) => reports,
@@ -130,15 +134,21 @@ export function runMergeTask<Name extends MergeTaskName>(
   return answer;
 }
 
-/** Returns the encoded parts of a task's input, and the task's estimated cost. */
+/**
+ * Returns the encoded parts of a task's input, and the task's estimated cost.
+ *
+ * @param maxDecodedBytes - larger inputs are judged by their size alone.
+ */
 export function measureMergeTask<Name extends MergeTaskName>(
   name: Name,
   input: MergeInput<Name>,
+  maxDecodedBytes = 0,
 ): { readonly parts: readonly Uint8Array[]; readonly cost: number } {
-  const { parts: partsOf, cost } = TASKS_BY_NAME[name];
+  const { parts: partsOf, cost, expansion } = TASKS_BY_NAME[name];
   const parts = partsOf(input);
   const sizeBytes = parts.reduce((sum, part) => sum + part.length, 0);
-  return { parts, cost: cost?.(sizeBytes, input) ?? sizeBytes };
+  const further = expansion && sizeBytes <= maxDecodedBytes ? expansion(parts) : 0;
+  return { parts, cost: (cost?.(sizeBytes, input) ?? sizeBytes) + further };
 }
 
 /** Lets the compiler infer the input of `parts` and `cost` from `encode`. */

@@ -67,6 +67,52 @@ describe("Merger", () => {
     );
   });
 
+  const deep = Array.from({ length: 300 }, (_, i) => `f${i}`);
+  const leaves = Array.from({ length: 2000 }, (_, i) => `g${i % 50};g${Math.floor(i / 50)}`);
+  const pprofOf = (merger: Merger, lines: string[]): Promise<Uint8Array> =>
+    merger.run("pprof", { columns: [encodedColumns(...lines)], options, format: "binary" }, call);
+  it.each([
+    {
+      name: "a small profile stays on the main thread",
+      merge: (merger: Merger) =>
+        pprofOf(
+          merger,
+          leaves.map((leaf) => `${leaf} 1`),
+        ),
+      threadCount: 0,
+    },
+    {
+      name: "samples that share a deep stack go to a worker thread",
+      merge: (merger: Merger) =>
+        pprofOf(
+          merger,
+          leaves.map((leaf) => `${deep.join(";")};${leaf} 1`),
+        ),
+      threadCount: 1,
+    },
+    {
+      name: "inlined calls below many callers go to a worker thread",
+      merge: (merger: Merger) =>
+        pprofOf(
+          merger,
+          leaves.map((leaf) => `${leaf};${deep.join("+")} 1`),
+        ),
+      threadCount: 1,
+    },
+    {
+      name: "a tree that repeats a long name goes to a worker thread",
+      merge: (merger: Merger) => {
+        const tree = encodedTree(...deep.map((caller) => `${caller};${"x".repeat(10_000)} 1`));
+        return merger.run("tree", { trees: [tree], maxNodes: 0 }, call);
+      },
+      threadCount: 1,
+    },
+  ])("$name", async ({ merge, threadCount }) => {
+    await using merger = newMerger(2 ** 17);
+    await merge(merger);
+    expect(merger.threads.count).toBe(threadCount);
+  });
+
   it("accepts tasks of one tenant when another has filled the queue", async () => {
     await using merger = newMerger(0);
     const merge = (tenant: string): Promise<Uint8Array> =>

@@ -101,7 +101,7 @@ export class Merger implements AsyncDisposable {
     input: MergeInput<Name>,
     call: MergeCall,
   ): Promise<Uint8Array<ArrayBuffer>> {
-    const { parts, cost } = measureMergeTask(name, input);
+    const { parts, cost } = measureMergeTask(name, input, this.#settings.workerMergeBytes);
     const isLarge = cost > this.#settings.workerMergeBytes;
     const startMs = this.#deps.clock.monotonicMs();
     const { bytes, isCut, warning } = isLarge

@@ -1,5 +1,5 @@
 import { DataLossError } from "@hearth/errors";
-import { systemClock } from "@hearth/runtime";
+import { type Clock, nextRound, systemClock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
@@ -34,11 +34,11 @@ const options = {
   aggregateCallees: false,
 } as const;
 
-function newMerger(workerMergeBytes: number): Merger {
+function newMerger(workerMergeBytes: number, clock: Clock = systemClock): Merger {
   const metrics = queryFrontendMetrics(new MetricRegistry());
   return new Merger(
     { workerMergeBytes, mergeWorkers: 1, queryTimeoutMs: 30_000, maxResponseBytes: 2 ** 30 },
-    { clock: systemClock, metrics, partialResults: new PartialResults(Infinity) },
+    { clock, metrics, partialResults: new PartialResults(Infinity) },
   );
 }
 
@@ -121,6 +121,19 @@ describe("Merger", () => {
     await expect(merge("greedy")).rejects.toThrow("worker queue is full");
     expect(await merge("modest")).toEqual(await greedy[0]);
     await Promise.all(greedy);
+  });
+
+  it("lets other work and other tenants in between one tenant's merges on the main thread", async () => {
+    let nowMs = 0;
+    await using merger = newMerger(1e9, { ...systemClock, monotonicMs: () => (nowMs += 20) });
+    const finished: string[] = [];
+    const merge = async (tenant: string): Promise<void> => {
+      await merger.run("flameGraph", { trees: trees(), ...whole }, callOf(tenant));
+      finished.push(tenant);
+    };
+    const other = nextRound().then(() => finished.push("other work"));
+    await Promise.all([...Array.from({ length: 10 }, () => merge("greedy")), merge("modest"), other]);
+    expect(finished.slice(0, 4)).toEqual(expect.arrayContaining(["modest", "other work"]));
   });
 
   it("can be closed twice", async () => {

@@ -1,5 +1,13 @@
 import type { EncodedAnswer } from "@hearth/formats/output/message";
-import { type Clock, deadline, ResponseLimit, sizeOf, type Encoding } from "@hearth/runtime";
+import {
+  type Clock,
+  deadline,
+  nextRound,
+  OwnerSemaphore,
+  ResponseLimit,
+  sizeOf,
+  type Encoding,
+} from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import type { Round, Settlement } from "@hearth/tree";
 import { type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
@@ -56,6 +64,9 @@ const IDLE_TIMEOUT_MS = 15 * 60_000;
  */
 const SHORT_MERGE_BYTES = 16 * 2 ** 20;
 
+/** After merging for this long, the main thread does its other work before the next merge. */
+const TURN_MS = 10;
+
 /** When a caller cancels, we stop its analysis only if the input is larger than this. */
 const CANCELED_ANALYSIS_BYTES = 4 * 2 ** 20;
 
@@ -70,6 +81,9 @@ export class Merger implements AsyncDisposable {
   readonly #pool: WorkerPool<typeof tasks>;
   readonly #shortPool: WorkerPool<typeof tasks>;
   readonly #analysisPool: WorkerPool<typeof analysisTasks>;
+  readonly #mainThread = new OwnerSemaphore({ perOwner: 1, total: 1 });
+  /** The time that merges have taken on the main thread since they last yielded. */
+  #turnMs = 0;
 
   constructor(settings: MergerSettings, deps: MergerDeps) {
     this.#settings = settings;
@@ -106,7 +120,7 @@ export class Merger implements AsyncDisposable {
     const startMs = this.#deps.clock.monotonicMs();
     const { bytes, isCut, warning } = isLarge
       ? await this.#runInThread({ name, input }, { parts, cost }, call)
-      : runMergeTask(name, input, new ResponseLimit(this.#settings.maxResponseBytes));
+      : await this.#runHere(name, input, call);
     const seconds = (this.#deps.clock.monotonicMs() - startMs) / 1000;
     this.#deps.metrics.mergeSeconds.observe({ place: isLarge ? "worker" : "main" }, seconds);
     if (isCut) call.warnings.add(OVERFLOW_WARNING);
@@ -211,6 +225,30 @@ export class Merger implements AsyncDisposable {
     } finally {
       metrics.mergeSeconds.observe({ place: "worker" }, (clock.monotonicMs() - startMs) / 1000);
     }
+  }
+
+  /**
+   * Runs a task on the main thread, where tenants take turns. The results of many queries can
+   * arrive in one round of the event loop, and their merges would otherwise add up to seconds.
+   */
+  #runHere<Name extends MergeTaskName>(
+    name: Name,
+    input: MergeInput<Name>,
+    { tenants }: MergeCall,
+  ): Promise<EncodedAnswer> {
+    const { clock } = this.#deps;
+    return this.#mainThread.run(shareOf(tenants), async () => {
+      if (this.#turnMs >= TURN_MS) {
+        this.#turnMs = 0;
+        await nextRound();
+      }
+      const startMs = clock.monotonicMs();
+      try {
+        return runMergeTask(name, input, new ResponseLimit(this.#settings.maxResponseBytes));
+      } finally {
+        this.#turnMs += clock.monotonicMs() - startMs;
+      }
+    });
   }
 
   /**

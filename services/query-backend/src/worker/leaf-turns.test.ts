@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { CanceledError } from "@hearth/errors";
+import { nextRound } from "@hearth/runtime";
 import { LeafTurns } from "./leaf-turns.ts";
 
 const never = new AbortController().signal;
@@ -44,6 +45,20 @@ describe("LeafTurns", () => {
     { rule: "short leaves are not interrupted", names: "aab", partMs: 10, order: "aaaaaabbb" },
   ])("runs leaves of one tenant at a time: $rule", async ({ names, partMs, order }) => {
     expect(await orderOf(names, { parts: 3, partMs })).toBe(order);
+  });
+
+  it("notices a tenant whose message arrives during another tenant's tasks", async () => {
+    const turns = new LeafTurns({ monotonicMs: () => 0 });
+    const leaves: Promise<unknown>[] = [];
+    let order = "";
+    const task = async (): Promise<void> => {
+      if (order === "")
+        leaves.push(nextRound().then(() => turns.run("b", async () => (order += "b"), never)));
+      order += "a";
+    };
+    await Promise.all(Array.from({ length: 4 }, () => turns.runTask("a", task, never)));
+    await Promise.all(leaves);
+    expect(order).toBe("abaaa");
   });
 
   it("makes a tenant that overruns its turn wait until the others have had as much time", async () => {

@@ -1,4 +1,4 @@
-import { type Clock, FairQueue, Turns } from "@hearth/runtime";
+import { type Clock, FairQueue, nextRound, OwnerSemaphore, Turns } from "@hearth/runtime";
 import { beginWork, reportProgress } from "@hearth/worker-pool";
 
 /** How long a leaf may run before it yields the thread to a waiting tenant. */
@@ -21,6 +21,7 @@ interface WaitingLeaf {
 export class LeafTurns {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #waiting = new FairQueue<WaitingLeaf>();
+  readonly #tasks = new OwnerSemaphore({ perOwner: 1, total: Infinity });
   /** The tenant whose query leaves are currently running. */
   #owner = "";
   /** The number of running leaves. Whenever this is 0, the wait queue is empty too. */
@@ -53,6 +54,18 @@ export class LeafTurns {
     } finally {
       this.#rest();
     }
+  }
+
+  /**
+   * Like {@link run}, for work that never yields. The thread reads its messages before each task of
+   * a tenant. Otherwise it would learn that another tenant is waiting only after the last of them.
+   */
+  runTask<T>(owner: string, task: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    const run = async (): Promise<T> => {
+      await nextRound();
+      return this.run(owner, task, signal);
+    };
+    return this.#tasks.run(owner, run, signal);
   }
 
   #turnsOf(owner: string): Pick<Turns, "pass"> {

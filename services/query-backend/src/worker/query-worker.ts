@@ -63,7 +63,7 @@ serveCalls(async (call: WorkerCall, signal) => {
     case "leaf":
       return answerLeaf(call, signal).finally(() => caches.fit());
     case "task":
-      return leafTurns.run(call.task.owner, () => runPoolTask(call.task), signal);
+      return leafTurns.runTask(call.task.owner, () => runPoolTask(call.task), signal);
     case "sample":
       return sampleBlocks();
     case "sweep":

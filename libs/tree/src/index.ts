@@ -4,7 +4,7 @@ export { flameGraph, type FlameGraph } from "./flame-graph.ts";
 export { frameKeys, splitFrameKeys } from "./frame-keys.ts";
 export { GrowableSums } from "./growable-sums.ts";
 export { isAtLeast, kthLargest, type ExactValue } from "./kth-largest.ts";
-export { encodePyroscopeTree, repeatedNameBytes } from "./pyroscope-tree.ts";
+export { encodePyroscopeTree, MAX_NAME_BYTES, repeatedNameBytes } from "./pyroscope-tree.ts";
 export { type Round, settle, type Settlement } from "./sketch/settle.ts";
 export { SKETCH_MARGIN, SketchBuilder, type SketchPart } from "./sketch/sketch-builder.ts";
 export { type EncodedSketch, encodeSketch, type Pins, roughValues } from "./sketch/sketch.ts";

@@ -9,7 +9,7 @@ const FOLDED_BYTES = new TextEncoder().encode(FOLDED_TEXT);
  * The maximum total size of the names in an encoded tree. The format spells out the full name in
  * every node, so without a limit even a small tree could take gigabytes.
  */
-const MAX_NAME_BYTES = 32 * 2 ** 20;
+export const MAX_NAME_BYTES = 32 * 2 ** 20;
 
 /**
  * Encodes a tree in Pyroscope's TREE format. Nodes are written depth-first, starting at the virtual
@@ -18,10 +18,10 @@ const MAX_NAME_BYTES = 32 * 2 ** 20;
  *
  * @throws {InvalidArgumentError} if the combined size of the node names exceeds the limit.
  */
-export function encodePyroscopeTree(tree: Tree): Uint8Array<ArrayBuffer> {
+export function encodePyroscopeTree(tree: Tree, maxNameBytes = MAX_NAME_BYTES): Uint8Array<ArrayBuffer> {
   const out = new ByteWriter(1024);
   if (isEmptyTree(tree)) return out.written().slice();
-  checkNameBytes(tree);
+  checkNameBytes(tree, maxNameBytes);
   const { first, children } = sortedChildren(tree, "by-text");
   const stack = new Uint32Array(tree.parent.length);
   for (let depth = 1; depth > 0;) {
@@ -43,11 +43,11 @@ export function repeatedNameBytes({ names: { offsets }, name }: Tree): number {
   return sizeBytes;
 }
 
-function checkNameBytes(tree: Tree): void {
+function checkNameBytes(tree: Tree, maxNameBytes: number): void {
   const sizeBytes = repeatedNameBytes(tree);
-  if (sizeBytes <= MAX_NAME_BYTES) return;
+  if (sizeBytes <= maxNameBytes) return;
   throw new InvalidArgumentError(
-    `the tree is too large: the names of its ${tree.name.length} nodes have ${sizeBytes} bytes, and the limit is ${MAX_NAME_BYTES}. ` +
+    `the tree is too large: the names of its ${tree.name.length} nodes have ${sizeBytes} bytes, and the limit is ${maxNameBytes} (follows -memory-limit). ` +
       "Lower max_nodes, or request a flame graph or pprof, which contain each name once",
   );
 }

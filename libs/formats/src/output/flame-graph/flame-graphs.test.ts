@@ -1,8 +1,8 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
-import { ResponseLimit } from "@hearth/runtime";
+import { ResponseLimit, scaleAllowances } from "@hearth/runtime";
 import { encodedTree } from "@hearth/testing";
-import { describe, expect, it } from "@jest/globals";
+import { afterEach, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { drawDiff, drawFlameGraph, encodeMergedTree } from "./flame-graphs.ts";
@@ -116,5 +116,16 @@ describe("sums beyond the largest signed 64-bit integer", () => {
       rightTicks: largest,
       isCut: true,
     });
+  });
+});
+
+describe("encodeMergedTree", () => {
+  afterEach(() => scaleAllowances(Infinity));
+
+  it("repeats names only as far as the memory limit has room for them", () => {
+    const tree = encodedTree(...Array.from({ length: 200 }, (_, i) => `f${i};${"x".repeat(50_000)} 1`));
+    expect(encodeMergedTree([tree], 0).bytes.length).toBeGreaterThan(10_000_000);
+    scaleAllowances(512 * 2 ** 20);
+    expect(() => encodeMergedTree([tree], 0)).toThrow("the limit is 8388608 (follows -memory-limit)");
   });
 });

@@ -1,11 +1,13 @@
 import { fitTotal } from "@hearth/columns";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
+import { allowance } from "@hearth/runtime/allowance";
 import {
   decodeTree,
   diffFlameGraph,
   emptyTree,
   encodePyroscopeTree,
   flameGraph,
+  MAX_NAME_BYTES,
   TreeBuilder,
   truncateTree,
   type Tree,
@@ -45,7 +47,7 @@ export function drawFlameGraph(
 /** Merges trees and encodes the result in Pyroscope's `TREE` format. */
 export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): EncodedAnswer {
   const { tree, isCut } = mergeTrees(trees);
-  return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes)), isCut };
+  return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes), allowance(MAX_NAME_BYTES)), isCut };
 }
 
 /**

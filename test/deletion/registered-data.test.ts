@@ -55,6 +55,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "active-items.ts",
     "binary-queue.ts",
     "equal-profiles.ts",
+    "index-quota.ts",
     "ingestion-quota.ts",
     "partial-results.ts",
     "quota.ts",

@@ -32,6 +32,13 @@ const FILE = "/srv/main.go";
 const FRAMES = ["main.a", "main.b", "main.b.func1", "main.a+main.c", "main.ab", "sort.Sort", "0x1f"];
 const NAMES = ["main.a", "main.b", "main.b.func1", "main.c", "sort.Sort", "app!0x1f", "main.absent"];
 
+// Starting a thread for every scenario would take minutes, so all of them share one merger.
+const { merger } = testFrontend().frontend;
+jest.spyOn(merger, "warmUpAnalysis").mockReturnValue();
+jest
+  .spyOn(merger, "analysis")
+  .mockImplementation(async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE));
+
 const stack = fc.array(fc.constantFrom(...FRAMES), { maxLength: 4 }).map((all) => ["main.main", ...all]);
 const sample = fc.tuple(
   stack.map((frames) => frames.join(";")),
@@ -190,11 +197,6 @@ async function stored(scenario: Scenario, tierLevel = 0) {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
     return leafResponseToWire({ ...answer, omissions: [] }, ResponseLimit.NONE).reports[0]!.report;
   };
-  // Starting a thread for every scenario would take minutes.
-  jest.spyOn(test.frontend.merger, "warmUpAnalysis").mockReturnValue();
-  jest
-    .spyOn(test.frontend.merger, "analysis")
-    .mockImplementation(async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE));
   const spanIds = spans.map((span) => `0${span}`.padEnd(16, "0"));
   const request = {
     profileTypeId: type,
@@ -202,7 +204,7 @@ async function stored(scenario: Scenario, tierLevel = 0) {
     end: BigInt(START_MS + LENGTH_MS),
     filter: { withFunctions, withoutFunctions, spanIds, profileIds: ids.map(profileId) },
   };
-  const frontend = { ...test.frontend, tenantSetting: async () => '["main."]' };
+  const frontend = { ...test.frontend, merger, tenantSetting: async () => '["main."]' };
   return { client: clientOf(AnalysisService, { ...test, frontend }), request };
 }
 

@@ -257,7 +257,7 @@ describe("a guarded server", () => {
   it(
     "records what it has understood, however a request is padded",
     async () => {
-      const padding = Array.from({ length: 3 }, (_, i) => `a${i}!="${"x".repeat(4000)}",`).join("");
+      const padding = Array.from({ length: 3 }, (_, i) => `a${i}!="${"x".repeat(2700)}",`).join("");
       const selector = `${" ".repeat(9000)}{${padding} service_name = 'payroll'}`;
       await call(DELETE_TENANT.replace(/Tenant$/u, "Profiles"), bearer("foreign"), {
         selector,

@@ -97,8 +97,8 @@ describe("deleted profiles", () => {
     },
     {
       name: "with a requester name that is too long",
-      request: { selector: "{}", reason: "r", requestedBy: "x".repeat(257) },
-      want: "requested_by is too long: length=257 limit=256",
+      request: { selector: "{}", reason: "r", requestedBy: "x".repeat(1001) },
+      want: "requested_by is too long: length=1001 limit=1000",
     },
   ])("cannot be requested $name", async ({ request, want }) => {
     await expect(acme.delete(request)).rejects.toThrow(want);

@@ -413,9 +413,10 @@ describe("a rejection", () => {
     const existing = [limitsSettings, distributorSettings, sharedSchemas.server, sharedSchemas.process]
       .flatMap(({ fields }) => Object.values(fields))
       .map(({ flag, yaml }) => (flag === undefined ? yaml?.split(".").at(-1) : `-${flag}`));
-    // A test may not import another service, so the segment writer's flags come from its source.
+    // A test may not import another service, so the flags of those come from their sources.
     for (const source of sources)
-      for (const [, flag] of source.matchAll(/flag: "(segment-writer\.[^"]+)"/gu)) existing.push(`-${flag}`);
+      for (const [, flag] of source.matchAll(/flag: "((?:segment-writer|query-frontend)\.[^"]+)"/gu))
+        existing.push(`-${flag}`);
     const stated = sources
       .flatMap((source) => source.match(/\bsetting: .*/gu) ?? [])
       .flatMap((line) => Array.from(line.matchAll(/"(-[\w.-]+)"/gu), ([, flag]) => flag));

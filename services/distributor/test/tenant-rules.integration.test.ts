@@ -355,6 +355,12 @@ const ROWS: readonly Row[] = [
     profiles: [{}, { sampleType: "wall" }],
     want: { ...STORED, ...rejected("series_limit") },
   },
+  {
+    rule: "the quota for the index",
+    limits: { maxIndexBytesPerTenant: 2500 },
+    profiles: [{}, { sampleType: "wall" }],
+    want: { ...STORED, ...rejected("series_limit") },
+  },
 
   {
     rule: "aggregation holds the profiles of frequent series",

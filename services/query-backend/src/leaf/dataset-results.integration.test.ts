@@ -62,39 +62,41 @@ describe("cached results", () => {
     });
     const anyTwoQueries = fc.shuffledSubarray(Object.values(QUERIES), { minLength: 2, maxLength: 2 });
     let hitCount = 0;
-    await fc.assert(
-      fc.asyncProperty(
-        anyHistory,
-        anyTwoQueries,
-        fc.array(anyStep, { minLength: 6 }),
-        async (history, queries, steps) => {
-          // Every block has most of the history, so that it is large and has repeats.
-          const all = [segment, logSegment, segment].map((build, number) =>
-            build(
-              history.filter((_, i) => i % (3 + 4 * number) > 0).map(({ row }) => row),
-              number,
-            ),
-          );
-          const caches = newCaches();
-          // The last step is repeated, so that most runs have a hit.
-          for (const { query, matchers, range, deletions, order } of [...steps, steps.at(-1)!]) {
-            const blocks = order.map((number) => all[number]!);
-            const inForce = new Map(blocks.map((_, position) => [position, deletions.map(compileDeletion)]));
-            const request = { queries: [queries[query]!], matchers, deletions: inForce, ...range };
-            const cached = await runQueries(blocks, request, caches);
-            // With a second query, the leaf sums the samples directly and uses no results.
-            const plain = await runQueries(blocks, {
-              ...request,
-              queries: [...request.queries, { type: "labelNames" }],
-            });
-            expect(contentOf(cached.reports[0]!)).toEqual(contentOf(plain.reports[0]!));
-            expect(cached.usage.profileCount).toBe(plain.usage.profileCount);
-            if (cached.requestCount === 0 && cached.usage.profileCount > 0) hitCount++;
-          }
-        },
-      ),
-      { numRuns: 25 },
+    const property = fc.asyncProperty(
+      anyHistory,
+      anyTwoQueries,
+      fc.array(anyStep, { minLength: 6 }),
+      async (history, queries, steps) => {
+        // Every block has most of the history, so that it is large and has repeats.
+        const all = [segment, logSegment, segment].map((build, number) =>
+          build(
+            history.filter((_, i) => i % (3 + 4 * number) > 0).map(({ row }) => row),
+            number,
+          ),
+        );
+        const caches = newCaches();
+        // The last step is repeated, so that most runs have a hit.
+        for (const { query, matchers, range, deletions, order } of [...steps, steps.at(-1)!]) {
+          const blocks = order.map((number) => all[number]!);
+          const inForce = new Map(blocks.map((_, position) => [position, deletions.map(compileDeletion)]));
+          const request = { queries: [queries[query]!], matchers, deletions: inForce, ...range };
+          const cached = await runQueries(blocks, request, caches);
+          // With a second query, the leaf sums the samples directly and uses no results.
+          const plain = await runQueries(blocks, {
+            ...request,
+            queries: [...request.queries, { type: "labelNames" }],
+          });
+          expect(contentOf(cached.reports[0]!)).toEqual(contentOf(plain.reports[0]!));
+          expect(cached.usage.profileCount).toBe(plain.usage.profileCount);
+          if (cached.requestCount === 0 && cached.usage.profileCount > 0) hitCount++;
+        }
+      },
     );
+    // By chance, a whole round may have no hit.
+    for (let round = 0; round < 6; round++) {
+      await fc.assert(property, { numRuns: 25 });
+      if (hitCount > 0) break;
+    }
     expect(hitCount).toBeGreaterThan(0);
   }, 120_000);
 

@@ -185,6 +185,8 @@ function applied(rules: readonly Rule[], name: string): string {
  * @param pattern - captures the end in a lookbehind, `$(?<=(…))`, which reads backwards once. The
  *   usual `(…)+$` would start again at every repetition.
  */
+// The annotation lets the bundler leave the rules out of the UI, which does not use them.
+/* @__NO_SIDE_EFFECTS__ */
 function ending(pattern: RegExp, replacement = ""): (name: string) => string {
   return (name) => {
     const end = pattern.exec(name)?.[1];

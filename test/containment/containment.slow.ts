@@ -1,5 +1,5 @@
 /*
- * Plants faults in a real server: in each pool of threads, a task of the tenant "red" loops
+ * Plants faults in a real server: in each pool of threads, a task of a "red" tenant loops
  * forever, allocates without end, or crashes. Meanwhile, the tenant "blue" needs the same pool.
  */
 import { once } from "node:events";
@@ -25,6 +25,9 @@ const FAULTS = [
   { fault: "crash", reasons: "crash" },
 ];
 
+/** Each fault has its own tenant, because one that keeps costing threads is paused. */
+const RED_TENANTS = FAULTS.map(({ fault }) => `red-${fault}`);
+
 const folder = temporaryFolder("containment");
 const jobsFile = join(folder.path, "jobs.yaml");
 let server: ServerProcess;
@@ -49,6 +52,7 @@ beforeAll(async () => {
     flags: [
       ...longPushTimeouts,
       "-auth.multitenancy-enabled",
+      "-log.level=info",
       "-memory-limit=1GiB",
       "-thread-stall-limit=1s",
       "-metastore.compaction-lone-block-age=1s",
@@ -86,7 +90,7 @@ const POOLS: Record<string, (tenant: Tenant, isOver: () => boolean) => Promise<u
     if (tenant.name === "blue") expect(server.logs).not.toMatch(/cannot index a debug file.*tenant=blue/u);
   },
   async scraping(tenant, isOver) {
-    scrapeFor(["red", "blue"]);
+    scrapeFor([...RED_TENANTS, "blue"]);
     const name = `work_${++serial}`;
     const type = "goroutine:goroutine:count:goroutine:count";
     await until(async () => isOver() || (await functionsOf(tenant, type)).includes(name));
@@ -100,13 +104,12 @@ describe.each(Object.entries(POOLS))("the %s pool", (role, work) => {
       const losses = () =>
         metric(new RegExp(`threads_lost_total.*role="${role}",reason="(?:${reasons})"`, "u"));
       const before = await losses();
-      const path = join(folder.path, role);
-      writeFileSync(`${path}.new`, fault);
-      renameSync(`${path}.new`, path);
+      const path = join(folder.path, `${role}-red-${fault}`);
+      writeFileSync(path, "");
       const hasBegun = (): boolean => !existsSync(path);
       const faulty = Promise.allSettled([
         until(async () => {
-          await work(new Tenant(server.url, "red"), hasBegun).catch(() => {});
+          await work(new Tenant(server.url, `red-${fault}`), hasBegun).catch(() => {});
           return hasBegun();
         }),
       ]);
@@ -125,11 +128,10 @@ describe.each(Object.entries(POOLS))("the %s pool", (role, work) => {
     "works for the faulty tenant again afterward",
     async () => {
       const attempt = () =>
-        work(new Tenant(server.url, "red"), () => false).then(
+        work(new Tenant(server.url, "red-loop"), () => false).then(
           () => true,
           () => false,
         );
-      // After repeated faults, its work is paused for a moment.
       await expect(until(attempt)).resolves.toBeUndefined();
     },
     TIMEOUT_MS,

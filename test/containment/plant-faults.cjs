@@ -1,8 +1,8 @@
 /*
- * Preloaded into a server, this makes one task of the tenant "red" misbehave whenever a test has
- * written a file with the name of a thread's role into PLANTED_FAULTS. The file names the fault.
+ * Preloaded into a server, this makes one task of the tenant "red-FAULT" misbehave whenever a test
+ * has created the file "ROLE-red-FAULT" in the folder PLANTED_FAULTS. ROLE is that of a thread.
  */
-const { existsSync, readFileSync, rmSync } = require("node:fs");
+const { existsSync, rmSync } = require("node:fs");
 const { registerHooks } = require("node:module");
 const { isMainThread, threadName } = require("node:worker_threads");
 
@@ -23,11 +23,10 @@ const FAULTS = {
 
 if (!isMainThread) {
   globalThis.misbehave = (owner) => {
-    const path = `${process.env.PLANTED_FAULTS}/${threadName}`;
-    if (owner !== "red" || !existsSync(path)) return;
-    const fault = readFileSync(path, "utf8");
-    rmSync(path);
-    FAULTS[fault]();
+    const path = `${process.env.PLANTED_FAULTS}/${threadName}-${owner}`;
+    if (!existsSync(path)) return;
+    rmSync(path, { force: true });
+    FAULTS[owner.replace("red-", "")]();
   };
   registerHooks({
     load(url, context, next) {

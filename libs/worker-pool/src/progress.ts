@@ -6,7 +6,12 @@
 const STEPS_WORD = 0;
 const INPUT_KIB_WORD = 1;
 const OWNER_LENGTH_WORD = 2;
-const WORD_COUNT = 3;
+/**
+ * Counts the loads of code that are under way. It is negative once the thread may be terminated.
+ */
+const LOADS_WORD = 3;
+const WORD_COUNT = 4;
+const SEALED = -(2 ** 30);
 /** This is more than a tenant's name can take, with any prefix that a pool adds to it. */
 const MAX_OWNER_BYTES = 512;
 
@@ -37,6 +42,20 @@ export class Progress {
     return this.#owner.toString("utf8", 0, Atomics.load(this.#words, OWNER_LENGTH_WORD));
   }
 
+  /** Notes that the thread starts to load code, and returns false if it must not. */
+  beginLoad(): boolean {
+    return Atomics.add(this.#words, LOADS_WORD, 1) >= 0;
+  }
+
+  endLoad(): void {
+    Atomics.sub(this.#words, LOADS_WORD, 1);
+  }
+
+  /** Forbids further loads of code, unless one is under way. Returns whether they are forbidden. */
+  seal(): boolean {
+    return Atomics.compareExchange(this.#words, LOADS_WORD, 0, SEALED) <= 0;
+  }
+
   begin(owner: string): void {
     Atomics.store(this.#words, OWNER_LENGTH_WORD, this.#owner.write(owner));
     Atomics.store(this.#words, INPUT_KIB_WORD, 0);
@@ -52,9 +71,20 @@ export class Progress {
 /** It is undefined on the main thread, where the functions below do nothing. */
 let own: Progress | undefined;
 
-/** Makes this thread note its progress in `buffer`. */
+/** Makes this thread note its progress in `buffer`. Its entry file must have been loaded. */
 export function shareProgress(buffer: SharedArrayBuffer): void {
   own = new Progress(buffer);
+  own.endLoad();
+}
+
+/** Runs `load`, during which the thread is not terminated. It never starts if that is imminent. */
+export async function whileLoading<T>(load: () => Promise<T>): Promise<T> {
+  if (own?.beginLoad() === false) return await new Promise(() => {});
+  try {
+    return await load();
+  } finally {
+    own?.endLoad();
+  }
 }
 
 /** Notes that this thread now works for `owner`, who is blamed if it stalls or dies. */

@@ -1,5 +1,6 @@
 import { type Transferable, Worker } from "node:worker_threads";
 import { type DomainError, MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
+import { systemClock } from "@hearth/runtime";
 
 import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
@@ -53,6 +54,10 @@ export class ThreadLostError extends Error {
 /** Each time that work has received this much input, its steps may take the limit once more. */
 const PATIENCE_BYTES = 4 * 2 ** 20;
 
+const LOAD_POLL_MS = 10;
+/** A load that takes longer than this is stuck, and no reason to wait any more. */
+const MAX_LOAD_MS = 20_000;
+
 interface Call extends PromiseWithResolvers<unknown>, Pick<CallOptions, "owner" | "signal"> {}
 
 /** A worker thread and its unanswered calls. Every pool is made of these. */
@@ -71,6 +76,7 @@ export class Thread implements RunningThread {
     this.role = role;
     this.lost = this.#lost.promise;
     this.#options = options;
+    this.#progress.beginLoad();
     this.worker = new Worker(entry, { name: role, workerData, transferList: [...transferList] });
     this.worker.on("message", (message: FromThread<unknown>) => this.#settle(message));
     this.worker.on("error", (error) => this.#failCalls(error));
@@ -129,10 +135,17 @@ export class Thread implements RunningThread {
   }
 
   async end(cause?: DomainError, { blamesOwner = true } = {}): Promise<void> {
-    const exited = this.worker.terminate();
     // Native code cannot be interrupted, so callers and the next thread don't wait for the exit.
     this.#failCalls(cause, blamesOwner);
-    await exited;
+    // V8 aborts the whole process if a thread is terminated while it evaluates modules with a
+    // top-level `await`. A thread that has exited has the ID -1.
+    for (
+      let ms = 0;
+      ms < MAX_LOAD_MS && !this.#progress.seal() && this.worker.threadId !== -1;
+      ms += LOAD_POLL_MS
+    )
+      await systemClock.sleep(LOAD_POLL_MS);
+    await this.worker.terminate();
   }
 
   get #isShared(): boolean {

@@ -8,7 +8,7 @@
  */
 import { pathToFileURL } from "node:url";
 
-import { beginWork, reportProgress } from "./progress.ts";
+import { beginWork, reportProgress, whileLoading } from "./progress.ts";
 
 /** A function that {@link WorkerPool.run} can call in a worker. */
 export type WorkerTask<I, O> = (input: I) => O | Transferring<O> | Promise<O | Transferring<O>>;
@@ -72,7 +72,7 @@ export async function runPoolTask({ entryPath, name, input, owner }: TaskCall): 
 
 async function loadTasks(entryPath: string): Promise<Tasks> {
   try {
-    const tasks = (await import(pathToFileURL(entryPath).href)) as Tasks;
+    const tasks = (await whileLoading(() => import(pathToFileURL(entryPath).href))) as Tasks;
     tasksByPath.set(entryPath, tasks);
     return tasks;
   } catch (error) {

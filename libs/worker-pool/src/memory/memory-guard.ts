@@ -31,6 +31,8 @@ const SHORT_SHED_INTERVAL_MS = 2_000;
 const SHORTAGE_MS = 3_000;
 /** Ending a smaller thread would not help, since its successor needs nearly as much. */
 const MIN_ENDED_BYTES = 48 * 2 ** 20;
+/** A thread can reach this size with its cache and ordinary work, through nobody's fault. */
+const MIN_BLAMED_BYTES = 80 * 2 ** 20;
 /** Work with less input has probably only inherited the garbage of earlier work. */
 const SMALL_INPUT_BYTES = 512 * 1024;
 
@@ -102,16 +104,18 @@ export class MemoryGuard {
     const measuring = threads.all.map(async (thread) => this.#sizes.set(thread, await thread.sizeBytes()));
     await Promise.race([Promise.all(measuring), clock.sleep(CHECK_MS)]);
     const isFinal = this.#usedBytes >= this.#limitBytes * FINAL_SHARE;
-    // A thread that has never answered is either new or busy in native code.
+    // A thread that has never answered is busy in native code, or waits for a processor.
     const sizeOf = (thread: GuardedThread): number =>
       this.#sizes.get(thread) ?? (isFinal ? MIN_ENDED_BYTES : 0);
-    const [largest] = threads.all.toSorted((a, b) => sizeOf(b) - sizeOf(a));
+    // A thread cannot be ended while it starts, and its successor would need the same.
+    const started = threads.all.filter(({ work }) => work?.steps !== 0);
+    const [largest] = started.toSorted((a, b) => sizeOf(b) - sizeOf(a));
     if (largest === undefined) return;
-    const isAtFault = (this.#sizes.get(largest) ?? 0) >= MIN_ENDED_BYTES && !this.#spares(largest);
-    if (!isAtFault && !isFinal) return;
+    const sizeBytes = this.#sizes.get(largest) ?? 0;
+    if (!isFinal && (sizeBytes < MIN_ENDED_BYTES || this.#spares(largest))) return;
     onAction("end_thread");
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
-    await largest.end(new MemoryLimitError(use, "too_large"), { blamesOwner: isAtFault });
+    await largest.end(new MemoryLimitError(use, "too_large"), { blamesOwner: sizeBytes >= MIN_BLAMED_BYTES });
   }
 
   /** Gives small work until the next check to finish its step. */

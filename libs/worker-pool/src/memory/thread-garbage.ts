@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { BroadcastChannel, isMainThread } from "node:worker_threads";
+import { BroadcastChannel } from "node:worker_threads";
 import { systemClock, type Clock } from "@hearth/runtime";
 
 const CHANNEL = "hearth: memory is short";
@@ -98,8 +98,6 @@ export function bufferCollector(growthBytes: number): () => void {
 function shed(): void {
   for (const dropCaches of sheddings) dropCaches();
   if (systemClock.monotonicMs() < nextShedMs) return;
-  // The guard runs on the main thread, and the others could fill the memory during a long pause.
-  if (isMainThread && getHeapStatistics().used_heap_size > MAX_IDLE_HEAP_BYTES) return;
   const startMs = systemClock.monotonicMs();
   collectIfGrown(sheddings.length > 0 ? 0 : SHORT_GROWTH_BYTES);
   const endMs = systemClock.monotonicMs();

@@ -21,7 +21,7 @@ function guarded(usedMib: number, threadsMib: readonly (number | undefined)[], w
   };
   const guard = new MemoryGuard(1000 * MIB, { clock, memory, threads: { all: threads }, onAction: () => {} });
   const checkAndWait = (ms: number): Promise<unknown> => Promise.all([guard.check(), clock.advance(ms)]);
-  return { guard, events, checkAndWait };
+  return { guard, threads, events, checkAndWait };
 }
 
 it.each([
@@ -68,4 +68,11 @@ it.each([
     isEnded.push(events.includes("end 0"));
   }
   expect(isEnded.indexOf(true) + 1 || undefined).toBe(endedAt);
+});
+
+it("goes on watching while a thread takes long to exit", async () => {
+  const { threads, events, checkAndWait } = guarded(920, [500]);
+  threads[0] = { ...threads[0]!, end: () => new Promise(() => {}) };
+  await checkAndWait(200);
+  expect(events).toEqual(["shed"]);
 });

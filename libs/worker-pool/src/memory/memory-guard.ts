@@ -19,6 +19,8 @@ const FINAL_SHARE = 0.94;
 
 /** A thread can fill about 25 MB of new memory in this time. */
 const CHECK_MS = 25;
+/** Most threads exit and free their memory within this time. */
+const EXIT_MS = 75;
 /** Below half of the limit, checks can be rarer, which saves an idle process some CPU time. */
 const RELAXED_CHECK_MS = 100;
 /**
@@ -107,15 +109,19 @@ export class MemoryGuard {
     // A thread that has never answered is busy in native code, or waits for a processor.
     const sizeOf = (thread: GuardedThread): number =>
       this.#sizes.get(thread) ?? (isFinal ? MIN_ENDED_BYTES : 0);
-    // A thread cannot be ended while it starts, and its successor would need the same.
-    const started = threads.all.filter(({ work }) => work?.steps !== 0);
+    // Threads that are starting, or have been ended already, have endless patience.
+    const started = threads.all.filter(({ work }) => work?.patience !== Infinity);
     const [largest] = started.toSorted((a, b) => sizeOf(b) - sizeOf(a));
     if (largest === undefined) return;
     const sizeBytes = this.#sizes.get(largest) ?? 0;
     if (!isFinal && (sizeBytes < MIN_ENDED_BYTES || this.#spares(largest))) return;
     onAction("end_thread");
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
-    await largest.end(new MemoryLimitError(use, "too_large"), { blamesOwner: sizeBytes >= MIN_BLAMED_BYTES });
+    const ended = largest.end(new MemoryLimitError(use, "too_large"), {
+      blamesOwner: sizeBytes >= MIN_BLAMED_BYTES,
+    });
+    // Native code delays the exit, and the other threads must not grow unwatched meanwhile.
+    await Promise.race([ended, clock.sleep(EXIT_MS)]);
   }
 
   /** Gives small work until the next check to finish its step. */

@@ -63,6 +63,7 @@ export type { OwnCode } from "./names/own-code.ts";
 export { stepFor } from "./usage/chart-step.ts";
 export { coverageOf, levelsOf } from "./usage/coverage.ts";
 export { isGauge } from "./usage/gauge.ts";
+export { isWaiting } from "./usage/waiting.ts";
 export {
   reportLabelTotals,
   type LabelTotals,

@@ -226,7 +226,7 @@ describe("the listing of lines", () => {
 });
 
 describe("the calls of a line", () => {
-  const cause = { functionName: "validate", callee: "compile", line: 9 };
+  const cause = { functionName: "validate", callee: "compile", file: "", line: 9 };
   const eventOf = (verdict: string, version?: string): JudgedEvent =>
     ({ finding: { verdict, causes: [cause] }, release: version && { version } }) as unknown as JudgedEvent;
   const version = { version: "2", profileTotal: 10_000 };

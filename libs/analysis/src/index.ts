@@ -1,4 +1,10 @@
-export { sumCells, type Cell, type CellProfile, type LineTree } from "./cells/cell-profile.ts";
+export {
+  oldestAndNewest,
+  sumCells,
+  type Cell,
+  type CellProfile,
+  type LineTree,
+} from "./cells/cell-profile.ts";
 export { joinRuns, withPathsOf, type Run } from "./cells/join-runs.ts";
 export { LineTreeBuilder } from "./cells/line-tree-builder.ts";
 export { isSampled, planSample, type ProfileSample } from "./cells/profile-sample.ts";
@@ -49,6 +55,7 @@ export { decodeTotals, encodeTotals, type ServiceTotals } from "./functions/tota
 export { codePrefixesOf } from "./names/code-prefixes.ts";
 export { functionIdentity, sourceFileOf } from "./names/function-identity.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
+export { goSuccessors } from "./names/go-modules.ts";
 export {
   type IdentifiedFrame,
   identifyFrame,

@@ -16,7 +16,7 @@ describe("parseFunctionName", () => {
     ["slices.SortFunc[go.shape.[]net/url.URL]", "slices", "slices.SortFunc[...]"],
     ["time.Time.Add", "time", "time.Time.Add"],
     ["java/util/HashMap.get_[j]", "java.util", "HashMap.get"],
-    ["shop.app.Work$$Lambda$4.0x00007f70dd001400.run", "shop.app", "Work$$Lambda$4.run"],
+    ["shop.app.Work$$Lambda_.run", "shop.app", "Work$$Lambda_.run"],
     ["void Main.main(java.lang.String[])", "", "Main.main"],
     ["void shop.Cart.<init>()", "shop", "Cart.<init>"],
     ["byte[] java.util.Arrays.copyOf(byte[], int)", "java.util", "Arrays.copyOf"],

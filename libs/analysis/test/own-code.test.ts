@@ -42,6 +42,34 @@ function working(stack: string, value: number, count: number): Stacks {
   );
 }
 
+describe("the owners of Go packages", () => {
+  const CACHE = "/go/pkg/mod/github.com";
+
+  it("follow from a package's own files, and not from those that were inlined into it", () => {
+    const inlined = `${CACHE}/rare/lib@v1.0.0/do.go`;
+    const stack = `main.main@@/app/main.go;main.run@@${inlined};a.io/shop.Buy@@/app/buy.go;a.io/shop.Pay@@${inlined}`;
+    expect(ownersOf(`${stack};github.com/rare/lib.Do@@${inlined}`)).toBe("own own own own library");
+  });
+
+  it("are the same for all versions of an installed program", () => {
+    const stack = [
+      `main.main@@${CACHE}/acme/shop/v4@v4.2.0/main.go`,
+      `github.com/acme/shop/v5/cart.Buy@@${CACHE}/acme/shop/v5@v5.0.0/cart/buy.go`,
+      `github.com/acme/shopping.Do@@${CACHE}/acme/shopping@v1.0.0/do.go`,
+    ];
+    expect(ownersOf(stack.join(";"))).toBe("own own library");
+  });
+
+  it.each([
+    ["github.com/acme/shop/v4/", "github.com/acme/shop/v5/cart.Buy", "own"],
+    ["github.com/acme/shop/cart.", "github.com/acme/shop/v2/cart.Buy", "own"],
+    ["gopkg.in/yaml.v2.", "gopkg.in/yaml%2ev3.Marshal", "own"],
+    ["github.com/acme/shop/api/v2.", "github.com/acme/shop/api/v3.List", "library"],
+  ])("with the prefix %s make %s %s code", (prefix, name, owner) => {
+    expect(ownersOf(`a.io/b.Run;${name}`, ["a.io/", prefix])).toBe(`own ${owner}`);
+  });
+});
+
 describe("the owners in a single stack", () => {
   const GO =
     "net/http.serve;github.com/gin-gonic/gin.Next;github.com/acme/shop.Buy;github.com/rare/lib.Do;runtime.memmove";

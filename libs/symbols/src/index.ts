@@ -12,7 +12,7 @@ export type {
 } from "./columns.ts";
 export { withoutGoShapes } from "./go-names.ts";
 export { finish, mix, stableMix } from "./hash.ts";
-export { GENERATED_NAME_MARK, stableJavaName } from "./java-names.ts";
+export { GENERATED_NAME_MARK, isTrampoline, javaIdentity, stableJavaName } from "./java-names.ts";
 export { pickSymbols } from "./pick-symbols.ts";
 export { PairInterner } from "./pair-interner.ts";
 export { PrefixTree } from "./prefix-tree.ts";
@@ -20,5 +20,6 @@ export { SlotTable } from "./slot-table.ts";
 export { StringInterner } from "./string-interner.ts";
 export { stringAt } from "./string-at.ts";
 export { SymbolsBuilder, withAncestors } from "./symbols-builder.ts";
+export { RUNTIME_LIBRARY, splitFile, systemPrefixOf, withSystemBinaries } from "./system-binaries.ts";
 export { unsymbolizedMappings } from "./unsymbolized-mappings.ts";
 export { copyString, viewOf } from "./pick-strings.ts";

@@ -50,14 +50,14 @@ export function causesIn(
 
 /** Lists the calls of a line. A blamed call comes first, even if another one is larger. */
 export function listCallees(cost: LineCost, { version, previous, causes }: CallContext): ListedCallee[] {
-  const { line = 0, total: lineTotal = 0, callees = [] } = cost;
+  const { file = "", line = 0, total: lineTotal = 0, callees = [] } = cost;
   const { profileTotal = 0 } = version;
   const minTotal = Math.min(STRAY_SHARE_OF_PROFILE * profileTotal, STRAY_SHARE_OF_LINE * lineTotal);
   return callees
     .map(({ name = "", total = 0 }) => ({
       name,
       total,
-      isCause: causes.some((cause) => cause.callee === name && cause.line === line),
+      isCause: causes.some((cause) => cause.callee === name && cause.line === line && cause.file === file),
       isNew: previous !== undefined && total >= MIN_NEW_SHARE * profileTotal && !calls(previous, name),
     }))
     .filter(({ total }) => total >= minTotal)

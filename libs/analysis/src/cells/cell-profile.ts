@@ -3,7 +3,7 @@
  * their children. Siblings differ in their function or in their line.
  */
 export interface LineTree {
-  /** The name and file of each function, as stored. A file is empty if it is unknown. */
+  /** The stored name and file of each function. `sourceFileOf` gives the file to show. */
   readonly names: readonly string[];
   readonly files: readonly string[];
   readonly parent: ArrayLike<number>;
@@ -41,4 +41,16 @@ export function sumCells(tree: LineTree, cells: readonly Cell[]): Float64Array {
   for (const { nodes, values } of cells)
     for (let i = 0; i < nodes.length; i++) self[nodes[i]!]! += values[i]!;
   return self;
+}
+
+/** Sums the two sides of a comparison, or else the first and the last time bucket. */
+export function oldestAndNewest(
+  tree: LineTree,
+  cells: readonly Cell[],
+  olderCells?: readonly Cell[],
+): { older: Float64Array; newer: Float64Array } {
+  const times = cells.map(({ startMs }) => startMs).sort((a, b) => a - b);
+  const older = new Set(olderCells ?? cells.filter(({ startMs }) => startMs === times[0]));
+  const newer = cells.filter((cell) => (olderCells ? !older.has(cell) : cell.startMs === times.at(-1)));
+  return { older: sumCells(tree, [...older]), newer: sumCells(tree, newer) };
 }

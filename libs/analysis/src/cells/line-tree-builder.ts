@@ -1,4 +1,11 @@
-import { addressName, PairInterner, stringAt, StringInterner, type Symbols } from "@hearth/symbols";
+import {
+  addressName,
+  PairInterner,
+  stringAt,
+  StringInterner,
+  type Symbols,
+  withSystemBinaries,
+} from "@hearth/symbols";
 
 import type { LineTree } from "./cell-profile.ts";
 
@@ -25,7 +32,7 @@ export class LineTreeBuilder {
   merge(symbols: Symbols): Uint32Array {
     const { parent, location } = symbols.stacktraces;
     const { firstLine } = symbols.locations;
-    const frames = this.#framesOfLines(symbols);
+    const frames = this.#framesOfLines(withSystemBinaries(symbols));
     const addressFrames = new Uint32Array(firstLine.length);
     const nodeOf = new Uint32Array(parent.length);
     for (let i = 1; i < parent.length; i++) {

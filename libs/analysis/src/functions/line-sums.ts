@@ -1,6 +1,8 @@
+import { isTrampoline } from "@hearth/symbols";
+
 import type { Cell, LineTree } from "../cells/cell-profile.ts";
 import { compareText } from "../compare-text.ts";
-import { functionIdentity, isTrampoline, sourceFileOf } from "../names/function-identity.ts";
+import { functionIdentity, sourceFileOf } from "../names/function-identity.ts";
 import { childLinks, outermostCalls } from "../weighted-call-tree.ts";
 
 /** What one function costs in the profiles with some labels. Those of parts add up. */

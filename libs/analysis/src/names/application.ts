@@ -40,7 +40,7 @@ const POPULAR_FACTOR = 0.25;
 const MIN_ENTROPY = 0.01;
 
 const REFLECTION = /^(?:java.lang.(?:reflect.Method\.invoke|invoke.)|System\.Reflection\b)|lambda_method/u;
-const DYNAMIC_PROXY = /\$Proxy\d*\./u;
+const DYNAMIC_PROXY = /\$Proxy_\./u;
 const LAMBDA = /[.$]lambda\b|\.\$anonfun\$/u;
 
 const NONE = -1;

@@ -1,5 +1,6 @@
 /** Prefixes of names and files, with which users say what their own code is. */
 import type { FunctionName } from "./function-name.ts";
+import { withoutModuleVersion } from "./go-modules.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
 
 /** A plain prefix means `only`, one after `+` means `own`, and one after `-` means `foreign`. */
@@ -56,7 +57,7 @@ export function commonPrefixes(names: readonly FunctionName[]): string[] {
 /** Returns a function that tells what the longest matching prefix says about a function. */
 export function markOf(
   entries: readonly string[],
-): (text: string, name: FunctionName, file: string) => Mark | undefined {
+): (source: { text: string; name: FunctionName; file: string; binary: string }) => Mark | undefined {
   const rules = entries
     .map((entry): { prefix: string; mark: Mark } => {
       const mark = entry.startsWith("+") ? "own" : entry.startsWith("-") ? "foreign" : "only";
@@ -64,21 +65,27 @@ export function markOf(
     })
     .filter(({ prefix }) => prefix !== "")
     .map((rule) => ({ ...rule, stable: stablePath(rule.prefix.slice(0, 600)) }))
+    .map((rule) => ({ ...rule, anyVersion: withoutModuleVersion(rule.stable) }))
     .sort((a, b) => b.prefix.length - a.prefix.length);
-  return (text, name, file) => {
+  return ({ text, name, file, binary }) => {
     if (rules.length === 0) return undefined;
-    const spellings = spellingsOf(text, name, file);
+    const spellings = [...spellingsOf(text, name, file), binary];
     // Dependencies are often installed inside the application's folder. A prefix such as `/app/`
     // must not match them, so a dependency matches only a prefix that names the dependency itself.
     const installed = [name.file, file].map(
       (path) =>
         /^(?:.*\/)?(?:node_modules|\w+-packages|gems|vendor|lib\/python[\d.]+)\//u.exec(path)?.[0] ?? "",
     );
-    return rules.find(
+    const exact = rules.find(
       ({ prefix, stable }) =>
         !installed.some((folder) => folder.startsWith(prefix) && folder !== prefix) &&
         spellings.some((spelling) => spelling.startsWith(prefix) || spelling.startsWith(stable)),
-    )?.mark;
+    );
+    if (name.syntax !== "go") return exact?.mark;
+    // A prefix that names a module goes on matching it after a new major version.
+    const path = withoutModuleVersion(name.forms[0]!);
+    const loose = rules.find(({ anyVersion }) => path.startsWith(anyVersion));
+    return (loose && loose.anyVersion.length > (exact?.anyVersion.length ?? 0) ? loose : exact)?.mark;
   };
 }
 

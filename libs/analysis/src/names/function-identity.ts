@@ -4,6 +4,8 @@
  * identity is its name without these parts. It depends on nothing but the name and the file, so
  * query backends can filter by it.
  */
+import { javaIdentity, splitFile } from "@hearth/symbols";
+
 import { splitScriptFrame } from "./script-frame.ts";
 import { stablePath } from "./source-path.ts";
 
@@ -24,18 +26,6 @@ const SCRIPT_RULES: readonly Rule[] = [
   [/(@anonymous)(?:.*(::)|(.*))/su, "$1$2$3"],
   // Rails compiles each template to a method whose name ends in a hash.
   [/(?<=_erb|_haml|_slim|_jbuilder)_+\d+_\d+$/u, ""],
-];
-
-const JVM_RULES: readonly Rule[] = [
-  [/(\$\$Lambda)(?:.*(?=\.[^.]+$)|(.*))/su, "$1$2"],
-  [/(\$\$\w*(?:CGLIB|Guice)|\$(?:HibernateProxy|ByteBuddy|MockitoMock))\$[\w$]*/u, "$1"],
-  [/[./+]0x[\da-f]{6,}(?:[./]\d+)?(?=\.[^.]+$)/u, ""],
-  [/(Generated\w{0,40}Accessor|\$Proxy|^jdk[./]proxy|_closure)\d+/gu, "$1"],
-  // Lambdas of Java, Kotlin and Scala, then anonymous classes, then functions of Clojure.
-  withoutLambdaNumbers,
-  ending(/$(?<=((?:\$lambda[$-]\d+)+))/u, "$lambda"),
-  [/\$\d+(?=[$.A-Z])/gu, "$$_"],
-  [/(\$[\w-]+?)__\d+(?=[$.])/gu, "$1"],
 ];
 
 const DOTNET_RULES: readonly Rule[] = [
@@ -66,9 +56,10 @@ const GO_CLOSURE = ending(/$(?<=[^.]((?:\.\.?(?:func|gowrap|deferwrap)\d+(?:\.\d
  * A closure has the identity of the function that contains it, if its name tells which one that is.
  */
 export function functionIdentity(name: string, file: string): string {
+  const { source } = splitFile(file);
   let identity = name;
   for (let round = 0; round < MAX_ROUNDS; round++) {
-    const next = simplify(identity, file);
+    const next = simplify(identity, source);
     if (next === identity) break;
     identity = next;
   }
@@ -79,7 +70,8 @@ export function functionIdentity(name: string, file: string): string {
  * Returns a function's source file: the stored one, or else the one that its name reveals. For
  * Java, that is the file of the outer class, such as `com/acme/App.java`. Empty if it is unknown.
  */
-export function sourceFileOf(name: string, file: string): string {
+export function sourceFileOf(name: string, frameFile: string): string {
+  const file = splitFile(frameFile).source;
   if (file !== "" || !isMatchable(name)) return file;
   const script = splitScriptFrame(name, "");
   if (script) return script.file;
@@ -89,11 +81,6 @@ export function sourceFileOf(name: string, file: string): string {
   if (path === undefined || type === undefined) return "";
   // Kotlin compiles the top-level functions of `Cart.kt` to the class `CartKt`.
   return path.replaceAll(".", "/") + (type.endsWith("Kt") ? `${type.slice(0, -2)}.kt` : `${type}.java`);
-}
-
-/** Tells whether an identity is that of a generated class, which only passes calls on. */
-export function isTrampoline(identity: string): boolean {
-  return identity.includes("$$") && /\$\$(?:Lambda|\w{0,40}(?:CGLIB|Guice))\./u.test(identity);
 }
 
 /** Tells whether an identity stands for all unnamed frames of a binary: `libz.so.1!0x…`. */
@@ -117,21 +104,7 @@ function simplify(stored: string, file: string): string {
   if (script) return `${stablePath(script.file)}:${applied(SCRIPT_RULES, script.name)}`;
   if (name.startsWith("|lm:")) return withoutTags(name);
   const method = javaMethodOf(name.replace(/_\[[ji01]\]$/u, ""));
-  const rules = /[$]|Accessor\d|0x/u.test(method) ? [...JVM_RULES, ...DOTNET_RULES] : DOTNET_RULES;
-  return withoutGoClosures(applied(NATIVE_RULES, applied(rules, method)));
-}
-
-/** Drops the numbers and hashes that end the name of a lambda: `App.lambda$run$1a2b3c4d$1`. */
-function withoutLambdaNumbers(name: string): string {
-  const method = /\.(?:lambda|\$anonfun)\$([^.]*)$/u.exec(name)?.[1];
-  if (method === undefined) return name;
-  const parts = method.split("$");
-  // A hash never comes last, so a last word such as `defaced` is kept.
-  if (parts.at(-1) === "adapted") parts.pop();
-  else if (!/^\d+$/u.test(parts.at(-1)!)) return name;
-  const keptCount = 1 + parts.findLastIndex((part, i) => i === 0 || !/^(?:\d+|[\da-f]{7,8})$/u.test(part));
-  if (keptCount === parts.length) return name;
-  return name.slice(0, -method.length) + parts.slice(0, keptCount).join("$");
+  return withoutGoClosures(applied(NATIVE_RULES, applied(DOTNET_RULES, javaIdentity(method))));
 }
 
 /** Only what follows the package can name a closure. */
@@ -180,16 +153,16 @@ function applied(rules: readonly Rule[], name: string): string {
 }
 
 /**
- * Returns a rule that replaces the end of a name.
+ * Returns a rule that removes the end of a name.
  *
  * @param pattern - captures the end in a lookbehind, `$(?<=(…))`, which reads backwards once. The
  *   usual `(…)+$` would start again at every repetition.
  */
 // The annotation lets the bundler leave the rules out of the UI, which does not use them.
 /* @__NO_SIDE_EFFECTS__ */
-function ending(pattern: RegExp, replacement = ""): (name: string) => string {
+function ending(pattern: RegExp): (name: string) => string {
   return (name) => {
     const end = pattern.exec(name)?.[1];
-    return end === undefined ? name : name.slice(0, -end.length) + replacement;
+    return end === undefined ? name : name.slice(0, -end.length);
   };
 }

@@ -149,9 +149,8 @@ function parseJava(text: string): FunctionName | undefined {
   // Otherwise, a Go method such as `time.Time.Add` would be mistaken for Java.
   const match = /^((?:[a-z_]\w*\/)+|(?:[a-z_]\w*\.){2,})([\p{Lu}$][^(]*)\.([^.]+)$/u.exec(text);
   if (!match || /\.func\d/u.test(text)) return undefined;
-  const [, path = "", generatedType = "", method = ""] = match;
+  const [, path = "", type = "", method = ""] = match;
   const pkg = path.slice(0, -1).replaceAll("/", ".");
-  const type = generatedType.replace(/[./+]0x[\da-f.]+/u, "");
   return parsed("java", pkg, [`${pkg}.${type}.${method}`, `${type}.${method}`, method]);
 }
 

@@ -2,6 +2,8 @@
  * Recognizes standard libraries and runtimes by name, and dependencies by their files. The lists
  * of popular libraries are only hints, for profiles that have no useful files.
  */
+import { RUNTIME_LIBRARY } from "@hearth/symbols";
+
 import type { FunctionName } from "./function-name.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
 
@@ -60,8 +62,6 @@ const NATIVE_RUNTIME = startsWithAny(String.raw`__\w+(?<!__) _start start_thread
   (?:_?Py _int_ _IO_ _dl_ _M_ je_ pthread_ epoll_ futex uv_ Builtins_ JVM_ entry_SYSCALL do_syscall
   asm_ ksys_ vfs_ ret_from_)\w* [mc]alloc realloc c?free mem(?:cpy move set cmp) syscall 0x\w+
   operator.(?:new delete) StubRoutines`);
-const RUNTIME_LIBRARY =
-  /(?:^|\/)(?:ld|linux-vdso|lib(?:c|m|pthread|stdc\+\+|gcc_s|jvm|java|jli|nio|coreclr|node|ruby|python\d))[.-]/u;
 /** Matches a frame without symbols in the executable of an interpreter or the kernel. */
 const RUNTIME_ADDRESS = /^(?:python|pypy|node|ruby|perl|php(?:-fpm)?|java|dotnet|beam\.smp|vmlinux)[\d.]*!/u;
 
@@ -130,8 +130,9 @@ function nativeFileOwner(file: string): Owner | undefined {
   return file.endsWith(".rs") ? "own" : undefined;
 }
 
-function sharedLibraryOwner(file: string): Owner {
-  return RUNTIME_LIBRARY.test(file) ? "runtime" : "library";
+/** Returns the owner of a shared library that is not own code, or of the kernel. */
+export function sharedLibraryOwner(file: string): Owner {
+  return file === "vmlinux" || RUNTIME_LIBRARY.test(file) ? "runtime" : "library";
 }
 
 function plainOwner(name: string): Owner | undefined {

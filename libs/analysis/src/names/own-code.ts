@@ -2,12 +2,16 @@
  * Three rules decide which functions are the application's own, in this order: the tenant's
  * prefixes, the paths of source files, and the position of the code in the stacks.
  */
+import { splitFile } from "@hearth/symbols";
+
+import { largest } from "../statistics.ts";
 import { type CallNodes, type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
 import { findApplication } from "./application.ts";
 import { codePrefixesOf, commonPrefixes, type Mark, markOf } from "./code-prefixes.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
-import { isPopularLibrary, knownOwner, type Owner } from "./known-code.ts";
-import { installedPackageOf, stablePath } from "./source-path.ts";
+import { withoutMajorVersions } from "./go-modules.ts";
+import { isPopularLibrary, knownOwner, type Owner, sharedLibraryOwner } from "./known-code.ts";
+import { fileRank, installedPackageOf, stablePath } from "./source-path.ts";
 
 /** The JSON form of `hearth.v1.OwnCode`, which documents the fields. */
 export interface OwnCode {
@@ -53,6 +57,8 @@ interface Source {
   readonly text: string;
   readonly name: FunctionName;
   readonly file: string;
+  /** Empty unless the function is in a binary of the system. */
+  readonly binary: string;
   readonly isUsed: boolean;
   readonly isInKernel: boolean;
 }
@@ -208,14 +214,21 @@ function sourcesIn(
 ): (name: number, isUsed: boolean) => Source {
   const inKernel = kernelFunctions(tree);
   return (i, isUsed) => {
-    const [text, file] = [tree.names[i]!, isUsed ? (tree.files?.[i] ?? "") : ""];
-    return { text, file, name: parse(isUsed ? text : "", file), isUsed, isInKernel: inKernel[i] === 1 };
+    const text = tree.names[i]!;
+    const { binary, source: file } = splitFile(isUsed ? (tree.files?.[i] ?? "") : "");
+    return {
+      text,
+      file,
+      binary,
+      name: parse(isUsed ? text : "", file),
+      isUsed,
+      isInKernel: inKernel[i] === 1,
+    };
   };
 }
 
 function programOf(sources: readonly Source[]): Program {
-  const main = sources.find((source) => isGoSource(source) && source.name.package === "main");
-  const mainModule = /^[^@]*@v[^/]*\//u.exec(main?.file ?? "")?.[0] ?? "";
+  const mainModule = moduleFolderOf(goPackageSources(sources).get("main")?.file ?? "");
   return {
     isManaged: sources.some(({ name }) => !isNative(name) && revealsLanguage(name)),
     isJava: sources.some(({ name }) => name.syntax === "java"),
@@ -232,11 +245,17 @@ function describe(
 ): Described[] {
   const { isManaged, isJava, isGo } = program;
   const goPackages = new Map(program.goPackages);
-  const ownerOf = ({ text, name, file, isInKernel }: Source): Owner | undefined => {
+  const ownerOf = ({ text, name, file, binary, isInKernel }: Source): Owner | undefined => {
     if (text.endsWith("_[k]")) return "runtime";
     // The JVM's profiler puts the binary before a native function: `vdso.clock_gettime`.
     if (isJava && !revealsLanguage(name) && !isGo) return "runtime";
     const known = (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOwner(name, file);
+    if (
+      binary !== "" &&
+      (known ?? "own") === "own" &&
+      (isNative(name) || (!revealsLanguage(name) && !isGoSource({ name, file })))
+    )
+      return sharedLibraryOwner(binary);
     if (known !== undefined || !isNative(name)) return known;
     if (isInKernel) return "runtime";
     // A Java class in the default package has a plain name, such as `Main.run`.
@@ -250,21 +269,34 @@ function describe(
   return sources.map((source) => ({
     ...source,
     known: ownerOf(source),
-    mark: source.isUsed ? marks(source.text, source.name, source.file) : undefined,
+    mark: source.isUsed ? marks(source) : undefined,
   }));
 }
 
 /** Decides for whole packages, because some functions of a package have no real file. */
 function goPackageOwners(sources: readonly Source[], mainModule: string): Map<string, Owner> {
   return new Map(
-    sources.filter(isGoSource).map(({ name, file }) => {
-      const isOwn = mainModule !== "" && file.startsWith(mainModule);
+    Array.from(goPackageSources(sources).values(), ({ name, file }) => {
+      const isOwn = mainModule !== "" && moduleFolderOf(file) === mainModule;
       return [name.package, isOwn ? "own" : (knownOwner(name, file) ?? "library")];
     }),
   );
 }
 
-function isGoSource({ name, file }: Source): boolean {
+/** Picks the function whose file is most likely to be in the folder of its package. */
+function goPackageSources(sources: readonly Source[]): Map<string, Source> {
+  const byPackage = Map.groupBy(sources.filter(isGoSource), ({ name }) => name.package);
+  return new Map(
+    Array.from(byPackage, ([path, all]) => [path, largest(all, ({ text, file }) => fileRank(text, file))!]),
+  );
+}
+
+/** Returns a file's module in Go's cache, which is the same for all versions, or else "". */
+function moduleFolderOf(file: string): string {
+  return withoutMajorVersions(/^[^@]*(?=@v)/u.exec(file)?.[0] ?? "");
+}
+
+function isGoSource({ name, file }: Pick<Source, "name" | "file">): boolean {
   return name.syntax === "go" && file.endsWith(".go");
 }
 

@@ -1,5 +1,5 @@
 import { heap, type Memory } from "@hearth/columns";
-import { type PrefixTree, type Symbols, SymbolsBuilder } from "@hearth/symbols";
+import { type PrefixTree, type Symbols, SymbolsBuilder, withSystemBinaries } from "@hearth/symbols";
 
 /**
  * Numbers the frames of summaries. A frame is a function, told apart by its name and file, or an
@@ -23,7 +23,7 @@ export class FrameTable {
 
   /** Adds all stack traces to a tree of this table's frames, and returns the node of each. */
   addStacks(symbols: Symbols, tree: PrefixTree): Uint32Array {
-    const { frames, used } = singleFrames(symbols, this.#memory);
+    const { frames, used } = singleFrames(withSystemBinaries(symbols), this.#memory);
     const frameOf = this.#builder.merge(frames, used);
     const { parent, location } = symbols.stacktraces;
     const { firstLine, mapping } = symbols.locations;

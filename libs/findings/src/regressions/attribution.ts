@@ -14,6 +14,7 @@ import {
   parseFunctionName,
   type FunctionTree,
   identifyFunctions,
+  oldestAndNewest,
   selfByFunctionNode,
 } from "@hearth/analysis";
 
@@ -55,7 +56,7 @@ export function attribute(
   options: AnalysisOptions,
   olderCells?: readonly Cell[],
 ): Attribution {
-  const functions = identifyFunctions(lines);
+  const functions = identifyFunctions(lines, oldestAndNewest(lines, cells, olderCells));
   const self = selfByFunctionNode(functions, sumCells(lines, cells));
   const baseline = olderCells && selfByFunctionNode(functions, sumCells(lines, olderCells));
   const index = indexFunctions({ ...functions, self, baseline }, options);

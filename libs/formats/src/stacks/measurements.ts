@@ -1,5 +1,5 @@
 import { WORD } from "@hearth/columns";
-import { addressName } from "@hearth/symbols";
+import { addressName, systemPrefixOf } from "@hearth/symbols";
 
 import { mendPprof, type MendOptions } from "../mend/mend-pprof.ts";
 import { openPprof } from "../mend/open-pprof.ts";
@@ -116,19 +116,24 @@ function locationFrames(profile: WorkingProfile, tree: TreeSink): (location: num
   const byFunction: number[] = [];
   const byLocation: Frame[][] = [];
   const textOf = (index: number): string => (texts[index] ??= profile.text(index));
-  const nameOf = (index: number): number =>
-    (byFunction[index] ??= tree.name(textOf(functions.name[index]!), textOf(functions.filename[index]!)));
+  const prefixes: string[] = [];
+  const nameOf = (index: number, prefix: string): number =>
+    (byFunction[index] ??= tree.name(
+      textOf(functions.name[index]!),
+      prefix + textOf(functions.filename[index]!),
+    ));
   const resolve = (location: number): Frame[] => {
     const first = locations.firstLine[location]!;
+    const path = mappings.filename[locations.mapping[location]!]!;
+    const prefix = (prefixes[path] ??= systemPrefixOf(textOf(path)));
     const called = Array.from(
       lines.functionIndex.subarray(first, locations.firstLine[location + 1]),
       (index, i) => ({
-        name: nameOf(index),
+        name: nameOf(index, prefix),
         line: Math.max(0, lines.line[first + i]! | 0),
       }),
     );
     if (called.length > 0) return called.reverse();
-    const path = mappings.filename[locations.mapping[location]!]!;
     const address = { low: locations.addressLow[location]!, high: locations.addressHigh?.[location] ?? 0 };
     const text = addressName(bytes.subarray(stringStart[path], stringEnd[path]), address);
     return [{ name: tree.name(text, ""), line: 0 }];

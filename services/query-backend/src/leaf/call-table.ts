@@ -7,6 +7,7 @@ import {
   type StringColumn,
   StringInterner,
   type Symbols,
+  withSystemBinaries,
 } from "@hearth/symbols";
 
 /** Functions, each with a name and a file as indexes into `strings`. Frame 0 is empty. */
@@ -63,7 +64,10 @@ export class CallTable {
   merge(symbols: Symbols, isWanted?: Uint8Array): Uint32Array {
     const { parent, location } = symbols.stacktraces;
     const { firstLine } = symbols.locations;
-    const [ofLine, ofAddress] = [this.#framesOfLines(symbols), this.#framesOfAddresses(symbols)];
+    const [ofLine, ofAddress] = [
+      this.#framesOfLines(withSystemBinaries(symbols)),
+      this.#framesOfAddresses(symbols),
+    ];
     const nodes = this.#nodes;
     const nodeOf = new Uint32Array(parent.length);
     for (let i = 1; i < parent.length; i++) {

@@ -1,5 +1,6 @@
 import type { Run } from "@hearth/analysis";
 import { WireWriter } from "@hearth/columns/protobuf";
+import { splitFile } from "@hearth/symbols";
 
 /** A call tree together with what its values measure. */
 export interface StackProfile extends Run {
@@ -18,7 +19,8 @@ export type StackFormat = keyof typeof WRITERS;
 
 /** Encodes all stacks of a profile. The output has no labels, and only pprof has lines. */
 export function writeStacks(profile: StackProfile, format: StackFormat): Blob {
-  return new Blob(WRITERS[format](profile));
+  const files = profile.tree.files.map((file) => splitFile(file).source);
+  return new Blob(WRITERS[format]({ ...profile, tree: { ...profile.tree, files } }));
 }
 
 function writeCollapsed({ tree }: StackProfile): FilePart[] {

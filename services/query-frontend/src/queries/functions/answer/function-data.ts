@@ -9,6 +9,7 @@ import {
   FOLDED_NAME,
   type FunctionIndex,
   type FunctionTotals,
+  goSuccessors,
   type Graphs,
   graphOfTop,
   identifyFunctions,
@@ -26,7 +27,7 @@ import {
   TotalsSum,
   type WeightedCallTree,
 } from "@hearth/analysis";
-import { stringAt } from "@hearth/symbols";
+import { stringAt, StringInterner } from "@hearth/symbols";
 import { decodeTree, FOLDED, roughValues, splitFrameKeys, TreeBuilder, type TreeNodes } from "@hearth/tree";
 
 /** For each side, one encoded item from each backend. */
@@ -82,9 +83,11 @@ export function decodeReduced(
   data: ReducedFunctions,
   { maxNodes }: AnalysisOptions,
 ): Graphs & { totals: FunctionTotals[]; ownCode: OwnCode } {
-  const totals = data.totals.map((reports) => sumTotals(reports).get("") ?? new TotalsSum());
+  const stored = data.totals.map((reports) => sumTotals(reports).get("") ?? new TotalsSum());
+  const successors = successorsIn(stored);
+  const totals = successors.size === 0 ? stored : stored.map((side) => renamedTotals(side, successors));
   const graphs = Object.entries(data.graphs).map(([key, reports]) => {
-    const { names: column, parent, name, selves } = alignTrees(reports);
+    const { names: column, parent, name, selves } = alignTrees(reports, successors);
     const names = Array.from(column.offsets.subarray(1), (_, i) => stringAt(column, i));
     const nodes = {
       names,
@@ -151,13 +154,50 @@ function sumTotals(reports: readonly Uint8Array[]): Map<string, TotalsSum> {
   return sums;
 }
 
+/** A backend sees only one side, so it cannot know that a Go module has a new major version. */
+function successorsIn([a, b]: readonly FunctionTotals[]): Map<string, string> {
+  if (!a || !b) return new Map();
+  const rows = [...a.functions, ...b.functions];
+  const older = rows.map(({ total }, i) => (i < a.functions.length ? total : 0));
+  const newer = rows.map(({ total }, i) => total - older[i]!);
+  return goSuccessors(
+    rows.map(({ name }) => name),
+    { older, newer },
+  );
+}
+
+function renamedTotals(totals: TotalsSum, successors: ReadonlyMap<string, string>): TotalsSum {
+  const renamed = (name: string): string => successors.get(name) ?? name;
+  const sum = new TotalsSum();
+  sum.add({
+    total: totals.total,
+    matched: totals.matched,
+    functions: totals.functions.map((row) => ({ ...row, name: renamed(row.name) })),
+    calls: totals.calls.map((row) => ({ ...row, caller: renamed(row.caller), callee: renamed(row.callee) })),
+  });
+  return sum;
+}
+
+function renamedNodes(nodes: TreeNodes, successors: ReadonlyMap<string, string>): TreeNodes {
+  const strings = new StringInterner();
+  const indexes = nodes.names.offsets.subarray(1).map((_, i) => {
+    const text = stringAt(nodes.names, i);
+    return strings.internString(successors.get(text) ?? text);
+  });
+  return { ...nodes, names: strings.view(), name: nodes.name.map((each) => indexes[each] ?? FOLDED) };
+}
+
 /** Merges the trees of all sides, and keeps the values of each side apart. */
-function alignTrees(reports: Reports): TreeNodes & { selves: Float64Array[] } {
+function alignTrees(
+  reports: Reports,
+  successors?: ReadonlyMap<string, string>,
+): TreeNodes & { selves: Float64Array[] } {
   const builder = new TreeBuilder();
   const sides = reports.map((side) =>
     side.map((bytes) => {
-      const { names, parent, name, self } = decodeTree(bytes);
-      return { nodes: builder.mergeNodes(names, parent, name), values: roughValues(self) };
+      const tree = decodeTree(bytes);
+      const { names, parent, name } = successors?.size ? renamedNodes(tree, successors) : tree;
+      return { nodes: builder.mergeNodes(names, parent, name), values: roughValues(tree.self) };
     }),
   );
   const selves = sides.map((side) => {

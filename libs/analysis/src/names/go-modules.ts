@@ -1,0 +1,57 @@
+/*
+ * From version 2 on, a Go module has its major version in its path, so an upgrade renames all of
+ * its functions. The version cannot simply be dropped: users search for the real names, and
+ * packages such as `api/v2` and `api/v3` look the same but live side by side. We therefore join two
+ * packages only if one has replaced the other, and use the names of the newer profile.
+ */
+import { largest } from "../statistics.ts";
+
+const MAJOR_VERSION = /\/v(?:[2-9]|[1-9]\d{1,3})(?![^/.])|(?<=gopkg\.in\/[\w/-]{1,100})(?:\.|%2e)v\d{1,4}/gu;
+const VERSIONED_MODULE =
+  /^((?:github\.com|gitlab\.com|bitbucket\.org|codeberg\.org)\/[^/]+\/[^/]+|[^/.]+\.[^/]+\/[^/]+|[^/]+)(?:\/|\.|%2e)v\d+(?![^/.])/u;
+
+/** Drops all that may be a major version from the path of a package or a folder. */
+export function withoutMajorVersions(path: string): string {
+  return path.replaceAll(MAJOR_VERSION, "");
+}
+
+/** Drops a major version that directly follows the repository, where only a module has one. */
+export function withoutModuleVersion(path: string): string {
+  return path.replace(VERSIONED_MODULE, "$1");
+}
+
+/**
+ * Maps the functions of replaced packages to their successors, if they have any.
+ *
+ * @param names - function identities, which may repeat.
+ * @param older - the cost of each name in the older profile, callees included.
+ */
+export function goSuccessors(
+  names: readonly string[],
+  { older, newer }: { readonly older: ArrayLike<number>; readonly newer: ArrayLike<number> },
+): Map<string, string> {
+  const packages = new Map<string, { path: string; older: number; newer: number; names: string[] }>();
+  for (const [i, name] of names.entries()) {
+    // A capital letter marks a Java class, and a colon a script's function.
+    const path = /^(?:[\w.~-]+\/)*[a-z][\w%-]*(?:\.v\d+)?(?=\.[^/]*$)/u.exec(name.slice(0, 600))?.[0];
+    if (path === undefined || name.includes(":")) continue;
+    const sums = packages.get(path) ?? packages.set(path, { path, older: 0, newer: 0, names: [] }).get(path)!;
+    sums.older += older[i]!;
+    sums.newer += newer[i]!;
+    sums.names.push(name);
+  }
+  const successors = new Map<string, string>();
+  for (const versions of Map.groupBy(packages.values(), ({ path }) => withoutMajorVersions(path)).values()) {
+    const current = largest(versions, (each) => each.newer)!;
+    if (versions.length === 1 || current.newer === 0) continue;
+    const known = new Set(current.names);
+    // During a rollout, the newer profile still has some of the old package.
+    for (const old of versions.filter((each) => each !== current && (!each.newer || !current.older))) {
+      for (const name of old.names) {
+        const successor = current.path + name.slice(old.path.length);
+        if (old.older > 0 && known.has(successor)) successors.set(name, successor);
+      }
+    }
+  }
+  return successors;
+}

@@ -4778,8 +4778,8 @@ components:
           type: string
         callee:
           type: string
-          description: The function outside the own code that accounts for most of the change. Empty if most
-            of it is in the function itself, or is spread over many callees.
+          description: The function whose calls account for most of the change. Empty if most of it is in the
+            function itself, or is spread over many callees.
         file:
           type: string
           description: Empty or 0 if the profiles don't say. The line is the one that changed most, and refers
@@ -4797,6 +4797,15 @@ components:
         changeHigh:
           type: number
           format: double
+        reachedFrom:
+          $ref: "#/components/schemas/hearth.v1.SourceLine"
+          description: The line of own code that leads to the function, if that is in a library or is new.
+        library:
+          $ref: "#/components/schemas/hearth.v1.Library"
+          description: The library of the function, or else that of the callee.
+        isCollector:
+          type: boolean
+          description: Whether the function is the garbage collector.
     hearth.v1.ChangeEvent:
       type: object
       properties:
@@ -5052,14 +5061,14 @@ components:
 
             - "unchanged": no function clearly changed.
 
-            - "uniform": the total changed evenly across the code, which usually means a change in
+            - "uniform": the total changed evenly across the code, as it does with a change in
             traffic.
 
-            - "mix": one part of the program grew as a whole, so it probably ran more often.
+            - "mix": one part of the program grew as a whole, as it does if it runs more often.
 
             - "moved": cost moved between functions, and the sum is about the same.
 
-            - "unclear": too much changed to separate load from code.
+            - "unclear": the profiles cannot tell, and `summary` says why.
 
             - "too_early": there are not enough profiles yet.
         summary:
@@ -5110,6 +5119,10 @@ components:
           type: boolean
           description: Whether a side was so large that the finding comes from an even sample of its profiles.
             The intervals allow for that.
+        commitsUrl:
+          type: string
+          description: The web page that lists the commits from A to B. Empty unless the labels of both sides
+            name the same repository, and different revisions.
     hearth.v1.FunctionHistory:
       type: object
       properties:
@@ -5420,6 +5433,16 @@ components:
         lastMs:
           type: number
           format: double
+    hearth.v1.Library:
+      type: object
+      properties:
+        name:
+          type: string
+        oldVersion:
+          type: string
+          description: The version on each side. Empty unless the paths of the source files reveal it.
+        newVersion:
+          type: string
     hearth.v1.Limit:
       type: object
       properties:
@@ -6306,6 +6329,17 @@ components:
           type: number
           format: double
           description: When a rollback or a fix ended the change, or 0 if it still lasts.
+    hearth.v1.SourceLine:
+      type: object
+      properties:
+        functionName:
+          type: string
+        file:
+          type: string
+          description: Empty or 0 if the profiles don't say.
+        line:
+          type: integer
+          minimum: 0
     hearth.v1.TopFunction:
       type: object
       properties:

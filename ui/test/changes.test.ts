@@ -104,8 +104,8 @@ describe("findings", () => {
   it.each<[Finding["verdict"], string]>([
     ["slower", "slower, +8%"],
     ["leak", "leak, +8%"],
-    ["uniform", "probably load"],
-    ["mix", "other traffic"],
+    ["uniform", "changed evenly"],
+    ["mix", "one path grew"],
     ["unchanged", "unchanged"],
   ])("have a number in their label only if code is responsible: %s", (verdict, want) => {
     expect(verdictLabel({ ...SLOWER, verdict })).toBe(want);

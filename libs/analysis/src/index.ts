@@ -53,7 +53,7 @@ export {
 } from "./functions/top-functions.ts";
 export { decodeTotals, encodeTotals, type ServiceTotals } from "./functions/totals-codec.ts";
 export { codePrefixesOf } from "./names/code-prefixes.ts";
-export { functionIdentity, sourceFileOf } from "./names/function-identity.ts";
+export { functionIdentity, isUnnamed, sourceFileOf } from "./names/function-identity.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
 export { goSuccessors } from "./names/go-modules.ts";
 export {

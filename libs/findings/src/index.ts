@@ -31,6 +31,7 @@ export {
   type Comparison,
   type Normalization,
 } from "./regressions/compare-profiles.ts";
+export { buildOf } from "./regressions/builds.ts";
 export type { Estimate, Finding, FindingCause } from "./regressions/finding.ts";
 export {
   compareCells,

@@ -14,21 +14,23 @@ export class CellBuilder {
 
   /** Returns the node of a stack, which is given root first. */
   nodeOf(stack: readonly Frame[]): number {
+    return stack.reduce((parent, frame) => this.childOf(parent, frame), 0);
+  }
+
+  childOf(parent: number, [name, file, line]: Frame): number {
     const tree = this.#tree;
-    return stack.reduce((parent, [name, file, line]) => {
-      const key = `${name}\n${file}`;
-      if (!this.#functions.has(key)) {
-        this.#functions.set(key, tree.names.push(name) - 1);
-        tree.files.push(file);
-      }
-      const nodeKey = `${parent} ${line} ${key}`;
-      if (!this.#nodes.has(nodeKey)) {
-        this.#nodes.set(nodeKey, tree.parent.push(parent) - 1);
-        tree.name.push(this.#functions.get(key)!);
-        tree.line.push(line);
-      }
-      return this.#nodes.get(nodeKey)!;
-    }, 0);
+    const key = `${name}\n${file}`;
+    if (!this.#functions.has(key)) {
+      this.#functions.set(key, tree.names.push(name) - 1);
+      tree.files.push(file);
+    }
+    const nodeKey = `${parent} ${line} ${key}`;
+    if (!this.#nodes.has(nodeKey)) {
+      this.#nodes.set(nodeKey, tree.parent.push(parent) - 1);
+      tree.name.push(this.#functions.get(key)!);
+      tree.line.push(line);
+    }
+    return this.#nodes.get(nodeKey)!;
   }
 
   cell(samples: readonly (readonly [stack: readonly Frame[], value: number])[], where: Partial<Cell>): Cell {

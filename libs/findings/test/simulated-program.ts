@@ -83,6 +83,7 @@ function framesOf(stack: string): Frame[] {
     .filter((word) => !word.startsWith("@"))
     .map((word): Frame => {
       const [name = "", line = "0"] = word.split(":");
+      if (name.includes("!0x")) return [name, "", 0];
       if (!name.includes(".")) return [`main.${name}`, "/app/main.go", Number(line)];
       const pkg = name.slice(0, name.lastIndexOf("."));
       return [

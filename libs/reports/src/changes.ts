@@ -8,6 +8,7 @@ import type { TimeRange } from "@hearth/wording/time-range";
 import { formatTime } from "@hearth/wording/times";
 import { shortVersion, toneOf } from "@hearth/wording/verdicts";
 
+import { commitsNote } from "./comparison.ts";
 import {
   fetchFleet,
   isCurrentRegression,
@@ -152,6 +153,7 @@ async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[
       ? paragraph(`The leak is in the profiles of the type ${nameTypes([profileTypeId]).join()}.`, "quiet")
       : loadNote(event, finding),
     ...(build ? [build] : []),
+    ...commitsNote(finding),
   ];
 }
 
@@ -163,7 +165,7 @@ function causeTable({ causes }: Finding): Block {
       location(cause),
     ],
   }));
-  return table("cause", [">Change", "Your code → what it calls", "Line"], rows);
+  return table("cause", [">Change", "Function → what it calls", "Line"], rows);
 }
 
 /** If both sides ran together, their load only reflects how many instances each had. */

@@ -1,4 +1,4 @@
-import type { Comparison } from "@hearth/findings";
+import type { Comparison, Finding } from "@hearth/findings";
 import { changedCalls } from "@hearth/wording/changed-calls";
 import { sidesOfRelease } from "@hearth/wording/events";
 import { splitSelector } from "@hearth/wording/filters";
@@ -9,7 +9,17 @@ import { statementOf, toneOf } from "@hearth/wording/verdicts";
 import { reportFileComparison } from "./file-comparison.ts";
 import { fetchFleet } from "./fleet.ts";
 import { describePeriod } from "./period.ts";
-import { callPair, location, paragraph, sentence, table, text, type Block, type Report } from "./report.ts";
+import {
+  callPair,
+  location,
+  paragraph,
+  sentence,
+  table,
+  text,
+  value,
+  type Block,
+  type Report,
+} from "./report.ts";
 import { times, type Server } from "./server.ts";
 import { NoDataError, QuestionError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
@@ -43,6 +53,7 @@ export async function reportServerComparison(
       paragraph(text`A: ${a.caption}`),
       paragraph(text`B: ${b.caption}`),
       { ...paragraph(sentence(detail), toneOf(finding)), headline: sentence(headline) },
+      ...commitsNote(finding),
       ...(a.type.isGauge ? [] : [paragraph(describeTotals(comparison))]),
       ...sameWorkRows(comparison, limit),
     ],
@@ -50,6 +61,11 @@ export async function reportServerComparison(
     comparison,
     data: { a: a.facts, b: b.facts, ...changes, finding, calls: calls.slice(0, limit), callCount },
   };
+}
+
+/** Points to the commits between the two sides, if their labels reveal them. */
+export function commitsNote({ commitsUrl }: Finding): Block[] {
+  return commitsUrl ? [paragraph(text`See the commits: ${value(commitsUrl)}`)] : [];
 }
 
 /**
@@ -140,6 +156,6 @@ function sameWorkRows(comparison: Comparison, limit: number): Block[] {
     tone: call.isSignificant ? (call.change > 0 ? ("more" as const) : ("less" as const)) : ("quiet" as const),
   }));
   return rows.length > 0
-    ? [table("call", [">Change", "Your code → what it calls", "Note"], rows, calls.length)]
+    ? [table("call", [">Change", "Function → what it calls", "Note"], rows, calls.length)]
     : [];
 }

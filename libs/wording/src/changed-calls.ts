@@ -1,5 +1,5 @@
-import type { CallPair } from "@hearth/analysis";
-import type { Comparison, Estimate } from "@hearth/findings";
+import type { CallPair, Owner } from "@hearth/analysis";
+import type { Comparison, Estimate, FindingCause } from "@hearth/findings";
 
 import { describeFactor } from "./scaling.ts";
 import { locationOf } from "./verdicts.ts";
@@ -18,13 +18,14 @@ const MIN_LISTED_CHANGE = 0.005;
 
 /**
  * Lists the verdict's causes, then the other significant calls, and then the noise, each in the
- * server's order. A cause replaces its function's calls, whose numbers would compete with its own.
+ * server's order. A cause replaces the calls of its function, and of the own function that leads
+ * there, because their numbers would compete with its own.
  */
 export function changedCalls({ finding, calls, functions, scales }: Comparison): ChangedCall[] {
   const causes = (finding?.causes ?? []).map((cause) => ({
     ...cause,
     caller: cause.functionName,
-    owner: functions.find(({ name }) => name === cause.functionName)?.owner ?? "own",
+    owner: functions.find(({ name }) => name === cause.functionName)?.owner ?? ownerOf(cause),
     isSignificant: true,
     note: "",
     location: locationOf(cause),
@@ -35,7 +36,7 @@ export function changedCalls({ finding, calls, functions, scales }: Comparison):
     .filter(
       ({ caller, callee, sameWorkChange }) =>
         Math.abs(sameWorkChange) >= MIN_LISTED_CHANGE &&
-        !causes.some((cause) => cause.caller === (caller || callee)),
+        !causes.some((cause) => [cause.caller, cause.reachedFrom?.functionName].includes(caller || callee)),
     )
     .map((call) => ({
       ...call,
@@ -48,4 +49,10 @@ export function changedCalls({ finding, calls, functions, scales }: Comparison):
     }))
     .sort((x, y) => Number(y.isSignificant) - Number(x.isSignificant));
   return [...causes, ...others];
+}
+
+/** The list of functions may be too short to have the cause. */
+function ownerOf({ isCollector, library, reachedFrom }: FindingCause): Owner {
+  if (isCollector) return "runtime";
+  return library && reachedFrom ? "library" : "own";
 }

@@ -48,3 +48,9 @@ export function hasOnlyFirstLine(functionName: string): boolean {
 export function shortVersion(text: string): string {
   return text.replaceAll(/\b([\da-f]{7})[\da-f]{33}\b/gu, "$1");
 }
+
+/** Returns a library's change of version, such as "casbin 2.99.0 → 2.100.0", or else "". */
+export function upgradeOf({ library }: FindingCause): string {
+  if (!library?.oldVersion || !library.newVersion || library.oldVersion === library.newVersion) return "";
+  return `${library.name.replace(/^[^@].*\//su, "")} ${library.oldVersion} → ${library.newVersion}`;
+}

@@ -1,5 +1,5 @@
 import { parseFunctionName } from "@hearth/analysis";
-import type { FindingCause } from "@hearth/findings";
+import type { Finding, FindingCause } from "@hearth/findings";
 import { typeParam } from "@hearth/wording/profile-types";
 import { hasOnlyFirstLine, locationOf, shortVersion } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
@@ -53,6 +53,19 @@ export function LineLink({ service, typeId, cause, version }: LineLinkProps): VN
         {locationOf(cause) || "Show the function"}
       </a>
       {line > 0 && hasOnlyFirstLine(functionName) && " (usually the function’s first line)"}
+    </>
+  );
+}
+
+/** Links to the commits between the two sides of a finding, if their labels reveal them. */
+export function CommitsLink({ finding }: { readonly finding: Finding | undefined }): VNode | null {
+  if (!finding?.commitsUrl) return null;
+  return (
+    <>
+      {" "}
+      <a class="link" href={finding.commitsUrl} target="_blank" rel="noreferrer">
+        See the commits
+      </a>
     </>
   );
 }

@@ -5,7 +5,7 @@ import { statementOf, toneOf } from "@hearth/wording/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { linkWith } from "../address/router.ts";
-import { Sentence } from "../changes/finding-text.tsx";
+import { CommitsLink, Sentence } from "../changes/finding-text.tsx";
 import type { Sides } from "./use-sides.ts";
 
 export interface FindingsProps {
@@ -38,6 +38,7 @@ export function Findings({ result, finding, sides, type, children }: FindingsPro
             may still help.
           </>
         )}
+        <CommitsLink finding={finding} />
       </p>
       {hasSameFilters && result.a.coveredMs < (toMs - fromMs) / 2 && (
         <p class="caveat">There is little data to compare: A has profiles for less than half of its time.</p>

@@ -15,7 +15,7 @@ import type { ComponentChildren, VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
 import { CheckStatus } from "../changes/check-status.tsx";
-import { LineLink, Sentence } from "../changes/finding-text.tsx";
+import { CommitsLink, LineLink, Sentence } from "../changes/finding-text.tsx";
 import { useLeaks } from "../changes/use-changes.ts";
 import { Icon } from "../controls/icon.tsx";
 import { useNow } from "../time/use-time-range.ts";
@@ -64,6 +64,7 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
       <Sentence text={`${time}. ${detail}`} />{" "}
       {cause && <LineLink service={service.name} typeId={typeId} cause={cause} version={release?.version} />}
       {describeCoincidence(event)}
+      <CommitsLink finding={finding} />
     </Notice>
   );
 }

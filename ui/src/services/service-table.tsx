@@ -12,7 +12,7 @@ import { formatChange, formatSigned } from "@hearth/wording/numbers";
 import { isEquivalentType, profileType, typeParam } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
 import { formatDuration, formatTime } from "@hearth/wording/times";
-import { shortVersion, statementOf, toneOf } from "@hearth/wording/verdicts";
+import { shortVersion, statementOf, toneOf, upgradeOf } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
@@ -184,6 +184,7 @@ function EventSummary({
           <>
             {(cause.callee || !headline.includes("`")) && <Sentence text={` · \`${cause.functionName}\``} />}
             {cause.callee && <Sentence text={` calls \`${cause.callee}\``} />}
+            {upgradeOf(cause) && ` · ${upgradeOf(cause)}`}
             {" · "}
             <LineLink service={service} typeId={typeId} cause={cause} version={event.release?.version} />
           </>

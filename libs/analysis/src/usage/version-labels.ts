@@ -14,3 +14,10 @@ export const SOURCE_LABELS = {
   gitRef: "service_git_ref",
   rootPath: "service_root_path",
 } as const;
+
+/** The labels that tell how a release was built, in the spellings of the SDKs and OpenTelemetry. */
+export const BUILD_LABELS = {
+  runtimeVersion: ["process.runtime.version", "process_runtime_version"],
+  repository: [SOURCE_LABELS.repository, "vcs.repository.url.full"],
+  revision: [SOURCE_LABELS.gitRef, "vcs.ref.head.revision"],
+} as const;

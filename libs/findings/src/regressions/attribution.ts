@@ -2,7 +2,7 @@
  * Each stack counts toward one *unit*, and toward one *part* of that unit. The unit is the deepest
  * own function, and its parts are the call pairs. A stack without own code counts toward its
  * deepest library, whose parts are functions. The remaining stacks, such as those of the garbage
- * collector, count toward the runtime.
+ * collector, count toward the runtime. `regroup.ts` adds units for changes that these would hide.
  */
 import {
   type Cell,
@@ -26,6 +26,14 @@ export interface Attribution {
   /** The part of each node of `lines`. */
   readonly partOf: Int32Array;
   readonly unitCount: number;
+  /** The units that consist of a function with all its callees, and the call that leads to each. */
+  readonly groups: ReadonlyMap<number, CallNames>;
+}
+
+/** A call, as two indexes into the names of the function tree. Caller 0 is the root. */
+export interface CallNames {
+  readonly caller: number;
+  readonly callee: number;
 }
 
 export interface Part {
@@ -88,7 +96,7 @@ export function attribute(
     ));
   };
   const partOf = new Int32Array(functions.nodeOf).map((node) => (node === 0 ? RUNTIME : partOfNode(node)));
-  return { lines, functions, index, parts, partOf, unitCount: units.size + 1 };
+  return { lines, functions, index, parts, partOf, unitCount: units.size + 1, groups: new Map() };
 }
 
 /** Returns the value of each part, summed over the cells. */
@@ -103,6 +111,19 @@ export function sumUnits({ parts, unitCount }: Attribution, byPart: Float64Array
   const sums = new Float64Array(unitCount);
   for (const [part, { unit }] of parts.entries()) sums[unit]! += byPart[part]!;
   return sums;
+}
+
+/** Returns the unit of each node of the function tree. */
+export function unitsByFunctionNode({ functions, parts, partOf }: Attribution): Uint32Array {
+  const units = new Uint32Array(functions.parent.length);
+  for (let node = 1; node < partOf.length; node++)
+    units[functions.nodeOf[node]!] = parts[partOf[node]!]!.unit;
+  return units;
+}
+
+/** Tells whether a function is own code or in a library, so that a release can have changed it. */
+export function isShipped({ index }: Attribution, name: number): boolean {
+  return name !== 0 && (index.owners[name] === "own" || index.owners[name] === "library");
 }
 
 /** Returns, for each node, the deepest node of its stack that is in a library, or 0. */

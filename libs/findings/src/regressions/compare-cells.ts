@@ -1,16 +1,20 @@
-import { type Cell, type LineTree, sumCells } from "@hearth/analysis";
+import type { Cell, LineTree } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { attribute } from "./attribution.ts";
 import { mapSides, type Sides, totalOf } from "./cell-table.ts";
-import type { Estimate, Finding, FindingCause } from "./finding.ts";
+import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";
+import { Causes } from "./causes.ts";
+import { testCollector } from "./collector.ts";
+import { type Estimate, estimateOf, type Finding, type FindingCause } from "./finding.ts";
 import { judge, type Judgment } from "./judge.ts";
 import { findLeak } from "./leaks.ts";
-import { locateChange } from "./locate-change.ts";
 import { measure, type Measurement } from "./measure.ts";
+import { findNameProblem } from "./name-problems.ts";
 import { testShare } from "./share-test.ts";
-import { type Subject, summarize } from "./summary.ts";
+import { type Details, type Subject, summarize } from "./summary.ts";
 import { MIN_CHANGE, type TestedUnit, testTogether, type UnitTests } from "./unit-tests.ts";
+import { doubtWaits, isLockTime, judgeLocks } from "./waits.ts";
 
 /** Cells are grouped by the endpoint labels, and both sides have the same time buckets. */
 export interface ComparedCells extends Sides<readonly Cell[]> {
@@ -65,19 +69,25 @@ export function tooEarly(measuredMs: number): Finding {
 }
 
 export function findingOf(measurement: Measurement, sides: ComparedCells, options: FindingOptions): Finding {
-  const { attribution, tests, steadyLoad, isSideBySide } = measurement;
-  const measured = {
+  const { tests, steadyLoad, isSideBySide } = measurement;
+  const { details, ...outcome } = sides.isGauge
+    ? describeGauge(measurement, sides, options)
+    : isLockTime(options.profileTypeId)
+      ? describeLocks(measurement, options)
+      : describeWork(measurement, options);
+  const commitsUrl = commitsUrlOf(options.builds);
+  const finding = {
     ...NOTHING_MEASURED,
     ...visibleChanges(tests),
     loadChange: tests.unchanged.load / steadyLoad - 1,
     isSideBySide,
+    ...(commitsUrl && { commitsUrl }),
+    ...outcome,
   };
-  const leak = sides.isGauge ? findLeak(attribution, sides) : undefined;
-  const finding = sides.isGauge
-    ? { ...measured, ...leakVerdict(leak?.cause, options.totalChange) }
-    : { ...measured, ...describe(measurement, judge(measurement, options.totalChange)) };
-  return { ...finding, summary: summarize(finding, { ...options, isGauge: sides.isGauge }, leak?.oldHeap) };
+  return { ...finding, summary: summarize(finding, { ...options, isGauge: sides.isGauge }, details) };
 }
+
+type Outcome = Partial<Finding> & Pick<Finding, "verdict"> & { readonly details: Details };
 
 /** Without a leak, the change of a gauge is simply that of its level. */
 export function leakVerdict(
@@ -96,19 +106,66 @@ export function leakVerdict(
       };
 }
 
-function describe(
-  { attribution, cells, tests }: Measurement,
-  { verdict, causes, counted, busierName, source }: Judgment,
-): Pick<Finding, "verdict" | "causes" | "relatedName"> & Estimate {
-  const self = mapSides(cells, (side, key) =>
-    sumCells(attribution.lines, side).map((value) => (key === "b" ? value / tests.unchanged.load : value)),
-  );
-  const locate = ({ column }: TestedUnit) => locateChange(attribution, self, column.unit);
+function describeGauge({ attribution }: Measurement, sides: ComparedCells, options: FindingOptions): Outcome {
+  const leak = findLeak(attribution, sides);
+  return { ...leakVerdict(leak?.cause, options.totalChange), details: { oldHeap: leak?.oldHeap } };
+}
+
+/** Waiting for locks is not corrected for load, because it doesn't grow in proportion to it. */
+function describeLocks(measurement: Measurement, { level, totalChange }: FindingOptions): Outcome {
+  const { units, estimate } = judgeLocks(measurement, level);
+  const none = { change: totalChange, changeLow: totalChange, changeHigh: totalChange };
+  if (units.length === 0) return { verdict: "unchanged", ...none, loadChange: 0, details: {} };
+  const named = new Causes(measurement);
+  const causes = units.slice(0, MAX_CAUSES).map((unit) => ({ ...named.of(unit)[0]!, ...estimate([unit]) }));
+  return { verdict: "slower", ...estimate(units), causes, loadChange: 0, details: {} };
+}
+
+function describeWork(measurement: Measurement, options: FindingOptions): Outcome {
+  const judgment = doubtWaits(measurement, judge(measurement, options.totalChange), options.profileTypeId);
+  const outcome = describeJudgment(measurement, judgment);
+  const nameProblem = findNameProblem(measurement, judgment.verdict);
+  // A new runtime may have slowed down all the other code.
+  const isDoubtedFall = judgment.verdict === "faster" && runtimeChangeOf(options.builds) !== undefined;
+  if (nameProblem || isDoubtedFall) {
+    const doubt = nameProblem ?? { type: "slower_rest" as const, name: outcome.causes[0]!.functionName };
+    return { verdict: "unclear", ...noiseEstimate(measurement.tests, judgment.counted), details: { doubt } };
+  }
+  const collector = testCollector(measurement, options.profileTypeId);
+  if (!collector) return outcome;
+  if (judgment.verdict !== "slower")
+    return { verdict: "slower", ...estimateOf(collector), causes: [collector], details: {} };
+  const causes =
+    collector.changeLow > outcome.changeLow ? [collector, ...outcome.causes] : [...outcome.causes, collector];
+  const plus = (key: keyof Estimate): number => outcome[key] + collector[key];
+  return {
+    ...outcome,
+    causes,
+    change: plus("change"),
+    changeLow: plus("changeLow"),
+    changeHigh: plus("changeHigh"),
+  };
+}
+
+function describeJudgment(
+  measurement: Measurement,
+  { verdict, causes, counted, busierName, source, mayBeTraffic, doubt }: Judgment,
+): Outcome & Estimate & Pick<Finding, "causes"> {
+  const { tests } = measurement;
+  const named = new Causes(measurement);
+  const isCodeChange = verdict === "slower" || verdict === "faster";
   return {
     verdict,
     ...(causes.length > 0 ? estimateOf(testTogether(tests, counted)) : noiseEstimate(tests, counted)),
-    causes: causes.slice(0, MAX_CAUSES).map((unit) => ({ ...locate(unit), ...estimateOf(unit) })),
-    relatedName: busierName ?? (source ? locate(source).functionName : ""),
+    causes: causes
+      .slice(0, MAX_CAUSES)
+      .flatMap((unit) => (isCodeChange ? named.of(unit) : named.whole(unit)))
+      .slice(0, MAX_CAUSES),
+    relatedName: busierName ?? (source ? named.whole(source).functionName : ""),
+    details: {
+      mayBeTraffic,
+      doubt: doubt && { type: doubt.type, name: named.whole(doubt.unit).functionName },
+    },
   };
 }
 
@@ -132,8 +189,4 @@ function visibleChanges(
   const inSmall = Math.max(MIN_CHANGE, testShare(layout, onePercent, unchanged).changeAt(minZ));
   const inLargest = largest(units, ({ column }) => sum(column.a))?.changeAt(minZ) ?? 0;
   return { smallestVisibleChange: inSmall, smallestVisibleChangeInLargest: Math.max(inSmall, inLargest) };
-}
-
-function estimateOf({ change, changeLow, changeHigh }: Estimate): Estimate {
-  return { change, changeLow, changeHigh };
 }

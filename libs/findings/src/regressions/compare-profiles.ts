@@ -25,6 +25,7 @@ import {
 } from "@hearth/analysis";
 
 import { attribute } from "./attribution.ts";
+import type { Build } from "./builds.ts";
 import { mapSides, type Sides } from "./cell-table.ts";
 import { type FindingOptions, findingOf } from "./compare-cells.ts";
 import type { Finding } from "./finding.ts";
@@ -39,6 +40,7 @@ export interface ComparedProfiles {
   readonly isGauge: boolean;
   /** If the cells are a sample, the starts of all time buckets in which each side has profiles. */
   readonly sampledBucketsMs?: Sides<readonly number[]>;
+  readonly builds?: Sides<Build>;
 }
 
 /**
@@ -141,7 +143,7 @@ export function compareProfiles(
 
 /** Like {@link compareProfiles}, without the lists and graphs. */
 export function compareStatistics(sides: ComparedProfiles, options: ComparisonOptions): ComparisonStatistics {
-  const { tree, isGauge, sampledBucketsMs } = sides;
+  const { tree, isGauge, sampledBucketsMs, builds } = sides;
   const cells = mapSides(sides, (side) => side.cells);
   const attribution = attribute(tree, [...cells.a, ...cells.b], options, cells.a);
   const { functions, index } = attribution;
@@ -155,7 +157,8 @@ export function compareStatistics(sides: ComparedProfiles, options: ComparisonOp
   const totalChange = rate / share - 1;
   const measurement = hasBothSides ? measure(attribution, cells, totalChange, sampledBucketsMs) : undefined;
   const finding =
-    measurement && findingOf(measurement, { ...cells, tree, isGauge }, { ...options, totalChange });
+    measurement &&
+    findingOf(measurement, { ...cells, tree, isGauge }, { ...options, totalChange, level: a.level, builds });
   const loadChange = finding?.loadChange ?? 0;
   const overall = {
     scales: { work: rate / (1 + loadChange), rate, share },

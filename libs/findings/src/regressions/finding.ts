@@ -18,11 +18,29 @@ export interface Finding extends Estimate {
   readonly smallestVisibleChangeInLargest: number;
   readonly isSideBySide: boolean;
   readonly isSampled?: boolean;
+  readonly commitsUrl?: string;
 }
 
-export interface FindingCause extends Estimate {
-  readonly functionName: string;
+export interface FindingCause extends SourceLine, Estimate {
   readonly callee: string;
+  readonly reachedFrom?: SourceLine;
+  readonly library?: Library;
+  readonly isCollector?: boolean;
+}
+
+export interface SourceLine {
+  readonly functionName: string;
   readonly file: string;
   readonly line: number;
+}
+
+export interface Library {
+  readonly name: string;
+  readonly oldVersion: string;
+  readonly newVersion: string;
+}
+
+/** Drops the other fields of a test, which must not reach the API. */
+export function estimateOf({ change, changeLow, changeHigh }: Estimate): Estimate {
+  return { change, changeLow, changeHigh };
 }

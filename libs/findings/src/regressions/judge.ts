@@ -1,9 +1,10 @@
 import { largest } from "@hearth/analysis/statistics";
 
 import type { Verdict } from "../verdicts.ts";
+import { addColumns, ratioOf } from "./cell-table.ts";
 import type { Measurement } from "./measure.ts";
 import { findOffsets, neighborsOf } from "./moved-cost.ts";
-import { findBusierPath } from "./traffic-mix.ts";
+import { TrafficMix } from "./traffic-mix.ts";
 import { type Direction, MIN_CHANGE, movedUnits, type TestedUnit, totalChangeOf } from "./unit-tests.ts";
 
 export interface Judgment {
@@ -16,7 +17,23 @@ export interface Judgment {
   readonly busierName?: string;
   /** For "moved", the unit that lost the most. */
   readonly source?: TestedUnit | undefined;
+  /** Whether more or fewer requests of one kind would look the same. */
+  readonly mayBeTraffic?: boolean;
+  /** For "unclear", the reason, unless it is that too much has changed. */
+  readonly doubt?: Doubt;
 }
+
+export type Doubt =
+  /** The unit lost share, but the rest may have become slower instead. */
+  | { readonly type: "slower_rest"; readonly unit: TestedUnit }
+  /** The unit waits longer, but no more than load can explain. */
+  | { readonly type: "loaded_wait"; readonly unit: TestedUnit };
+
+/** The unchanged code counts as steady if the logarithm of its growth is below this. */
+const MAX_STEADY_GROWTH = 0.15;
+
+/** It may also grow by this share of a unit's fall, as it does in a server that is always busy. */
+const MAX_GROWTH_PER_FALL = 1 / 4;
 
 /** If no function changed, a total that moved by at least this much is worth explaining. */
 const MIN_UNIFORM_CHANGE = 0.12;
@@ -34,7 +51,11 @@ export function judge(measurement: Measurement, totalChange: number): Judgment {
   if (!tests.isLoadKnown) return { verdict: "unclear", causes: [], counted };
   if (rise?.verdict === "slower") return rise;
   const fall = explain(measurement, movedUnits(tests, -1), -1);
-  if (fall?.verdict === "faster") return fall;
+  if (fall?.verdict === "faster") {
+    if (isRealFall(measurement, fall.causes))
+      return { ...fall, mayBeTraffic: areWholeHandlers(measurement, fall.causes) };
+    return { verdict: "unclear", causes: [], counted, doubt: { type: "slower_rest", unit: fall.causes[0]! } };
+  }
   if (rise) return rise;
   if (busierEndpoint) return { verdict: "mix", causes: [], counted, busierName: busierEndpoint };
   // Totals of sides that ran together mostly reflect how many instances each had.
@@ -42,17 +63,44 @@ export function judge(measurement: Measurement, totalChange: number): Judgment {
   return { verdict: isUniform ? "uniform" : "unchanged", causes: [], counted };
 }
 
+/**
+ * A unit also loses share if everything else gets slower. That is excluded if the unit has changed
+ * inside, or if the rest has grown by much less than the unit fell.
+ */
+function isRealFall({ tests, steadyLoad, isSideBySide }: Measurement, units: readonly TestedUnit[]): boolean {
+  if (isSideBySide || units[0]!.inner.length > 0) return true;
+  const fallen = addColumns(
+    tests.layout,
+    units.map(({ column }) => column),
+  );
+  const fall = -Math.log(ratioOf(fallen) / steadyLoad);
+  const growth = Math.log(tests.unchanged.load / steadyLoad);
+  return growth <= Math.max(MAX_STEADY_GROWTH, MAX_GROWTH_PER_FALL * fall);
+}
+
+/** Sides that ran together got the same traffic, and labels have already evened it out. */
+function hasSameMix({ isSideBySide, isByEndpoint }: Measurement): boolean {
+  return isSideBySide || isByEndpoint;
+}
+
+function areWholeHandlers(measurement: Measurement, units: readonly TestedUnit[]): boolean {
+  if (hasSameMix(measurement)) return false;
+  const traffic = new TrafficMix(measurement);
+  return units.every((unit) => traffic.isWholeHandler(unit));
+}
+
 function explainRise(measurement: Measurement): Judgment | undefined {
   const risen = movedUnits(measurement.tests, 1);
-  // Sides that ran together got the same traffic, and labels have already evened it out.
-  if (measurement.isSideBySide || measurement.isByEndpoint) return explain(measurement, risen, 1);
-  const paths = risen.slice(0, MAX_CHECKED_PATHS).map((unit) => findBusierPath(measurement, unit));
+  if (hasSameMix(measurement)) return explain(measurement, risen, 1);
+  if (risen.length === 0) return undefined;
+  const traffic = new TrafficMix(measurement);
+  const paths = risen.slice(0, MAX_CHECKED_PATHS).map((unit) => traffic.findBusierPath(unit));
   const busierName = paths.find((path) => path !== undefined);
-  if (busierName === undefined) return explain(measurement, risen, 1);
-  const alone = risen.filter((_, i) => i < paths.length && paths[i] === undefined);
-  return totalChangeOf(alone) >= totalChangeOf(risen) / 2
-    ? explain(measurement, alone, 1)
-    : { verdict: "mix", causes: risen, counted: risen, busierName };
+  const alone = risen.filter((_, i) => (i < paths.length ? paths[i] : busierName) === undefined);
+  if (busierName !== undefined && totalChangeOf(alone) < totalChangeOf(risen) / 2)
+    return { verdict: "mix", causes: risen, counted: risen, busierName };
+  const rise = explain(measurement, alone, 1);
+  return rise && { ...rise, mayBeTraffic: alone.every((unit) => traffic.isWholeHandler(unit)) };
 }
 
 function explain(

@@ -122,7 +122,7 @@ function findGrowth(
     const leak = findLeak(attribution, split(cells, timeMs, timeMs));
     if (!leak) continue;
     const finding = { ...NOTHING_MEASURED, ...leakVerdict(leak.cause, 0) };
-    const summary = summarize(finding, { ...options, totalChange: 0 }, leak.oldHeap);
+    const summary = summarize(finding, { ...options, totalChange: 0 }, { oldHeap: leak.oldHeap });
     return { timeMs, beforeEndMs: timeMs, afterStartMs: timeMs, finding: { ...finding, summary } };
   }
   return undefined;

@@ -1,8 +1,10 @@
-import type { Cell } from "@hearth/analysis";
+import { type Cell, selfByFunctionNode, sumCells } from "@hearth/analysis";
 
 import type { Attribution } from "./attribution.ts";
 import { mapSides, type SideRows, type Sides } from "./cell-table.ts";
 import { evenOutMix } from "./endpoints.ts";
+import { openUnits } from "./inner-changes.ts";
+import { regroup } from "./regroup.ts";
 import { unitTableOf } from "./unit-table.ts";
 import { movedUnits, testUnits, type UnitTests } from "./unit-tests.ts";
 
@@ -12,6 +14,10 @@ export interface Measurement {
   /** The cells that were tested. Where endpoints are known, B has the traffic mix of A. */
   readonly cells: Sides<readonly Cell[]>;
   readonly rows: Sides<SideRows>;
+  /** The self value of each node of the line tree, summed over `cells`. */
+  readonly self: Sides<Float64Array>;
+  /** The same, for the nodes of the function tree. */
+  readonly byFunctionNode: Sides<Float64Array>;
   readonly tests: UnitTests;
   /** The load that B would have if it had done as much work per second as A. */
   readonly steadyLoad: number;
@@ -39,18 +45,25 @@ export function measure(
 ): Measurement {
   const table = unitTableOf(attribution, cells);
   const steadyLoad = table.layout.b.total / table.layout.a.total / (1 + totalChange);
-  const tests = testUnits(table, steadyLoad);
-  const common = { attribution, steadyLoad, isSideBySide: isSideBySide(bucketsMs) };
-  const mix = evenOutMix(attribution, cells, tests.unchanged.load);
-  if (!mix) return { ...common, cells, rows: table.layout, tests, isByEndpoint: false };
-  const evenTable = unitTableOf(attribution, mix.cells);
+  const plain = testUnits(table, steadyLoad);
+  const mix = evenOutMix(attribution, cells, plain.unchanged.load);
+  const even = mix ? unitTableOf(attribution, mix.cells) : table;
+  const self = mapSides(mix?.cells ?? cells, (side) => sumCells(attribution.lines, side));
+  const byFunctionNode = mapSides(self, (values) => selfByFunctionNode(attribution.functions, values));
+  const regrouped = regroup(attribution, byFunctionNode, even.layout, steadyLoad);
+  const final = regrouped === attribution ? even : unitTableOf(regrouped, mix?.cells ?? cells);
+  const tests = final === table ? plain : testUnits(final, steadyLoad);
   return {
-    ...common,
-    cells: mix.cells,
-    rows: evenTable.layout,
-    tests: testUnits(evenTable, steadyLoad),
-    isByEndpoint: mix.labeledShare >= 0.5,
-    ...(movedUnits(tests, 1).length > 0 && { busierEndpoint: mix.busiestEndpoint }),
+    attribution: regrouped,
+    cells: mix?.cells ?? cells,
+    rows: final.layout,
+    self,
+    byFunctionNode,
+    tests: openUnits(regrouped, byFunctionNode, final.layout, tests),
+    steadyLoad,
+    isSideBySide: isSideBySide(bucketsMs),
+    isByEndpoint: mix !== undefined && mix.labeledShare >= 0.5,
+    ...(mix && movedUnits(plain, 1).length > 0 && { busierEndpoint: mix.busiestEndpoint }),
   };
 }
 

@@ -1,10 +1,4 @@
-import {
-  type CallPair,
-  type FunctionSums,
-  sumCells,
-  sumFunctions,
-  selfByFunctionNode,
-} from "@hearth/analysis";
+import { type CallPair, type FunctionSums, sumFunctions, selfByFunctionNode } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 
 import { RUNTIME } from "./attribution.ts";
@@ -65,9 +59,8 @@ export function rowChangesOf(
   read: Sides<FunctionSums>,
   isGauge: boolean,
 ): RowChanges {
-  const { attribution, cells, tests } = measurement;
-  const { lines, functions, index, parts, partOf } = attribution;
-  const self = mapSides(cells, (side) => sumCells(lines, side));
+  const { attribution, self, tests } = measurement;
+  const { functions, index, parts, partOf } = attribution;
   const sumsWhere = (isCounted: (unit: number) => boolean) =>
     mapSides(self, (values) => {
       const counted = values.map((value, node) => (isCounted(parts[partOf[node]!]!.unit) ? value : 0));

@@ -6,7 +6,7 @@
  */
 import { sum } from "@hearth/analysis/statistics";
 
-import type { Column, Layout, SideLayout } from "./cell-table.ts";
+import { type Column, type Layout, mapSides, type SideLayout, type Sides } from "./cell-table.ts";
 import type { Estimate } from "./finding.ts";
 
 export interface ShareTest extends Estimate {
@@ -21,6 +21,12 @@ export interface ShareTest extends Estimate {
  * machine cause it, so more samples don't reduce it. It measured 0.045 to 0.093 in four languages.
  */
 export const NOISE_FLOOR = 0.07;
+
+/**
+ * The smallest `z` for a function that was picked from all those of a profile. A few hundred are
+ * large enough to be picked.
+ */
+export const MIN_PICKED_Z = significantZ(300);
 
 const Z_95 = 1.96;
 
@@ -56,6 +62,12 @@ export function significantZ(testCount: number): number {
   return (
     t - (2.515517 + t * (0.802853 + t * 0.010328)) / (1 + t * (1.432788 + t * (0.189269 + t * 0.001308)))
   );
+}
+
+/** Returns how far the angle of a share has moved. This needs only totals, but ignores scatter. */
+export function angleChange(code: Sides<number>, whole: Sides<number>): number {
+  const { a, b } = mapSides(code, (value, side) => angleOf(Math.min(value / whole[side] || 0, 1)));
+  return b - a;
 }
 
 /** Returns the angle of the code's share on one side, and the variance of that angle. */

@@ -15,7 +15,7 @@ it.each([
   const estimate = { change: 4.5, changeLow: 4.5, changeHigh: 4.5 };
   const causes = [{ ...estimate, functionName: "remember", callee: "", file: "", line: 0 }];
   const finding = { ...NOTHING_MEASURED, ...estimate, verdict: "leak", causes } as const;
-  expect(summarize(finding, { profileTypeId, isGauge: true, totalChange: 0 }, oldHeap)).toContain(
+  expect(summarize(finding, { profileTypeId, isGauge: true, totalChange: 0 }, { oldHeap })).toContain(
     `added about ${gained} per instance, or 450% of the earlier ${before}.`,
   );
 });

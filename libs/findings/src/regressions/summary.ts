@@ -1,5 +1,10 @@
 import { asWord, inBackticks } from "../verdicts.ts";
-import type { Finding, FindingCause } from "./finding.ts";
+import { type Build, runtimeChangeOf } from "./builds.ts";
+import type { Sides } from "./cell-table.ts";
+import type { Finding, FindingCause, Library, SourceLine } from "./finding.ts";
+import type { Doubt } from "./judge.ts";
+import type { NameProblem } from "./name-problems.ts";
+import { isLockTime } from "./waits.ts";
 
 export interface Subject {
   /** The ID of the profile type, which decides what the resource is called. */
@@ -9,55 +14,64 @@ export interface Subject {
   readonly isGauge: boolean;
   /** The change of the level from A to B, including any change in load. */
   readonly totalChange: number;
+  /** The value of side A per second, if it is known. */
+  readonly level?: number;
+  readonly builds?: Sides<Build> | undefined;
 }
+
+/** What the sentences say beyond the fields of a finding. */
+export interface Details {
+  /** For a leak, what an instance held before it, in the profile's unit. */
+  readonly oldHeap?: number | undefined;
+  readonly mayBeTraffic?: boolean | undefined;
+  readonly doubt?: { readonly type: Doubt["type"] | NameProblem["type"]; readonly name: string } | undefined;
+}
+
+type Facts = Omit<Finding, "summary">;
 
 const BYTE_UNITS = ["B", "kB", "MB", "GB", "TB"];
 
-/**
- * Puts a finding into words. Every client shows these sentences, so that they all agree.
- *
- * @param oldHeap - for a leak, what an instance held before it, in the profile's unit.
- */
-export function summarize(finding: Omit<Finding, "summary">, subject: Subject, oldHeap = 0): string {
-  const { verdict, change, causes, relatedName } = finding;
+/** Puts a finding into words. Every client shows these sentences, so that they all agree. */
+export function summarize(finding: Facts, subject: Subject, details: Details = {}): string {
+  const runtime = runtimeChangeOf(subject.builds);
+  const text = describeVerdict(finding, subject, details);
+  return runtime ? `${text} The runtime changed from ${asWord(runtime.a)} to ${asWord(runtime.b)}.` : text;
+}
+
+function describeVerdict(finding: Facts, subject: Subject, details: Details): string {
+  const { verdict, causes, relatedName } = finding;
   const resource = resourceOf(subject.profileTypeId);
-  const first = inBackticks(causes[0]?.functionName ?? "");
-  if (verdict === "leak") {
-    const held =
-      resource === "memory" ? `Memory held by ${first}` : `The number of ${resource} under ${first}`;
-    const since = subject.version ? ` since ${asWord(subject.version)}` : "";
-    // The growth may be that of a caller of the named function, so it gets a sentence of its own.
-    const amount = resource === "memory" ? bytes : count;
-    return (
-      `${held} has kept growing${since}. So far, the leak has added about ${amount(change * oldHeap)} ` +
-      `per instance, or ${percent(change)} of the earlier ${amount(oldHeap)}.`
-    );
-  }
-  if (subject.isGauge) {
-    const level = Math.abs(subject.totalChange) < 0.05 ? "" : ` The total ${moved(subject.totalChange)}.`;
-    return `No sign of a new leak: nothing has started to grow steadily.${level}`;
+  const level = Math.abs(subject.totalChange) < 0.05 ? "" : ` The total ${moved(subject.totalChange)}.`;
+  if (verdict === "leak") return describeLeak(finding, subject, details.oldHeap ?? 0);
+  if (subject.isGauge) return `No sign of a new leak: nothing has started to grow steadily.${level}`;
+  if (isLockTime(subject.profileTypeId)) {
+    return verdict === "slower"
+      ? `${describeContention(finding, subject)} ${placeOf(causes[0]!, finding.change)}`
+      : `No sign of new contention: no lock is waited for much longer than before.${level}`;
   }
   if (verdict === "slower" || verdict === "faster") {
-    const [low, high] = [finding.changeLow, finding.changeHigh].map((end) =>
-      Math.max(0, end * Math.sign(change)),
-    );
-    const range = `${Math.round(100 * Math.min(low!, high!))}–${percent(Math.max(low!, high!))}`;
+    const requests = verdict === "slower" ? "More" : "Fewer";
+    const traffic = details.mayBeTraffic
+      ? ` ${requests} requests for that function would look the same.`
+      : "";
+    return `${describeCost(finding, subject)} ${placeOf(causes[0]!, finding.change)}${traffic}`;
+  }
+  if (verdict === "mix") {
     return (
-      `${subject.version ? `${asWord(subject.version)} needs` : "The same work now needs"} about ${percent(change)} ` +
-      `${change > 0 ? "more" : "less"} ${resource}${subject.version ? " for the same work" : ""} ` +
-      `(likely ${range}). ${placeOf(causes[0]!, change)}`
+      `Everything under ${inBackticks(relatedName)} grew together. ` +
+      "Either it ran more often, or it had more to do each time."
     );
   }
-  if (verdict === "mix")
-    return `Everything under ${inBackticks(relatedName)} grew together. It probably ran more often.`;
-  if (verdict === "moved")
+  if (verdict === "moved") {
+    const first = inBackticks(causes[0]!.functionName);
     return `Cost moved from ${inBackticks(relatedName)} to ${first}; the sum is about the same.`;
-  if (verdict === "unclear") return "Cannot tell: too much changed to separate load from code.";
+  }
+  if (verdict === "unclear") return `Cannot tell: ${describeDoubt(details)}`;
   if (verdict === "uniform") {
-    const [traffic, machines] = subject.totalChange > 0 ? ["more", "slower"] : ["less", "faster"];
+    const [traffic, speed] = subject.totalChange > 0 ? ["more", "slower"] : ["less", "faster"];
     return (
       `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(subject.totalChange)}, evenly across the ` +
-      `code. That is usually ${traffic} traffic, but may be ${machines} machines.`
+      `code. That can be ${traffic} traffic, ${speed} machines, or code that is ${speed} everywhere.`
     );
   }
   // `tooEarly` has its own sentence. Any other new verdict fails to compile here.
@@ -68,9 +82,80 @@ export function summarize(finding: Omit<Finding, "summary">, subject: Subject, o
   );
 }
 
-function placeOf({ functionName, callee, change }: FindingCause, total: number): string {
+function describeLeak({ change, causes }: Facts, subject: Subject, oldHeap: number): string {
+  const resource = resourceOf(subject.profileTypeId);
+  const first = inBackticks(causes[0]!.functionName);
+  const held = resource === "memory" ? `Memory held by ${first}` : `The number of ${resource} under ${first}`;
+  const since = subject.version ? ` since ${asWord(subject.version)}` : "";
+  // The growth may be that of a caller of the named function, so it gets a sentence of its own.
+  const amount = resource === "memory" ? bytes : count;
+  const share = change < 10 ? `, or ${percent(change)} of the` : " to the";
+  return (
+    `${held} has kept growing${since}. So far, the leak has added about ${amount(change * oldHeap)} ` +
+    `per instance${share} earlier ${amount(oldHeap)}.`
+  );
+}
+
+function describeCost({ change, changeLow, changeHigh }: Facts, subject: Subject): string {
+  const { version, profileTypeId, level } = subject;
+  const [low, high] = [changeLow, changeHigh].map((end) => Math.max(0, end * Math.sign(change)));
+  const range = `${Math.round(100 * Math.min(low!, high!))}–${percent(Math.max(low!, high!))}`;
+  const resource = resourceOf(profileTypeId);
+  // Wall time includes idle threads, so its percentage can be small while requests wait long.
+  const isTimed = resource === "time" && level !== undefined && profileTypeId.includes(":nanoseconds:");
+  return (
+    `${version ? `${asWord(version)} needs` : "The same work now needs"} about ${percent(change)} ` +
+    `${change > 0 ? "more" : "less"} ${resource}${version ? " for the same work" : ""} (likely ${range})` +
+    `${isTimed ? `, or ${duration(Math.abs(change) * level)} per second` : ""}.`
+  );
+}
+
+function describeContention({ change }: Facts, { version, level }: Subject): string {
+  const levels =
+    level === undefined ? "" : `: ${duration((1 + change) * level)} per second instead of ${duration(level)}`;
+  const factor = Number((1 + change).toPrecision(2)).toLocaleString("en");
+  return `${version ? `${asWord(version)} waits` : "The code now waits"} about ${factor} times as long for locks${levels}.`;
+}
+
+function describeDoubt({ doubt }: Details): string {
+  if (!doubt) return "too much changed to separate load from code.";
+  const name = inBackticks(doubt.name);
+  return {
+    slower_rest: `${name} has a smaller share. Either it got faster, or the other code got slower.`,
+    loaded_wait: `more time is spent in ${name}, but more load could explain that much.`,
+    unnamed:
+      `most of the code has no function names. Upload the debug files of ${doubt.name ? name : "the program"} ` +
+      "for both versions, or build it with symbols.",
+    minified:
+      `minified names such as ${name} change with every build. Let the profiler read the source maps, ` +
+      "or keep the names when you minify.",
+    respelled:
+      `many functions, such as ${name}, are spelled differently on the two sides. Compare builds that ` +
+      "have the same runtime and profiler, or compare their CPU time under a fixed load.",
+  }[doubt.type];
+}
+
+function placeOf(cause: FindingCause, total: number): string {
+  const { functionName, callee, change, library, reachedFrom } = cause;
   const part = change / total >= 0.5 ? "Most of it" : "The clearest part";
-  return `${part} is in ${inBackticks(functionName)}${callee === "" ? "" : `, calling ${inBackticks(callee)}`}.`;
+  if (cause.isCollector) return `${part} is garbage collection.`;
+  return [
+    `${part} is in ${inBackticks(functionName)}${callee === "" ? "" : `, calling ${inBackticks(callee)}`}.`,
+    ...(library ? [describeLibrary(library)] : []),
+    ...(reachedFrom ? [`Your code reaches it from ${describeLine(reachedFrom)}.`] : []),
+  ].join(" ");
+}
+
+function describeLibrary({ name, oldVersion, newVersion }: Library): string {
+  const start = `That is in the library ${asWord(name)}`;
+  if (oldVersion === "" || newVersion === "") return `${start}.`;
+  if (oldVersion === newVersion) return `${start}, which is still at ${asWord(newVersion)}.`;
+  return `${start}, which changed from ${asWord(oldVersion)} to ${asWord(newVersion)}.`;
+}
+
+function describeLine({ functionName, file, line }: SourceLine): string {
+  const name = file.slice(Math.max(file.lastIndexOf("/"), file.lastIndexOf("\\")) + 1);
+  return inBackticks(functionName) + (name && line > 0 ? `, ${asWord(`${name}:${line}`)}` : "");
 }
 
 function resourceOf(profileTypeId: string): string {
@@ -94,6 +179,11 @@ function bytes(size: number): string {
     BYTE_UNITS.findLastIndex((_, i) => rounded >= 1000 ** i),
   );
   return `${rounded / 1000 ** power} ${BYTE_UNITS[power]}`;
+}
+
+function duration(nanos: number): string {
+  const ms = Number((nanos / 1e6).toPrecision(2));
+  return ms >= 1000 ? `${ms / 1000} s` : `${ms < 0.001 ? "less than 0.001" : ms} ms`;
 }
 
 function count(size: number): string {

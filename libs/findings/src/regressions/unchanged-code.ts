@@ -15,7 +15,7 @@ export interface UnchangedCode extends Column {
 /**
  * A unit is left out of the unchanged code if its share moved by more standard errors than this.
  */
-const MAX_UNCHANGED_Z = 2.5;
+export const MAX_UNCHANGED_Z = 2.5;
 
 /**
  * Starts with the units that exist on both sides, and removes the one that moved most until the

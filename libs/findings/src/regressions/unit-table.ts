@@ -23,6 +23,8 @@ export interface UnitTable {
 
 export interface UnitColumn extends Column {
   readonly unit: number;
+  /** Whether the unit was formed because it had changed. */
+  readonly isGroup: boolean;
   /** Empty if the unit has only one part, since testing that part would repeat the unit's test. */
   readonly parts: readonly PartColumn[];
 }
@@ -76,7 +78,8 @@ export function unitTableOf(
   const units = unitIds.map((unit, i) => {
     const whole = unitColumns[i]!;
     const isWhole = ({ a, b }: Column): boolean => sum(a) === sum(whole.a) && sum(b) === sum(whole.b);
-    return { ...whole, unit, parts: (byUnit.get(unit) ?? []).filter((part) => !isWhole(part)) };
+    const own = (byUnit.get(unit) ?? []).filter((part) => !isWhole(part));
+    return { ...whole, unit, isGroup: attribution.groups.has(unit), parts: own };
   });
   return { layout, units, rest: unitColumns.at(-1)! };
 }

@@ -1,7 +1,8 @@
 import { sum } from "@hearth/analysis/statistics";
 
 import { addColumns, type Column, largerShare, type Layout, subtractColumn } from "./cell-table.ts";
-import { type ShareTest, significantZ, testShare } from "./share-test.ts";
+import type { InnerChange } from "./inner-changes.ts";
+import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./share-test.ts";
 import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
 import { MIN_TESTED_SHARE, type UnitColumn, type UnitTable } from "./unit-table.ts";
 
@@ -23,6 +24,8 @@ export interface TestedUnit extends ShareTest {
   readonly direction: Direction | 0;
   /** The `z` that decided the direction. It may be that of one of the unit's parts. */
   readonly decidingZ: number;
+  /** The functions that stand out inside the unit, the steepest one first. */
+  readonly inner: readonly InnerChange[];
 }
 
 export type Direction = 1 | -1;
@@ -46,10 +49,10 @@ export function testUnits(table: UnitTable, expectedLoad: number, attempts = 1):
   const minZ = significantZ(
     attempts * columns.flatMap((unit) => [unit, ...unit.parts.filter(isTested)]).length,
   );
-  const isClear = ({ z, change }: ShareTest): boolean =>
-    Math.abs(z) >= minZ && Math.abs(change) >= MIN_CHANGE;
   const units = columns.map((column): TestedUnit => {
-    const reference = unchanged.units.has(column) ? subtractColumn(unchanged, column) : unchanged;
+    const isClear = ({ z, change }: ShareTest): boolean =>
+      Math.abs(z) >= Math.max(minZ, column.isGroup ? MIN_PICKED_Z : 0) && Math.abs(change) >= MIN_CHANGE;
+    const reference = referenceFor(unchanged, column);
     const test = testShare(layout, column, reference);
     // A new call stands out in its call pair long before it does in a large function. The function
     // must have followed, or else the cost only moved between its callees.
@@ -59,11 +62,16 @@ export function testUnits(table: UnitTable, expectedLoad: number, attempts = 1):
       .filter(({ change }) => test.change / change >= 0.5 && Math.abs(test.change) >= MIN_CHANGE);
     const decidingZ = Math.max(0, ...[test, ...parts].filter(isClear).map(({ z }) => Math.abs(z)));
     const direction = decidingZ === 0 ? 0 : test.change > 0 ? 1 : -1;
-    return { ...test, column, direction, decidingZ };
+    return { ...test, column, direction, decidingZ, inner: [] };
   });
   const unchangedShare = sum(unchanged.a) / sum(addColumns(layout, [table.rest, ...table.units]).a) || 0;
   const isLoadKnown = sum(unchanged.b) > 0 && unchangedShare > MIN_UNCHANGED_SHARE;
   return { layout, unchanged, unchangedShare, isLoadKnown, units, minZ };
+}
+
+/** Returns the unchanged code without a unit. */
+export function referenceFor(unchanged: UnchangedCode, unit: UnitColumn): Column {
+  return unchanged.units.has(unit) ? subtractColumn(unchanged, unit) : unchanged;
 }
 
 /** Tests several units as one. */

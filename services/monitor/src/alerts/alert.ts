@@ -43,6 +43,8 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
       // The Java SDK reports lines, but no files.
       location: cause?.file && (cause.line > 0 ? `${cause.file}:${cause.line}` : cause.file),
       line: cause?.line ? String(cause.line) : "",
+      library: cause?.library?.name,
+      commits_url: finding.commitsUrl,
     }),
     startsAt: new Date(timeMs).toISOString(),
     generatorURL: compareLink(tenant, found, finding, settings),

@@ -11,7 +11,7 @@ import { profilesOf } from "../../request/sample-filter.ts";
 import { NOT_STRIPPED } from "../../request/selectors.ts";
 import type { SampleSelection } from "../analysis-request.ts";
 import { decodeUsage, type UsageParts } from "../usage/answer/decode-usage.ts";
-import { fetchUsage } from "../usage/usage-query.ts";
+import { fetchUsage, type UsageQuery } from "../usage/usage-query.ts";
 
 export interface CellSelection extends SampleSelection {
   /** Undefined if all profiles are read. */
@@ -51,9 +51,10 @@ export function fetchCellUsage(
   frontend: QueryFrontend,
   { range, matchers, selector }: SampleSelection,
   call: MergeCall,
+  layout: Pick<UsageQuery, "grid" | "groupBy"> = {},
 ): Promise<UsageParts> {
   const query = { range, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
-  return fetchUsage(frontend, query, call);
+  return fetchUsage(frontend, { ...query, ...layout }, call);
 }
 
 /**

@@ -1,11 +1,12 @@
 import type { AnalysisOptions } from "@hearth/analysis";
 import { cellStepMs } from "@hearth/analysis/cell-layout";
-import { isGauge } from "@hearth/analysis/usage";
+import { BUILD_LABELS, isGauge } from "@hearth/analysis/usage";
 
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
 import type { SampleSelection } from "../analysis-request.ts";
+import { oneStep } from "../usage/usage-query.ts";
 import { fetchCells, fetchCellUsage, sampleOf } from "./cells-query.ts";
 import type { ComparisonInputs } from "./answer/decode-comparison.ts";
 
@@ -29,7 +30,15 @@ export async function fetchComparison(
 ): Promise<ComparisonInputs> {
   const rangeMs = Math.max(lengthOf(a), lengthOf(b));
   const buckets = { stepMs: cellStepMs(rangeMs, isGauge(profileTypeId)), maxStepMs: rangeMs / 2 };
-  const usages = await Promise.all([a, b].map((side) => fetchCellUsage(frontend, side, call)));
+  const fetchBuilds = (side: SampleSelection) =>
+    fetchCellUsage(frontend, side, call, {
+      grid: oneStep(side.range),
+      groupBy: Object.values(BUILD_LABELS).flat(),
+    });
+  const [usages, builds] = await Promise.all([
+    Promise.all([a, b].map((side) => fetchCellUsage(frontend, side, call))),
+    Promise.all([a, b].map(fetchBuilds)),
+  ]);
   const isLarge = usages.some((usage) => sampleOf(usage, buckets).sample);
   const whole =
     options && isLarge
@@ -43,6 +52,7 @@ export async function fetchComparison(
   const [inputsA, inputsB] = sides.map(({ sample, total }, i) => ({
     cells: cells[i]!,
     usage: usages[i]!,
+    builds: builds[i]!,
     sampledTotal: sample && total,
   }));
   return { profileTypeId, stepMs: buckets.stepMs, whole, a: inputsA!, b: inputsB! };

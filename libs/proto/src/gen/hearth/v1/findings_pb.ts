@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/findings.proto.
  */
 export const file_hearth_v1_findings: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSL9AgoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCCJHChFDb21wYXJlZFNlbGVjdGlvbhIWCg5sYWJlbF9zZWxlY3RvchgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMigwEKBUNhdXNlEhUKDWZ1bmN0aW9uX25hbWUYASABKAkSDgoGY2FsbGVlGAIgASgJEgwKBGZpbGUYAyABKAkSDAoEbGluZRgEIAEoDRIOCgZjaGFuZ2UYBSABKAESEgoKY2hhbmdlX2xvdxgGIAEoARITCgtjaGFuZ2VfaGlnaBgHIAEoASJ5CgdSZWxlYXNlEg0KBWxhYmVsGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSGAoQcHJldmlvdXNfdmVyc2lvbhgDIAEoCRIPCgd0aW1lX21zGAQgASgBEiMKB2ZpbmRpbmcYBSABKAsyEi5oZWFydGgudjEuRmluZGluZyIVChNMaXN0RmluZGluZ3NSZXF1ZXN0IkMKFExpc3RGaW5kaW5nc1Jlc3BvbnNlEisKCGZpbmRpbmdzGAEgAygLMhkuaGVhcnRoLnYxLlNlcnZpY2VGaW5kaW5nIqoBCg5TZXJ2aWNlRmluZGluZxIUCgxzZXJ2aWNlX25hbWUYASABKAkSFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEg8KB3RpbWVfbXMYAyABKAESIwoHcmVsZWFzZRgEIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlEiMKB2ZpbmRpbmcYBSABKAsyEi5oZWFydGgudjEuRmluZGluZxIOCgZlbmRfbXMYBiABKAEiRgoWUmVmcmVzaEZpbmRpbmdzUmVxdWVzdBIYChBwcm9maWxlX3R5cGVfaWRzGAEgAygJEhIKCm1heF9hZ2VfbXMYAiABKA0iYgoXUmVmcmVzaEZpbmRpbmdzUmVzcG9uc2USGAoQY29tcGxldGVkX2NoZWNrcxgBIAEoDRIWCg5wZW5kaW5nX2NoZWNrcxgCIAEoDRIVCg1mYWlsZWRfY2hlY2tzGAMgASgNYgZwcm90bzM");
+  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSKSAwoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCBITCgtjb21taXRzX3VybBgPIAEoCSJHChFDb21wYXJlZFNlbGVjdGlvbhIWCg5sYWJlbF9zZWxlY3RvchgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMi6wEKBUNhdXNlEhUKDWZ1bmN0aW9uX25hbWUYASABKAkSDgoGY2FsbGVlGAIgASgJEgwKBGZpbGUYAyABKAkSDAoEbGluZRgEIAEoDRIOCgZjaGFuZ2UYBSABKAESEgoKY2hhbmdlX2xvdxgGIAEoARITCgtjaGFuZ2VfaGlnaBgHIAEoARIrCgxyZWFjaGVkX2Zyb20YCCABKAsyFS5oZWFydGgudjEuU291cmNlTGluZRIjCgdsaWJyYXJ5GAkgASgLMhIuaGVhcnRoLnYxLkxpYnJhcnkSFAoMaXNfY29sbGVjdG9yGAogASgIIj8KClNvdXJjZUxpbmUSFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIMCgRmaWxlGAIgASgJEgwKBGxpbmUYAyABKA0iQQoHTGlicmFyeRIMCgRuYW1lGAEgASgJEhMKC29sZF92ZXJzaW9uGAIgASgJEhMKC25ld192ZXJzaW9uGAMgASgJInkKB1JlbGVhc2USDQoFbGFiZWwYASABKAkSDwoHdmVyc2lvbhgCIAEoCRIYChBwcmV2aW91c192ZXJzaW9uGAMgASgJEg8KB3RpbWVfbXMYBCABKAESIwoHZmluZGluZxgFIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nIhUKE0xpc3RGaW5kaW5nc1JlcXVlc3QiQwoUTGlzdEZpbmRpbmdzUmVzcG9uc2USKwoIZmluZGluZ3MYASADKAsyGS5oZWFydGgudjEuU2VydmljZUZpbmRpbmciqgEKDlNlcnZpY2VGaW5kaW5nEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSDwoHdGltZV9tcxgDIAEoARIjCgdyZWxlYXNlGAQgASgLMhIuaGVhcnRoLnYxLlJlbGVhc2USIwoHZmluZGluZxgFIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEg4KBmVuZF9tcxgGIAEoASJGChZSZWZyZXNoRmluZGluZ3NSZXF1ZXN0EhgKEHByb2ZpbGVfdHlwZV9pZHMYASADKAkSEgoKbWF4X2FnZV9tcxgCIAEoDSJiChdSZWZyZXNoRmluZGluZ3NSZXNwb25zZRIYChBjb21wbGV0ZWRfY2hlY2tzGAEgASgNEhYKDnBlbmRpbmdfY2hlY2tzGAIgASgNEhUKDWZhaWxlZF9jaGVja3MYAyABKA1iBnByb3RvMw");
 
 /**
  * The result of comparing two sets of profiles per function, with the load taken out. See
@@ -25,10 +25,10 @@ export type Finding = Message<"hearth.v1.Finding"> & {
    * - "leak": the memory that a function holds keeps growing.
    * - "faster": the same work costs less, and `causes` says where.
    * - "unchanged": no function clearly changed.
-   * - "uniform": the total changed evenly across the code, which usually means a change in traffic.
-   * - "mix": one part of the program grew as a whole, so it probably ran more often.
+   * - "uniform": the total changed evenly across the code, as it does with a change in traffic.
+   * - "mix": one part of the program grew as a whole, as it does if it runs more often.
    * - "moved": cost moved between functions, and the sum is about the same.
-   * - "unclear": too much changed to separate load from code.
+   * - "unclear": the profiles cannot tell, and `summary` says why.
    * - "too_early": there are not enough profiles yet.
    *
    * @generated from field: string verdict = 1;
@@ -123,6 +123,14 @@ export type Finding = Message<"hearth.v1.Finding"> & {
    * @generated from field: bool is_sampled = 14;
    */
   isSampled: boolean;
+
+  /**
+   * The web page that lists the commits from A to B. Empty unless the labels of both sides name
+   * the same repository, and different revisions.
+   *
+   * @generated from field: string commits_url = 15;
+   */
+  commitsUrl: string;
 };
 
 /**
@@ -169,8 +177,8 @@ export type Cause = Message<"hearth.v1.Cause"> & {
   functionName: string;
 
   /**
-   * The function outside the own code that accounts for most of the change. Empty if most of it is
-   * in the function itself, or is spread over many callees.
+   * The function whose calls account for most of the change. Empty if most of it is in the function
+   * itself, or is spread over many callees.
    *
    * @generated from field: string callee = 2;
    */
@@ -205,6 +213,27 @@ export type Cause = Message<"hearth.v1.Cause"> & {
    * @generated from field: double change_high = 7;
    */
   changeHigh: number;
+
+  /**
+   * The line of own code that leads to the function, if that is in a library or is new.
+   *
+   * @generated from field: hearth.v1.SourceLine reached_from = 8;
+   */
+  reachedFrom?: SourceLine | undefined;
+
+  /**
+   * The library of the function, or else that of the callee.
+   *
+   * @generated from field: hearth.v1.Library library = 9;
+   */
+  library?: Library | undefined;
+
+  /**
+   * Whether the function is the garbage collector.
+   *
+   * @generated from field: bool is_collector = 10;
+   */
+  isCollector: boolean;
 };
 
 /**
@@ -213,6 +242,64 @@ export type Cause = Message<"hearth.v1.Cause"> & {
  */
 export const CauseSchema: GenMessage<Cause> = /*@__PURE__*/
   messageDesc(file_hearth_v1_findings, 2);
+
+/**
+ * @generated from message hearth.v1.SourceLine
+ */
+export type SourceLine = Message<"hearth.v1.SourceLine"> & {
+  /**
+   * @generated from field: string function_name = 1;
+   */
+  functionName: string;
+
+  /**
+   * Empty or 0 if the profiles don't say.
+   *
+   * @generated from field: string file = 2;
+   */
+  file: string;
+
+  /**
+   * @generated from field: uint32 line = 3;
+   */
+  line: number;
+};
+
+/**
+ * Describes the message hearth.v1.SourceLine.
+ * Use `create(SourceLineSchema)` to create a new message.
+ */
+export const SourceLineSchema: GenMessage<SourceLine> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 3);
+
+/**
+ * @generated from message hearth.v1.Library
+ */
+export type Library = Message<"hearth.v1.Library"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * The version on each side. Empty unless the paths of the source files reveal it.
+   *
+   * @generated from field: string old_version = 2;
+   */
+  oldVersion: string;
+
+  /**
+   * @generated from field: string new_version = 3;
+   */
+  newVersion: string;
+};
+
+/**
+ * Describes the message hearth.v1.Library.
+ * Use `create(LibrarySchema)` to create a new message.
+ */
+export const LibrarySchema: GenMessage<Library> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 4);
 
 /**
  * @generated from message hearth.v1.Release
@@ -253,7 +340,7 @@ export type Release = Message<"hearth.v1.Release"> & {
  * Use `create(ReleaseSchema)` to create a new message.
  */
 export const ReleaseSchema: GenMessage<Release> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 3);
+  messageDesc(file_hearth_v1_findings, 5);
 
 /**
  * @generated from message hearth.v1.ListFindingsRequest
@@ -266,7 +353,7 @@ export type ListFindingsRequest = Message<"hearth.v1.ListFindingsRequest"> & {
  * Use `create(ListFindingsRequestSchema)` to create a new message.
  */
 export const ListFindingsRequestSchema: GenMessage<ListFindingsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 4);
+  messageDesc(file_hearth_v1_findings, 6);
 
 /**
  * @generated from message hearth.v1.ListFindingsResponse
@@ -285,7 +372,7 @@ export type ListFindingsResponse = Message<"hearth.v1.ListFindingsResponse"> & {
  * Use `create(ListFindingsResponseSchema)` to create a new message.
  */
 export const ListFindingsResponseSchema: GenMessage<ListFindingsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 5);
+  messageDesc(file_hearth_v1_findings, 7);
 
 /**
  * A stored finding with the verdict "slower" or "leak".
@@ -335,7 +422,7 @@ export type ServiceFinding = Message<"hearth.v1.ServiceFinding"> & {
  * Use `create(ServiceFindingSchema)` to create a new message.
  */
 export const ServiceFindingSchema: GenMessage<ServiceFinding> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 6);
+  messageDesc(file_hearth_v1_findings, 8);
 
 /**
  * @generated from message hearth.v1.RefreshFindingsRequest
@@ -363,7 +450,7 @@ export type RefreshFindingsRequest = Message<"hearth.v1.RefreshFindingsRequest">
  * Use `create(RefreshFindingsRequestSchema)` to create a new message.
  */
 export const RefreshFindingsRequestSchema: GenMessage<RefreshFindingsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 7);
+  messageDesc(file_hearth_v1_findings, 9);
 
 /**
  * @generated from message hearth.v1.RefreshFindingsResponse
@@ -395,5 +482,5 @@ export type RefreshFindingsResponse = Message<"hearth.v1.RefreshFindingsResponse
  * Use `create(RefreshFindingsResponseSchema)` to create a new message.
  */
 export const RefreshFindingsResponseSchema: GenMessage<RefreshFindingsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 8);
+  messageDesc(file_hearth_v1_findings, 10);
 

@@ -1,7 +1,7 @@
 import { type Cell, coverageOf, isGauge } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
 import { mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis/usage";
-import type { ComparedProfiles } from "@hearth/findings";
+import { buildOf, type ComparedProfiles } from "@hearth/findings";
 
 import type { ReducedFunctions } from "../../functions/answer/function-data.ts";
 import { decodeUsage, type UsageParts } from "../../usage/answer/decode-usage.ts";
@@ -10,6 +10,8 @@ import { decodeCellsOfSides, type EncodedCells } from "./decode-cells.ts";
 interface CellsAndUsage {
   readonly cells: EncodedCells;
   readonly usage: UsageParts;
+  /** The same usage in one step, grouped by the labels that describe a build. */
+  readonly builds: UsageParts;
   /** If the cells are only a sample, the total of all selected samples. */
   readonly sampledTotal: number | undefined;
 }
@@ -42,6 +44,10 @@ export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
     a: a!,
     b: b!,
     isGauge: isGauge(inputs.profileTypeId),
+    builds: {
+      a: buildOf(decodeUsage(inputs.a.builds).groups),
+      b: buildOf(decodeUsage(inputs.b.builds).groups),
+    },
     ...(isSampled && { sampledBucketsMs: { a: a!.bucketsMs, b: b!.bucketsMs } }),
   };
 }

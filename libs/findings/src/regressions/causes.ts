@@ -1,0 +1,113 @@
+import { nodeTotals, sourceFileOf } from "@hearth/analysis";
+import { largest, sum } from "@hearth/analysis/statistics";
+
+import { type CallNames, isShipped, unitsByFunctionNode } from "./attribution.ts";
+import { CallSums, gainOf, masked, oriented } from "./call-sums.ts";
+import { estimateOf, type FindingCause, type SourceLine } from "./finding.ts";
+import { findLibrary } from "./libraries.ts";
+import { type Location, locateChange } from "./locate-change.ts";
+import type { Measurement } from "./measure.ts";
+import { testShare } from "./share-test.ts";
+import { referenceFor, type TestedUnit } from "./unit-tests.ts";
+
+/** Names the functions, libraries and lines in which units have changed. */
+export class Causes {
+  readonly #measurement: Measurement;
+
+  constructor(measurement: Measurement) {
+    this.#measurement = measurement;
+  }
+
+  /** Follows a unit's change to where it is steepest. The result has at least one cause. */
+  of(unit: TestedUnit): FindingCause[] {
+    const { attribution, rows, tests } = this.#measurement;
+    const group = attribution.groups.get(unit.column.unit);
+    const inner = unit.inner.map(({ column, ...call }) => ({
+      ...this.#locateCall(unit, call),
+      ...estimateOf(testShare(rows, column, referenceFor(tests.unchanged, unit.column))),
+    }));
+    if (inner.length > 0) return inner;
+    return [{ ...(group ? this.#locateCall(unit, group) : this.#locateUnit(unit)), ...estimateOf(unit) }];
+  }
+
+  /** Names a unit without looking into it. */
+  whole(unit: TestedUnit): FindingCause {
+    const { attribution, self, tests } = this.#measurement;
+    const group = attribution.groups.get(unit.column.unit);
+    if (group)
+      return { ...this.#lineAbove(unit, group.callee, group.callee), callee: "", ...estimateOf(unit) };
+    const scaled = { a: self.a, b: self.b.map((value) => value / tests.unchanged.load) };
+    return { ...locateChange(attribution, scaled, unit.column.unit), ...estimateOf(unit) };
+  }
+
+  #locateUnit(unit: TestedUnit): Location {
+    const { attribution, byFunctionNode, tests } = this.#measurement;
+    const { names } = attribution.functions;
+    const location = this.whole(unit);
+    const name = names.indexOf(location.functionName);
+    const library = findLibrary(this.#measurement, [name, names.indexOf(location.callee)]);
+    if (sum(unit.column.a) > 0) return { ...location, ...library };
+    // A new function is only the end of a new path. The release has also changed where that begins.
+    const all = new CallSums(attribution, byFunctionNode);
+    const start = all.oldCallerOn(all.pathTo(name, tests.unchanged.load));
+    const isOwn = start !== 0 && attribution.index.owners[start] === "own";
+    return { ...location, ...library, ...(isOwn && { reachedFrom: this.#lineAbove(unit, name, start) }) };
+  }
+
+  /**
+   * A function that was there before, and now does more by itself, is the cause. Otherwise its
+   * caller is, because it has begun to call it, or calls it more.
+   */
+  #locateCall(unit: TestedUnit, { caller, callee }: CallNames): Location {
+    const { attribution, byFunctionNode, tests } = this.#measurement;
+    const { owners } = attribution.index;
+    const unitOf = unitsByFunctionNode(attribution);
+    const inside = masked(byFunctionNode, (node) => unitOf[node] === unit.column.unit);
+    const sums = new CallSums(attribution, oriented(inside, unit.change));
+    const load = tests.unchanged.load ** Math.sign(unit.change);
+    const gain = gainOf(sums.of(callee), load);
+    const calls = sums.callsFrom(callee).map((call) => ({ name: call.callee, gain: gainOf(call, load) }));
+    const passedOn = sum(calls.map((call) => (isShipped(attribution, call.name) ? call.gain : 0)));
+    const isItself =
+      caller === 0 || (isShipped(attribution, callee) && sums.of(callee).a > 0 && passedOn < gain / 2);
+    const [name, called] = isItself
+      ? [callee, calls.find((call) => call.gain >= gain / 2)?.name ?? 0]
+      : [caller, callee];
+    const ownCaller = sums
+      .pathTo(name, load)
+      .find((call) => call.caller !== 0 && owners[call.caller] === "own");
+    return {
+      ...this.#lineAbove(unit, called || name, name),
+      callee: attribution.functions.names[called]!,
+      ...findLibrary(this.#measurement, [name, called]),
+      ...(ownCaller &&
+        owners[name] !== "own" && { reachedFrom: this.#lineAbove(unit, called || name, ownCaller.caller) }),
+    };
+  }
+
+  /**
+   * Returns the line of `caller` through which the unit reaches `callee` most in side B. The two
+   * may be the same function.
+   */
+  #lineAbove({ column }: TestedUnit, callee: number, caller: number): SourceLine {
+    const { attribution, self } = this.#measurement;
+    const { lines, functions, parts, partOf } = attribution;
+    const nameAt = (node: number): number => functions.name[functions.nodeOf[node]!]!;
+    const totals = nodeTotals(
+      lines.parent,
+      self.b.map((value, node) => (parts[partOf[node]!]!.unit === column.unit ? value : 0)),
+    );
+    const frameOf = new Uint32Array(totals.length);
+    const byLine = new Map<string, { frame: number; value: number }>();
+    for (let node = 1; node < totals.length; node++) {
+      const frame = (frameOf[node] = nameAt(node) === caller ? node : frameOf[lines.parent[node]!]!);
+      if (frame === 0 || totals[node] === 0 || nameAt(node) !== callee) continue;
+      const key = `${lines.name[frame]} ${lines.line[frame]}`;
+      byLine.set(key, { frame, value: (byLine.get(key)?.value ?? 0) + totals[node]! });
+    }
+    const frame = largest(byLine.values(), ({ value }) => value)?.frame;
+    const functionName = functions.names[caller]!;
+    const file = frame === undefined ? functions.files[caller]! : lines.files[lines.name[frame]!]!;
+    return { functionName, file: sourceFileOf(functionName, file), line: frame ? lines.line[frame]! : 0 };
+  }
+}

@@ -1,0 +1,160 @@
+/*
+ * A unit includes all the library code that its function calls, and a group a whole part of the
+ * program. If the unit just ran more often, the proportions inside it stayed the same. If they did
+ * not, the function whose share rose most steeply is where the code has changed.
+ */
+import { largest } from "@hearth/analysis/statistics";
+
+import { type Attribution, type CallNames, unitsByFunctionNode } from "./attribution.ts";
+import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
+import {
+  addColumns,
+  type Column,
+  mapSides,
+  NO_COLUMN,
+  type SideRows,
+  type Sides,
+  subtractColumn,
+  sumColumns,
+} from "./cell-table.ts";
+import { sumInclusive } from "./inclusive-columns.ts";
+import { angleChange, MIN_PICKED_Z, NOISE_FLOOR, testShare } from "./share-test.ts";
+import { MIN_CHANGE, referenceFor, type TestedUnit, type UnitTests } from "./unit-tests.ts";
+
+/** A call inside a unit whose callee has changed, with the callee's stacks. */
+export interface InnerChange extends CallNames {
+  readonly column: Column;
+}
+
+/** Looking inside a unit takes several passes over the cells, so only this many get one. */
+const MAX_OPENED_UNITS = 5;
+
+const MAX_CHANGES = 3;
+
+/** A function is considered if it has this share of its unit's change. */
+const MIN_SHARE_OF_CHANGE = 1 / 10;
+
+/** Together, the functions must have the first of these shares. The second ends the search. */
+const MIN_OF_CHANGE = 1 / 3;
+const ENOUGH_OF_CHANGE = 2 / 3;
+
+/** A function stands out if its share of its surroundings rose by this many standard errors. */
+const MIN_STANDOUT_Z = 3;
+
+/**
+ * Looks inside the units that moved most. A unit has clearly changed if the functions that stand
+ * out in it have, and the unit has followed them. Otherwise, cost only moved within the unit.
+ */
+export function openUnits(
+  attribution: Attribution,
+  self: Sides<Float64Array>,
+  rows: Sides<SideRows>,
+  tests: UnitTests,
+): UnitTests {
+  const opened = tests.units
+    .filter(({ change }) => Math.abs(change) >= MIN_CHANGE)
+    .sort((x, y) => Math.abs(y.z) - Math.abs(x.z))
+    .slice(0, MAX_OPENED_UNITS);
+  if (opened.length === 0) return tests;
+  const unitOf = unitsByFunctionNode(attribution);
+  const units = tests.units.map((unit): TestedUnit => {
+    if (!opened.includes(unit)) return unit;
+    const direction = unit.change > 0 ? 1 : -1;
+    const isInside = Uint8Array.from(unitOf, (each) => Number(each === unit.column.unit));
+    const load = tests.unchanged.load ** direction;
+    const inner = findChanges({ attribution, rows, self, isInside, direction, load });
+    const together = addColumns(
+      rows,
+      inner.map(({ column }) => column),
+    );
+    const { z, change } = testShare(rows, together, referenceFor(tests.unchanged, unit.column));
+    const isClear = direction * z >= MIN_PICKED_Z && direction * change >= MIN_CHANGE;
+    if (unit.direction !== 0 || !isClear || unit.change / change < 0.5) return { ...unit, inner };
+    return { ...unit, inner, direction, decidingZ: Math.abs(z) };
+  });
+  return { ...tests, units };
+}
+
+interface Search {
+  readonly attribution: Attribution;
+  readonly rows: Sides<SideRows>;
+  /** The self value of each node of the function tree. */
+  readonly self: Sides<Float64Array>;
+  /** Flags the nodes that are still to be searched. */
+  readonly isInside: Uint8Array;
+  readonly direction: number;
+  /** The load, from the smaller side of the unit to its larger one. */
+  readonly load: number;
+}
+
+function findChanges(search: Search): InnerChange[] {
+  const { attribution, self, direction, load } = search;
+  const sumsOf = (flags: Uint8Array): CallSums =>
+    new CallSums(
+      attribution,
+      masked(oriented(self, direction), (node) => flags[node] === 1),
+    );
+  let { isInside } = search;
+  let sums = sumsOf(isInside);
+  const gain = gainOf(sums.total, load);
+  // A call that the own code did not make before is the cause, whatever happens elsewhere.
+  const isNewCall = (name: number): boolean =>
+    sums.of(name).a === 0 &&
+    gainOf(sums.of(name), load) >= gain / 2 &&
+    entryOf(attribution, sums, name, load) === name;
+  if (sums.names.some(isNewCall)) return [];
+  const changes: InnerChange[] = [];
+  while (changes.length < MAX_CHANGES && gainOf(sums.total, load) > (1 - ENOUGH_OF_CHANGE) * gain) {
+    const change = steepestChange({ ...search, isInside }, sums, MIN_SHARE_OF_CHANGE * gain);
+    if (!change) break;
+    changes.push(change);
+    const isUnder = nodesUnder(attribution, change.callee);
+    isInside = isInside.map((flag, node) => (isUnder[node] === 1 ? 0 : flag));
+    sums = sumsOf(isInside);
+  }
+  return gainOf(sums.total, load) <= (1 - MIN_OF_CHANGE) * gain ? changes : [];
+}
+
+function steepestChange(search: Search, sums: CallSums, minGain: number): InnerChange | undefined {
+  const { attribution, rows, isInside, direction, load } = search;
+  const inside = new Set(attribution.functions.name.filter((_, node) => isInside[node] === 1));
+  const candidates = sums.names.flatMap((name) => {
+    const values = sums.of(name);
+    if (!inside.has(name) || gainOf(values, load) < minGain || sums.hasTakenOver(name, load)) return [];
+    const path = sums.pathTo(name, load);
+    const entry = entryOf(attribution, sums, name, load);
+    const caller = sums.of(sums.oldCallerOn(path));
+    const isCandidate =
+      path.length > 0 &&
+      sums.of(entry).a > 0 &&
+      angleChange(values, sums.of(entry)) >= MIN_STANDOUT_Z * NOISE_FLOOR &&
+      gainOf(caller, load) >= gainOf(path[0]!, load) / 2;
+    return isCandidate ? { call: sums.callOn(path), entry, values } : [];
+  });
+  // Of a chain of equal functions, the first is the new call. If they are not new, the last does
+  // the work.
+  const steepness = ({ a, b }: Sides<number>): number => Math.sqrt(b / load) - Math.sqrt(a);
+  const first = largest(candidates, ({ values }) => steepness(values));
+  if (!first) return undefined;
+  const isEqual = ({ values }: typeof first): boolean =>
+    values.a === first.values.a && values.b === first.values.b;
+  const { call, entry } = first.values.a > 0 ? candidates.findLast(isEqual)! : first;
+  const isCounted = Uint8Array.from(attribution.functions.nodeOf, (node) => isInside[node]!);
+  const columns = mapSides(rows, (side) => sumInclusive(attribution, side, [call.callee, entry], isCounted));
+  const column = mapSides(columns, (both) => both[0]!);
+  const columnOf = Int8Array.from(isCounted, (flag) => (flag === 1 ? 0 : NO_COLUMN));
+  const whole = entry === 0 ? sumColumns(rows, columnOf, 1)[0]! : mapSides(columns, (both) => both[1]!);
+  const { z } = testShare(rows, column, subtractColumn(whole, column));
+  return direction * z >= MIN_STANDOUT_Z ? { ...call, column } : undefined;
+}
+
+/**
+ * Returns the function through which own code calls a foreign one. That is the foreign function's
+ * surroundings. For any other function it returns the root, 0.
+ */
+function entryOf({ index }: Attribution, sums: CallSums, name: number, load: number): number {
+  if (index.owners[name] === "own") return 0;
+  return (
+    sums.pathTo(name, load).find(({ caller }) => caller !== 0 && index.owners[caller] === "own")?.callee ?? 0
+  );
+}

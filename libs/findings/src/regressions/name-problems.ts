@@ -1,0 +1,100 @@
+/*
+ * Functions are matched by name. If names are missing, or don't mean the same on both sides, the
+ * tests still give an answer, but it is worthless.
+ */
+import { isUnnamed, parseFunctionName } from "@hearth/analysis";
+import { largest, sum } from "@hearth/analysis/statistics";
+
+import { isShipped, RUNTIME } from "./attribution.ts";
+import { CallSums } from "./call-sums.ts";
+import { mapSides } from "./cell-table.ts";
+import type { Judgment } from "./judge.ts";
+import type { Measurement } from "./measure.ts";
+
+export interface NameProblem {
+  readonly type: "unnamed" | "minified" | "respelled";
+  /** For "unnamed", the binary. Otherwise, an example. */
+  readonly name: string;
+}
+
+/** This share of a side's code has to lack names, or to have minified ones. */
+const MIN_UNNAMED_SHARE = 0.5;
+const MIN_MINIFIED_SHARE = 1 / 3;
+/** This share of the frames has to be spelled differently. */
+const MIN_RESPELLED_SHARE = 0.15;
+
+/** Returns the reason why a verdict cannot be trusted, if there is one. */
+export function findNameProblem(
+  measurement: Measurement,
+  verdict: Judgment["verdict"],
+): NameProblem | undefined {
+  const unnamed = findUnnamed(measurement, verdict);
+  // If the proportions have stayed the same, the names evidently match.
+  if (unnamed || verdict === "unchanged" || verdict === "uniform") return unnamed;
+  const { attribution, byFunctionNode } = measurement;
+  const sums = new CallSums(attribution, byFunctionNode);
+  const functions = sums.names
+    .filter((name) => isShipped(attribution, name))
+    .map((name) => {
+      const { a, b } = sums.of(name);
+      const text = attribution.functions.names[name]!;
+      const { syntax, file, forms, short } = parseFunctionName(text);
+      const last = forms.at(-1)!;
+      return {
+        text,
+        a,
+        b,
+        weight: a / sums.total.a + b / sums.total.b,
+        isMinified:
+          syntax === "java"
+            ? last.length <= 2
+            : /\.[cm]?js$/u.test(file) && /^[\w$]{1,3}(?:\.|$)/u.test(short),
+        bare: syntax === "script" ? `${file}:${last}` : last,
+      };
+    });
+  const weightOf = (some: typeof functions): number => sum(some.map(({ weight }) => weight));
+  const problem = (type: NameProblem["type"], some: typeof functions, minShare: number) =>
+    weightOf(some) > minShare * weightOf(functions)
+      ? { type, name: largest(some, ({ b }) => b)!.text }
+      : undefined;
+  const [gone, added] = [functions.filter(({ b }) => b === 0), functions.filter(({ a }) => a === 0)];
+  const alike = (some: typeof functions, others: typeof functions): typeof functions => {
+    const known = new Set(others.map(({ bare }) => bare));
+    return some.filter(({ bare }) => known.has(bare));
+  };
+  return (
+    problem(
+      "minified",
+      functions.filter(({ isMinified }) => isMinified),
+      MIN_MINIFIED_SHARE,
+    ) ?? problem("respelled", [...alike(gone, added), ...alike(added, gone)], MIN_RESPELLED_SHARE)
+  );
+}
+
+function findUnnamed(
+  { attribution, self }: Measurement,
+  verdict: Judgment["verdict"],
+): NameProblem | undefined {
+  const { functions, parts, partOf } = attribution;
+  const lacksName = functions.names.map(
+    (name) => isUnnamed(name) || /^\[?(?:0x[\da-f]+|unknown)\]?$/u.test(name),
+  );
+  if (!lacksName.includes(true)) return undefined;
+  const byName = new Map<number, number>();
+  const { a, b } = mapSides(self, (values) => {
+    let [unnamed, all] = [0, 0];
+    for (const [node, value] of values.entries()) {
+      const { unit, name } = parts[partOf[node]!]!;
+      if (unit !== RUNTIME) all += value;
+      if (!lacksName[name]) continue;
+      unnamed += value;
+      byName.set(name, (byName.get(name) ?? 0) + value);
+    }
+    return unnamed / all || 0;
+  });
+  // Named code can be told from unnamed code, as long as both sides lack the same names.
+  if (Math.max(a, b) < MIN_UNNAMED_SHARE || (verdict === "slower" && Math.min(a, b) >= Math.max(a, b) / 4))
+    return undefined;
+  const name = functions.names[largest(byName, ([, value]) => value)![0]]!;
+  return { type: "unnamed", name: isUnnamed(name) ? parseFunctionName(name).package : "" };
+}

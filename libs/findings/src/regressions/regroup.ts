@@ -1,0 +1,184 @@
+/*
+ * Units are cut at the deepest own function, which hides three kinds of change:
+ * - In large, flat code, many small functions grow under one caller, and pass for load.
+ * - A library function that many own functions call adds a little to each of them.
+ * - If one unit is most of the program, nothing is left to compare it with.
+ * In each case, some function has changed more clearly, with its callees, than any unit. We make its
+ * stacks a unit of their own, a *group*. Totals decide that, and the usual tests judge the group.
+ */
+import { largest } from "@hearth/analysis/statistics";
+
+import {
+  type Attribution,
+  type CallNames,
+  isShipped,
+  type Part,
+  RUNTIME,
+  unitsByFunctionNode,
+} from "./attribution.ts";
+import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
+import type { Layout, Sides } from "./cell-table.ts";
+import { angleChange, NOISE_FLOOR } from "./share-test.ts";
+import { MAX_UNCHANGED_Z } from "./unchanged-code.ts";
+
+/** Each round takes a few passes over the tree, and sets aside one unit or group. */
+const MAX_ROUNDS = 12;
+
+/** Only this many of the functions that moved most are examined in each round. */
+const MAX_CANDIDATES = 50;
+
+/** An own function stays the unit if it has this share of a function's gain. */
+const MIN_HELD_SHARE = 2 / 3;
+
+/** Code that is more than this share of both sides cannot be compared with the rest. */
+const MAX_COMPARABLE_SHARE = 0.5;
+
+interface Move {
+  /** A unit, or a function. */
+  readonly id: number;
+  readonly direction: number;
+  /** The size of the move in standard errors, adjusted to break ties. */
+  readonly score: number;
+}
+
+/**
+ * Adds the groups to an attribution.
+ *
+ * @param self - the self value of each node of the function tree.
+ * @param expectedLoad - the load if nothing else is known. It only breaks ties.
+ */
+export function regroup(
+  attribution: Attribution,
+  self: Sides<Float64Array>,
+  rows: Layout,
+  expectedLoad: number,
+): Attribution {
+  const { unitCount } = attribution;
+  const unitOf = unitsByFunctionNode(attribution);
+  let kept = masked(self, (node) => unitOf[node] !== RUNTIME);
+  const groups = new Map<number, CallNames>();
+  const groupOf = new Uint32Array(unitOf.length);
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    const sums = new CallSums(attribution, kept);
+    if (sums.total.a === 0 || sums.total.b === 0) break;
+    const moveOf = moveFinder(sums.total, rows, expectedLoad);
+    const byUnit = sumByUnit(kept, unitOf, unitCount);
+    const unit = largest(
+      byUnit.flatMap((values, id) => moveOf(id, values)),
+      ({ score }) => score,
+    );
+    const moves = sums.names
+      .flatMap((name) => (isShipped(attribution, name) ? moveOf(name, sums.of(name)) : []))
+      .filter(({ score }) => score > (unit?.score ?? 0))
+      .sort((x, y) => y.score - x.score);
+    const found = firstRealMove(attribution, kept, moves.slice(0, MAX_CANDIDATES));
+    if (!found) {
+      if (!unit) break;
+      kept = masked(kept, (node) => unitOf[node] !== unit.id);
+      continue;
+    }
+    const isUnder = nodesUnder(attribution, found.call.callee);
+    const inside = masked(kept, (node) => isUnder[node] === 1);
+    const holder = holderOf(attribution, sumByUnit(inside, unitOf, unitCount), found);
+    // An own function stays the unit, unless own code above it has changed much more clearly.
+    const isHeld =
+      holder !== undefined &&
+      byUnit[holder]!.a <= MAX_COMPARABLE_SHARE * sums.total.a &&
+      (attribution.index.owners[found.id] !== "own" ||
+        moveOf(holder, byUnit[holder]!).some(({ score }) => score >= MIN_HELD_SHARE * found.score));
+    if (isHeld) {
+      kept = masked(kept, (node) => unitOf[node] !== holder);
+      continue;
+    }
+    const group = unitCount + groups.size;
+    groups.set(group, found.call);
+    for (let node = 1; node < groupOf.length; node++)
+      if (inside.a[node]! + inside.b[node]! > 0) groupOf[node] = group;
+    kept = masked(kept, (node) => isUnder[node] === 0);
+  }
+  return groups.size === 0 ? attribution : withGroups(attribution, groups, groupOf);
+}
+
+/** Returns a function that gives the move of some code against all the rest, if it is notable. */
+function moveFinder(total: Sides<number>, rows: Layout, expectedLoad: number) {
+  const error = Math.sqrt(NOISE_FLOOR ** 2 + rows.a.sampleValue / total.a + rows.b.sampleValue / total.b);
+  return (id: number, values: Sides<number>): Move[] => {
+    const z = angleChange(values, total) / error;
+    if (Math.abs(z) <= MAX_UNCHANGED_Z) return [];
+    if (Math.min(values.a / total.a, values.b / total.b) > MAX_COMPARABLE_SHARE) return [];
+    // The rest has moved exactly as far. We prefer the one whose own rate has changed more.
+    const surprise = (a: number, b: number): number => Math.abs(Math.log(b / a / expectedLoad));
+    const isSteadier = surprise(values.a, values.b) < surprise(total.a - values.a, total.b - values.b);
+    return [{ id, direction: Math.sign(z), score: Math.abs(z) * (isSteadier ? 0.9 : 1) }];
+  };
+}
+
+function sumByUnit(self: Sides<Float64Array>, unitOf: Uint32Array, unitCount: number): Sides<number>[] {
+  const sums = Array.from({ length: unitCount }, () => ({ a: 0, b: 0 }));
+  for (let node = 1; node < unitOf.length; node++) {
+    sums[unitOf[node]!]!.a += self.a[node]!;
+    sums[unitOf[node]!]!.b += self.b[node]!;
+  }
+  return sums;
+}
+
+interface RealMove extends Move {
+  readonly call: CallNames;
+  /** The load of the rest, from the smaller side of the function to its larger one. */
+  readonly load: number;
+}
+
+/** Skips the functions whose cost has only moved, as it does with renaming and inlining. */
+function firstRealMove(
+  attribution: Attribution,
+  kept: Sides<Float64Array>,
+  moves: readonly Move[],
+): RealMove | undefined {
+  const byDirection = new Map<number, CallSums>();
+  for (const move of moves) {
+    const { id, direction } = move;
+    const sums = byDirection.get(direction) ?? new CallSums(attribution, oriented(kept, direction));
+    byDirection.set(direction, sums);
+    const loadWithout = ({ a, b }: Sides<number>): number => (sums.total.b - b) / (sums.total.a - a);
+    const load = loadWithout(sums.of(id));
+    if (!(load > 0 && load < Infinity) || sums.hasTakenOver(id, load)) continue;
+    const path = sums.pathTo(id, load);
+    const caller = sums.of(sums.oldCallerOn(path));
+    const outside = loadWithout(caller);
+    const isFollowed =
+      caller.a > MIN_HELD_SHARE * sums.total.a || gainOf(caller, outside) >= gainOf(path[0]!, outside) / 2;
+    if (isFollowed) return { ...move, call: sums.callOn(path), load };
+  }
+  return undefined;
+}
+
+/** Returns the own function that has most of a move, if there is one. */
+function holderOf(
+  { parts, index }: Attribution,
+  byUnit: readonly Sides<number>[],
+  { direction, load }: RealMove,
+): number | undefined {
+  const gains = byUnit.map((values) => gainOf(oriented(values, direction), load));
+  const unit = largest(gains.keys(), (each) => gains[each]!)!;
+  const isOwn = index.owners[parts.find((part) => part.unit === unit)!.name] === "own";
+  const gain = gains.reduce((total, each) => total + each, 0);
+  return isOwn && gains[unit]! >= MIN_HELD_SHARE * gain ? unit : undefined;
+}
+
+/** A stack keeps its call pair as its part, but now within its group. */
+function withGroups(
+  attribution: Attribution,
+  groups: Attribution["groups"],
+  groupOf: Uint32Array,
+): Attribution {
+  const parts: Part[] = [...attribution.parts];
+  const moved = new Map<number, number>();
+  const partOf = attribution.partOf.map((part, node) => {
+    const unit = groupOf[attribution.functions.nodeOf[node]!]!;
+    if (unit === 0) return part;
+    const key = unit * attribution.parts.length + part;
+    if (!moved.has(key)) moved.set(key, parts.push({ ...parts[part]!, unit }) - 1);
+    return moved.get(key)!;
+  });
+  return { ...attribution, parts, partOf, groups, unitCount: attribution.unitCount + groups.size };
+}

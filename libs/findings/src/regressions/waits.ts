@@ -1,0 +1,87 @@
+/*
+ * Waiting does not follow the load as CPU time does. Idle threads wait as long as ever, and twice
+ * the requests meet at a lock four times as often. So shares prove little, and a wait must have
+ * grown by more than a usual change in load could explain.
+ */
+import { isWaiting } from "@hearth/analysis";
+import { mean, median, sum } from "@hearth/analysis/statistics";
+
+import { addColumns, type Column, ratioOf } from "./cell-table.ts";
+import type { Estimate } from "./finding.ts";
+import type { Judgment } from "./judge.ts";
+import type { Measurement } from "./measure.ts";
+import type { TestedUnit } from "./unit-tests.ts";
+
+/** Wall time must have grown by this factor, and waiting for a lock by the next one. */
+const MIN_WALL_FACTOR = 3;
+const MIN_LOCK_FACTOR = 8;
+
+/** Less waiting than this, in nanoseconds per second, holds nobody up. */
+const MIN_LOCK_LEVEL = 10e6;
+
+/** The noise between identical runs, in logarithms. This is an assumption, not a measurement. */
+const LOCK_NOISE_FLOOR = 0.2;
+
+export function isLockTime(profileTypeId: string): boolean {
+  return /^(?:mutex|block):[^:]*:nanoseconds:/u.test(profileTypeId);
+}
+
+/** Withdraws the verdict "slower" for wall time, unless some code has grown steeply. */
+export function doubtWaits({ steadyLoad }: Measurement, judgment: Judgment, profileTypeId: string): Judgment {
+  if (judgment.verdict !== "slower" || !isWaiting(profileTypeId)) return judgment;
+  const isSteep = ({ column, inner }: TestedUnit): boolean =>
+    [column, ...column.parts, ...inner.map((each) => each.column)].some(
+      (part) =>
+        ratioOf(part) >= MIN_WALL_FACTOR * steadyLoad &&
+        gainOf(part, steadyLoad) >= gainOf(column, steadyLoad) / 2,
+    );
+  if (judgment.causes.some(isSteep)) return judgment;
+  const doubt = { type: "loaded_wait" as const, unit: judgment.causes[0]! };
+  return { verdict: "unclear", causes: [], counted: judgment.counted, doubt };
+}
+
+export interface LockJudgment {
+  /** The units that wait much longer, the largest change first. */
+  readonly units: readonly TestedUnit[];
+  /** Returns what some units add, as a fraction of all the old waiting. */
+  readonly estimate: (units: readonly TestedUnit[]) => Estimate;
+}
+
+/**
+ * Finds new contention: it has at least doubled all waiting, and lasts for most of side B.
+ *
+ * @param level - the waiting of side A, in nanoseconds per second.
+ */
+export function judgeLocks({ tests, steadyLoad }: Measurement, level = Infinity): LockJudgment {
+  const { layout } = tests;
+  const together = (units: readonly TestedUnit[]): Column =>
+    addColumns(
+      layout,
+      units.map(({ column }) => column),
+    );
+  const changeOf = (column: Column): number => gainOf(column, steadyLoad) / layout.a.total;
+  const estimate = (units: readonly TestedUnit[]): Estimate => {
+    const change = changeOf(together(units));
+    const { a, b } = together(tests.units);
+    const margin = Math.exp(1.96 * Math.hypot(relativeError(a), relativeError(b), LOCK_NOISE_FLOOR));
+    return { change, changeLow: (1 + change) / margin - 1, changeHigh: (1 + change) * margin - 1 };
+  };
+  const units = tests.units
+    .filter(({ column }) => ratioOf(column) >= MIN_LOCK_FACTOR * steadyLoad)
+    .filter(({ column }) => median([...column.b]) >= mean([...column.b]) / 4)
+    .sort((x, y) => changeOf(y.column) - changeOf(x.column));
+  // If a function was renamed, the total has not grown.
+  const change = Math.min(changeOf(together(units)), layout.b.total / steadyLoad / layout.a.total - 1);
+  return { units: change >= 1 && change * level >= MIN_LOCK_LEVEL ? units : [], estimate };
+}
+
+function gainOf({ a, b }: Column, load: number): number {
+  return sum(b) / load - sum(a);
+}
+
+/** Returns the standard error of the values' mean, as a fraction of that mean. */
+function relativeError(values: Float64Array): number {
+  const center = sum(values) / values.length;
+  const squares = sum(values.map((value) => (value / center - 1) ** 2));
+  return Math.sqrt(squares / (values.length * (values.length - 1))) || 0;
+}

@@ -5043,6 +5043,18 @@ components:
         - DEBUG_INFO_STATE_MISSING
         - DEBUG_INFO_STATE_UPLOADED
         - DEBUG_INFO_STATE_NO_BUILD_ID
+    hearth.v1.Drift:
+      type: object
+      properties:
+        sinceVersion:
+          type: string
+          description: The versions of the sides `a` and `b`.
+        version:
+          type: string
+        releaseCount:
+          type: integer
+          minimum: 0
+          description: The number of releases after `since_version`, up to and including `version`.
     hearth.v1.Finding:
       type: object
       description: The result of comparing two sets of profiles per function, with the load taken out. See
@@ -5123,6 +5135,19 @@ components:
           type: string
           description: The web page that lists the commits from A to B. Empty unless the labels of both sides
             name the same repository, and different revisions.
+        otherProfileTypeIds:
+          type: array
+          items:
+            type: string
+          description: The other profile types that show the same cause. Their findings are not listed
+            separately, unless the request names their type.
+        drift:
+          $ref: "#/components/schemas/hearth.v1.Drift"
+          description: Set if the cost built up over several releases, none of which is responsible by itself.
+        allocator:
+          $ref: "#/components/schemas/hearth.v1.Cause"
+          description: If the garbage collector is a cause, the function that allocates more, if one stands
+            out. Its `change` is a fraction of the bytes that were allocated before.
     hearth.v1.FunctionHistory:
       type: object
       properties:
@@ -5560,7 +5585,9 @@ components:
       properties:
         profileTypeId:
           type: string
-          description: Defaults to every type of CPU time. Each service is then listed once.
+          description: By default, each service is listed once for its CPU time. It is listed again for the
+            live heap, goroutines, lock waits or wall time if that type has a regression, with only
+            those events.
         labelSelector:
           type: string
           description: "Selects the fleet: the services that are analyzed together."
@@ -6064,7 +6091,7 @@ components:
           type: array
           items:
             type: string
-          description: Defaults to every type of CPU time, and the live heap.
+          description: Defaults to the same types as in `ListChanges`.
         maxAgeMs:
           type: integer
           minimum: 0

@@ -21,7 +21,9 @@ describe("the demo", () => {
   let api: Client<typeof AnalysisService>;
 
   const changesOf = async (serviceName: string, profileTypeId = ""): Promise<ServiceChanges | undefined> =>
-    (await api.listChanges({ serviceName, profileTypeId })).services[0];
+    (await api.listChanges({ serviceName, profileTypeId })).services.find((each) =>
+      each.profileTypeId.includes(profileTypeId || ":cpu:"),
+    );
 
   beforeAll(async () => {
     ({ url } = opened.use(

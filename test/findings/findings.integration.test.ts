@@ -206,6 +206,53 @@ describe("findings, through two query frontends", () => {
   );
 
   it(
+    "cover goroutines and waiting by default, with one finding for each cause",
+    async () => {
+      await Promise.all([
+        push("types", "shop", release(USUAL, SLOW)),
+        push("types", "shop", release(USUAL, SLOW), { type: "wall" }),
+        push("types", "shop", LEAK, { type: "goroutines" }),
+        push("types", "shop", LEAK, { type: "heap" }),
+        push("types", "shop", release(USUAL, { ...USUAL, rank: 9000 }), { type: "locks" }),
+        push("types", "calm", release(USUAL, scaled(USUAL, 3)), { type: "locks" }),
+      ]);
+      const want = [
+        [TYPE, ["wall:wall:nanoseconds:wall:nanoseconds"]],
+        ["goroutine:goroutine:count:goroutine:count", [HEAP]],
+        ["mutex:delay:nanoseconds:contentions:count", undefined],
+      ];
+      const { services } = await changes("types");
+      expect(
+        services.map(({ profileTypeId, events }) => [profileTypeId, events[0]?.finding?.otherProfileTypeIds]),
+      ).toEqual(want);
+      await call("types", "RefreshFindings");
+      const stored = (await findings("types")).map((each) => [
+        each.profileTypeId,
+        each.finding.otherProfileTypeIds,
+      ]);
+      expect(stored.sort()).toEqual(want.sort());
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "report drift, and store it",
+    async () => {
+      await push("drift", "shop", (minute) => {
+        const number = Math.floor(minute / 12);
+        return { version: `v${number}`, costs: { ...USUAL, price: 1000 + 450 * number } };
+      });
+      await call("drift", "RefreshFindings");
+      const drift = { sinceVersion: "v0", version: "v4", releaseCount: 4 };
+      const summary = expect.stringMatching(
+        /^Compared with v0, 4 releases earlier, v4 needs about 18% more/u,
+      );
+      expect(await findings("drift", second)).toMatchObject([{ finding: { drift, summary } }]);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
     "reach an assistant through any frontend, but only those of its tenant",
     async () => {
       await push("assisted", "api", release(USUAL, SLOW));

@@ -28,6 +28,10 @@ const TYPES = {
   cpu: { name: "process_cpu", sample: ["cpu", "nanoseconds"], period: ["cpu", "nanoseconds"], unit: 1e6 },
   node: { name: "process_cpu", sample: ["cpu", "nanoseconds"], period: ["wall", "nanoseconds"], unit: 1e6 },
   heap: { name: "memory", sample: ["inuse_space", "bytes"], period: ["space", "bytes"], unit: 1024 },
+  allocations: { name: "memory", sample: ["alloc_space", "bytes"], period: ["space", "bytes"], unit: 1024 },
+  goroutines: { name: "goroutine", sample: ["goroutine", "count"], period: ["goroutine", "count"], unit: 1 },
+  locks: { name: "mutex", sample: ["delay", "nanoseconds"], period: ["contentions", "count"], unit: 1e6 },
+  wall: { name: "wall", sample: ["wall", "nanoseconds"], period: ["wall", "nanoseconds"], unit: 1e6 },
 } as const;
 
 export const USUAL = { parse: 3000, price: 1000, rank: 2000, render: 4000 };

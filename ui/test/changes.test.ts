@@ -9,7 +9,7 @@ import {
   buildOverview,
   describeServices,
   sortRows,
-  withLeaks,
+  withFindings,
   type Overview,
 } from "../src/services/overview.ts";
 import { summarizeChange, summarizeLevel, summarizeRegressions } from "../src/services/summary.ts";
@@ -97,7 +97,9 @@ it.each<[string, boolean, Partial<ServiceChanges>, ChangeEvent?]>([
   ["that leaks", false, { events: [] }, RELEASED],
 ])("a release %s gets a note of its own: %s", (...[, want, changes, leak]) => {
   const range = { fromMs: at(10), toMs: at(14) };
-  expect(untoldRelease({ releases: [RELEASE], ...changes }, leak, range)).toBe(want ? RELEASE : undefined);
+  expect(untoldRelease({ releases: [RELEASE], ...changes }, leak ? [leak] : [], range)).toBe(
+    want ? RELEASE : undefined,
+  );
 });
 
 describe("findings", () => {
@@ -191,10 +193,17 @@ describe("the list of services", () => {
       type: "leak",
       finding: { ...SLOWER, verdict: "leak", change: 0.9 },
     };
-    const { rows, others } = withLeaks(mixed, [{ serviceName: "cache", typeId: HEAP_ID, event }]);
+    const { rows, others } = withFindings(mixed, [{ serviceName: "cache", typeId: HEAP_ID, event }]);
     expect(sortRows(rows, "delta").map(({ serviceName }) => serviceName)).toEqual(["cache", "go", "node"]);
     expect(others).toEqual([]);
     expect(summarizeRegressions(rows)).toBe("1 service got slower. 1 service leaks memory.");
+  });
+
+  it("shows a cause once if another type tells it better", () => {
+    const finding = { ...SLOWER, verdict: "leak" as const, otherProfileTypeIds: [CPU_TYPE_ID] };
+    const found = { serviceName: "shop", typeId: HEAP_ID, event: { ...RELEASED, finding } };
+    const { rows } = withFindings(overviewOf({ shop: { events: [RELEASED, STEP] } }), [found]);
+    expect(rows).toMatchObject([{ findings: [found], events: [STEP] }]);
   });
 
   it("puts regressions first, then events, then services that moved against the others, then large ones", () => {

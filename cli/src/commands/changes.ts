@@ -8,7 +8,12 @@ export const run = defineCommand<SourceFlags & { limit: number }>({
   description:
     "Describes what changed: slower releases, leaks, spikes and changes in load. For one service, it names the responsible function and line, or else the code that uses the most.",
   arguments: [new Argument("[service]", "a service or a selector (default: all services)")],
-  options: [limitOption(20), typeOption("cpu, and leaks"), ...periodOptions(), ...serverOptions("read")],
+  options: [
+    limitOption(20),
+    typeOption("cpu, and regressions of other types"),
+    ...periodOptions(),
+    ...serverOptions("read"),
+  ],
   examples: ["changes", "changes checkout --from 24h"],
   async run([name], flags, context) {
     const sources = new Sources(flags, context);

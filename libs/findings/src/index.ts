@@ -14,6 +14,7 @@ export type {
   CheckRecord,
   Comparison as PlannedComparison,
   DueCheck,
+  FinishedComparison,
   Regression,
   Scan,
   Side,

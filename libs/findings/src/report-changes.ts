@@ -15,16 +15,19 @@ import { between, mean, median, present } from "@hearth/analysis/statistics";
 import { type ChangeEvent, type ChangeReport, type ServiceChanges } from "./changes/change-report.ts";
 import { fleetTrend, MIN_FLEET_SIZE } from "./changes/fleet-trend.ts";
 import { findLastingChanges } from "./changes/lasting-changes.ts";
-import { findVersions } from "./changes/releases.ts";
+import { findVersions, type Rollout } from "./changes/releases.ts";
+import { CHECKED_KINDS, type CheckedKind, CPU_TIME, HEAP, kindOf } from "./checked-types.ts";
 import { CheckBook } from "./checks/check-book.ts";
-import type { CheckRecord, DueCheck, Regression, Subject } from "./checks/check.ts";
+import type { CheckRecord, DueCheck, Lineage, Regression, Subject } from "./checks/check.ts";
+import type { DriftOptions } from "./checks/drift.ts";
 import { reviewService } from "./checks/review-service.ts";
+import { mergeByCause } from "./checks/same-cause.ts";
 import type { ScanIntervals } from "./checks/scans.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
-import { timelineOf, without } from "./changes/timeline.ts";
+import { type Timeline, timelineOf, without } from "./changes/timeline.ts";
 import { isRegression } from "./verdicts.ts";
 
-export interface ChangeOptions extends ScanIntervals {
+export interface ChangeOptions extends ScanIntervals, DriftOptions {
   /**
    * The grid's last `periodSteps` steps are the current period, and the `periodSteps` steps before
    * them are the previous period. Any earlier steps serve only as history for judging changes.
@@ -42,14 +45,18 @@ export interface ChangeOptions extends ScanIntervals {
   /** The maximum number of services to report, or 0 for no limit. */
   readonly maxServices: number;
   readonly includePoints: boolean;
+  /** Whether heaps are listed like CPU time. Otherwise, they are listed only with a regression. */
+  readonly listsHeaps?: boolean;
 }
 
 export interface ChangeReview {
   readonly report: ChangeReport;
   /** The checks that the report lacks or that are out of date, the most urgent one first. */
   readonly due: readonly DueCheck[];
-  /** The regressions of each reviewed service, which replace its known ones. */
-  readonly regressions: readonly (Subject & { readonly records: readonly Regression[] })[];
+  /** The regressions and the lineage of each reviewed service, which replace its known ones. */
+  readonly regressions: readonly (Subject & { readonly records: readonly (Regression | Lineage)[] })[];
+  /** The time of the latest release of any reviewed service, or 0. */
+  readonly latestReleaseMs: number;
 }
 
 /** Returns what is kept about a service. */
@@ -71,7 +78,7 @@ const MIN_PREVIOUS_COVERAGE = 0.25;
 
 /**
  * Finds the lasting changes, spikes and releases of all services, and plans their checks. If the
- * usages include both CPU time and heaps, each kind is a fleet of its own.
+ * usages have a `__profile_type__` label, each checked kind of profile is a fleet of its own.
  *
  * @param usages - grouped by `service_name` and the version labels. Groups may repeat.
  */
@@ -82,16 +89,23 @@ export function reportChanges(
 ): ChangeReview {
   const { grid, periodSteps } = options;
   const isGauge = isGaugeType(options.profileTypeId);
-  const byKind = Map.groupBy(usages, (usage) => isGaugeType(typeOf(usage, options)));
-  const main = reviewFleet(byKind.get(isGauge) ?? [], options, known);
-  const other = reviewFleet(byKind.get(!isGauge) ?? [], options, known);
-  const reviews = [...main.reviews, ...other.reviews];
-  const kindOf = ({ profileTypeId }: Subject): number => Number(isGaugeType(profileTypeId));
-  const services = reviews
-    .map(({ changes }) => changes)
+  const byKind = Map.groupBy(usages, ({ labels }) => kindOf(labels["__profile_type__"] ?? ""));
+  const fleets = Array.from(byKind, ([kind, own]) => ({ kind, ...reviewFleet(own, kind, options, known) }));
+  const isMain = (kind: CheckedKind | undefined): boolean => kind === undefined || kind === CPU_TIME;
+  const ratio = fleets.find(({ kind }) => isMain(kind))?.ratio;
+  const reviews = fleets.flatMap((fleet) => fleet.reviews);
+  const orderOf = ({ profileTypeId }: Subject): number =>
+    isMain(kindOf(profileTypeId)) ? -1 : CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
+  const services = withOneFindingPerCause(reviews.map(({ changes }) => changes))
+    .flatMap((changes, i) => {
+      const { kind } = reviews[i]!;
+      if (isMain(kind) || (kind === HEAP && options.listsHeaps)) return changes;
+      const events = changes.events.filter(({ finding }) => isRegression(finding));
+      return events.length > 0 ? { ...changes, events } : [];
+    })
     .sort(
       (a, b) =>
-        byImportance(a.events[0], b.events[0], kindOf(a) - kindOf(b)) ||
+        byImportance(a.events[0], b.events[0], orderOf(a) - orderOf(b)) ||
         b.level - a.level ||
         compareText(a.serviceName, b.serviceName),
     );
@@ -100,7 +114,7 @@ export function reportChanges(
     .sort((a, b) => a.priority - b.priority || b.check.timeMs - a.check.timeMs);
   const report = {
     services: services.slice(0, options.maxServices || Infinity),
-    ...(main.ratio !== undefined && { fleetChange: main.ratio - 1 }),
+    ...(ratio !== undefined && { fleetChange: ratio - 1 }),
     isGauge,
     startMs: periodStartMs(options, 1),
     stepMs: grid.stepMs * Math.ceil(periodSteps / MAX_POINTS),
@@ -111,20 +125,49 @@ export function reportChanges(
     profileTypeId,
     records,
   }));
-  return { report, due, regressions };
+  const latestReleaseMs = reviews
+    .flatMap(({ changes }) => changes.releases)
+    .reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0);
+  return { report, due, regressions, latestReleaseMs };
+}
+
+function withOneFindingPerCause(services: readonly ServiceChanges[]): ServiceChanges[] {
+  const merged = mergeByCause(
+    services.flatMap(({ serviceName, profileTypeId, events }) =>
+      events.flatMap(({ finding, ...event }) =>
+        finding && isRegression(finding) ? { ...event, serviceName, profileTypeId, finding } : [],
+      ),
+    ),
+  );
+  const shown = (event: ChangeEvent): ChangeEvent | [] => {
+    if (!isRegression(event.finding)) return event;
+    const finding = merged.get(event.finding!);
+    return finding ? { ...event, finding } : [];
+  };
+  return services.map((changes) => ({ ...changes, events: changes.events.flatMap(shown) }));
 }
 
 function typeOf({ labels }: LabeledUsage, { profileTypeId }: ChangeOptions): string {
   return labels["__profile_type__"] ?? profileTypeId;
 }
 
-function reviewFleet(usages: readonly LabeledUsage[], options: ChangeOptions, known: KnownChecks) {
+/** @param kind - undefined for a type that the request has named, which is reviewed in full. */
+function reviewFleet(
+  usages: readonly LabeledUsage[],
+  kind: CheckedKind | undefined,
+  options: ChangeOptions,
+  known: KnownChecks,
+) {
   const byName = Map.groupBy(usages, ({ labels }) => labels["service_name"] ?? "");
   const fleet = Array.from(byName, ([name, parts]) => serviceOf(name, parts, options));
-  const trend = fleetTrend(
-    fleet.map(({ levels }) => levels),
-    options.grid.stepCount,
-  );
+  const betweenReleases = kind?.betweenReleases ?? "all";
+  const trend =
+    betweenReleases === "all"
+      ? fleetTrend(
+          fleet.map(({ levels }) => levels),
+          options.grid.stepCount,
+        )
+      : undefined;
   const ratios = fleet.flatMap(({ level, previousLevel }) =>
     level > 0 && previousLevel ? level / previousLevel : [],
   );
@@ -133,7 +176,12 @@ function reviewFleet(usages: readonly LabeledUsage[], options: ChangeOptions, kn
     .filter(({ lastMs }) => lastMs >= periodStartMs(options, 2))
     .filter(({ serviceName }) => options.serviceName === "" || serviceName === options.serviceName)
     .map((service) => {
-      const { due, regressions, ...history } = historyOf(service, trend, options, known(service));
+      const { due, regressions, ...history } = historyOf(
+        { ...service, betweenReleases },
+        trend,
+        options,
+        known(service),
+      );
       const changes: ServiceChanges = {
         serviceName: service.serviceName,
         profileTypeId: service.profileTypeId,
@@ -144,7 +192,7 @@ function reviewFleet(usages: readonly LabeledUsage[], options: ChangeOptions, kn
         previousPoints: pointsOf(service, 2, options),
         intervalMs: service.intervalMs,
       };
-      return { changes, due, regressions };
+      return { kind, changes, due, regressions };
     });
   return { reviews, ratio };
 }
@@ -193,38 +241,56 @@ function periodChanges(
   return { previousLevel, periodChange: ratio - 1, changeAgainstFleet: ratio / fleetRatio - 1 };
 }
 
+/** @param trend - undefined if steps and spikes of the totals are not looked for. */
 function historyOf(
-  service: Service,
-  trend: readonly number[],
+  service: Service & Pick<CheckedKind, "betweenReleases">,
+  trend: readonly number[] | undefined,
   options: ChangeOptions,
   records: readonly CheckRecord[],
 ) {
   const { grid, endMs, matchers } = options;
-  const { serviceName, profileTypeId, levels, isGauge } = service;
-  const line = timelineOf(service, trend, grid);
+  const { serviceName, profileTypeId, levels, isGauge, betweenReleases } = service;
   const versions = findVersions(service.parts, service, grid);
-  const spikes = findSpikes(line);
-  const { recurring, single } = classifySpikes(line, spikes);
+  const totals = trend && movesOfTotals(timelineOf(service, trend, grid), versions.rollouts, options);
   const book = new CheckBook(
-    { serviceName, profileTypeId, usage: service, levels, isGauge, ...versions, grid, endMs, matchers },
+    {
+      serviceName,
+      profileTypeId,
+      usage: service,
+      levels,
+      isGauge,
+      betweenReleases,
+      ...versions,
+      grid,
+      endMs,
+      matchers,
+    },
     records,
   );
-  const totals = findLastingChanges(without(line, spikes), versions.rollouts);
-  const review = reviewService(book, totals, options);
+  const review = reviewService(book, totals?.steps ?? [], options);
   // Lasting changes from the previous period are included, because they explain why the two periods
   // differ. Spikes are included only from the current period.
   const events = [
     ...review.events.filter(({ after }) => after.startMs > periodStartMs(options, 2)),
-    ...spikeEvents(line, single).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
+    ...(totals?.spikes ?? []).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
   ];
-  const firstStep = grid.stepCount - options.periodSteps;
   return {
     events: events.sort((a, b) => byImportance(a, b)),
     releases: review.releases.filter(({ timeMs }) => timeMs >= periodStartMs(options, 2)),
-    hasRecurringSpikes: recurring.some(({ start }) => line.steps[start]! >= firstStep),
+    hasRecurringSpikes: totals?.hasRecurringSpikes ?? false,
     versionLabel: versions.label,
     due: book.due,
     regressions: review.regressions,
+  };
+}
+
+function movesOfTotals(line: Timeline, rollouts: readonly Rollout[], { grid, periodSteps }: ChangeOptions) {
+  const spikes = findSpikes(line);
+  const { recurring, single } = classifySpikes(line, spikes);
+  return {
+    steps: findLastingChanges(without(line, spikes), rollouts),
+    spikes: spikeEvents(line, single),
+    hasRecurringSpikes: recurring.some(({ start }) => line.steps[start]! >= grid.stepCount - periodSteps),
   };
 }
 

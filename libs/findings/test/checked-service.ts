@@ -28,11 +28,14 @@ export type Script = (minute: number, pod: number) => PodMinute | undefined;
 export const START_MS = 1000 * 3_600_000;
 const POD_COUNT = 4;
 
+const isLasting = ({ type }: CheckRecord): boolean => type === "regression" || type === "lineage";
+
 /** Plays the query frontend for one service: it runs the due checks, and keeps their results. */
 export class CheckedService {
   script: Script;
   /** The checks that have run, oldest first. */
   readonly log: DueCheck[] = [];
+  readonly acceptedVersions = new Set<string>();
   readonly #profileTypeId: string;
   #records: CheckRecord[] = [];
 
@@ -67,6 +70,7 @@ export class CheckedService {
       maxServices: 0,
       includePoints: false,
       scanIntervalMs: 30 * MINUTE_MS,
+      acceptedVersions: () => this.acceptedVersions,
     };
     const all = { ...defaults, grid, endMs, profileTypeId: this.#profileTypeId, ...options };
     return reportChanges(usages, all, () => this.#records);
@@ -79,7 +83,7 @@ export class CheckedService {
       for (const due of review.due) this.#run(due);
       if (review.due.length > 0) continue;
       for (const { records } of review.regressions)
-        this.#records = [...this.#records.filter(({ type }) => type !== "regression"), ...records];
+        this.#records = [...this.#records.filter((record) => !isLasting(record)), ...records];
       return review;
     }
     throw new Error(`checks are still due at minute ${endMinute}`);
@@ -101,7 +105,7 @@ export class CheckedService {
 
   /** Forgets the results of checks, as a change of the setting for own code does. */
   forgetChecks(): void {
-    this.#records = this.#records.filter(({ type }) => type === "regression");
+    this.#records = this.#records.filter(isLasting);
   }
 
   /** Marks the known scans as having read incomplete data. */
@@ -151,7 +155,7 @@ export class CheckedService {
             ...check,
             finding: compareCells(
               { tree, a: cellsOf(check.a), b: cellsOf(check.b), ...options },
-              { ...options, totalChange: 0 },
+              { ...options, totalChange: 0, version: check.drift?.version },
             ),
           };
     const isReplaced = ({ type, key, timeMs }: CheckRecord): boolean =>

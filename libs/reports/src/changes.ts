@@ -96,8 +96,7 @@ export async function explainService(server: Server, selection: Selection): Prom
     blocks.push(paragraph("The changes are those of the whole service.", "quiet"));
   for (const event of events.slice(0, MAX_EVENTS))
     blocks.push(eventParagraph(event, range), ...(await causesOf(source, event)));
-  const leak = events.find(({ type: kind }) => kind === "leak");
-  const release = untoldRelease({ events, releases }, leak, range);
+  const release = untoldRelease({ events, releases }, events.filter(isCurrentRegression), range);
   if (release?.finding) {
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
     blocks.push({ ...paragraph(sentence(release.finding.summary), toneOf(release.finding)), headline });
@@ -149,8 +148,11 @@ async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[
   const build = version && describeBuild(version);
   return [
     causeTable(finding),
-    finding.verdict === "leak"
-      ? paragraph(`The leak is in the profiles of the type ${nameTypes([profileTypeId]).join()}.`, "quiet")
+    finding.verdict === "leak" || profileTypeId !== source.type.id
+      ? paragraph(
+          `The ${finding.verdict === "leak" ? "leak" : "change"} is in the profiles of the type ${nameTypes([profileTypeId]).join()}.`,
+          "quiet",
+        )
       : loadNote(event, finding),
     ...(build ? [build] : []),
     ...commitsNote(finding),

@@ -12,7 +12,7 @@ import { chooseType, reportedType } from "./sources/type-names.ts";
 
 export interface FleetQuery {
   readonly range: TimeRange;
-  /** See `chooseType`. The default is CPU time, together with the leaks of the live heap. */
+  /** See `chooseType`. The default is CPU time, with the regressions of other types. */
   readonly type?: string | undefined;
   readonly selector?: string | undefined;
   /** Returns only this service. Unlike the selector, it does not affect any number. */
@@ -58,33 +58,35 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
   const list = (profileTypeId: string) =>
     server.analysis("listChanges", { profileTypeId, labelSelector, serviceName, ...times(range) });
   const chosen = query.type && chooseType(query.type, ids, serviceName ? quote(serviceName) : "the server");
-  const [reports, heaps] = await Promise.all([
-    Promise.all((chosen ? ids.filter((id) => isEquivalentType(id, chosen)) : [""]).map(list)),
-    Promise.all(ids.filter((id) => !chosen && profileType(id).name === "Live heap").map(list)),
-  ]);
-  const listed = new Map(reports.flatMap(({ services }) => services).map((each) => [each.serviceName, each]));
-  const leaks = Map.groupBy(
-    heaps.flatMap(({ services }) => services),
+  const reports = await Promise.all(
+    (chosen ? ids.filter((id) => isEquivalentType(id, chosen)) : [""]).map(list),
+  );
+  const entries = reports.flatMap(({ services }) => services);
+  const isMain = ({ profileTypeId }: ServiceChanges): boolean =>
+    !!chosen || profileType(profileTypeId).name === "CPU";
+  const listed = new Map(entries.filter(isMain).map((each) => [each.serviceName, each]));
+  const others = Map.groupBy(
+    entries.filter((each) => !isMain(each)),
     (each) => each.serviceName,
   );
   const services = [...new Set([...listed.keys(), ...known.map(([name]) => name)])].map(
     (name): ServiceState => {
       const changes = listed.get(name);
-      const leaked = (leaks.get(name) ?? []).flatMap(eventsOf).filter(isCurrentRegression);
+      const found = (others.get(name) ?? []).flatMap(eventsOf).filter(isCurrentRegression);
       const { level, periodChange, profileTypeId } = changes ?? {};
       return {
         serviceName: name,
         ...(changes && { level: level!, profileTypeId: profileTypeId! }),
         ...(periodChange !== undefined && { periodChange }),
         profileTypeIds: all.get(name) ?? [],
-        events: firstWhere(isCurrentRegression, [...(changes ? eventsOf(changes) : []), ...leaked]),
+        events: firstWhere(isCurrentRegression, [...(changes ? eventsOf(changes) : []), ...found]),
         releases: changes?.releases ?? [],
       };
     },
   );
   return {
     services: firstWhere(({ events }) => events.some(isCurrentRegression), services),
-    pendingChecks: [...reports, ...heaps].reduce((sum, { pendingChecks }) => sum + pendingChecks, 0),
+    pendingChecks: reports.reduce((sum, { pendingChecks }) => sum + pendingChecks, 0),
   };
 }
 

@@ -49,15 +49,16 @@ export function describeCoincidence({ finding, coincidingRelease }: ChangeEvent)
 /** Returns the newest release in a range, unless an event on screen is newer or mentions it. */
 export function untoldRelease(
   { events: [event] = [], releases }: Partial<ServiceChanges>,
-  leak: ChangeEvent | undefined,
+  regressions: readonly ChangeEvent[],
   range: TimeRange,
 ): Release | undefined {
   const release = releases?.at(-1);
-  const told = [event?.release ?? event?.coincidingRelease, leak?.release];
+  const told = [event?.release ?? event?.coincidingRelease, ...regressions.map((each) => each.release)];
   const isUntold =
     release &&
     release.timeMs >= Math.max(range.fromMs, event?.timeMs ?? 0) &&
-    !told.some((each) => each?.version === release.version);
+    !told.some((each) => each?.version === release.version) &&
+    event?.finding?.drift?.version !== release.version;
   return isUntold ? release : undefined;
 }
 

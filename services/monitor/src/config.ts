@@ -23,7 +23,7 @@ export const monitorSettings = defineSettings("Change monitor", {
   changeCheckProfileTypes: setting.list({
     flag: "query-frontend.change-check-profile-types",
     default: [],
-    doc: "IDs of the profile types that are checked in the background, exported and sent. Empty: every type of CPU time, and the live heap.",
+    doc: "IDs of the profile types that are checked in the background, exported and sent. Empty: CPU time, the live heap, goroutines, lock waits and wall time.",
   }),
 });
 
@@ -48,6 +48,11 @@ export const alertSettings = defineSettings(
       flag: "alerts.labels",
       default: [],
       doc: "Further labels for every alert, such as cluster=eu,severity=warning.",
+    }),
+    includeWaiting: setting.bool({
+      flag: "alerts.include-waiting",
+      default: false,
+      doc: "Whether findings about lock waits and wall time send alerts. Waiting does not grow in proportion to load, so more traffic can cause such a finding.",
     }),
     ...httpClientFields("alerts", "Alertmanager"),
   },

@@ -10,7 +10,7 @@ import { monitorMetrics } from "./metrics.ts";
 import { Reporter, type Report } from "./reporter.ts";
 
 export interface MonitorServiceSettings extends MonitorSettings {
-  readonly alerts: Pick<AlertSettings, "alertmanagerUrls" | "externalUrl" | "labels">;
+  readonly alerts: Pick<AlertSettings, "alertmanagerUrls" | "externalUrl" | "labels" | "includeWaiting">;
 }
 
 export interface MonitorServiceDeps extends SmallServiceDeps, TenantStoreDeps {

@@ -6,7 +6,12 @@ import { Cluster, INTERVAL_MS, MINUTE_MS, slower, START_MS, type Found } from ".
 
 type Posted = Alert & { readonly endsAt: string };
 
-const ALERTS = { alertmanagerUrls: ["http://one/am"], externalUrl: "https://hearth.test/ui", labels: [] };
+const ALERTS = {
+  alertmanagerUrls: ["http://one/am"],
+  externalUrl: "https://hearth.test/ui",
+  labels: [],
+  includeWaiting: false,
+};
 
 /** A cluster with a fake Alertmanager at `http://one/am`. Any other one never answers. */
 class AlertingCluster extends Cluster {
@@ -30,7 +35,10 @@ class AlertingCluster extends Cluster {
   }
 }
 
-async function alertsFor(found: Found, alerts: Partial<Record<"labels", string[]>> = {}): Promise<Posted[]> {
+async function alertsFor(
+  found: Found,
+  alerts: { labels?: string[]; includeWaiting?: boolean } = {},
+): Promise<Posted[]> {
   await using cluster = new AlertingCluster();
   cluster.add("acme", { findings: [found] });
   cluster.start({ alerts: { ...ALERTS, ...alerts } });
@@ -104,6 +112,35 @@ describe("an alert", () => {
   ])("for $verdict with release $release.version is $want", async ({ verdict, release, want }) => {
     const alerts = await alertsFor({ ...found, release, finding: { ...finding, verdict } });
     expect(alerts.map(({ labels }) => labels["alertname"])).toEqual(want);
+  });
+
+  it.each([
+    { profileTypeId: "mutex:delay:nanoseconds:contentions:count" },
+    { profileTypeId: "wall:wall:nanoseconds:wall:nanoseconds" },
+  ])("about $profileTypeId is sent only on request", async (type) => {
+    expect(await alertsFor({ ...found, ...type })).toEqual([]);
+    expect(await alertsFor({ ...found, ...type }, { includeWaiting: true })).toHaveLength(1);
+  });
+
+  it.each([
+    { release: { version: "2.0" }, others: [], want: ["GoroutineLeak"] },
+    { release: undefined, others: [], want: [] },
+    { release: undefined, others: ["memory:inuse_space:bytes:space:bytes"], want: ["GoroutineLeak"] },
+  ])("about goroutines with $release and $others is $want", async ({ release, others, want }) => {
+    const profileTypeId = "goroutine:goroutine:count:goroutine:count";
+    const leak = { ...finding, verdict: "leak", otherProfileTypeIds: others };
+    const alerts = await alertsFor({ ...found, profileTypeId, release, finding: leak });
+    expect(alerts.map(({ labels }) => labels["alertname"])).toEqual(want);
+  });
+
+  it("about drift names its baseline, and is the same for every further release", async () => {
+    const drift = { sinceVersion: "1.0", version: "1.8", releaseCount: 8 };
+    const [alert] = await alertsFor({ ...found, release: undefined, finding: { ...finding, drift } });
+    expect(alert).toMatchObject({
+      labels: { alertname: "SlowDrift" },
+      annotations: { previous_version: "1.0" },
+    });
+    expect(alert?.labels).not.toHaveProperty("version");
   });
 
   it("never starts in the future", async () => {

@@ -67,7 +67,7 @@ export class Cluster implements AsyncDisposable {
 
   start(settings: Partial<MonitorServiceSettings> = {}): Monitor {
     const registry = new MetricRegistry();
-    const alerts = { alertmanagerUrls: [], externalUrl: "", labels: [] };
+    const alerts = { alertmanagerUrls: [], externalUrl: "", labels: [], includeWaiting: false };
     const service = new MonitorService(
       { ...defaultsOf(monitorSettings), queryTimeoutMs: MINUTE_MS, alerts, ...settings },
       {

@@ -1,8 +1,10 @@
-import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
+import type { ServiceChanges } from "@hearth/findings";
+import { kindOf } from "@hearth/findings/checked-types";
 import { profileType, type ProfileType } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
 
 import { analysis } from "../api/analysis.ts";
+import type { OtherFinding } from "./other-findings.ts";
 import { useChecked, type CheckedQuery } from "./use-checked.ts";
 
 export interface Changes extends Partial<ServiceChanges> {
@@ -10,14 +12,8 @@ export interface Changes extends Partial<ServiceChanges> {
   readonly pendingChecks: number;
 }
 
-export interface Leak {
-  readonly serviceName: string;
-  readonly typeId: string;
-  readonly event: ChangeEvent;
-}
-
-export interface Leaks {
-  readonly leaks: readonly Leak[];
+export interface OtherFindings {
+  readonly findings: readonly OtherFinding[];
   readonly pendingChecks: number;
 }
 
@@ -34,7 +30,7 @@ export function useChanges(
   });
 }
 
-export interface LeakScope {
+export interface FindingScope {
   /** The type that the view shows. */
   readonly type: ProfileType;
   /** The types that have profiles. */
@@ -45,28 +41,19 @@ export interface LeakScope {
 }
 
 /**
- * Loads the leaks that still last. Views open on CPU time, so they show leaks along with it. For
- * other types, nothing is loaded.
+ * Loads the leaks and the findings about waiting. Views open on CPU time, so they show these along
+ * with it. For other types, nothing is loaded.
  */
-export function useLeaks(scope: LeakScope | undefined): CheckedQuery<Leaks> {
-  const heapIds =
-    scope?.type.name === "CPU" ? scope.typeIds.filter((id) => profileType(id).name === "Live heap") : [];
+export function useOtherFindings(scope: FindingScope | undefined): CheckedQuery<OtherFindings> {
+  const isCpu = (id: string): boolean => profileType(id).name === "CPU";
+  const isNeeded = scope?.type.name === "CPU" && scope.typeIds.some((id) => kindOf(id) && !isCpu(id));
   const request = { serviceName: scope?.serviceName, start: scope?.range.fromMs, end: scope?.range.toMs };
-  return useChecked(
-    heapIds.length > 0 ? ["leaks", heapIds, request] : undefined,
-    async (skipChecks, signal) => {
-      const reports = await Promise.all(
-        heapIds.map((profileTypeId) =>
-          analysis("listChanges", { ...request, profileTypeId, skipChecks }, signal),
-        ),
-      );
-      const leaks = reports
-        .flatMap(({ services }) => services)
-        .flatMap(({ serviceName, profileTypeId: typeId, events }) => {
-          const event = events.find(({ finding, isOver }) => finding?.verdict === "leak" && !isOver);
-          return event ? { serviceName, typeId, event } : [];
-        });
-      return { leaks, pendingChecks: reports.reduce((sum, { pendingChecks }) => sum + pendingChecks, 0) };
-    },
-  );
+  return useChecked(isNeeded ? ["other findings", request] : undefined, async (skipChecks, signal) => {
+    const { services, pendingChecks } = await analysis("listChanges", { ...request, skipChecks }, signal);
+    const findings = services.flatMap(({ serviceName, profileTypeId: typeId, events: [event] }) => {
+      const isOther = !isCpu(typeId) || event?.finding?.otherProfileTypeIds?.length;
+      return event && isOther && !event.isOver ? { serviceName, typeId, event } : [];
+    });
+    return { findings, pendingChecks };
+  });
 }

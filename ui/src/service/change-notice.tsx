@@ -16,7 +16,8 @@ import type { ComponentChildren, VNode } from "preact";
 import { linkTo } from "../address/router.ts";
 import { CheckStatus } from "../changes/check-status.tsx";
 import { CommitsLink, LineLink, Sentence } from "../changes/finding-text.tsx";
-import { useLeaks } from "../changes/use-changes.ts";
+import { untoldEvents } from "../changes/other-findings.ts";
+import { useOtherFindings } from "../changes/use-changes.ts";
 import { Icon } from "../controls/icon.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps } from "./use-service.ts";
@@ -25,21 +26,29 @@ interface TypedProps extends ServiceProps {
   readonly typeId: string;
 }
 
-/** Describes a leak, the most important event, and the newest release if it came after that. */
+/** Describes the findings of other types, the most important event, and any later release. */
 export function ChangeNotice({ service }: ServiceProps): VNode {
   const { name, range, changes, rangeTotals } = service;
   const totals = rangeTotals.data;
-  const leaks = useLeaks(totals && { type: totals.type, typeIds: totals.typeIds, range, serviceName: name });
-  const leak = leaks.data?.leaks[0];
+  const other = useOtherFindings(
+    totals && { type: totals.type, typeIds: totals.typeIds, range, serviceName: name },
+  );
+  const findings = other.data?.findings ?? [];
   const typeId = changes.data?.type.id ?? "";
-  const event = changes.data?.events?.[0];
-  const release = untoldRelease(changes.data ?? {}, leak?.event, range);
+  const [event] = untoldEvents(changes.data?.events ?? [], typeId, findings);
+  const release = untoldRelease(
+    changes.data ?? {},
+    findings.map((each) => each.event),
+    range,
+  );
   return (
     <div class="change-notices">
-      {leak && <EventNotice service={service} {...leak} />}
+      {findings.map((each) => (
+        <EventNotice key={each.typeId} service={service} {...each} />
+      ))}
       {event && <EventNotice service={service} typeId={typeId} event={event} />}
       {release && <ReleaseNotice service={service} typeId={typeId} release={release} />}
-      <CheckStatus queries={[changes, leaks]} />
+      <CheckStatus queries={[changes, other]} />
     </div>
   );
 }

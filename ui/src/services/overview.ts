@@ -3,7 +3,7 @@ import { isRegression } from "@hearth/findings/verdicts";
 import { compareNames, languageOf } from "@hearth/wording/names";
 import { sortTypeIds } from "@hearth/wording/profile-types";
 
-import type { Leak } from "../changes/use-changes.ts";
+import { untoldEvents, type OtherFinding } from "../changes/other-findings.ts";
 
 /** Smaller changes count as noise, and get no color. */
 export const MIN_CHANGE = 0.05;
@@ -31,7 +31,7 @@ export interface ServiceInfo {
 export interface ServiceRow extends ServiceInfo, ServiceChanges {
   /** The profile type that the numbers belong to. */
   readonly typeId: string;
-  readonly leak?: Leak | undefined;
+  readonly findings?: readonly OtherFinding[];
 }
 
 export interface Overview {
@@ -87,27 +87,31 @@ export function buildOverview(
 }
 
 /**
- * Adds the leaks to their services' rows. A leaking service that lacks the page's profile type gets
- * a row without numbers.
+ * Adds the findings of other types to their services' rows. A service with such a finding that
+ * lacks the page's profile type gets a row without numbers.
  */
-export function withLeaks(
+export function withFindings(
   { rows, others }: Overview,
-  leaks: readonly Leak[],
+  all: readonly OtherFinding[],
 ): Pick<Overview, "rows" | "others"> {
-  const byService = new Map(leaks.map((leak) => [leak.serviceName, leak]));
+  const byService = Map.groupBy(all, ({ serviceName }) => serviceName);
   const added = others.flatMap((info): ServiceRow | [] => {
-    const leak = byService.get(info.serviceName);
-    return leak ? { ...NO_CHANGES, ...info, typeId: leak.typeId, leak } : [];
+    const findings = byService.get(info.serviceName);
+    return findings ? { ...NO_CHANGES, ...info, typeId: findings[0]!.typeId, findings } : [];
+  });
+  const completed = rows.map((row) => {
+    const findings = byService.get(row.serviceName) ?? [];
+    return { ...row, findings, events: untoldEvents(row.events, row.typeId, findings) };
   });
   return {
-    rows: [...rows.map((row) => ({ ...row, leak: byService.get(row.serviceName) })), ...added],
+    rows: [...completed, ...added],
     others: others.filter(({ serviceName }) => !byService.has(serviceName)),
   };
 }
 
 /** Returns the findings that make a service slower or leak right now. */
-export function regressionsOf({ events: [event], leak }: ServiceRow): Finding[] {
-  return [event, leak?.event].flatMap((each) =>
+export function regressionsOf({ events: [event], findings = [] }: ServiceRow): Finding[] {
+  return [event, ...findings.map((each) => each.event)].flatMap((each) =>
     each?.finding && !each.isOver && isRegression(each.finding) ? each.finding : [],
   );
 }

@@ -89,12 +89,16 @@ function Row({ overview, row }: RowProps): VNode {
   const {
     serviceName,
     typeId,
-    leak,
+    findings = [],
     events: [event],
   } = row;
   const hasType = isEquivalentType(typeId, type.id);
   const link = serviceLink(row);
-  const release = untoldRelease(row, leak?.event, range);
+  const release = untoldRelease(
+    row,
+    findings.map((each) => each.event),
+    range,
+  );
   const hasTrend = [...row.points, ...row.previousPoints].some((level) => level !== NO_PROFILES);
   const open = ({ target }: Event): void => {
     pointedService.set("");
@@ -121,7 +125,9 @@ function Row({ overview, row }: RowProps): VNode {
       <td class="column-level">{hasType && type.formatShortLevel(row.level)}</td>
       <td class="column-delta">{hasType && <PeriodChange overview={overview} row={row} />}</td>
       <td class="column-event">
-        {leak && <EventSummary {...leak} service={serviceName} range={range} />}
+        {findings.map((each) => (
+          <EventSummary key={each.typeId} {...each} service={serviceName} range={range} />
+        ))}
         {event && <EventSummary service={serviceName} typeId={typeId} event={event} range={range} />}
         {release && <ReleaseSummary service={serviceName} typeId={typeId} release={release} range={range} />}
         {!event && row.hasRecurringSpikes && <span class="quiet">Recurring spikes</span>}

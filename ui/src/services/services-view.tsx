@@ -9,7 +9,8 @@ import { ArrivalsStrip } from "../arrivals/arrivals-strip.tsx";
 import { every } from "../browser/clock.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { CheckStatus } from "../changes/check-status.tsx";
-import { useLeaks, type Leak } from "../changes/use-changes.ts";
+import type { OtherFinding } from "../changes/other-findings.ts";
+import { useOtherFindings } from "../changes/use-changes.ts";
 import { useChecked } from "../changes/use-checked.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
@@ -19,7 +20,7 @@ import { SpanSearch } from "../samples/on-demand-span-search.ts";
 import { parseSpanId } from "../selection/sample-ids.ts";
 import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
 import { fetchOverview, type LoadedOverview } from "./fetch-overview.ts";
-import { matchesSearch, sortRows, withLeaks } from "./overview.ts";
+import { matchesSearch, sortRows, withFindings } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
 import { OtherServices, UnnamedServiceHint, UnversionedServices } from "./service-notes.tsx";
 import { ServiceTable } from "./service-table.tsx";
@@ -47,12 +48,12 @@ function ServiceList(): VNode {
   const query = useChecked(["services", typeId, range], (skipChecks, signal) =>
     fetchOverview(typeId, { range, skipChecks }, signal),
   );
-  // Leaks are loaded after the list, so that they don't delay it.
-  const leaks = useLeaks(
+  // The findings of other types are loaded after the list, so that they don't delay it.
+  const other = useOtherFindings(
     query.data && { type: query.data.type, typeIds: query.data.allTypeIds, range: query.data.range },
   );
-  const isChecking = query.isChecking || leaks.isChecking;
-  const status = <CheckStatus queries={[query, leaks]} />;
+  const isChecking = query.isChecking || other.isChecking;
+  const status = <CheckStatus queries={[query, other]} />;
   const refreshMs = Math.max(MIN_REFRESH_MS, (range.toMs - range.fromMs) / REFRESHES_PER_RANGE);
   const shouldRefresh = useRangeText().to === "now" && !query.isLoading && !isChecking;
   useEffect(() => (shouldRefresh ? every(refreshMs, advanceNow) : undefined), [shouldRefresh, refreshMs]);
@@ -60,7 +61,7 @@ function ServiceList(): VNode {
     <>
       {!query.data && <h1 class="sr">Services</h1>}
       <Pane class="page" query={query}>
-        {(overview) => <Services overview={overview} leaks={leaks.data?.leaks ?? []} status={status} />}
+        {(overview) => <Services overview={overview} findings={other.data?.findings ?? []} status={status} />}
       </Pane>
       <ArrivalsStrip />
     </>
@@ -69,15 +70,15 @@ function ServiceList(): VNode {
 
 interface ServicesProps {
   readonly overview: LoadedOverview;
-  readonly leaks: readonly Leak[];
+  readonly findings: readonly OtherFinding[];
   readonly status: VNode;
 }
 
-function Services({ overview, leaks, status }: ServicesProps): VNode {
+function Services({ overview, findings, status }: ServicesProps): VNode {
   const { get } = useAddress();
   const { type, range } = overview;
   const search = get("find");
-  const listed = withLeaks(overview, leaks);
+  const listed = withFindings(overview, findings);
   const rows = sortRows(listed.rows, get("sort")).filter((row) => matchesSearch(row, search));
   const others = listed.others.filter((service) => matchesSearch(service, search));
   const matches = [...rows, ...others];

@@ -49,9 +49,9 @@ export function summarizeChange({ rows, fleetChange }: Overview, type: ProfileTy
 
 /** Counts the current regressions, as in "2 services got slower. 1 service leaks memory.". */
 export function summarizeRegressions(rows: readonly ServiceRow[]): string {
-  const verdicts = rows.flatMap(regressionsOf).map(({ verdict }) => verdict);
-  const leakCount = verdicts.filter((verdict) => verdict === "leak").length;
-  const slowerCount = verdicts.length - leakCount;
+  const [slowerCount, leakCount] = ["slower", "leak"].map(
+    (verdict) => rows.filter((row) => regressionsOf(row).some((each) => each.verdict === verdict)).length,
+  ) as [number, number];
   return [
     slowerCount > 0 && `${plural(slowerCount, "service")} got slower.`,
     leakCount > 0 && `${plural(leakCount, "service leaks", "services leak")} memory.`,

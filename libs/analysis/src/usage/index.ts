@@ -16,3 +16,4 @@ export {
 export { stepFor } from "./chart-step.ts";
 export { isGauge } from "./gauge.ts";
 export { BUILD_LABELS, SOURCE_LABELS, VERSION_LABELS } from "./version-labels.ts";
+export { isWaiting } from "./waiting.ts";

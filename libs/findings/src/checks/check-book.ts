@@ -11,13 +11,15 @@ export interface ComparisonPlan extends Comparison {
 
 /** A comparison is repeated when side B reaches one of these lengths. Only leaks get past 60. */
 const STAGE_MINUTES = [10, 20, 40, 60, 120, 240];
+/** The comparisons that are made besides those of CPU time and the heap are repeated less often. */
+const FEW_STAGE_MINUTES = [10, 20, 60, 240];
 /** A kept check still answers a request that ends this much earlier, since clients round times. */
 export const END_TOLERANCE_MS = 5 * MINUTE_MS;
 const TIME_TOLERANCE_MS = 10 * MINUTE_MS;
 /** A side must gain this share of profiles before its check is repeated. */
 const LATE_SHARE = 0.05;
 
-const PRIORITIES = { release: 0, step: 1, recovery: 1, scan: 4 };
+const PRIORITIES = { release: 0, step: 1, recovery: 1, drift: 1, scan: 4 };
 /** Added to the priority of a check that has a result already. */
 const REPEAT_PRIORITY = 2;
 
@@ -92,8 +94,13 @@ export class CheckBook {
     const spans = ({ a, b }: Comparison, timeMs: number): boolean =>
       [a, b].some(({ start, end }) => start < timeMs && timeMs < end);
     const gainMs = lengthOf(plan.b) - lengthOf(known.b);
+    const isMain = plan.type !== "drift" && this.history.betweenReleases === "all";
+    const stageOf = (side: Side): number =>
+      (isMain ? STAGE_MINUTES : FEW_STAGE_MINUTES).filter((minutes) => lengthOf(side) >= minutes * MINUTE_MS)
+        .length;
     return (
       stageOf(plan.b) > stageOf(known.b) ||
+      (plan.type === "drift" && plan.b.version !== known.b.version) ||
       (plan.isComplete && gainMs > Math.max(END_TOLERANCE_MS, this.history.grid.stepMs)) ||
       (plan.type !== "recovery" && plan.a.profileCount > 1.5 * known.a.profileCount) ||
       isSideBySide(plan) !== isSideBySide(known) ||
@@ -113,8 +120,4 @@ export class CheckBook {
     const middle = (during[0]! + during.at(-1)!) / 2;
     return later.some((level) => level < middle);
   }
-}
-
-function stageOf(side: Side): number {
-  return STAGE_MINUTES.filter((minutes) => lengthOf(side) >= minutes * MINUTE_MS).length;
 }

@@ -3,8 +3,9 @@
  * is one read of samples. Checks are planned from the totals, run by the query frontend, and kept,
  * so that the next plan asks only for those that are missing or out of date.
  */
-import type { Finding } from "../regressions/finding.ts";
+import type { Drift, Finding } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
+import { asWord } from "../verdicts.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */
 export interface Topic {
@@ -25,12 +26,14 @@ export interface Side extends ComparedSelection {
  * - `release`: a version with its predecessor.
  * - `step`: the times before and after a change that came without a release.
  * - `recovery`: the time before a regression with a later time, to see whether it still lasts.
+ * - `drift`: the latest version with one that is several releases older.
  */
 export interface Comparison extends Topic {
-  readonly type: "release" | "step" | "recovery";
+  readonly type: "release" | "step" | "recovery" | "drift";
   readonly a: Side;
   readonly b: Side;
   readonly release?: Release;
+  readonly drift?: Drift;
 }
 
 /** Searches one version's profiles for times at which a function changed. */
@@ -77,8 +80,26 @@ export interface Regression extends Topic {
   readonly lastSeenMs: number;
 }
 
+/** A release, as far as the search for drift needs it. */
+export interface Link {
+  /** The last profiles of the version that the release replaced. */
+  readonly a: Side;
+  readonly version: string;
+  readonly timeMs: number;
+  /** The number of releases since the previous link, including this one. */
+  readonly count: number;
+  /** Whether the search for drift starts anew after this release. */
+  readonly isBreak: boolean;
+}
+
+/** Some of a service's releases, oldest first. It is kept for as long as a regression is. */
+export interface Lineage extends Topic {
+  readonly type: "lineage";
+  readonly links: readonly Link[];
+}
+
 /** These records are kept from one plan to the next. */
-export type CheckRecord = FinishedComparison | Scan | Regression;
+export type CheckRecord = FinishedComparison | Scan | Regression | Lineage;
 
 export interface Subject {
   readonly serviceName: string;
@@ -93,13 +114,18 @@ export interface DueCheck extends Subject {
   readonly priority: number;
 }
 
-export function findingOf({ finding, a, b }: FinishedComparison): CheckedFinding {
+export function findingOf({ finding, a, b, drift }: FinishedComparison): CheckedFinding {
   const selection = ({ labelSelector, start, end }: Side): ComparedSelection => ({
     labelSelector,
     start,
     end,
   });
-  return { ...finding, a: selection(a), b: selection(b) };
+  return { ...(drift ? asDrift(finding, drift) : finding), a: selection(a), b: selection(b) };
+}
+
+function asDrift(finding: Finding, drift: Drift): Finding {
+  const since = `Compared with ${asWord(drift.sinceVersion)}, ${drift.releaseCount} releases earlier`;
+  return { ...finding, drift, summary: `${since}, ${finding.summary} No single release stands out.` };
 }
 
 export function lengthOf({ start, end }: Pick<Side, "start" | "end">): number {

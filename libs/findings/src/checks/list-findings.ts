@@ -1,5 +1,6 @@
 import type { ServiceFinding } from "../changes/change-report.ts";
 import { findingOf, type Regression, type Subject } from "./check.ts";
+import { mergeByCause } from "./same-cause.ts";
 import { MINUTE_MS } from "./service-history.ts";
 
 /** `lastSeenMs` is up to 15 minutes early, and the monitor renews it about once an hour. */
@@ -10,14 +11,19 @@ export function listFindings(
   regressions: readonly (Subject & { readonly record: Regression })[],
   nowMs: number,
 ): ServiceFinding[] {
-  return regressions
-    .map(({ serviceName, profileTypeId, record: { timeMs, check, endMs, lastSeenMs } }) => ({
+  const all = regressions.map(
+    ({ serviceName, profileTypeId, record: { timeMs, check, endMs, lastSeenMs } }) => ({
       serviceName,
       profileTypeId,
       timeMs,
       ...(check.release && { release: check.release }),
       finding: findingOf(check),
       endMs: endMs || (nowMs - lastSeenMs > GONE_MS ? Math.max(lastSeenMs, check.b.end) : 0),
-    }))
+    }),
+  );
+  const merged = mergeByCause(all.map((each) => ({ ...each, isOver: each.endMs > 0 })));
+  return all
+    .filter(({ finding }) => merged.has(finding))
+    .map((each) => ({ ...each, finding: merged.get(each.finding)! }))
     .sort((a, b) => b.timeMs - a.timeMs);
 }

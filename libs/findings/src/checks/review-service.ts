@@ -1,8 +1,9 @@
 /*
  * Joins what the totals show with what the checks have found. Every release is checked, whether or
  * not the totals moved. So is every step of the totals that no release explains, and every cut that
- * a scan has found.
+ * a scan has found. The latest release is also checked for drift.
  */
+import { isWaiting } from "@hearth/analysis";
 import { mean } from "@hearth/analysis/statistics";
 
 import { MIN_SIDE_MS, tooEarly } from "../regressions/compare-cells.ts";
@@ -10,7 +11,15 @@ import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../ch
 import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
 import { isCodeChange, isRegression } from "../verdicts.ts";
 import type { CheckBook, ComparisonPlan } from "./check-book.ts";
-import { type Cut, findingOf, type FinishedComparison, lengthOf, type Regression } from "./check.ts";
+import {
+  type Cut,
+  findingOf,
+  type FinishedComparison,
+  lengthOf,
+  type Lineage,
+  type Regression,
+} from "./check.ts";
+import { type DriftOptions, type DriftReview, reviewDrift } from "./drift.ts";
 import { endOfRegression } from "./follow-regression.ts";
 import { planRelease, planStep, type Step, type TooEarly } from "./plan-comparisons.ts";
 import { planScans, type ScanIntervals } from "./scans.ts";
@@ -27,8 +36,8 @@ export interface ServiceReview {
   /** The lasting changes, in no particular order. */
   readonly events: readonly ChangeEvent[];
   readonly releases: readonly Release[];
-  /** The regressions to keep, which replace the service's known ones. */
-  readonly regressions: readonly Regression[];
+  /** The regressions and the lineage to keep, which replace the service's known ones. */
+  readonly regressions: readonly (Regression | Lineage)[];
 }
 
 /** A release or a step, and what is known about it. */
@@ -54,10 +63,11 @@ const SEEN_PRECISION_MS = 15 * MINUTE_MS;
 export function reviewService(
   book: CheckBook,
   totals: readonly ChangeEvent[],
-  intervals: ScanIntervals,
+  options: ScanIntervals & DriftOptions,
 ): ServiceReview {
   const { history } = book;
-  const cuts = planScans(book, intervals);
+  const isScanned = history.betweenReleases !== "nothing";
+  const cuts = isScanned ? planScans(book, options) : new Map<string, Cut[]>();
   const released = history.rollouts.map((rollout): Suspect => {
     const plan = planRelease(history, rollout, (version) =>
       history.isGauge ? [] : (cuts.get(version) ?? []),
@@ -67,13 +77,20 @@ export function reviewService(
   const unexplained: ChangeEvent[] = [];
   for (const step of totals)
     (released.findLast(({ rollout }) => explains(history, rollout!, step))?.steps ?? unexplained).push(step);
-  const suspects = [
-    ...released,
-    ...stepSuspects(book, cuts, unexplained).sort((a, b) => a.timeMs - b.timeMs),
-  ];
+  const stepped = isScanned ? stepSuspects(book, cuts, unexplained).sort((a, b) => a.timeMs - b.timeMs) : [];
+  const drift = driftOf(book, released, stepped, options);
+  const drifted: Suspect[] = drift.plan
+    ? [{ timeMs: drift.plan.timeMs, ...judge(book, drift.plan), steps: [] }]
+    : [];
+  const suspects = [...released, ...stepped, ...drifted];
   const checks = suspects.flatMap(({ check }) => check ?? []);
-  const regressions = earlierRegressions(book, suspects, checks);
-  const events: ChangeEvent[] = [];
+  const regressions = earlierRegressions(book, suspects, checks).filter(
+    (known) => !isSuperseded(known, drift, drifted[0]?.check),
+  );
+  // Drift has no moment of its own in the totals, so its event comes from its record.
+  const events = regressions
+    .filter(({ check }) => check.drift && check.b.end <= history.endMs)
+    .map((known) => regressionEvent(history, { timeMs: known.timeMs, steps: [] }, known));
   for (const suspect of suspects) {
     const { check, finding, steps } = suspect;
     const isReturn = suspect.rollout !== undefined && isRollback(book, suspect.rollout);
@@ -104,7 +121,36 @@ export function reviewService(
     ...rollout!.release,
     ...(finding && { finding }),
   }));
-  return { events, releases, regressions: [...regressions, ...retracted(book, suspects, regressions)] };
+  const kept = [...regressions, ...retracted(book, suspects, regressions)];
+  return { events, releases, regressions: drift.lineage ? [...kept, drift.lineage] : kept };
+}
+
+function driftOf(
+  book: CheckBook,
+  released: readonly Suspect[],
+  stepped: readonly Suspect[],
+  options: DriftOptions,
+): DriftReview {
+  const { isGauge, profileTypeId } = book.history;
+  if (isGauge || isWaiting(profileTypeId)) return { plan: undefined, lineage: undefined, acceptedMs: 0 };
+  const review = reviewDrift(
+    book,
+    released.flatMap(({ check }) => check ?? []),
+    options,
+  );
+  if ([...released, ...stepped].every(({ finding }) => finding)) return review;
+  // A change that has yet to be checked may explain the difference.
+  return { ...review, plan: undefined, lineage: book.records.find((record) => record.type === "lineage") };
+}
+
+/** Known drift is dropped if it was accepted, or if drift from another baseline includes it. */
+function isSuperseded(
+  { check, timeMs }: Regression,
+  { acceptedMs }: DriftReview,
+  current: FinishedComparison | undefined,
+): boolean {
+  const isIncluded = current !== undefined && isRegression(current.finding) && check.b.end > current.a.end;
+  return check.type === "drift" && (timeMs <= acceptedMs || isIncluded);
 }
 
 function judge(book: CheckBook, plan: ComparisonPlan | TooEarly): Pick<Suspect, "check" | "finding"> {

@@ -12,7 +12,7 @@ import { isRegression } from "../verdicts.ts";
 import { type CheckBook, END_TOLERANCE_MS } from "./check-book.ts";
 import { type Cut, lengthOf, type Scan } from "./check.ts";
 import { fullLengthMs } from "./plan-comparisons.ts";
-import { HOUR_MS, MINUTE_MS, sideOf } from "./service-history.ts";
+import { HOUR_MS, levelsIn, MINUTE_MS, sideOf } from "./service-history.ts";
 
 /** A scan needs two 5-minute buckets on each side of a cut, and the bucket of the cut. */
 const MIN_SCAN_MS = 25 * MINUTE_MS;
@@ -25,6 +25,8 @@ const LEAK_OPENING_MS = 5 * MINUTE_MS;
 const KEPT_MS = 24 * HOUR_MS;
 const MAX_SCANNED_RUNS = 8;
 const MAX_CUTS = 16;
+/** Goroutines come and go with the load, so they are scanned only after growing by this factor. */
+const MIN_GROWTH = 1.5;
 /** Cuts that are closer than this are the same change. */
 const MIN_CUT_DISTANCE_MS = 15 * MINUTE_MS;
 
@@ -113,6 +115,7 @@ function planScan(
   // Until the comparison of a release is complete, any leak of its heap is left to that comparison.
   const isReleased = history.rollouts.some((rollout) => rollout.run === run);
   if (history.isGauge && isReleased && end - run.startMs < fullLengthMs(history)) return;
+  if (history.betweenReleases === "growth" && !hasGrown(levelsIn(history, { start, end }))) return;
   const isRetrospective = known.some(({ side }) => side.end > history.endMs + END_TOLERANCE_MS);
   const last = known
     .filter(({ coveredFromMs, side }) => coveredFromMs < start + MIN_CUT_DISTANCE_MS && side.end > start)
@@ -146,6 +149,11 @@ function planScan(
   const waitMs = run.isCurrent ? Math.min(intervalMs, coveredMs / 2) : END_TOLERANCE_MS;
   if (end - last.side.end >= Math.max(waitMs, history.grid.stepMs))
     request(Math.max(start, last.side.end - overlapMs), last.coveredFromMs, last.cuts);
+}
+
+/** Tells whether even the lowest of the latest levels is well above the lowest of all. */
+function hasGrown(levels: readonly number[]): boolean {
+  return Math.min(...levels.slice(-Math.ceil(levels.length / 4))) >= MIN_GROWTH * Math.min(...levels);
 }
 
 /** Sorts cuts by time. Of two cuts for the same change, the one that came first is kept. */

@@ -2,6 +2,7 @@ import type { TimeGrid, Usage } from "@hearth/analysis";
 import { between, present } from "@hearth/analysis/statistics";
 
 import type { Run, Versions } from "../changes/releases.ts";
+import type { CheckedKind } from "../checked-types.ts";
 import type { Side, Subject } from "./check.ts";
 
 export const MINUTE_MS = 60_000;
@@ -16,6 +17,7 @@ export interface ServiceHistory extends Subject, Versions {
   /** The end of the request's time range. No check may look further. */
   readonly endMs: number;
   readonly isGauge: boolean;
+  readonly betweenReleases: CheckedKind["betweenReleases"];
   /** The request's matchers that narrow down the service's series, such as `region="eu"`. */
   readonly matchers: readonly string[];
 }

@@ -19,6 +19,9 @@ export interface Finding extends Estimate {
   readonly isSideBySide: boolean;
   readonly isSampled?: boolean;
   readonly commitsUrl?: string;
+  readonly otherProfileTypeIds?: readonly string[];
+  readonly drift?: Drift;
+  readonly allocator?: FindingCause;
 }
 
 export interface FindingCause extends SourceLine, Estimate {
@@ -32,6 +35,12 @@ export interface SourceLine {
   readonly functionName: string;
   readonly file: string;
   readonly line: number;
+}
+
+export interface Drift {
+  readonly sinceVersion: string;
+  readonly version: string;
+  readonly releaseCount: number;
 }
 
 export interface Library {

@@ -1,3 +1,4 @@
+import { GOROUTINES, HEAP, isWaiting, kindOf } from "@hearth/findings/checked-types";
 import { meaningOf, VERDICTS } from "@hearth/findings/verdicts";
 import type { ComparedSelection, Finding, ServiceFinding } from "@hearth/proto/hearth/v1";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
@@ -13,14 +14,21 @@ export interface Alert {
   readonly generatorURL: string;
 }
 
-export const ALERT_NAMES = Object.values(VERDICTS).flatMap(({ alert }) => alert?.name ?? []);
+const GOROUTINE_LEAK = "GoroutineLeak";
+const SLOW_DRIFT = "SlowDrift";
 
-type Settings = Pick<AlertSettings, "externalUrl" | "labels">;
+export const ALERT_NAMES = [
+  ...Object.values(VERDICTS).flatMap(({ alert }) => alert?.name ?? []),
+  GOROUTINE_LEAK,
+  SLOW_DRIFT,
+];
+
+type Settings = Pick<AlertSettings, "externalUrl" | "labels" | "includeWaiting">;
 
 /** Returns the alert for a finding, if its verdict calls for one. */
 export function alertFor(tenant: string, found: ServiceFinding, settings: Settings): Alert | undefined {
   const { serviceName, profileTypeId, release, finding, timeMs } = found;
-  const { alert } = meaningOf(finding);
+  const alert = ruleFor(found, settings);
   if (!finding || !alert || (alert.needsRelease && !release)) return undefined;
   const [cause] = finding.causes;
   const hasInterval = finding.changeLow < finding.changeHigh;
@@ -37,7 +45,7 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
       summary: `${serviceName}: ${finding.summary}`,
       change: percent(finding.change),
       interval: hasInterval ? `${percent(finding.changeLow)} to ${percent(finding.changeHigh)}` : "",
-      previous_version: release?.previousVersion,
+      previous_version: release?.previousVersion ?? finding.drift?.sinceVersion,
       function: cause?.functionName,
       callee: cause?.callee,
       // The Java SDK reports lines, but no files.
@@ -49,6 +57,17 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
     startsAt: new Date(timeMs).toISOString(),
     generatorURL: compareLink(tenant, found, finding, settings),
   };
+}
+
+function ruleFor({ profileTypeId, finding }: ServiceFinding, { includeWaiting }: Settings) {
+  const { alert } = meaningOf(finding);
+  if (isWaiting(profileTypeId) && !includeWaiting) return null;
+  // This alert has no version label, so that it does not fire anew with every further release.
+  if (alert && finding?.drift) return { name: SLOW_DRIFT, needsRelease: false };
+  if (!alert || kindOf(profileTypeId) !== GOROUTINES) return alert;
+  // Goroutines also multiply while the load rises, so a release or the heap must confirm the leak.
+  const isInHeap = finding?.otherProfileTypeIds.some((id) => kindOf(id) === HEAP);
+  return { name: GOROUTINE_LEAK, needsRelease: !isInHeap };
 }
 
 /** Every link of this cluster starts with this URL. */

@@ -16,7 +16,10 @@ import type { MonitorMetrics } from "../metrics.ts";
 import type { Report } from "../reporter.ts";
 import { ALERT_NAMES, alertFor, comparePage, type Alert } from "./alert.ts";
 
-export interface AlertmanagerSettings extends Pick<AlertSettings, "externalUrl" | "labels"> {
+export interface AlertmanagerSettings extends Pick<
+  AlertSettings,
+  "externalUrl" | "labels" | "includeWaiting"
+> {
   readonly url: string;
   /** Alertmanager resolves an alert by itself if we have not repeated it for this long. */
   readonly lifetimeMs: number;

@@ -16,7 +16,7 @@ export async function changes(
     serviceName: parameters.get("service"),
     start: parameters.time("from", nowMs) ?? 0n,
     end: parameters.time("until", nowMs) ?? 0n,
-    includesHeap: true,
+    listsHeaps: true,
   };
   return encodeChanges(frontend, request, "json", call);
 }

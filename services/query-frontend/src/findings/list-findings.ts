@@ -27,7 +27,7 @@ export async function listFindings(
   const regressions: KnownRecord[] = [];
   for (const tenant of call.tenants) {
     const entries = await frontend.checks.deps.store.read(tenant, call.signal);
-    regressions.push(...entries.filter(({ isRegression }) => isRegression));
+    regressions.push(...entries.filter(({ id }) => id.startsWith("regression ")));
   }
   if (regressions.length === 0) return create(ListFindingsResponseSchema);
   const task = { type: "findings" as const, regressions, nowMs: frontend.clock.nowMs() };

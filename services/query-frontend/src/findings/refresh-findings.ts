@@ -48,7 +48,7 @@ export async function refreshFindings(
   }
   const refreshes = (profileTypeIds.length > 0 ? profileTypeIds : [""]).map((profileTypeId, _, all) => ({
     profileTypeId,
-    plan: planReview(frontend, { profileTypeId, includesHeap: true }, call),
+    plan: planReview(frontend, { profileTypeId }, call),
     maxAgeMs,
     timeMs: frontend.settings.checkTimeMs / all.length,
   }));

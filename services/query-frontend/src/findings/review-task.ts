@@ -1,5 +1,6 @@
 import { type TimeGrid, VERSION_LABELS } from "@hearth/analysis/usage";
 import type { ScanIntervals } from "@hearth/findings";
+import { CHECKED_TYPES } from "@hearth/findings/checked-types";
 import { formatProfileType, isClassicLabelName } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListChangesRequest } from "@hearth/proto/hearth/v1";
@@ -17,8 +18,8 @@ import {
 } from "../request/selectors.ts";
 
 export interface ChangesRequest extends Partial<Omit<ListChangesRequest, "$typeName" | "$unknown">> {
-  /** Without a profile type, the request covers the live heap as well as CPU time. */
-  readonly includesHeap?: boolean;
+  /** Without a profile type, whether a heap is listed even if it has no regression. */
+  readonly listsHeaps?: boolean;
 }
 
 export interface ReviewPlan {
@@ -27,8 +28,6 @@ export interface ReviewPlan {
 }
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
-const ANY_CPU = "[^:]*:cpu:nanoseconds:.*";
-const ANY_HEAP = "[^:]*:inuse_space:bytes:.*";
 const MINUTE_MS = 60_000;
 const DEFAULT_PERIOD_MS = 180 * MINUTE_MS;
 const MAX_PERIOD_STEPS = 360;
@@ -53,7 +52,7 @@ export function planReview(frontend: QueryFrontend, request: ChangesRequest, cal
   const selected = labelMatchers([request.labelSelector || "{}"], "parsing label selector");
   const types = chosenType
     ? { type: MatchType.EQUAL, value: chosenType }
-    : { type: MatchType.REGEX, value: request.includesHeap ? `${ANY_CPU}|${ANY_HEAP}` : ANY_CPU };
+    : { type: MatchType.REGEX, value: CHECKED_TYPES };
   const defaultPeriodMs = Math.min(DEFAULT_PERIOD_MS, maxQueryLengthMs || Infinity);
   const end = request.end || BigInt(nowMs);
   const period = halfOpenRange(
@@ -63,7 +62,7 @@ export function planReview(frontend: QueryFrontend, request: ChangesRequest, cal
   );
   const { grid, periodSteps } = planGrid(period ?? { startMs: nowMs, endMs: nowMs }, defaultPeriodMs);
   const oldestMs = maxQueryLookbackMs > 0 ? nowMs - maxQueryLookbackMs : -Number.MAX_SAFE_INTEGER;
-  const { serviceName = "", includePoints = false, maxServices = 0 } = request;
+  const { serviceName = "", includePoints = false, maxServices = 0, listsHeaps = false } = request;
   return {
     query: {
       range: period && { ...period, startMs: Math.max(grid.startMs, oldestMs) },
@@ -79,6 +78,8 @@ export function planReview(frontend: QueryFrontend, request: ChangesRequest, cal
       serviceName,
       includePoints,
       maxServices,
+      listsHeaps,
+      oldestMs,
     },
   };
 }

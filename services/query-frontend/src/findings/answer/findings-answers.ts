@@ -30,7 +30,7 @@ export function review({ usage, options, known, ownCode, format }: ReviewTask, l
       (byService.get(serviceName) ?? []).filter((entry) => entry.profileTypeId === profileTypeId),
       ownCode,
     );
-  const { report, due, regressions } = reportChanges(
+  const { report, due, regressions, latestReleaseMs } = reportChanges(
     decodeUsage(usage).groups,
     { ...options, grid: usage.grid },
     recordsOf,
@@ -43,9 +43,7 @@ export function review({ usage, options, known, ownCode, format }: ReviewTask, l
     due: due.slice(0, MAX_DUE_CHECKS),
     dueCount: due.length,
     serviceCount: new Set(regressions.map(({ serviceName }) => serviceName)).size,
-    latestReleaseMs: report.services
-      .flatMap(({ releases }) => releases)
-      .reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
+    latestReleaseMs,
     regressions: changed.map(({ records, ...subject }) => ({
       ...subject,
       records: records.map((record) => encodeRecord(subject, record)),
@@ -77,7 +75,7 @@ export function finishCheck(task: CheckTask): EncodedRecord {
     };
   }
   // This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers.
-  const options = { profileTypeId, prefixes, version: task.check.release?.version };
+  const options = { profileTypeId, prefixes, version: (task.check.release ?? task.check.drift)?.version };
   const { finding = NO_SAMPLES } = compareStatistics(decodeComparison(task.inputs), options).overall;
   return encodeRecord(task, { ...task.check, finding, ownCode, symbols, isIncomplete });
 }
@@ -96,12 +94,13 @@ function withTheirChecks(known: ReviewTask["known"], ownCode: string): CheckReco
 function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckRecord): EncodedRecord {
   const isRegression = record.type === "regression";
   const id = `${isRegression ? "regression " : ""}${record.key} ${record.timeMs}`;
-  const symbols = record.type === "scan" ? undefined : (isRegression ? record.check : record).symbols;
+  const symbols = isRegression ? record.check.symbols : "finding" in record ? record.symbols : undefined;
   return {
     serviceName,
     profileTypeId,
     id,
-    isRegression,
+    // A lineage cannot be computed again either, so it is kept as a regression is.
+    isRegression: isRegression || record.type === "lineage",
     symbols,
     ...extentOf(record),
     json: JSON.stringify(record),
@@ -110,6 +109,7 @@ function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckReco
 
 function extentOf(record: CheckRecord): { startMs: number; endMs: number } {
   if (record.type === "scan") return { startMs: record.coveredFromMs, endMs: record.side.end };
+  if (record.type === "lineage") return { startMs: record.links[0]!.a.start, endMs: record.timeMs };
   const { a, b } = record.type === "regression" ? record.check : record;
   return { startMs: a.start, endMs: b.end };
 }

@@ -6,6 +6,7 @@ import { shareOf } from "@hearth/tenancy";
 
 import type { EncodedLabelSets } from "./answer/label-sets-answer.ts";
 import { LABEL_SECTIONS } from "../../execute/planned-blocks.ts";
+import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
@@ -29,7 +30,7 @@ export async function fetchLabelNames(
 export async function fetchLabelValues(
   frontend: QueryFrontend,
   { name, ...query }: LabelScope & { readonly name: string },
-  call: QueryCall,
+  call: MergeCall,
 ): Promise<string[]> {
   const scope = { tenants: call.tenants, ...query, sections: LABEL_SECTIONS };
   return frontend.executor.labels(scope, { case: "labelValues", value: { name } }, call);

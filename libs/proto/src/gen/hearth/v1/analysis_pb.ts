@@ -1044,7 +1044,8 @@ export const GroupTotalSchema: GenMessage<GroupTotal> = /*@__PURE__*/
  */
 export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
   /**
-   * Defaults to every type of CPU time. Each service is then listed once.
+   * By default, each service is listed once for its CPU time. It is listed again for the live heap,
+   * goroutines, lock waits or wall time if that type has a regression, with only those events.
    *
    * @generated from field: string profile_type_id = 1;
    */

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/findings.proto.
  */
 export const file_hearth_v1_findings: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSKSAwoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCBITCgtjb21taXRzX3VybBgPIAEoCSJHChFDb21wYXJlZFNlbGVjdGlvbhIWCg5sYWJlbF9zZWxlY3RvchgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMi6wEKBUNhdXNlEhUKDWZ1bmN0aW9uX25hbWUYASABKAkSDgoGY2FsbGVlGAIgASgJEgwKBGZpbGUYAyABKAkSDAoEbGluZRgEIAEoDRIOCgZjaGFuZ2UYBSABKAESEgoKY2hhbmdlX2xvdxgGIAEoARITCgtjaGFuZ2VfaGlnaBgHIAEoARIrCgxyZWFjaGVkX2Zyb20YCCABKAsyFS5oZWFydGgudjEuU291cmNlTGluZRIjCgdsaWJyYXJ5GAkgASgLMhIuaGVhcnRoLnYxLkxpYnJhcnkSFAoMaXNfY29sbGVjdG9yGAogASgIIj8KClNvdXJjZUxpbmUSFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIMCgRmaWxlGAIgASgJEgwKBGxpbmUYAyABKA0iQQoHTGlicmFyeRIMCgRuYW1lGAEgASgJEhMKC29sZF92ZXJzaW9uGAIgASgJEhMKC25ld192ZXJzaW9uGAMgASgJInkKB1JlbGVhc2USDQoFbGFiZWwYASABKAkSDwoHdmVyc2lvbhgCIAEoCRIYChBwcmV2aW91c192ZXJzaW9uGAMgASgJEg8KB3RpbWVfbXMYBCABKAESIwoHZmluZGluZxgFIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nIhUKE0xpc3RGaW5kaW5nc1JlcXVlc3QiQwoUTGlzdEZpbmRpbmdzUmVzcG9uc2USKwoIZmluZGluZ3MYASADKAsyGS5oZWFydGgudjEuU2VydmljZUZpbmRpbmciqgEKDlNlcnZpY2VGaW5kaW5nEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSDwoHdGltZV9tcxgDIAEoARIjCgdyZWxlYXNlGAQgASgLMhIuaGVhcnRoLnYxLlJlbGVhc2USIwoHZmluZGluZxgFIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEg4KBmVuZF9tcxgGIAEoASJGChZSZWZyZXNoRmluZGluZ3NSZXF1ZXN0EhgKEHByb2ZpbGVfdHlwZV9pZHMYASADKAkSEgoKbWF4X2FnZV9tcxgCIAEoDSJiChdSZWZyZXNoRmluZGluZ3NSZXNwb25zZRIYChBjb21wbGV0ZWRfY2hlY2tzGAEgASgNEhYKDnBlbmRpbmdfY2hlY2tzGAIgASgNEhUKDWZhaWxlZF9jaGVja3MYAyABKA1iBnByb3RvMw");
+  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSL4AwoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCBITCgtjb21taXRzX3VybBgPIAEoCRIeChZvdGhlcl9wcm9maWxlX3R5cGVfaWRzGBUgAygJEh8KBWRyaWZ0GBYgASgLMhAuaGVhcnRoLnYxLkRyaWZ0EiMKCWFsbG9jYXRvchgXIAEoCzIQLmhlYXJ0aC52MS5DYXVzZSJGCgVEcmlmdBIVCg1zaW5jZV92ZXJzaW9uGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSFQoNcmVsZWFzZV9jb3VudBgDIAEoDSJHChFDb21wYXJlZFNlbGVjdGlvbhIWCg5sYWJlbF9zZWxlY3RvchgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMi6wEKBUNhdXNlEhUKDWZ1bmN0aW9uX25hbWUYASABKAkSDgoGY2FsbGVlGAIgASgJEgwKBGZpbGUYAyABKAkSDAoEbGluZRgEIAEoDRIOCgZjaGFuZ2UYBSABKAESEgoKY2hhbmdlX2xvdxgGIAEoARITCgtjaGFuZ2VfaGlnaBgHIAEoARIrCgxyZWFjaGVkX2Zyb20YCCABKAsyFS5oZWFydGgudjEuU291cmNlTGluZRIjCgdsaWJyYXJ5GAkgASgLMhIuaGVhcnRoLnYxLkxpYnJhcnkSFAoMaXNfY29sbGVjdG9yGAogASgIIj8KClNvdXJjZUxpbmUSFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIMCgRmaWxlGAIgASgJEgwKBGxpbmUYAyABKA0iQQoHTGlicmFyeRIMCgRuYW1lGAEgASgJEhMKC29sZF92ZXJzaW9uGAIgASgJEhMKC25ld192ZXJzaW9uGAMgASgJInkKB1JlbGVhc2USDQoFbGFiZWwYASABKAkSDwoHdmVyc2lvbhgCIAEoCRIYChBwcmV2aW91c192ZXJzaW9uGAMgASgJEg8KB3RpbWVfbXMYBCABKAESIwoHZmluZGluZxgFIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nIhUKE0xpc3RGaW5kaW5nc1JlcXVlc3QiQwoUTGlzdEZpbmRpbmdzUmVzcG9uc2USKwoIZmluZGluZ3MYASADKAsyGS5oZWFydGgudjEuU2VydmljZUZpbmRpbmciqgEKDlNlcnZpY2VGaW5kaW5nEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSDwoHdGltZV9tcxgDIAEoARIjCgdyZWxlYXNlGAQgASgLMhIuaGVhcnRoLnYxLlJlbGVhc2USIwoHZmluZGluZxgFIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEg4KBmVuZF9tcxgGIAEoASJGChZSZWZyZXNoRmluZGluZ3NSZXF1ZXN0EhgKEHByb2ZpbGVfdHlwZV9pZHMYASADKAkSEgoKbWF4X2FnZV9tcxgCIAEoDSJiChdSZWZyZXNoRmluZGluZ3NSZXNwb25zZRIYChBjb21wbGV0ZWRfY2hlY2tzGAEgASgNEhYKDnBlbmRpbmdfY2hlY2tzGAIgASgNEhUKDWZhaWxlZF9jaGVja3MYAyABKA1iBnByb3RvMw");
 
 /**
  * The result of comparing two sets of profiles per function, with the load taken out. See
@@ -131,6 +131,29 @@ export type Finding = Message<"hearth.v1.Finding"> & {
    * @generated from field: string commits_url = 15;
    */
   commitsUrl: string;
+
+  /**
+   * The other profile types that show the same cause. Their findings are not listed separately,
+   * unless the request names their type.
+   *
+   * @generated from field: repeated string other_profile_type_ids = 21;
+   */
+  otherProfileTypeIds: string[];
+
+  /**
+   * Set if the cost built up over several releases, none of which is responsible by itself.
+   *
+   * @generated from field: hearth.v1.Drift drift = 22;
+   */
+  drift?: Drift | undefined;
+
+  /**
+   * If the garbage collector is a cause, the function that allocates more, if one stands out.
+   * Its `change` is a fraction of the bytes that were allocated before.
+   *
+   * @generated from field: hearth.v1.Cause allocator = 23;
+   */
+  allocator?: Cause | undefined;
 };
 
 /**
@@ -139,6 +162,37 @@ export type Finding = Message<"hearth.v1.Finding"> & {
  */
 export const FindingSchema: GenMessage<Finding> = /*@__PURE__*/
   messageDesc(file_hearth_v1_findings, 0);
+
+/**
+ * @generated from message hearth.v1.Drift
+ */
+export type Drift = Message<"hearth.v1.Drift"> & {
+  /**
+   * The versions of the sides `a` and `b`.
+   *
+   * @generated from field: string since_version = 1;
+   */
+  sinceVersion: string;
+
+  /**
+   * @generated from field: string version = 2;
+   */
+  version: string;
+
+  /**
+   * The number of releases after `since_version`, up to and including `version`.
+   *
+   * @generated from field: uint32 release_count = 3;
+   */
+  releaseCount: number;
+};
+
+/**
+ * Describes the message hearth.v1.Drift.
+ * Use `create(DriftSchema)` to create a new message.
+ */
+export const DriftSchema: GenMessage<Drift> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 1);
 
 /**
  * @generated from message hearth.v1.ComparedSelection
@@ -165,7 +219,7 @@ export type ComparedSelection = Message<"hearth.v1.ComparedSelection"> & {
  * Use `create(ComparedSelectionSchema)` to create a new message.
  */
 export const ComparedSelectionSchema: GenMessage<ComparedSelection> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 1);
+  messageDesc(file_hearth_v1_findings, 2);
 
 /**
  * @generated from message hearth.v1.Cause
@@ -241,7 +295,7 @@ export type Cause = Message<"hearth.v1.Cause"> & {
  * Use `create(CauseSchema)` to create a new message.
  */
 export const CauseSchema: GenMessage<Cause> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 2);
+  messageDesc(file_hearth_v1_findings, 3);
 
 /**
  * @generated from message hearth.v1.SourceLine
@@ -270,7 +324,7 @@ export type SourceLine = Message<"hearth.v1.SourceLine"> & {
  * Use `create(SourceLineSchema)` to create a new message.
  */
 export const SourceLineSchema: GenMessage<SourceLine> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 3);
+  messageDesc(file_hearth_v1_findings, 4);
 
 /**
  * @generated from message hearth.v1.Library
@@ -299,7 +353,7 @@ export type Library = Message<"hearth.v1.Library"> & {
  * Use `create(LibrarySchema)` to create a new message.
  */
 export const LibrarySchema: GenMessage<Library> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 4);
+  messageDesc(file_hearth_v1_findings, 5);
 
 /**
  * @generated from message hearth.v1.Release
@@ -340,7 +394,7 @@ export type Release = Message<"hearth.v1.Release"> & {
  * Use `create(ReleaseSchema)` to create a new message.
  */
 export const ReleaseSchema: GenMessage<Release> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 5);
+  messageDesc(file_hearth_v1_findings, 6);
 
 /**
  * @generated from message hearth.v1.ListFindingsRequest
@@ -353,7 +407,7 @@ export type ListFindingsRequest = Message<"hearth.v1.ListFindingsRequest"> & {
  * Use `create(ListFindingsRequestSchema)` to create a new message.
  */
 export const ListFindingsRequestSchema: GenMessage<ListFindingsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 6);
+  messageDesc(file_hearth_v1_findings, 7);
 
 /**
  * @generated from message hearth.v1.ListFindingsResponse
@@ -372,7 +426,7 @@ export type ListFindingsResponse = Message<"hearth.v1.ListFindingsResponse"> & {
  * Use `create(ListFindingsResponseSchema)` to create a new message.
  */
 export const ListFindingsResponseSchema: GenMessage<ListFindingsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 7);
+  messageDesc(file_hearth_v1_findings, 8);
 
 /**
  * A stored finding with the verdict "slower" or "leak".
@@ -422,14 +476,14 @@ export type ServiceFinding = Message<"hearth.v1.ServiceFinding"> & {
  * Use `create(ServiceFindingSchema)` to create a new message.
  */
 export const ServiceFindingSchema: GenMessage<ServiceFinding> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 8);
+  messageDesc(file_hearth_v1_findings, 9);
 
 /**
  * @generated from message hearth.v1.RefreshFindingsRequest
  */
 export type RefreshFindingsRequest = Message<"hearth.v1.RefreshFindingsRequest"> & {
   /**
-   * Defaults to every type of CPU time, and the live heap.
+   * Defaults to the same types as in `ListChanges`.
    *
    * @generated from field: repeated string profile_type_ids = 1;
    */
@@ -450,7 +504,7 @@ export type RefreshFindingsRequest = Message<"hearth.v1.RefreshFindingsRequest">
  * Use `create(RefreshFindingsRequestSchema)` to create a new message.
  */
 export const RefreshFindingsRequestSchema: GenMessage<RefreshFindingsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 9);
+  messageDesc(file_hearth_v1_findings, 10);
 
 /**
  * @generated from message hearth.v1.RefreshFindingsResponse
@@ -482,5 +536,5 @@ export type RefreshFindingsResponse = Message<"hearth.v1.RefreshFindingsResponse
  * Use `create(RefreshFindingsResponseSchema)` to create a new message.
  */
 export const RefreshFindingsResponseSchema: GenMessage<RefreshFindingsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 10);
+  messageDesc(file_hearth_v1_findings, 11);
 

@@ -1,0 +1,23 @@
+/*
+ * The garbage collector is rarely to blame for its own work. If it is a cause of a finding, the
+ * allocations of the same two sides show which function produces the garbage.
+ */
+import type { Finding } from "./regressions/finding.ts";
+import { inBackticks } from "./verdicts.ts";
+
+/** Matches the IDs of the profile types that measure allocated bytes. */
+export const ALLOCATION_TYPES = "[^:]*:alloc_(space|size|in_new_tlab_bytes):bytes:.*";
+
+export function blamesCollector({ verdict, causes }: Finding): boolean {
+  return verdict === "slower" && causes.some(({ isCollector }) => isCollector);
+}
+
+/** Adds the function that allocates more to a finding, if one stands out in `allocations`. */
+export function withAllocator(finding: Finding, allocations: Finding): Finding {
+  const [allocator] = allocations.causes;
+  if (allocations.verdict !== "slower" || !allocator) return finding;
+  const sentence =
+    `${inBackticks(allocator.functionName)} allocates more, which adds about ` +
+    `${Math.round(100 * allocator.change)}% to the bytes that the same work allocates.`;
+  return { ...finding, allocator, summary: `${finding.summary} ${sentence}` };
+}

@@ -1,0 +1,92 @@
+/*
+ * Each profile type is checked by itself, so one mistake can yield several findings: more CPU time
+ * is also more wall time, and leaked goroutines hold memory. The reader gets the most telling one.
+ */
+import { sum } from "@hearth/analysis/statistics";
+
+import type { CheckedFinding, Release } from "../changes/change-report.ts";
+import { CHECKED_KINDS, CPU_TIME, GOROUTINES, HEAP, isWaiting, kindOf, LOCKS } from "../checked-types.ts";
+import type { FindingCause } from "../regressions/finding.ts";
+import { inBackticks } from "../verdicts.ts";
+import type { Subject } from "./check.ts";
+import { HOUR_MS } from "./service-history.ts";
+
+export interface ShownRegression extends Subject {
+  readonly timeMs: number;
+  readonly release?: Release;
+  readonly finding: CheckedFinding;
+  readonly isOver: boolean;
+}
+
+/** A larger rise of CPU time remains the finding, so that it raises its alert. */
+const MAX_SIDE_EFFECT = 0.1;
+const GO_LOCK = /^sync\.\(\*(?:RW)?Mutex\)\.R?Lock$/u;
+
+/**
+ * Maps the findings that are to be shown to their final form, which mentions the other types that
+ * show the same cause. The findings of those other types are not in the map.
+ */
+export function mergeByCause(all: readonly ShownRegression[]): Map<CheckedFinding, CheckedFinding> {
+  const merged = new Map<CheckedFinding, CheckedFinding>();
+  const rank = ({ profileTypeId }: Subject): number => CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
+  for (const own of Map.groupBy(all, ({ serviceName }) => serviceName).values()) {
+    const groups = new Map<ShownRegression, ShownRegression[]>();
+    const placeOf = (each: ShownRegression): number =>
+      own.some((other) => isSideEffectOf(each, other)) ? CHECKED_KINDS.length : rank(each);
+    for (const next of own.toSorted((a, b) => placeOf(a) - placeOf(b))) {
+      const main = [...groups.keys()].find((each) => isEchoOf(each, next));
+      if (main) groups.get(main)!.push(next);
+      else groups.set(next, []);
+    }
+    for (const [{ finding }, echoes] of groups) merged.set(finding, mentioning(finding, echoes));
+  }
+  return merged;
+}
+
+/** A call that blocks also takes a little CPU time, which says less about it than the wait does. */
+function isSideEffectOf(cpu: ShownRegression, wait: ShownRegression): boolean {
+  const { change } = cpu.finding;
+  const isMinor = kindOf(cpu.profileTypeId) === CPU_TIME && change < MAX_SIDE_EFFECT;
+  return isMinor && isWaiting(wait.profileTypeId) && wait.finding.change > 2 * change && isEchoOf(wait, cpu);
+}
+
+function isEchoOf(main: ShownRegression, other: ShownRegression): boolean {
+  const [mainKind, otherKind] = [kindOf(main.profileTypeId), kindOf(other.profileTypeId)];
+  const isSameChange =
+    main.isOver === other.isOver &&
+    main.release?.version === other.release?.version &&
+    Math.abs(main.timeMs - other.timeMs) <= HOUR_MS;
+  if (!isSameChange || !mainKind || !otherKind || mainKind === otherKind) return false;
+  // A goroutine holds memory that any function may have allocated, so the names need not agree.
+  if (mainKind === GOROUTINES && otherKind === HEAP) return true;
+  const names = new Set(main.finding.causes.flatMap(namesOf));
+  const { causes } = other.finding;
+  const shared = causes.filter(
+    (cause) =>
+      namesOf(cause).some((name) => names.has(name)) ||
+      // The collector has to scan whatever leaks.
+      (cause.isCollector && main.finding.verdict === "leak") ||
+      // Go charges a lock's delay to its holder in one type, and to those who wait in the other.
+      (mainKind === LOCKS && GO_LOCK.test(cause.callee)),
+  );
+  return sum(shared.map(({ change }) => change)) > sum(causes.map(({ change }) => change)) / 2;
+}
+
+/** One type may name a function of a library, and another the own function that leads there. */
+function namesOf({ functionName, reachedFrom }: FindingCause): string[] {
+  return reachedFrom ? [functionName, reachedFrom.functionName] : [functionName];
+}
+
+function mentioning(finding: CheckedFinding, echoes: readonly ShownRegression[]): CheckedFinding {
+  if (echoes.length === 0) return finding;
+  const places = echoes.map(({ profileTypeId, finding: { causes } }) => {
+    const name = causes[0]?.functionName;
+    const isNamed = name === undefined || finding.causes.some(({ functionName }) => functionName === name);
+    return kindOf(profileTypeId)!.noun + (isNamed ? "" : ` (${inBackticks(name)})`);
+  });
+  return {
+    ...finding,
+    summary: `${finding.summary} It also shows in ${places.join(" and in ")}.`,
+    otherProfileTypeIds: echoes.map(({ profileTypeId }) => profileTypeId),
+  };
+}

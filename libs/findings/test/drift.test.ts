@@ -92,8 +92,8 @@ describe("drift", () => {
     const releases = new Releases().release(...DRIFT);
     releases.service.acceptedVersions.add("v4");
     expect(releases.lasting()).toEqual([]);
-    expect(releases.release(...[5, 6, 7, 8].map(after)).lasting()).toEqual(["v4 to v8 in 4"]);
+    expect(releases.release(...[6, 8, 10, 12, 14].map(after)).lasting()).toEqual(["v4 to v9 in 5"]);
     releases.service.acceptedVersions.clear();
-    expect(releases.lasting()).toEqual(["v0 to v8 in 8"]);
+    expect(releases.lasting()).toEqual(["v0 to v9 in 9"]);
   });
 });

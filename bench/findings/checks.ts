@@ -1,5 +1,5 @@
 /*
- * Lets a few hours pass quickly for three small fleets, and refreshes their findings every five
+ * Lets a few hours pass quickly for four small fleets, and refreshes their findings every five
  * minutes as the monitor does. Three things make them cost as much per service as a large fleet:
  *
  * - A busy server has blocks of 1,000 seconds, and about ten newer and smaller ones. Here, each
@@ -21,6 +21,8 @@ export interface CheckCosts {
   readonly perServiceAndRefresh: number;
   /** The added cost of the search for lasting changes and leaks. */
   readonly perServiceAndHour: number;
+  /** The same for a service without a version label, which is searched more often. */
+  readonly perUnversionedServiceAndHour: number;
   readonly perRelease: number;
 }
 
@@ -28,8 +30,8 @@ export const REFRESHES_PER_HOUR = 12;
 
 const PUSH_MS = 50_000;
 const PUSHES_PER_REFRESH = HOUR_MS / REFRESHES_PER_HOUR / PUSH_MS;
-/** Each push of each of the three fleets becomes a segment. */
-const LEVELS = "[{ maxblocks: 60, maxage: 100h }, { maxblocks: 1000, maxage: 100h }]";
+/** Each push of each of the four fleets becomes a segment. */
+const LEVELS = "[{ maxblocks: 80, maxage: 100h }, { maxblocks: 1000, maxage: 100h }]";
 const DEFAULT_CACHE_BYTES = 2 ** 28;
 const HISTORY_HOURS = 6;
 /** The refreshes begin earlier than the measurement, so that it does not include catching up. */
@@ -53,8 +55,9 @@ export async function measureChecks(
   const tally = (fleet: Fleet): Tally => ({ ...fleet, seconds: 0, checkCount: 0, quiet: [] });
   const small = tally({ tenant: "small", serviceCount: PROGRAM_COUNT, instanceCount });
   const large = tally({ tenant: "large", serviceCount, instanceCount });
+  const unversioned = tally({ ...large, tenant: "unversioned", isUnversioned: true });
   const releasing = tally({ ...small, tenant: "releasing", releaseMs: () => measuredMs - MINUTE_MS });
-  const fleets = [small, large, releasing];
+  const fleets = [small, large, unversioned, releasing];
   const cacheShare = fleets.reduce((sum, fleet) => sum + fleet.serviceCount, 0) / targetCount;
   await using server = await start(dir, startMs, cacheShare);
   for (let pushes = 1, nowMs = startMs; nowMs < measuredMs + MEASURED_HOURS * HOUR_MS; pushes++) {
@@ -76,19 +79,23 @@ export async function measureChecks(
   }
   for (const { tenant, serviceCount, seconds, checkCount } of fleets)
     console.log(`${tenant}: ${serviceCount} services, ${checkCount} checks, ${seconds.toFixed(2)} s`);
-  return costsOf(small, large, releasing);
+  return costsOf({ small, large, unversioned, releasing });
 }
 
 /** Takes the fixed cost from the small fleet, and the others from its differences to the rest. */
-function costsOf(small: Tally, large: Tally, releasing: Tally): CheckCosts {
+function costsOf(fleets: Record<"small" | "large" | "unversioned" | "releasing", Tally>): CheckCosts {
+  const { small, large, unversioned, releasing } = fleets;
   const meanQuiet = ({ quiet }: Tally): number => quiet.reduce((sum, each) => sum + each, 0) / quiet.length;
   const moreServices = large.serviceCount - small.serviceCount;
   const perServiceAndRefresh = (meanQuiet(large) - meanQuiet(small)) / moreServices;
   const perHour = (large.seconds - small.seconds) / moreServices / MEASURED_HOURS;
+  const perServiceAndHour = perHour - REFRESHES_PER_HOUR * perServiceAndRefresh;
+  const withoutLabel = (unversioned.seconds - large.seconds) / large.serviceCount / MEASURED_HOURS;
   return {
     perRefresh: meanQuiet(small) - small.serviceCount * perServiceAndRefresh,
     perServiceAndRefresh,
-    perServiceAndHour: perHour - REFRESHES_PER_HOUR * perServiceAndRefresh,
+    perServiceAndHour,
+    perUnversionedServiceAndHour: perServiceAndHour + withoutLabel,
     perRelease: (releasing.seconds - small.seconds) / releasing.serviceCount,
   };
 }

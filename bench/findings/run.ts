@@ -3,13 +3,13 @@
  * day:
  *
  *   npm run bench -- findings [--only cost|store|page] [--services 16] [--instances 1]
- *     [--page-services 200] [--baseline PROGRAM]
+ *     [--ingest SECONDS] [--page-services 200] [--baseline PROGRAM]
  *
  * `cost` ingests the profiles of 500 services for three minutes. It measures the background checks
- * with `--services` services, and extrapolates them. `store` looks for stalls with a full store of
- * findings. `page` times the start page and the top
- * functions of `--page-services` services. `--baseline` names another `hearth` command, whose start
- * page is timed on a copy of the data.
+ * with `--services` services, and extrapolates them. `--ingest` gives the cost of ingest per hour
+ * from an earlier run, and skips that part. `store` looks for stalls with a full store of findings.
+ * `page` times the start page and the top functions of `--page-services` services. `--baseline`
+ * names another `hearth` command, whose start page is timed on a copy of the data.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -25,6 +25,7 @@ const { values } = parseArgs({
     only: { type: "string" },
     services: { type: "string", default: "16" },
     instances: { type: "string", default: "1" },
+    ingest: { type: "string" },
     "page-services": { type: "string", default: "200" },
     baseline: { type: "string" },
   },
@@ -51,25 +52,37 @@ try {
 
 async function measureCost(): Promise<void> {
   const instanceCount = Number(values.instances);
-  const ingest = await measureIngest(join(folder.path, "ingest"), {
-    serviceCount: FLEET_SIZE,
-    instanceCount,
-  });
+  const ingest =
+    Number(values.ingest) ||
+    (await measureIngest(join(folder.path, "ingest"), {
+      serviceCount: FLEET_SIZE,
+      instanceCount,
+    }));
   console.log(`ingesting ${FLEET_SIZE} services takes ${ingest.toFixed(0)} s of CPU time per hour`);
   const costs = await measureChecks(join(folder.path, "checks"), {
     serviceCount: Number(values.services),
     instanceCount,
     targetCount: FLEET_SIZE,
   });
-  const parts: [name: string, seconds: number, timesPerHour: number][] = [
-    ["per refresh", costs.perRefresh, REFRESHES_PER_HOUR],
-    ["per service and refresh", costs.perServiceAndRefresh, FLEET_SIZE * REFRESHES_PER_HOUR],
-    ["lasting changes and leaks, per service and hour", costs.perServiceAndHour, FLEET_SIZE],
-    ["per release", costs.perRelease, FLEET_SIZE / 24],
-  ];
   const describe = (perHour: number): string =>
     `${perHour.toFixed(1)} s per hour, or ${((100 * perHour) / ingest).toFixed(1)}% of ingest`;
-  for (const [name, seconds, times] of parts)
-    console.log(`${name}: ${(1000 * seconds).toFixed(1)} ms, which makes ${describe(seconds * times)}`);
-  console.log(`all checks: ${describe(parts.reduce((sum, [, seconds, times]) => sum + seconds * times, 0))}`);
+  const part = (name: string, seconds: number, timesPerHour: number): number => {
+    console.log(
+      `${name}: ${(1000 * seconds).toFixed(1)} ms, which makes ${describe(seconds * timesPerHour)}`,
+    );
+    return seconds * timesPerHour;
+  };
+  const refreshes =
+    part("per refresh", costs.perRefresh, REFRESHES_PER_HOUR) +
+    part("per service and refresh", costs.perServiceAndRefresh, FLEET_SIZE * REFRESHES_PER_HOUR);
+  const versioned =
+    part("per release", costs.perRelease, FLEET_SIZE / 24) +
+    part("lasting changes and leaks, per service and hour", costs.perServiceAndHour, FLEET_SIZE);
+  const unversioned = part(
+    "the same without a version label",
+    costs.perUnversionedServiceAndHour,
+    FLEET_SIZE,
+  );
+  console.log(`all checks with version labels: ${describe(refreshes + versioned)}`);
+  console.log(`all checks without version labels: ${describe(refreshes + unversioned)}`);
 }

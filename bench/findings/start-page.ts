@@ -40,6 +40,9 @@ export async function measureStartPage(
   const seconds = await cpuOf(own, () => refresh({ url: own.url, tenant: fleet.tenant }));
   console.log(`the first refresh took ${seconds.toFixed(1)} s of CPU time`);
   await time("start page", loadStartPage);
+  await time("the findings of other types", (target, range) =>
+    post(target, "hearth.v1.AnalysisService/ListChanges", { ...range, skipChecks: true }),
+  );
   await time(
     "top functions",
     (target, range) => post(target, "hearth.v1.AnalysisService/ListTopFunctions", range),

@@ -206,6 +206,13 @@ describe("the list of services", () => {
     expect(rows).toMatchObject([{ findings: [found], events: [STEP] }]);
   });
 
+  it("keeps a finding among a row's events if other types only echo it", () => {
+    const event = { ...RELEASED, finding: { ...SLOWER, otherProfileTypeIds: [HEAP_ID] } };
+    const found = { serviceName: "shop", typeId: CPU_TYPE_ID, event };
+    const { rows } = withFindings(overviewOf({ shop: { events: [RELEASED, STEP] } }), [found]);
+    expect(rows).toMatchObject([{ findings: [], events: [event, STEP] }]);
+  });
+
   it("puts regressions first, then events, then services that moved against the others, then large ones", () => {
     const { rows } = overviewOf({
       little: {},

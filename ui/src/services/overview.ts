@@ -101,7 +101,13 @@ export function withFindings(
   });
   const completed = rows.map((row) => {
     const findings = byService.get(row.serviceName) ?? [];
-    return { ...row, findings, events: untoldEvents(row.events, row.typeId, findings) };
+    // A finding of the row's own type stays among its events, which decide its numbers and rank.
+    const own = findings.filter(({ typeId }) => typeId === row.typeId);
+    return {
+      ...row,
+      findings: findings.filter((each) => !own.includes(each)),
+      events: [...own.map(({ event }) => event), ...untoldEvents(row.events, row.typeId, findings)],
+    };
   });
   return {
     rows: [...completed, ...added],

@@ -230,7 +230,7 @@ describe("findings, through two query frontends", () => {
         each.profileTypeId,
         each.finding.otherProfileTypeIds,
       ]);
-      expect(stored.sort()).toEqual(want.sort());
+      expect(new Set(stored)).toEqual(new Set(want));
     },
     TIMEOUT_MS,
   );

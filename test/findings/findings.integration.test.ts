@@ -87,6 +87,41 @@ describe("findings, through two query frontends", () => {
     folder.remove();
   }, TIMEOUT_MS);
 
+  it(
+    "name the function that allocates if the garbage collector works harder",
+    async () => {
+      const collecting = (cost: number): Costs => ({ ...USUAL, "runtime.gcBgMarkWorker": cost });
+      await push("garbage", "shop", release(collecting(1000), collecting(6000)));
+      await push("garbage", "shop", release(USUAL, SLOW), { type: "allocations" });
+      expect((await changes("garbage")).services[0]!.events[0]!.finding).toMatchObject({
+        causes: [{ isCollector: true }],
+        allocator: { functionName: "main.price" },
+        summary: expect.stringContaining("garbage collection. `main.price` allocates more"),
+      });
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "mention a new runtime, and link to the commits",
+    async () => {
+      const repository = "https://github.com/acme/shop";
+      await push("builds", "shop", (minute, pod) => ({
+        ...release(USUAL, SLOW)(minute, pod),
+        labels: {
+          "process.runtime.version": minute < 30 ? "go1.25" : "go1.26",
+          service_repository: repository,
+          service_git_ref: minute < 30 ? "abc" : "def",
+        },
+      }));
+      expect((await changes("builds")).services[0]!.events[0]!.finding).toMatchObject({
+        summary: expect.stringContaining("The runtime changed from go1.25 to go1.26."),
+        commitsUrl: `${repository}/compare/abc...def`,
+      });
+    },
+    TIMEOUT_MS,
+  );
+
   it.each<[verdict: string, at: History["at"], isBlamed: boolean]>([
     ["slower", release(USUAL, scaled(SLOW, 0.6)), true],
     ["leak", LEAK, true],
@@ -213,7 +248,7 @@ describe("findings, through two query frontends", () => {
         push("types", "shop", release(USUAL, SLOW), { type: "wall" }),
         push("types", "shop", LEAK, { type: "goroutines" }),
         push("types", "shop", LEAK, { type: "heap" }),
-        push("types", "shop", release(USUAL, { ...USUAL, rank: 9000 }), { type: "locks" }),
+        push("types", "shop", release(USUAL, { ...USUAL, rank: 40_000 }), { type: "locks" }),
         push("types", "calm", release(USUAL, scaled(USUAL, 3)), { type: "locks" }),
       ]);
       const want = [

@@ -7,6 +7,7 @@ export const MINUTE_MS = 60_000;
 /** Describes one minute of one pod. */
 export interface PodMinute {
   readonly version?: string;
+  readonly labels?: Readonly<Record<string, string>>;
   /** The milliseconds of CPU time, or the kilobytes of heap, of each `;`-separated stack. */
   readonly costs: Readonly<Record<string, number>>;
 }
@@ -44,7 +45,7 @@ export async function pushHistory(tenant: Tenant, history: History): Promise<voi
   const series = [];
   for (let minute = fromMinute; minute < toMinute; minute++) {
     for (let pod = 0; pod < podCount; pod++) {
-      const { version, costs } = at(minute, pod);
+      const { version, costs, labels: others } = at(minute, pod);
       const profile = buildPprof({
         sampleTypes: [sample],
         periodType: period,
@@ -52,13 +53,9 @@ export async function pushHistory(tenant: Tenant, history: History): Promise<voi
         ...(buildId && { mapping: { filename: "shop", buildId, hasFunctions: true } }),
         timeNanos: BigInt(startMs + minute * MINUTE_MS) * 1_000_000n,
         samples: Object.entries(costs).map(([stack, cost]) => ({
-          stack: ["main", ...stack.split(";")]
+          stack: (stack.startsWith("runtime.") ? [stack] : ["main", ...stack.split(";")])
             .reverse()
-            .map((frame) =>
-              frame.startsWith("0x")
-                ? { name: "", address: Number(frame) }
-                : { name: `main.${frame}`, file: `/app/${frame}.go`, line: 7 },
-            ),
+            .map(frameOf),
           values: [Math.round(cost * unit)],
         })),
       });
@@ -67,6 +64,7 @@ export async function pushHistory(tenant: Tenant, history: History): Promise<voi
         service_name: service,
         pod: `pod-${pod}`,
         ...(version && { version }),
+        ...others,
       };
       series.push({
         labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
@@ -75,6 +73,12 @@ export async function pushHistory(tenant: Tenant, history: History): Promise<voi
     }
   }
   await tenant.call("push.v1.PusherService/Push", { series });
+}
+
+function frameOf(frame: string) {
+  if (frame.startsWith("0x")) return { name: "", address: Number(frame) };
+  if (frame.startsWith("runtime.")) return { name: frame, file: "/usr/local/go/src/runtime/mgc.go" };
+  return { name: `main.${frame}`, file: `/app/${frame}.go`, line: 7 };
 }
 
 /** Pushes 40 minutes up to now, in the middle of which version 2 becomes 30% slower. */

@@ -17,7 +17,7 @@ const MIN_WALL_FACTOR = 3;
 const MIN_LOCK_FACTOR = 8;
 
 /** Less waiting than this, in nanoseconds per second, holds nobody up. */
-const MIN_LOCK_LEVEL = 10e6;
+const MIN_LOCK_LEVEL = 1e6;
 
 /** The noise between identical runs, in logarithms. This is an assumption, not a measurement. */
 const LOCK_NOISE_FLOOR = 0.2;

@@ -1,49 +1,64 @@
-import type { ServiceChanges } from "@hearth/proto/hearth/v1";
+import type { ChangeEvent, ServiceChanges } from "@hearth/proto/hearth/v1";
 
-import type { Run } from "./plan.ts";
+import { hasDoubleLoad, type Run } from "./plan.ts";
 
 /** Two runs of a service, which are replayed as two of its versions. */
 export interface Case {
-  readonly kind: Run["kind"] | "steady-heap";
+  readonly kind: Run["kind"];
   readonly before: Run;
   readonly after: Run;
 }
 
 export interface Outcome {
   readonly kind: Case["kind"];
-  /** Whether an event blames the release. */
-  readonly isAlarm: boolean;
-  /** Whether such an event has the changed function as its first cause. */
+  readonly doublesLoad: boolean;
+  /** The profile types in which an event blames the release. Any of them is an alarm. */
+  readonly alarmTypes: readonly string[];
+  /** Whether the alarm of the type that was made worse has the changed function as first cause. */
   readonly namesFunction: boolean;
 }
 
 const MIN_FOUND_SHARE = 14 / 16;
-const MAX_ALARM_SHARE = 4 / 40;
+const MAX_ALARM_SHARE = 2 / 40;
 
-/** Pairs all unchanged runs with each other, and every other run with an unchanged one in turn. */
+/**
+ * Pairs all unchanged runs with each other, and every other run with an unchanged one at the usual
+ * load.
+ */
 export function planCases(runs: readonly Run[]): Case[] {
   const unchanged = runs.filter(({ kind }) => kind === "unchanged");
-  if (unchanged.length === 0) return [];
+  const usual = unchanged.filter((run) => !hasDoubleLoad(run));
+  if (usual.length === 0) return [];
   const changed = runs
     .filter(({ kind }) => kind !== "unchanged")
-    .map((after, index) => ({ kind: after.kind, before: unchanged[index % unchanged.length] as Run, after }));
+    .map((after, index) => ({ kind: after.kind, before: usual[index % usual.length] as Run, after }));
   const pairs = unchanged.flatMap((before, index) =>
     unchanged.slice(index + 1).map((after) => ({ kind: "unchanged" as const, before, after })),
   );
-  const steadyHeaps = runs.some(({ kind }) => kind === "leak")
-    ? pairs.map((pair) => ({ ...pair, kind: "steady-heap" as const }))
-    : [];
-  return [...changed, ...pairs, ...steadyHeaps];
+  return [...changed, ...pairs];
 }
 
-export function judge({ kind, after }: Case, { events }: Pick<ServiceChanges, "events">): Outcome {
-  const alarm = events.find(({ release }) => release !== undefined);
-  const named = alarm?.finding?.causes[0]?.functionName;
+/**
+ * @param listed - the entries of `ListChanges` for the case's service, one per profile type.
+ * @param profileType - the type in which the changed function has to be named.
+ */
+export function judge(
+  { kind, after }: Case,
+  listed: readonly ServiceChanges[],
+  profileType: string,
+): Outcome {
+  const own = listed.find(({ profileTypeId }) => profileTypeId === profileType);
+  const named = own && alarmOf(own)?.finding?.causes[0]?.functionName;
   return {
     kind,
-    isAlarm: alarm !== undefined,
+    doublesLoad: hasDoubleLoad(after),
+    alarmTypes: listed.filter((changes) => alarmOf(changes)).map(({ profileTypeId }) => profileTypeId),
     namesFunction: named !== undefined && shortName(named) === after.change?.functionName,
   };
+}
+
+export function alarmOf({ events }: ServiceChanges): ChangeEvent | undefined {
+  return events.find(({ release }) => release !== undefined);
 }
 
 /** Removes the package, class or file from the name of a function. */
@@ -51,26 +66,48 @@ export function shortName(functionName: string): string | undefined {
   return functionName.split(/[.:]/u).at(-1);
 }
 
-export function isRight({ kind, isAlarm, namesFunction }: Outcome): boolean {
-  return kind === "regression" || kind === "leak" ? namesFunction : !isAlarm;
+export function isRight(outcome: Outcome): boolean {
+  return outcome.kind === "regression" || outcome.kind === "leak" ? isFound(outcome) : !isAlarm(outcome);
 }
 
 export function summarize(outcomes: readonly Outcome[]): { lines: string[]; meetsGoals: boolean } {
-  const rate = (kind: Case["kind"], counts: "isAlarm" | "namesFunction") => {
-    const all = outcomes.filter((outcome) => outcome.kind === kind);
-    const count = all.filter((outcome) => outcome[counts]).length;
-    return { share: count / all.length, text: `${count} of ${all.length}` };
-  };
-  const found = rate("regression", "namesFunction");
-  const alarms = rate("unchanged", "isAlarm");
+  const {
+    regression = [],
+    unchanged = [],
+    mix = [],
+    leak = [],
+  } = Object.groupBy(outcomes, ({ kind }) => kind);
+  const doubled = unchanged.filter(({ doublesLoad }) => doublesLoad);
+  const found = rate(regression, isFound);
+  const alarms = rate(unchanged, isAlarm);
+  const byType = [...new Set(unchanged.flatMap(({ alarmTypes }) => alarmTypes))].map(
+    (type) => `  in ${type}: ${unchanged.filter(({ alarmTypes }) => alarmTypes.includes(type)).length}`,
+  );
   return {
     lines: [
       `Regressions with the right function first: ${found.text} (goal: at least 14 of 16)`,
-      `Alarms on pairs of unchanged runs:         ${alarms.text} (goal: at most 4 of 40)`,
-      `Alarms on shifts in the traffic mix:       ${rate("mix", "isAlarm").text}`,
-      `Leaks with the right function first:       ${rate("leak", "namesFunction").text}`,
-      `Alarms on the heaps of unchanged runs:     ${rate("steady-heap", "isAlarm").text}`,
+      `Alarms on pairs of unchanged runs:         ${alarms.text} (goal: at most 2 of 40)`,
+      `  on those in which the load doubles:      ${rate(doubled, isAlarm).text}`,
+      ...byType,
+      `Alarms on shifts in the traffic mix:       ${rate(mix, isAlarm).text}`,
+      `Leaks with the right function first:       ${rate(leak, isFound).text}`,
     ],
     meetsGoals: found.share >= MIN_FOUND_SHARE && alarms.share <= MAX_ALARM_SHARE,
   };
+}
+
+function rate(
+  all: readonly Outcome[],
+  counts: (outcome: Outcome) => boolean,
+): { share: number; text: string } {
+  const count = all.filter(counts).length;
+  return { share: count / all.length, text: `${count} of ${all.length}` };
+}
+
+function isAlarm({ alarmTypes }: Outcome): boolean {
+  return alarmTypes.length > 0;
+}
+
+function isFound({ namesFunction }: Outcome): boolean {
+  return namesFunction;
 }

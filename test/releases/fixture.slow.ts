@@ -36,8 +36,8 @@ afterAll(async () => {
 
 async function alarmsOf(history: History): Promise<ChangeEvent[]> {
   const target = { url: server.url, tenant: history.serviceName };
-  const { events } = await replay(target, history, NOW_MS, new AbortController().signal);
-  return events.filter(({ release }) => release !== undefined);
+  const listed = await replay(target, history, NOW_MS, new AbortController().signal);
+  return listed.flatMap(({ events }) => events).filter(({ release }) => release !== undefined);
 }
 
 function recordedHistory(name: string, before: string, after: string): History {

@@ -17,7 +17,7 @@ export class Traffic {
   readonly #periodMs: number;
   readonly #phase: number;
 
-  constructor(service: Service, run: Pick<Run, "seed" | "trafficFactors">, podIndex: number) {
+  constructor(service: Service, run: Pick<Run, "seed" | "trafficFactors" | "loadFactor">, podIndex: number) {
     this.#service = service;
     this.#endpoints = service.endpoints.flatMap((endpoint) =>
       Array.from({ length: endpoint.weight * (run.trafficFactors?.[endpoint.name] ?? 1) }, () => endpoint),
@@ -25,7 +25,7 @@ export class Traffic {
     const usualWeight = service.endpoints.reduce((sum, { weight }) => sum + weight, 0);
     // The instances of a run share the shape of the load, but get different requests.
     const shape = seededRandom(run.seed);
-    const level = 1 + SWING * (2 * shape.next() - 1);
+    const level = run.loadFactor ?? 1 + SWING * (2 * shape.next() - 1);
     this.#meanRate = (service.requestsPerSecond * level * this.#endpoints.length) / usualWeight;
     this.#periodMs = 60_000 + 120_000 * shape.next();
     this.#phase = shape.next();

@@ -13,6 +13,8 @@ export type SetName = (typeof SETS)[number];
 
 /** In a shift of the traffic mix, one endpoint gets this many times its usual requests. */
 const MIX_FACTOR = 4;
+/** The load of the first unchanged runs. Their pairs have an equal load, or a doubled one. */
+const LOAD_FACTORS = [1, 1, 2];
 
 export interface Run {
   readonly name: string;
@@ -23,6 +25,12 @@ export interface Run {
   readonly change?: Change;
   /** The factor by which each endpoint's traffic is multiplied, if it isn't 1. */
   readonly trafficFactors?: Readonly<Record<string, number>>;
+  /** If set, the mean rate of requests is exactly this multiple of the service's usual one. */
+  readonly loadFactor?: number | undefined;
+}
+
+export function hasDoubleLoad({ loadFactor }: Run): boolean {
+  return loadFactor === 2;
 }
 
 /** Lists the runs of one service, in the order in which they are recorded. */
@@ -35,6 +43,7 @@ export function planRuns(service: Service, set: SetName): Run[] {
   const unchanged = Array.from({ length: isTuning ? 3 : 5 }, (_, index) => ({
     name: `unchanged-${index + 1}`,
     kind: "unchanged" as const,
+    loadFactor: LOAD_FACTORS[index],
   }));
   const mixes = service.endpoints.slice(isTuning ? -1 : -2).map(({ name }) => ({
     name: `mix-${name}`,

@@ -50,6 +50,7 @@ export interface TimedClip {
 /** The history of a service in which version 2.0.0 replaces version 1.0.0. */
 export interface History {
   readonly serviceName: string;
+  /** The type to ask about. If it is empty, Hearth checks its default types. */
   readonly profileType: string;
   readonly before: readonly TimedClip[];
   readonly after: readonly TimedClip[];
@@ -68,7 +69,7 @@ export function looped(clips: readonly Clip[]): TimedClip[] {
   );
 }
 
-/** Spreads each pod's clips over a side. This is for heaps, where a loop would undo a leak. */
+/** Spreads each pod's clips over a side. This is for gauges, where a loop would undo a leak. */
 export function stretched(clips: readonly Clip[]): TimedClip[] {
   return byPod(clips).flatMap(({ own }) =>
     own.map((clip, index) => ({ clip, offsetMs: Math.floor((index * SIDE_MS) / own.length) })),
@@ -83,13 +84,13 @@ function byPod(clips: readonly Clip[]): { own: Clip[]; startMs: number; lengthMs
   });
 }
 
-/** Sends a history that ends shortly before `nowMs`, and returns what `ListChanges` says of it. */
+/** Sends a history that ends shortly before `nowMs`, and returns its entries in `ListChanges`. */
 export async function replay(
   target: Target,
   { serviceName, profileType, before, after }: History,
   nowMs: number,
   signal: AbortSignal,
-): Promise<ServiceChanges> {
+): Promise<ServiceChanges[]> {
   const end = nowMs - (nowMs % ALIGNMENT_MS);
   const start = end - 2 * SIDE_MS;
   const labels = (version: string): ReplayLabels => ({ service_name: serviceName, version });
@@ -98,17 +99,19 @@ export async function replay(
     ...after.map(({ clip, offsetMs }) => clip.request(start + SIDE_MS + offsetMs, labels("2.0.0"))),
   ];
   await postAll(target, requests, signal);
-  const { services } = await ask(
-    target,
-    {
-      method: "hearth.v1.AnalysisService/ListChanges",
-      request: { profileTypeId: profileType, labelSelector: `{service_name="${serviceName}"}`, start, end },
-      response: ListChangesResponseSchema,
-    },
-    signal,
-  );
-  if (services[0] === undefined) throw new Error(`ListChanges does not list ${serviceName}`);
-  return services[0];
+  const call = {
+    method: "hearth.v1.AnalysisService/ListChanges",
+    request: { profileTypeId: profileType, labelSelector: `{service_name="${serviceName}"}`, start, end },
+    response: ListChangesResponseSchema,
+  };
+  const list = async (): Promise<ServiceChanges[]> => {
+    const { services, pendingChecks } = await ask(target, call, signal);
+    // A check that has not run would pass for one that raised no alarm.
+    if (pendingChecks > 0) throw new BusyError(`${pendingChecks} checks of ${serviceName} have not run`);
+    if (services.length === 0) throw new Error(`ListChanges does not list ${serviceName}`);
+    return services;
+  };
+  return retry(list, RETRIES, { clock: systemClock, random: systemRandom }, signal);
 }
 
 export async function postAll(

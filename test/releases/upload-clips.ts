@@ -7,22 +7,36 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { decodePprof, isGzip } from "@hearth/formats/pprof";
+import { ProfileSchema } from "@hearth/proto/google/v1";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 import { ProtoWriter } from "@hearth/testing";
 
 import type { Upload } from "./recording.ts";
-import type { Clip, HttpRequest } from "./replay.ts";
+import { looped, stretched, type Clip, type HttpRequest, type TimedClip } from "./replay.ts";
 
 const NANOS_PER_MS = 1_000_000n;
 const PPROF_TIME_FIELD = 9;
+/** These types show a state, and not what happened in an interval. */
+const GAUGE_TYPES = new Set(["inuse_space", "goroutine"]);
 
 export interface UploadClip extends Clip {
-  readonly isHeap: boolean;
+  /** The sample types of a pprof profile. A JFR recording has none. */
+  readonly sampleTypes: readonly string[];
 }
 
-export function clipsOf(uploads: readonly Upload[]): Promise<UploadClip[]> {
-  return Promise.all(
-    uploads.map((upload) => (upload.url.startsWith("/ingest") ? ingestClip(upload) : pushClip(upload))),
+export async function clipsOf(uploads: readonly Upload[]): Promise<UploadClip[]> {
+  const clips = await Promise.all(
+    uploads.map(async (upload) =>
+      upload.url.startsWith("/ingest") ? ingestClip(upload) : pushClips(upload),
+    ),
+  );
+  return clips.flat();
+}
+
+/** Fills a side with each kind of profile separately, because their intervals can differ. */
+export function sideOf(clips: readonly UploadClip[]): TimedClip[] {
+  return [...Map.groupBy(clips, ({ sampleTypes }) => sampleTypes.join()).values()].flatMap((own) =>
+    own[0]?.sampleTypes.some((type) => GAUGE_TYPES.has(type)) ? stretched(own) : looped(own),
   );
 }
 
@@ -48,24 +62,23 @@ export function withTime(pprof: Uint8Array, timeMs: number): Uint8Array {
   return gzipSync(bytes, { level: 1 });
 }
 
-/** The SDK for Python uses the push API. */
-async function pushClip({ pod, bodyBase64 }: Upload): Promise<UploadClip> {
+/** The SDK for Python uses the push API, and sends its CPU and memory profiles together. */
+function pushClips({ pod, bodyBase64 }: Upload): UploadClip[] {
   const { series } = fromBinary(PushRequestSchema, uncompressed(Buffer.from(bodyBase64, "base64")));
-  const [sample, ...others] = series.flatMap(({ samples }) => samples);
-  if (sample === undefined || others.length > 0)
-    throw new Error(`a push of ${pod} does not hold exactly one profile`);
-  const pprof = uncompressed(sample.rawProfile);
-  const { timeNanos, durationNanos } = decodePprof(pprof);
-  const recordedLabels = Object.fromEntries(
-    series.flatMap(({ labels }) => labels.map(({ name, value }) => [name, value])),
+  return series.flatMap(({ labels: pairs, samples }) =>
+    samples.map(({ rawProfile }): UploadClip => {
+      const pprof = uncompressed(rawProfile);
+      const { timeNanos, durationNanos } = decodePprof(pprof);
+      const recordedLabels = Object.fromEntries(pairs.map(({ name, value }) => [name, value]));
+      return {
+        pod,
+        startMs: Number(timeNanos / NANOS_PER_MS),
+        durationMs: Number(durationNanos / NANOS_PER_MS),
+        sampleTypes: sampleTypesOf(pprof),
+        request: (timeMs, labels) => pushRequest({ ...recordedLabels, ...labels }, withTime(pprof, timeMs)),
+      };
+    }),
   );
-  return {
-    pod,
-    startMs: Number(timeNanos / NANOS_PER_MS),
-    durationMs: Number(durationNanos / NANOS_PER_MS),
-    isHeap: false,
-    request: (timeMs, labels) => pushRequest({ ...recordedLabels, ...labels }, withTime(pprof, timeMs)),
-  };
 }
 
 /** The other SDKs use `/ingest`. Node.js sends a bare profile, and Go and Java send a form. */
@@ -85,7 +98,7 @@ async function ingestClip({ pod, url, headers, bodyBase64 }: Upload): Promise<Up
     pod,
     startMs: toMs(from),
     durationMs,
-    isHeap: pprof !== undefined && Buffer.from(pprof).includes("inuse_space"),
+    sampleTypes: pprof === undefined ? [] : sampleTypesOf(pprof),
     request(timeMs, { service_name, version }) {
       const path = `/ingest?${new URLSearchParams({
         ...query,
@@ -98,6 +111,11 @@ async function ingestClip({ pod, url, headers, bodyBase64 }: Upload): Promise<Up
       return form ? { path, body: withProfile(form, profile) } : { path, headers, body: profile };
     },
   };
+}
+
+function sampleTypesOf(pprof: Uint8Array): string[] {
+  const { sampleType, stringTable } = fromBinary(ProfileSchema, pprof);
+  return sampleType.map(({ type }) => stringTable[Number(type)] ?? "");
 }
 
 function withProfile(form: FormData, profile: Uint8Array): FormData {

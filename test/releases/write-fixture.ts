@@ -27,9 +27,10 @@ for (const service of SERVICES) {
   // The first three runs are an unchanged one, a regression, and another unchanged one.
   for (const run of planRuns(service, "tuning").slice(0, 3)) {
     const clips = await clipsOf(readRecording(recordingPath(setDir, service, run)).uploads);
+    // Java's JFR recordings state no types, and hold the CPU time along with everything else.
     clipsByRun.set(
       run.name,
-      clips.filter(({ isHeap }) => !isHeap),
+      clips.filter(({ sampleTypes }) => sampleTypes.length === 0 || sampleTypes.includes("cpu")),
     );
   }
   fixture[service.name] = await readBack({ url, tenant: "fixture" }, service, clipsByRun, signal);

@@ -16,7 +16,7 @@ export const DJANGO: Service = {
   start: '"$INSTALLED/venv/bin/python" serve.py',
   sourceExtension: ".py",
   cpuProfileType: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
-  requestsPerSecond: 6,
+  requestsPerSecond: 3,
   warmUpRequests: 50,
   endpoints: [
     { name: "queue", weight: 2, request: (random) => ({ path: `/queues/${below(4, random)}` }) },

@@ -12,6 +12,7 @@ export const SPRING: Service = {
   build: [`javac -encoding UTF-8 -parameters -cp "$INSTALLED/lib/*" -d classes $(find src -name '*.java')`],
   start: [
     'env PYROSCOPE_APPLICATION_NAME=ledger PYROSCOPE_FORMAT=jfr PYROSCOPE_LABELS="pod=$POD"',
+    "PYROSCOPE_PROFILER_ALLOC=512k PYROSCOPE_PROFILER_LOCK=10ms",
     'java -Xmx512m -javaagent:"$INSTALLED/agent.jar" -cp "classes:$INSTALLED/lib/*"',
     'dev.larkbank.ledger.LedgerApplication --server.address=127.0.0.1 --server.port="$PORT"',
   ].join(" "),

@@ -17,5 +17,6 @@ pyroscope.configure(
     application_name="helpdesk",
     server_address=os.environ["PYROSCOPE_SERVER_ADDRESS"],
     tags={"pod": os.environ["POD"]},
+    mem_enabled=True,
 )
 waitress.serve(get_wsgi_application(), host="127.0.0.1", port=int(os.environ["PORT"]))

@@ -4,6 +4,7 @@ package main
 import (
 	"log"
 	"os"
+	"runtime"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -14,12 +15,18 @@ import (
 )
 
 func main() {
+	runtime.SetMutexProfileFraction(5)
+	runtime.SetBlockProfileRate(5)
 	_, err := pyroscope.Start(pyroscope.Config{
 		ApplicationName: "transit",
 		ServerAddress:   os.Getenv("PYROSCOPE_SERVER_ADDRESS"),
 		Tags:            map[string]string{"pod": os.Getenv("POD")},
 		UploadRate:      10 * time.Second,
-		ProfileTypes:    []pyroscope.ProfileType{pyroscope.ProfileCPU, pyroscope.ProfileInuseSpace},
+		ProfileTypes: append(pyroscope.DefaultProfileTypes,
+			pyroscope.ProfileGoroutines,
+			pyroscope.ProfileMutexCount, pyroscope.ProfileMutexDuration,
+			pyroscope.ProfileBlockCount, pyroscope.ProfileBlockDuration,
+		),
 	})
 	if err != nil {
 		log.Fatal(err)

@@ -21,12 +21,15 @@ interface Lines {
   readonly running: number;
 }
 
+/** Maps Go modules to their versions. Any other module has an arbitrary version. */
+type Modules = Readonly<Record<string, string>>;
+
 const MAX_FIRST_LINE = { own: 120, foreign: 900 };
 const MAX_FUNCTION_LINES = 24;
 const MAX_ADDED_LINES = 6;
 
-const FORMATS: Record<Language, (name: string, lines: Lines) => Frame> = {
-  go: (name, { running }) => ({ name, file: goFile(name), line: running }),
+const FORMATS: Record<Language, (name: string, lines: Lines, modules: Modules) => Frame> = {
+  go: (name, { running }, modules) => ({ name, file: goFile(name, modules), line: running }),
   java: (name, { running }) =>
     name.includes("/")
       ? { name, file: "", line: running }
@@ -45,12 +48,14 @@ export function isOwn(name: string): boolean {
 export class Build {
   readonly #language: Language;
   readonly #isEdited: boolean;
+  readonly #modules: Modules;
   readonly #frames = new Map<string, Frame>();
 
   /** @param options - `isEdited` moves the shop's functions down a few lines, as a release does. */
-  constructor(language: Language, { isEdited }: { isEdited: boolean }) {
+  constructor(language: Language, { isEdited, modules }: { isEdited: boolean; modules: Modules }) {
     this.#language = language;
     this.#isEdited = isEdited;
+    this.#modules = modules;
   }
 
   /** Returns the frames for the names of a stack trace, which are leaf first. */
@@ -58,7 +63,8 @@ export class Build {
     return names.map((name, depth) => {
       const callee = names[depth - 1] ?? "";
       const key = this.#language === "node" || this.#language === "rust" ? name : `${name}>${callee}`;
-      const frame = this.#frames.get(key) ?? FORMATS[this.#language](name, this.#linesOf(name, callee));
+      const frame =
+        this.#frames.get(key) ?? FORMATS[this.#language](name, this.#linesOf(name, callee), this.#modules);
       this.#frames.set(key, frame);
       return frame;
     });
@@ -74,14 +80,15 @@ export class Build {
 }
 
 /** A function lives in a file that is named after its receiver, or else after its package. */
-function goFile(name: string): string {
+function goFile(name: string, modules: Modules): string {
   const [, path = "", receiver] = /^((?:.*\/)?[^.]+)\.(?:\(\*(\w+)\))?/u.exec(name) ?? [];
   const file = `${(receiver ?? path.replace(/\/v\d+$/u, "").replace(/^.*\//u, "")).toLowerCase()}.go`;
   if (isOwn(name)) return `/src/${path}/${file}`;
   const [, module, major = "1", folder] =
     /^(github\.com\/[^/]+\/[^/]+(?:\/v(\d+))?|\w+\.[\w.]+\/[^/]+)(.*)$/u.exec(path) ?? [];
   if (module === undefined) return `/usr/local/go/src/${path}/${file}`;
-  return `/go/pkg/mod/${module}@v${major}.${Math.floor(20 * noise(module))}.0${folder}/${file}`;
+  const version = modules[module] ?? `${major}.${Math.floor(20 * noise(module))}.0`;
+  return `/go/pkg/mod/${module}@v${version}${folder}/${file}`;
 }
 
 function nodeFrame(text: string, { first }: Lines): Frame {

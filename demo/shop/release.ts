@@ -32,7 +32,11 @@ export class Release {
     this.isNew = version !== service.version;
     this.#service = service;
     this.#stacks = stacks;
-    this.#build = new Build(service.language, { isEdited: this.isNew });
+    const { language, upgrade } = service;
+    this.#build = new Build(language, {
+      isEdited: this.isNew && !upgrade,
+      modules: upgrade ? { [upgrade.module]: this.isNew ? upgrade.to : upgrade.from } : {},
+    });
   }
 
   /** Returns the samples of a pod's `index`th profile. */

@@ -17,6 +17,8 @@ export interface Service {
    * entry keep the old release.
    */
   readonly rollout?: { readonly version: string; readonly minutes: readonly number[] };
+  /** The Go module that the new release upgrades. The shop's own code then stays as it was. */
+  readonly upgrade?: { readonly module: string; readonly from: string; readonly to: string };
   /** A factor that applies to this service on top of the daily load curve. */
   readonly loadAt?: (minute: number) => number;
   /**
@@ -110,7 +112,16 @@ export const SERVICES: readonly Service[] = [
     rollout: { version: "5.5.0", minutes: [-152, -150] },
     leak: { name: "shop/payments/internal/idempotency.(*Keys).Remember", perHour: 0.6 },
   },
-  { name: "ledger", language: "go", namespace: "money", cores: 0.45, version: "1.6.0" },
+  {
+    name: "ledger",
+    language: "go",
+    namespace: "money",
+    cores: 0.45,
+    version: "1.6.0",
+    // Release 1.6.1 only upgrades a library, which now searches a list for each amount it formats.
+    rollout: { version: "1.6.1", minutes: [-92, -90] },
+    upgrade: { module: "github.com/tallyworks/money", from: "1.8.2", to: "1.9.0" },
+  },
 ];
 
 /** A cosine wave that peaks at minute 0. */

@@ -15,8 +15,9 @@ import { choose, paramOf, press, pushOneCore } from "./page-actions.ts";
 browserTest("the changed service comes first, and its sentence opens the comparison", async (ui) => {
   const page = await ui.open("");
   expect(await page.innerText("h1")).toMatch(/^11 services use [\d.]+ cores$/u);
-  expect((await page.locator("tbody .column-name a").allInnerTexts()).slice(0, 2).sort()).toEqual([
+  expect((await page.locator("tbody .column-name a").allInnerTexts()).slice(0, 3).sort()).toEqual([
     "checkout",
+    "ledger",
     "payments",
   ]);
   expect(await page.innerText("tr:has-text('notifications')")).toMatch(
@@ -50,6 +51,7 @@ browserTest("the changed service stays first while all others decline in the eve
   expect(await page.innerText(".page-head")).toMatch(/Most services use \d+% less/u);
   expect(await page.locator("tr:has(.event) .column-name a").allInnerTexts()).toEqual([
     "checkout",
+    "ledger",
     "storefront",
     "search",
     "notifications",

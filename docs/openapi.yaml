@@ -2260,6 +2260,97 @@ paths:
           $ref: "#/components/responses/Forbidden"
         default:
           $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/AcceptRelease:
+    post:
+      operationId: AnalysisService_AcceptRelease
+      tags:
+        - hearth.v1.AnalysisService
+      summary: AcceptRelease
+      description: Accepts what a release costs, which resolves its alerts and makes it the baseline for
+        drift. Accepting it again replaces the note.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.AcceptReleaseRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.AcceptReleaseResponse"
+            application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        default:
+          $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/UndoAcceptance:
+    post:
+      operationId: AnalysisService_UndoAcceptance
+      tags:
+        - hearth.v1.AnalysisService
+      summary: UndoAcceptance
+      description: Removes the acceptance of a release, if it has one.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.UndoAcceptanceRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.UndoAcceptanceResponse"
+            application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        default:
+          $ref: "#/components/responses/Error"
+  /hearth.v1.AnalysisService/ListAcceptances:
+    post:
+      operationId: AnalysisService_ListAcceptances
+      tags:
+        - hearth.v1.AnalysisService
+      summary: ListAcceptances
+      description: Returns the tenant's acceptances of the last 90 days. Older ones have expired.
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/hearth.v1.ListAcceptancesRequest"
+          application/proto: {}
+      responses:
+        "200":
+          description: The call succeeded.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.ListAcceptancesResponse"
+            application/proto: {}
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        default:
+          $ref: "#/components/responses/Error"
   /hearth.v1.BinariesService/ListUnsymbolizedBinaries:
     post:
       operationId: BinariesService_ListUnsymbolizedBinaries
@@ -4512,6 +4603,41 @@ components:
           type: integer
           minimum: 0
           description: Number of tombstones whose objects have already been removed.
+    hearth.v1.AcceptReleaseRequest:
+      type: object
+      properties:
+        serviceName:
+          type: string
+        version:
+          type: string
+          description: The release need not have arrived yet. Leave this empty for a service without a version
+            label.
+        note:
+          type: string
+          description: Says why the cost is acceptable, in at most 500 characters. It is required.
+    hearth.v1.AcceptReleaseResponse:
+      type: object
+      properties:
+        acceptance:
+          $ref: "#/components/schemas/hearth.v1.Acceptance"
+    hearth.v1.Acceptance:
+      type: object
+      description: Says that what a release costs is intended. It covers the release's regressions in all
+        profile types, and those without a release that began in this version before `accepted_ms`.
+      properties:
+        serviceName:
+          type: string
+        version:
+          type: string
+          description: Empty for a service without a version label.
+        note:
+          type: string
+        acceptedBy:
+          type: string
+          description: The name of a user, or of a token as in "token:deploy". Empty without authentication.
+        acceptedMs:
+          type: number
+          format: double
     hearth.v1.AnalysisGraph:
       type: object
       description: A call tree in columns, in depth-first order, with siblings sorted by name. Node 0 is
@@ -5135,6 +5261,13 @@ components:
           type: string
           description: The web page that lists the commits from A to B. Empty unless the labels of both sides
             name the same repository, and different revisions.
+        acceptance:
+          $ref: "#/components/schemas/hearth.v1.Acceptance"
+          description: Set if somebody has accepted this regression. It then causes no alert.
+            `CompareProfiles` sets neither this field nor `version`.
+        version:
+          type: string
+          description: For a regression, the version that side B ran. This is the version to accept.
         otherProfileTypeIds:
           type: array
           items:
@@ -5509,6 +5642,17 @@ components:
           items:
             $ref: "#/components/schemas/hearth.v1.LineCallee"
           description: The largest first.
+    hearth.v1.ListAcceptancesRequest:
+      type: object
+      properties: {}
+    hearth.v1.ListAcceptancesResponse:
+      type: object
+      properties:
+        acceptances:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.Acceptance"
+          description: The newest come first.
     hearth.v1.ListArrivalsRequest:
       type: object
       description: The fields of the request select `arrivals`. The rest of the response covers the whole
@@ -6084,6 +6228,19 @@ components:
           type: number
           format: double
           description: The usual time between two profiles of one series.
+    hearth.v1.RecentRelease:
+      type: object
+      properties:
+        release:
+          $ref: "#/components/schemas/hearth.v1.Release"
+          description: Its `finding` is that of the requested profile type, unless only another type has a
+            regression.
+        profileTypeId:
+          type: string
+          description: The profile type of the release's finding.
+        acceptance:
+          $ref: "#/components/schemas/hearth.v1.Acceptance"
+          description: Set if the release is accepted, whatever its verdict.
     hearth.v1.RefreshFindingsRequest:
       type: object
       properties:
@@ -6334,6 +6491,12 @@ components:
           description: The label that holds the service's version. Empty if it has none.
         profileTypeId:
           type: string
+        recentReleases:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.RecentRelease"
+          description: The last 20 releases, newest first, including earlier ones whose checks are still
+            stored. Set only if the request has a `service_name`.
     hearth.v1.ServiceFinding:
       type: object
       description: A stored finding with the verdict "slower" or "leak".
@@ -6388,6 +6551,16 @@ components:
         serviceCount:
           type: integer
           minimum: 0
+    hearth.v1.UndoAcceptanceRequest:
+      type: object
+      properties:
+        serviceName:
+          type: string
+        version:
+          type: string
+    hearth.v1.UndoAcceptanceResponse:
+      type: object
+      properties: {}
     hearth.v1.UnsymbolizedBinary:
       type: object
       properties:

@@ -38,6 +38,7 @@ export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
   diff: look("compare two sources, or a release with its predecessor", () => import("./commands/diff.ts")),
   open: look("show a file's flame graph in the browser", () => import("./commands/open.ts")),
   check: gate("fail a build if a benchmark got slower", () => import("./commands/check.ts")),
+  accept: gate("accept what a release costs, or undo that", () => import("./commands/accept.ts")),
   exec: record("profile a run of node, java or go test", () => import("./commands/exec/exec.ts")),
   record: record("fetch a profile from a pprof endpoint", () => import("./commands/record.ts")),
   upload: move("send profile files to the server", () => import("./commands/upload.ts")),

@@ -254,6 +254,21 @@ describe("a guarded server", () => {
     expect(server.process.logs).not.toMatch(/hearth_[\da-f]{8}/u);
   });
 
+  it("records who has accepted a release, and who has undone that", async () => {
+    const release = { serviceName: "cart", version: "2.0" };
+    const [accept, undo] = ["AcceptRelease", "UndoAcceptance"].map(
+      (name) => `/hearth.v1.AnalysisService/${name}`,
+    );
+    const { text } = await call(accept!, bearer("edit"), { ...release, note: "why" });
+    expect(JSON.parse(text)).toMatchObject({ acceptance: { acceptedBy: "token:edit" } });
+    await call(undo!, bearer("edit"), release);
+    const target = JSON.stringify('service="cart" version="2.0"');
+    for (const action of [accept, undo]) {
+      const line = `identity=token:edit address=127.0.0.1 tenants=${TENANT} action=${action} target=${target} outcome=success`;
+      await until(`the audit log has ${line}`, () => server.process.logs.includes(line));
+    }
+  });
+
   it(
     "records what it has understood, however a request is padded",
     async () => {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { Tenant } from "../deletion/deletion-client.ts";
 import { longPushTimeouts } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { startServer, type TestServer } from "../ui/harness/servers.ts";
@@ -123,6 +124,15 @@ describe("the MCP tools", () => {
       isError: true,
       text: expect.stringContaining(want),
     });
+  });
+
+  it("quotes the note of an accepted finding", async () => {
+    const tenant = new Tenant(server.url, "anonymous");
+    const release = { serviceName: "payments", version: "5.5.0" };
+    await tenant.call("hearth.v1.AnalysisService/AcceptRelease", { ...release, note: 'A "cache".' });
+    const { text } = await assistant.call("explain_service", { service: "payments", ...RANGE });
+    await tenant.call("hearth.v1.AnalysisService/UndoAcceptance", release);
+    expect(text).toMatch(/has kept growing.*\n"Accepted: A \\"cache\\"\."\n.*No other regression/su);
   });
 
   it("keeps hostile names short, quoted and printable", async () => {

@@ -61,6 +61,14 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     return () => frontend.call("hearth.v1.AnalysisService/ListFindings", {});
   },
   changes: { testedIn: "services/monitor/test/metric.test.ts" },
+  async acceptances({ frontend }, mark) {
+    await frontend.call("hearth.v1.AnalysisService/AcceptRelease", {
+      serviceName: "shop",
+      version: "2.0",
+      note: mark,
+    });
+    return () => frontend.call("hearth.v1.AnalysisService/ListAcceptances", {});
+  },
   checkClaims: { testedIn: "services/monitor/test/checks.test.ts" },
   damagedBlocks: { testedIn: "services/query-frontend/src/damage/forget-tenant.test.ts" },
   async settings({ frontend }, mark) {

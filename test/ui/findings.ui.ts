@@ -173,3 +173,32 @@ browserTest("long lists of changes leave each other in view, and gray out noise"
   expect(paramOf(page, "list")).toBe("all");
   expect(await page.locator(".function-rows .noise").first().innerText()).toMatch(/likely −[\d.]+ to \+/u);
 });
+
+browserTest("a finding is accepted with a note, and that is undone in the list of releases", async (ui) => {
+  const server = await ui.startServer();
+  await pushSmallServices(server.url, VERDICT_SERVICES.slice(0, 1));
+  const page = await ui.open("service?service=slower", { server });
+  await page.locator(".change-notice").getByRole("button", { name: "Accept…" }).click();
+  await page.getByLabel("Why").fill("It checks `every` <b>voucher");
+  await saveScreenshot(page, "service-accept");
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await page.keyboard.press("Enter");
+  await page.locator(".change-notice[data-tone=quiet]").waitFor();
+  await settle(page);
+  const note = "Accepted: It checks `every` <b>voucher";
+  expect(await page.innerText(".change-notice")).toContain(note);
+  expect(await page.innerText(".release")).toContain("accepted, +30%");
+  await saveScreenshot(page, "service-accepted");
+  expect(await accessibilityFindings(page)).toEqual([]);
+
+  await page.goto("");
+  await settle(page);
+  expect(await page.innerText("tbody")).toContain(note);
+  expect(await page.innerText(".page-head")).not.toContain("got slower");
+
+  // The list also has the releases from before the time range.
+  await page.goto("service?service=slower&from=now-5m");
+  await page.getByRole("region", { name: "Releases" }).getByRole("button", { name: "Undo…" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Undo" }).click();
+  await page.locator(".release").getByText("slower, +30%").waitFor();
+});

@@ -4,6 +4,7 @@ export {
   type CheckedFinding,
   type ComparedSelection,
   type MeasuredPeriod,
+  type RecentRelease,
   type Release,
   type ServiceChanges,
   type ServiceFinding,
@@ -20,6 +21,8 @@ export type {
   Side,
   Subject,
 } from "./checks/check.ts";
+export { markAccepted } from "./acceptances.ts";
+export { recentReleases } from "./recent-releases.ts";
 export { listFindings } from "./checks/list-findings.ts";
 export { finishScan, type ScanIntervals } from "./checks/scans.ts";
 export {
@@ -33,7 +36,7 @@ export {
   type Normalization,
 } from "./regressions/compare-profiles.ts";
 export { buildOf } from "./regressions/builds.ts";
-export type { Estimate, Finding, FindingCause } from "./regressions/finding.ts";
+export type { Acceptance, Estimate, Finding, FindingCause } from "./regressions/finding.ts";
 export {
   compareCells,
   MIN_SIDE_MS,

@@ -40,7 +40,7 @@ export const VERDICTS = {
 export type Verdict = keyof typeof VERDICTS;
 
 /** A finding, or undefined before the first check. The API has verdicts as plain strings. */
-type Judged = { readonly verdict: string } | undefined;
+type Judged = { readonly verdict: string; readonly acceptance?: object | undefined } | undefined;
 
 /** Looks up a finding's verdict. A missing one, or one from a newer server, means "cannot tell". */
 export function meaningOf(finding: Judged): Meaning {
@@ -50,6 +50,11 @@ export function meaningOf(finding: Judged): Meaning {
 
 export function isRegression(finding: Judged): boolean {
   return meaningOf(finding).code === "worse";
+}
+
+/** Returns whether the code got worse, and nobody has accepted that. */
+export function isOpen(finding: Judged): boolean {
+  return isRegression(finding) && !finding?.acceptance;
 }
 
 /** Returns whether the code got better or worse. Only then is it to be named as a cause. */

@@ -267,6 +267,7 @@ export const TENANT_FOLDERS = [
   "recording-rules",
   "rule-samples",
   "findings",
+  "acceptances",
   "check-claims",
   "ad-hoc",
 ] as const;
@@ -293,8 +294,9 @@ export function documentKey(tenant: string, name: DocumentName, version: number)
 
 /** Returns the version in a {@link documentKey}, or undefined for any other key. */
 export function parseDocumentVersion(key: string): number | undefined {
-  const match = /^tenants\/[^/]+\/(?:settings|recording-rules|rule-samples|findings)\/(\d{12})\.json$/.exec(
-    key,
-  );
+  const match =
+    /^tenants\/[^/]+\/(?:settings|recording-rules|rule-samples|findings|acceptances)\/(\d{12})\.json$/.exec(
+      key,
+    );
   return match ? Number(match[1]) : undefined;
 }

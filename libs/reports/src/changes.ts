@@ -6,12 +6,13 @@ import { formatEstimate } from "@hearth/wording/numbers";
 import { typeParam } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
 import { formatTime } from "@hearth/wording/times";
-import { shortVersion, toneOf } from "@hearth/wording/verdicts";
+import { describeAcceptance, shortVersion, toneOf } from "@hearth/wording/verdicts";
 
 import { commitsNote } from "./comparison.ts";
 import {
   fetchFleet,
   isCurrentRegression,
+  isLastingRegression,
   pendingNote,
   typeOf,
   type FleetQuery,
@@ -22,6 +23,7 @@ import { describePeriod } from "./period.ts";
 import {
   callPair,
   location,
+  message,
   paragraph,
   sentence,
   table,
@@ -56,11 +58,12 @@ export async function reportChanges(
     events.map((event) => ({ serviceName, ...event })),
   );
   const events = all.slice(0, limit);
-  const blocks = events.map((event) => {
+  const blocks = events.flatMap((event) => {
     const { headline = "", text: rest, ...block } = eventParagraph(event, range);
     const cause = isCodeChange(event.finding) ? event.finding?.causes[0] : undefined;
     const where = cause && location(cause) ? text` See ${location(cause)}.` : "";
-    return { ...block, headline: text`${value(event.serviceName)}: ${headline}`, text: [rest, where] };
+    const named = text`${value(event.serviceName)}: ${headline}`;
+    return [{ ...block, headline: named, text: [rest, where] }, ...acceptanceNote(event)];
   });
   const more =
     all.length > limit ? [paragraph(`${all.length - limit} more changes are not shown.`, "quiet")] : [];
@@ -95,11 +98,12 @@ export async function explainService(server: Server, selection: Selection): Prom
   if (filters !== "" && events.length > 0)
     blocks.push(paragraph("The changes are those of the whole service.", "quiet"));
   for (const event of events.slice(0, MAX_EVENTS))
-    blocks.push(eventParagraph(event, range), ...(await causesOf(source, event)));
-  const release = untoldRelease({ events, releases }, events.filter(isCurrentRegression), range);
+    blocks.push(eventParagraph(event, range), ...acceptanceNote(event), ...(await causesOf(source, event)));
+  const release = untoldRelease({ events, releases }, events.filter(isLastingRegression), range);
   if (release?.finding) {
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
     blocks.push({ ...paragraph(sentence(release.finding.summary), toneOf(release.finding)), headline });
+    blocks.push(...acceptanceNote(release));
   }
   blocks.push(...pendingNote(fleet));
   const data = { ...source.facts, serviceName, events, releases, pendingChecks: fleet.pendingChecks };
@@ -117,7 +121,9 @@ export async function explainService(server: Server, selection: Selection): Prom
   const { total, callCount, calls: top } = await source.analyze({ maxRows: TOP_CALLS });
   const calls = await withPositions(source, top);
   blocks.push(
-    paragraph("No current regression was found. This code uses the most:"),
+    paragraph(
+      `No ${events.some(({ finding }) => finding?.acceptance) ? "other" : "current"} regression was found. This code uses the most:`,
+    ),
     callTable(source, { calls, total, callCount }),
   );
   return {
@@ -136,6 +142,10 @@ function eventParagraph(event: TypedEvent, { toMs }: TimeRange): Paragraph {
     text: sentence([`${time}.`, detail, describeCoincidence(event)].filter(Boolean).join(" ")),
     tone: event.isOver ? "quiet" : toneOf(event.finding),
   };
+}
+
+function acceptanceNote({ finding }: { readonly finding?: Finding }): Block[] {
+  return finding?.acceptance ? [paragraph(message(describeAcceptance(finding)), "quiet")] : [];
 }
 
 async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[]> {

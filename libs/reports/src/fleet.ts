@@ -1,5 +1,5 @@
 import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
-import { isRegression } from "@hearth/findings/verdicts";
+import { isOpen, isRegression } from "@hearth/findings/verdicts";
 import { equals, formatFilters } from "@hearth/wording/filters";
 import { isEquivalentType, profileType, type ProfileType } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
@@ -72,7 +72,7 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
   const services = [...new Set([...listed.keys(), ...known.map(([name]) => name)])].map(
     (name): ServiceState => {
       const changes = listed.get(name);
-      const found = (others.get(name) ?? []).flatMap(eventsOf).filter(isCurrentRegression);
+      const found = (others.get(name) ?? []).flatMap(eventsOf).filter(isLastingRegression);
       const { level, periodChange, profileTypeId } = changes ?? {};
       return {
         serviceName: name,
@@ -90,8 +90,13 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
   };
 }
 
-export function isCurrentRegression({ finding, isOver }: ChangeEvent): boolean {
+/** Unlike {@link isCurrentRegression}, this includes those that are accepted. */
+export function isLastingRegression({ finding, isOver }: ChangeEvent): boolean {
   return !isOver && isRegression(finding);
+}
+
+export function isCurrentRegression({ finding, isOver }: ChangeEvent): boolean {
+  return !isOver && isOpen(finding);
 }
 
 export function typeOf({ profileTypeId = "" }: { readonly profileTypeId?: string }): ProfileType {

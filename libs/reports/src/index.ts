@@ -1,3 +1,4 @@
+export { acceptRelease, undoAcceptance } from "./acceptances.ts";
 export { describeArrival, fetchArrivals, reportArrivals } from "./arrivals.ts";
 export { explainService, reportChanges } from "./changes.ts";
 export { inconclusive, reportCheck, TIME_NOISE, type CheckReport } from "./check.ts";

@@ -1,6 +1,6 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import type { HistoryReport, LabelTotalsReport, LineCosts, ProfileAnalysis } from "@hearth/analysis";
-import type { ChangeReport, Comparison } from "@hearth/findings";
+import type { Acceptance, ChangeReport, Comparison, ServiceFinding } from "@hearth/findings";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { formatAddress, type Params, type View } from "@hearth/wording/address";
@@ -32,12 +32,16 @@ export interface Site {
 }
 
 interface Analyses {
+  readonly acceptRelease: { readonly acceptance: Acceptance };
   readonly analyzeProfile: ProfileAnalysis;
   readonly compareProfiles: Comparison;
   readonly getFunctionHistory: HistoryReport;
   readonly getLabelTotals: LabelTotalsReport;
   readonly getLineCosts: LineCosts;
+  readonly listAcceptances: { readonly acceptances: readonly Acceptance[] };
   readonly listChanges: ChangeReport;
+  readonly listFindings: { readonly findings: readonly ServiceFinding[] };
+  readonly undoAcceptance: object;
 }
 
 type AnalysisRequest<Method extends keyof Analyses> = MessageInitShape<

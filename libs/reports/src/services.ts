@@ -86,5 +86,5 @@ function summarize(event: TypedEvent, nowMs: number): Text {
   if (event.type === "spike") return `${headline} ${when}`;
   if (!isCodeChange(finding)) return `${formatChange(totalChange)} ${when}, ${verdictLabel(finding)}`;
   const cause = release && !isOver ? text`since ${value(shortVersion(release.version))}` : when;
-  return text`${event.type === "leak" ? "memory " : ""}${verdictLabel(finding)} ${cause}`;
+  return text`${event.type === "leak" && !finding?.acceptance ? "memory " : ""}${verdictLabel(finding)} ${cause}`;
 }

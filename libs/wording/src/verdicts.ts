@@ -1,4 +1,4 @@
-import type { Finding, FindingCause } from "@hearth/findings";
+import type { Acceptance, Finding, FindingCause } from "@hearth/findings";
 import { isCodeChange, meaningOf } from "@hearth/findings/verdicts";
 
 import { formatEstimate } from "./numbers.ts";
@@ -14,16 +14,29 @@ export interface Statement {
 
 const TONES = { worse: "more", better: "less", same: "quiet", unknown: "quiet" } as const;
 
-/** Only verdicts about the code have a color. A change in traffic stays gray. */
+/** Only verdicts about the code have a color. A change in traffic or an accepted one is gray. */
 export function toneOf(finding: Finding | undefined): Tone {
-  return TONES[meaningOf(finding).code];
+  return finding?.acceptance ? "quiet" : TONES[meaningOf(finding).code];
 }
 
 /** Returns a verdict in a few words, such as "slower, +28%", where the summary would not fit. */
 export function verdictLabel(finding: Finding | undefined): string {
   if (!finding) return "not checked yet";
   const { label } = meaningOf(finding);
-  return isCodeChange(finding) ? `${label}, ${formatEstimate(finding.change)}` : label;
+  if (!isCodeChange(finding)) return label;
+  return `${finding.acceptance ? "accepted" : label}, ${formatEstimate(finding.change)}`;
+}
+
+/**
+ * Says who accepted a finding and why, or returns "" if nobody has. The note is a user's text, so
+ * backticks in it don't enclose functions.
+ */
+export function describeAcceptance(
+  accepted: { readonly acceptance?: Pick<Acceptance, "acceptedBy" | "note"> | undefined } | undefined,
+): string {
+  if (!accepted?.acceptance) return "";
+  const { acceptedBy, note } = accepted.acceptance;
+  return `Accepted${acceptedBy && ` by ${acceptedBy}`}: ${note}`;
 }
 
 /** Splits the server's summary after its first sentence. */

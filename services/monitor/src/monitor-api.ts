@@ -81,8 +81,10 @@ export class MonitorApi {
     const groups = Map.groupBy(lasting, ({ serviceName, profileTypeId, release }) =>
       JSON.stringify([serviceName, profileTypeId, release?.version]),
     );
-    // The newest finding comes first.
-    return [...groups.values()].flatMap((group) => group.slice(0, 1));
+    // The newest finding comes first, but an accepted one must not hide one that is open.
+    return [...groups.values()].map(
+      (group) => group.find(({ finding }) => !finding?.acceptance) ?? group[0]!,
+    );
   }
 
   #analysis(tenant: string) {

@@ -19,7 +19,7 @@ interface Reading {
   readonly findings: readonly ServiceFinding[];
   /** When the findings were last known to be current, on the monotonic clock. */
   readonly confirmedMs: number;
-  /** Whether they were read after the checks of the tenant's last profile had ended. */
+  /** Whether they cannot change until the tenant sends profiles again. */
   isFinal: boolean;
 }
 
@@ -125,16 +125,18 @@ export class Reporter {
     const idleMs = await this.#api.idleMs(tenant, signal);
     if (idleMs > Math.max(GRACE_MS, 2 * this.#intervalMs)) return { findings: [], isFinal: false };
     // Checks end one interval after the last profile. Once we have read their results, we need
-    // not ask the bucket again.
+    // not ask the bucket again, unless there is a finding that somebody may accept or take back.
     const last = this.#readings.get(tenant);
     if (last?.isFinal && idleMs > 2 * this.#intervalMs) return last;
-    return { findings: await this.#api.lastingFindings(tenant, signal), isFinal: idleMs > this.#intervalMs };
+    const findings = await this.#api.lastingFindings(tenant, signal);
+    return { findings, isFinal: findings.length === 0 && idleMs > this.#intervalMs };
   }
 
   #export(): void {
     const largestFirst = (a: { value: number }, b: { value: number }): number => b.value - a.value;
     const samples = [...this.#readings].flatMap(([tenant, { findings }]) =>
       findings
+        .filter(({ finding }) => !finding?.acceptance)
         .map(({ serviceName, profileTypeId, release, finding }) => ({
           labels: {
             tenant,

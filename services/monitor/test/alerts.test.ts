@@ -87,6 +87,24 @@ describe("an alert", () => {
     ]);
   });
 
+  it("is resolved once with the note of an acceptance, and fires again if that is undone", async () => {
+    await using cluster = new AlertingCluster();
+    const tenant = cluster.add("acme", { findings: [found] });
+    cluster.start({ alerts: ALERTS });
+    await cluster.clock.advance(MINUTE_MS);
+    const acceptance = { acceptedBy: "ada", note: "It checks more." };
+    tenant.findings = [{ ...found, finding: { ...finding, acceptance } }];
+    await cluster.clock.advance(2 * INTERVAL_MS);
+    expect(cluster.firingServices()).toEqual([]);
+    expect(cluster.posted.map(({ annotations }) => annotations["summary"])).toEqual([
+      `a&b: ${finding.summary}`,
+      `a&b: ${finding.summary} Accepted by ada: It checks more.`,
+    ]);
+    tenant.findings = [found];
+    await cluster.clock.advance(INTERVAL_MS);
+    expect(cluster.firingServices()).toEqual(["a&b"]);
+  });
+
   it("links to exactly what was compared", async () => {
     const [alert] = await alertsFor(found);
     expect(Object.fromEntries(new URL(alert?.generatorURL ?? "").searchParams)).toEqual({

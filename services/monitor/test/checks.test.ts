@@ -150,7 +150,10 @@ describe("background checks", () => {
 
   it("leave the bucket alone soon after the last profile", async () => {
     await using cluster = new Cluster();
-    const tenant = cluster.add("acme", { newestMs: START_MS, findings: [slower("cart")] });
+    const tenant = cluster.add("acme", {
+      newestMs: START_MS,
+      findings: [{ ...slower("cart"), endMs: START_MS }],
+    });
     cluster.start();
     await cluster.clock.advance(3 * INTERVAL_MS);
     const usage = () => [cluster.bucketUseCount, tenant.refreshMinutes.length, tenant.listCount];

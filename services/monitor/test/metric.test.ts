@@ -21,6 +21,23 @@ describe("pyroscope_service_change_ratio", () => {
     expect(await Promise.all(monitors.map((monitor) => monitor.metric()))).toEqual([want, want]);
   });
 
+  it.each([
+    { name: "an active tenant", newestMs: undefined },
+    { name: "a tenant that has stopped sending", newestMs: START_MS },
+  ])("leaves out a finding of $name while it is accepted", async ({ newestMs }) => {
+    await using cluster = new Cluster();
+    const tenant = cluster.add("acme", { newestMs, findings: [slower("cart")] });
+    const monitor = cluster.start();
+    await cluster.clock.advance(4 * INTERVAL_MS);
+    const counts = [];
+    for (const acceptance of [{ note: "intended" }, undefined]) {
+      tenant.findings = [{ ...slower("cart"), finding: { verdict: "slower", acceptance } }];
+      await cluster.clock.advance(INTERVAL_MS);
+      counts.push((await monitor.metric()).length);
+    }
+    expect(counts).toEqual([0, 1]);
+  });
+
   it("has only the profile types that the operator chose", async () => {
     await using cluster = new Cluster();
     cluster.add("acme", { findings: [slower("cart"), { ...slower("cart"), profileTypeId: "heap" }] });

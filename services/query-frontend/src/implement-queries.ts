@@ -3,6 +3,7 @@ import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import {
   allowUtf8LabelNames,
   answerFormKey,
+  callerKey,
   implement,
   type ServiceRegistration,
   tenantsKey,
@@ -76,6 +77,7 @@ function callOf({ values, requestHeader, signal }: HandlerContext): QueryCall {
   return {
     tenants: values.get(tenantsKey),
     acceptsUtf8LabelNames: allowUtf8LabelNames(requestHeader),
+    identity: values.get(callerKey)?.identity,
     answerForm: values.get(answerFormKey),
     signal,
     warnings: new AnswerWarnings(),

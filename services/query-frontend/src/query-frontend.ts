@@ -2,6 +2,7 @@ import type { QueryLimits } from "@hearth/limits";
 import type { BuildLocation } from "@hearth/object-store";
 import type { AnswerForm } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
+import type { Identity } from "@hearth/tenancy";
 import type { IndexState } from "@hearth/tenant-store/debug-files";
 
 import type { QueryContext } from "./answer-warnings.ts";
@@ -35,6 +36,8 @@ export interface QueryCall extends QueryContext {
   /** The tenants to query, sorted and without duplicates. There is always at least one. */
   readonly tenants: readonly string[];
   readonly acceptsUtf8LabelNames: boolean;
+  /** Who is calling. It is known only for RPCs, and only with authentication. */
+  readonly identity?: Identity | undefined;
   /**
    * Tells the handler whether it has to return a message object, or can respond with pre-encoded
    * protobuf or JSON bytes.

@@ -13,6 +13,7 @@ import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
 import { implementQueries } from "./implement-queries.ts";
+import { acceptRelease, auditTarget, listAcceptances, undoAcceptance } from "./findings/acceptances.ts";
 import type { CheckingFrontend } from "./findings/check-runner.ts";
 import { analyzeQuery } from "./queries/statistics/analyze-query.ts";
 import { diff } from "./queries/trees/diff.ts";
@@ -70,8 +71,13 @@ export function queryServices(
         listChanges,
         listFindings,
         refreshFindings,
+        acceptRelease,
+        undoAcceptance,
+        listAcceptances,
       },
       {
+        acceptRelease: { role: "edit", target: auditTarget },
+        undoAcceptance: { role: "edit", target: auditTarget },
         refreshFindings: {
           role: "edit",
           target: ({ profileTypeIds }) => [...new Set(profileTypeIds)].join(","),

@@ -2,7 +2,7 @@ import type { QueryLimits } from "@hearth/limits";
 import type { ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { StoredFindings, type TenantDeletions } from "@hearth/tenant-store";
+import { StoredFindings, TenantAcceptances, type TenantDeletions } from "@hearth/tenant-store";
 import type { TaskThreads, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
@@ -72,6 +72,7 @@ export class QueryFrontendService implements AsyncDisposable {
       checks: new CheckRunner({
         ...measured,
         store: new StoredFindings({ ...deps, openObjectStore: deps.openBucket }),
+        acceptances: new TenantAcceptances({ ...deps, openObjectStore: deps.openBucket }),
         tenantDeletedMs: (tenant, signal) => deps.tenantDeletions.tenantDeletedMs(tenant, signal),
         lastDeletion: (tenants, signal) => deps.tenantDeletions.lastNumber(tenants, signal),
       }),

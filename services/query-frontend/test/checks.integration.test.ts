@@ -2,7 +2,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { UnavailableError } from "@hearth/errors";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
-import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { AnalysisService, type ServiceChanges } from "@hearth/proto/hearth/v1";
 import { ResponseLimit, untilAborted } from "@hearth/runtime";
 import { ManualClock, settled } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
@@ -26,8 +26,7 @@ function usageReport({ startMs, stepMs, stepCount }: UsageQuery, serviceCount: n
   return { case: "usage", value: toBinary(UsageReportSchema, create(UsageReportSchema, { groups })) };
 }
 
-function setUp(serviceCount: number) {
-  const bucket = new MemoryObjectStore({ clock: new ManualClock() });
+function setUp(serviceCount: number, bucket = new MemoryObjectStore({ clock: new ManualClock() })) {
   const test = testFrontend({}, {}, bucket);
   const { merger } = test.frontend;
   merger.warmUpAnalysis = () => {};
@@ -184,6 +183,68 @@ describe("a check that read incomplete data", () => {
       await clock.advance(MINUTE_MS);
     }
     expect(counts).toEqual([1, 2, 2, 3, 3]);
+  });
+});
+
+describe("an acceptance", () => {
+  const release = { serviceName: "service-0", version: "1" };
+
+  /** Both services got slower. */
+  async function slowFleet() {
+    const test = setUp(2);
+    test.check.mockImplementation(async (task) => {
+      const record = finishCheck(task);
+      return { ...record, json: record.json.replace(/"verdict":"\w+"/u, '"verdict":"slower"') };
+    });
+    await test.client.refreshFindings({});
+    return test;
+  }
+
+  it("shows on another frontend at once, in its own tenant only, until it is undone", async () => {
+    const { client, bucket, ...test } = await slowFleet();
+    const other = setUp(2, bucket).client;
+    const notes = async () => {
+      const { findings } = await other.listFindings({});
+      const { services } = await other.listChanges({ serviceName: "service-0" });
+      const [{ events, releases, recentReleases }] = services as [ServiceChanges];
+      const stored = ["service-0", "service-1"].map((name) =>
+        findings.find((each) => each.serviceName === name),
+      );
+      const found = [...stored, events[0], releases[0], recentReleases[0]?.release];
+      return found.map((each) => each?.finding?.acceptance?.note ?? each?.finding?.verdict);
+    };
+    await clientOf(AnalysisService, test, ["other"]).acceptRelease({ ...release, note: "theirs" });
+    expect(await notes()).toEqual(Array(5).fill("slower"));
+    await client.acceptRelease({ ...release, note: "first" });
+    const { acceptance } = await client.acceptRelease({ ...release, note: " why " });
+    expect(acceptance).toMatchObject({ ...release, note: "why", acceptedBy: "", acceptedMs: NOW_MS });
+    expect((await other.listAcceptances({})).acceptances).toEqual([acceptance]);
+    expect(await notes()).toEqual(["why", "slower", "why", "why", "why"]);
+    await client.undoAcceptance(release);
+    expect(await notes()).toEqual(Array(5).fill("slower"));
+  });
+
+  it("gives up the first place in a list of limited length", async () => {
+    const { client } = await slowFleet();
+    await client.acceptRelease({ ...release, note: "why" });
+    const { services } = await client.listChanges({ maxServices: 1 });
+    expect(services.map(({ serviceName }) => serviceName)).toEqual(["service-1"]);
+  });
+
+  it("expires after 90 days", async () => {
+    const { client, clock } = setUp(0);
+    await client.acceptRelease({ ...release, note: "why" });
+    await clock.advance(90 * 24 * 60 * MINUTE_MS);
+    expect((await client.listAcceptances({})).acceptances).toEqual([]);
+  });
+
+  it.each([
+    { request: { ...release, note: " " }, error: "note is required" },
+    { request: { ...release, note: "x".repeat(501) }, error: "note is too long: length=501 limit=500" },
+    { request: { note: "why" }, error: "service_name is required" },
+    { request: { ...release, note: "why" }, tenants: ["acme", "other"], error: "a single tenant" },
+  ])("is refused with: $error", async ({ request, tenants, error }) => {
+    await expect(clientOf(AnalysisService, setUp(0), tenants).acceptRelease(request)).rejects.toThrow(error);
   });
 });
 

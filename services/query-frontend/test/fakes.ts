@@ -16,7 +16,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { StoredFindings, TenantDeletions } from "@hearth/tenant-store";
+import { StoredFindings, TenantAcceptances, TenantDeletions } from "@hearth/tenant-store";
 import { ManualClock } from "@hearth/testing";
 import { afterAll } from "@jest/globals";
 
@@ -178,6 +178,7 @@ export function testFrontend(
     fetch: async () => ({ lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] }),
     clock,
   });
+  const storeDeps = { openObjectStore: async () => bucket, tenantDeletions, clock, random: seededRandom(1) };
   const limitsFor = () => ({ ...noLimits, ...limits });
   const frontend: CheckingFrontend = {
     executor: new QueryExecutor(
@@ -196,12 +197,8 @@ export function testFrontend(
     merger,
     counter: new QueryCounter({ metrics, registry, clock }),
     checks: new CheckRunner({
-      store: new StoredFindings({
-        openObjectStore: async () => bucket,
-        tenantDeletions,
-        clock,
-        random: seededRandom(1),
-      }),
+      store: new StoredFindings(storeDeps),
+      acceptances: new TenantAcceptances(storeDeps),
       tenantDeletedMs: (tenant, signal) => tenantDeletions.tenantDeletedMs(tenant, signal),
       lastDeletion: (tenants, signal) => tenantDeletions.lastNumber(tenants, signal),
       openBucket: async () => bucket,

@@ -8,12 +8,13 @@ import {
   suggestMetricName,
   type RuleStatuses,
 } from "@hearth/wording/rules";
-import { render, type VNode } from "preact";
+import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { currentAddress } from "../address/router.ts";
 import { useQuery } from "../api/use-query.ts";
 import { Dialog } from "../controls/dialog.tsx";
+import { openDialog } from "../controls/open-dialog.ts";
 import { Pane } from "../controls/pane.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { labelFilters } from "../selection/sample-ids.ts";
@@ -25,19 +26,9 @@ interface RuleDialogProps {
   readonly onClose: () => void;
 }
 
-/**
- * Offers a recording rule for a function in the profiles that the URL selects. The dialog has a
- * root of its own, because the menu that opens it is gone by then.
- */
+/** Offers a recording rule for a function in the profiles that the URL selects. */
 export function openRuleDialog(functionName: string): void {
-  const root = document.body.appendChild(document.createElement("div"));
-  const close = (): void => {
-    removeEventListener("popstate", close);
-    render(null, root);
-    root.remove();
-  };
-  addEventListener("popstate", close);
-  render(<RuleDialog functionName={functionName} onClose={close} />, root);
+  openDialog((close) => <RuleDialog functionName={functionName} onClose={close} />);
 }
 
 function RuleDialog(props: RuleDialogProps): VNode {

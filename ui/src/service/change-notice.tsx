@@ -1,5 +1,5 @@
 import type { ChangeEvent, Release } from "@hearth/findings";
-import { isCodeChange } from "@hearth/findings/verdicts";
+import { isCodeChange, isRegression } from "@hearth/findings/verdicts";
 import type { Params } from "@hearth/wording/address";
 import {
   describeCoincidence,
@@ -20,6 +20,7 @@ import { untoldEvents } from "../changes/other-findings.ts";
 import { useOtherFindings } from "../changes/use-changes.ts";
 import { Icon } from "../controls/icon.tsx";
 import { useNow } from "../time/use-time-range.ts";
+import { AcceptanceNote } from "./acceptance-note.tsx";
 import type { ServiceProps } from "./use-service.ts";
 
 interface TypedProps extends ServiceProps {
@@ -74,6 +75,13 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
       {cause && <LineLink service={service.name} typeId={typeId} cause={cause} version={release?.version} />}
       {describeCoincidence(event)}
       <CommitsLink finding={finding} />
+      {isRegression(finding) && !event.isOver && (
+        <AcceptanceNote
+          serviceName={service.name}
+          version={release?.version ?? finding?.version ?? ""}
+          acceptance={finding?.acceptance}
+        />
+      )}
     </Notice>
   );
 }

@@ -1,3 +1,5 @@
+import type { RecentRelease } from "@hearth/findings";
+import { isRegression } from "@hearth/findings/verdicts";
 import { sidesOfRelease } from "@hearth/wording/events";
 import { typeParam } from "@hearth/wording/profile-types";
 import { formatTime } from "@hearth/wording/times";
@@ -8,38 +10,26 @@ import { useState } from "preact/hooks";
 import { linkTo } from "../address/router.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
+import { AcceptanceNote } from "./acceptance-note.tsx";
 import type { ServiceProps } from "./use-service.ts";
 
 const FOLDED_RELEASES = 4;
 
 const VersionHint = onDemand(async () => (await import("./version-hint.tsx")).VersionHint);
 
-/** Lists the releases with their verdicts, or says how to set a version label. */
+/** Lists the recent releases with their verdicts, or says how to set a version label. */
 export function ReleaseList({ service }: ServiceProps): VNode | null {
   const [isExpanded, setExpanded] = useState(false);
-  const nowMs = useNow();
   const changes = service.changes.data;
   if (changes?.versionLabel === "")
     return <VersionHint language={service.rangeTotals.data?.language ?? ""} />;
-  const releases = changes?.releases?.toReversed() ?? [];
-  if (!changes || releases.length === 0) return null;
-  const params = { service: service.name, type: typeParam(changes.type.id) };
+  const releases = changes?.recentReleases ?? [];
+  if (releases.length === 0) return null;
   return (
     <section aria-label="Releases">
       <h2 class="label-head">Releases</h2>
-      {releases.slice(0, isExpanded ? undefined : FOLDED_RELEASES).map((release) => (
-        <a
-          key={`${release.version} ${release.timeMs}`}
-          class="release"
-          href={linkTo("compare", { ...params, ...sidesOfRelease(release, service.range) })}
-          title={release.finding?.summary.replaceAll("`", "")}
-        >
-          <span class="cut">
-            {shortVersion(release.version)}{" "}
-            <small class="quiet"> · {formatTime(release.timeMs, nowMs)}</small>
-          </span>{" "}
-          <small class={`link ${toneOf(release.finding)}`}>{verdictLabel(release.finding)}</small>
-        </a>
+      {releases.slice(0, isExpanded ? undefined : FOLDED_RELEASES).map((each) => (
+        <ReleaseRow key={`${each.release.version} ${each.release.timeMs}`} service={service} {...each} />
       ))}
       {releases.length > FOLDED_RELEASES && (
         <button class="label-value quiet" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
@@ -47,5 +37,27 @@ export function ReleaseList({ service }: ServiceProps): VNode | null {
         </button>
       )}
     </section>
+  );
+}
+
+function ReleaseRow({ service, release, profileTypeId, acceptance }: ServiceProps & RecentRelease): VNode {
+  const { version, timeMs, finding } = release;
+  const params = { service: service.name, type: typeParam(profileTypeId) };
+  return (
+    <>
+      <a
+        class="release"
+        href={linkTo("compare", { ...params, ...sidesOfRelease(release, service.range) })}
+        title={finding?.summary.replaceAll("`", "")}
+      >
+        <span class="cut">
+          {shortVersion(version)} <small class="quiet"> · {formatTime(timeMs, useNow())}</small>
+        </span>{" "}
+        <small class={`link ${toneOf(finding)}`}>{verdictLabel(finding)}</small>
+      </a>
+      {(acceptance || isRegression(finding)) && (
+        <AcceptanceNote serviceName={service.name} version={version} acceptance={acceptance} />
+      )}
+    </>
   );
 }

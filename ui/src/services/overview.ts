@@ -1,5 +1,5 @@
 import type { ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
-import { isRegression } from "@hearth/findings/verdicts";
+import { isOpen } from "@hearth/findings/verdicts";
 import { compareNames, languageOf } from "@hearth/wording/names";
 import { sortTypeIds } from "@hearth/wording/profile-types";
 
@@ -118,7 +118,7 @@ export function withFindings(
 /** Returns the findings that make a service slower or leak right now. */
 export function regressionsOf({ events: [event], findings = [] }: ServiceRow): Finding[] {
   return [event, ...findings.map((each) => each.event)].flatMap((each) =>
-    each?.finding && !each.isOver && isRegression(each.finding) ? each.finding : [],
+    each?.finding && !each.isOver && isOpen(each.finding) ? each.finding : [],
   );
 }
 

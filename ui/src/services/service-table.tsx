@@ -12,7 +12,7 @@ import { formatChange, formatSigned } from "@hearth/wording/numbers";
 import { isEquivalentType, profileType, typeParam } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
 import { formatDuration, formatTime } from "@hearth/wording/times";
-import { shortVersion, statementOf, toneOf, upgradeOf } from "@hearth/wording/verdicts";
+import { describeAcceptance, shortVersion, statementOf, toneOf, upgradeOf } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
@@ -199,6 +199,7 @@ function EventSummary({
         )}
       </small>
       {note && <small>{note}</small>}
+      {event.finding?.acceptance && <small>{describeAcceptance(event.finding)}</small>}
     </div>
   );
 }

@@ -1,4 +1,4 @@
-import type { Finding } from "../regressions/finding.ts";
+import type { Acceptance, Finding } from "../regressions/finding.ts";
 
 /** The JSON form of `hearth.v1.ListChangesResponse`, which documents the fields. */
 export interface ChangeReport {
@@ -30,6 +30,13 @@ export interface ServiceChanges {
   readonly hasRecurringSpikes: boolean;
   readonly versionLabel: string;
   readonly profileTypeId: string;
+  readonly recentReleases?: readonly RecentRelease[];
+}
+
+export interface RecentRelease {
+  readonly release: Release;
+  readonly profileTypeId: string;
+  readonly acceptance?: Acceptance;
 }
 
 export interface ChangeEvent {

@@ -5,7 +5,7 @@
  */
 import type { Drift, Finding } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
-import { asWord } from "../verdicts.ts";
+import { asWord, isRegression } from "../verdicts.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */
 export interface Topic {
@@ -120,7 +120,8 @@ export function findingOf({ finding, a, b, drift }: FinishedComparison): Checked
     start,
     end,
   });
-  return { ...(drift ? asDrift(finding, drift) : finding), a: selection(a), b: selection(b) };
+  const version = isRegression(finding) && b.version;
+  return { ...(drift ? asDrift(finding, drift) : finding), a: selection(a), b: selection(b), ...(version && { version }) };
 }
 
 function asDrift(finding: Finding, drift: Drift): Finding {

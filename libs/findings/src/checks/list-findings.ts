@@ -1,4 +1,6 @@
+import { withAcceptance } from "../acceptances.ts";
 import type { ServiceFinding } from "../changes/change-report.ts";
+import type { Acceptance } from "../regressions/finding.ts";
 import { findingOf, type Regression, type Subject } from "./check.ts";
 import { mergeByCause } from "./same-cause.ts";
 import { MINUTE_MS } from "./service-history.ts";
@@ -8,18 +10,21 @@ const GONE_MS = 100 * MINUTE_MS;
 
 /** Describes kept regressions, newest first. The regressions of a service end when it is gone. */
 export function listFindings(
-  regressions: readonly (Subject & { readonly record: Regression })[],
+  regressions: readonly (Subject & {
+    readonly record: Regression;
+    readonly acceptances?: readonly Acceptance[];
+  })[],
   nowMs: number,
 ): ServiceFinding[] {
   const all = regressions.map(
-    ({ serviceName, profileTypeId, record: { timeMs, check, endMs, lastSeenMs } }) => ({
+    ({ serviceName, profileTypeId, record: { timeMs, check, endMs, lastSeenMs }, acceptances = [] }) => withAcceptance({
       serviceName,
       profileTypeId,
       timeMs,
       ...(check.release && { release: check.release }),
       finding: findingOf(check),
       endMs: endMs || (nowMs - lastSeenMs > GONE_MS ? Math.max(lastSeenMs, check.b.end) : 0),
-    }),
+    }, acceptances),
   );
   const merged = mergeByCause(all.map((each) => ({ ...each, isOver: each.endMs > 0 })));
   return all

@@ -22,6 +22,17 @@ export interface Finding extends Estimate {
   readonly otherProfileTypeIds?: readonly string[];
   readonly drift?: Drift;
   readonly allocator?: FindingCause;
+  readonly acceptance?: Acceptance;
+  readonly version?: string;
+}
+
+/** The JSON form of `hearth.v1.Acceptance`, which documents the fields. */
+export interface Acceptance {
+  readonly serviceName: string;
+  readonly version: string;
+  readonly note: string;
+  readonly acceptedBy: string;
+  readonly acceptedMs: number;
 }
 
 export interface FindingCause extends SourceLine, Estimate {

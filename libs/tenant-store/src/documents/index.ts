@@ -1,5 +1,6 @@
 export { AdHocFiles, type AdHocFile } from "./ad-hoc-files.ts";
 export { entryKey, StoredFindings, sweepFindings, type FindingEntry } from "./stored-findings.ts";
+export { TenantAcceptances } from "./tenant-acceptances.ts";
 export { TenantSettings, type TenantSetting } from "./tenant-settings.ts";
 export { VersionedDocument, type TenantStoreDeps } from "./versioned-document.ts";
 export {

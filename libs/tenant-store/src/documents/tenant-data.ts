@@ -47,6 +47,11 @@ export const TENANT_DATA = {
     prefixes: [`${TENANTS_PREFIX}*/findings/`],
   },
   changes: { title: "findings in the metrics and alerts", deletedWith: "profiles" },
+  acceptances: {
+    title: "accepted releases, with their notes",
+    deletedWith: "tenant",
+    prefixes: [`${TENANTS_PREFIX}*/acceptances/`],
+  },
   checkClaims: {
     title: "the note of which monitor checks the tenant",
     deletedWith: "tenant",

@@ -3,6 +3,7 @@ import { meaningOf, VERDICTS } from "@hearth/findings/verdicts";
 import type { ComparedSelection, Finding, ServiceFinding } from "@hearth/proto/hearth/v1";
 import { DEFAULT_TENANT } from "@hearth/tenancy";
 import { splitSelector } from "@hearth/wording/filters";
+import { describeAcceptance } from "@hearth/wording/verdicts";
 
 import { extraLabels, urlBelow, type AlertSettings } from "../config.ts";
 
@@ -42,7 +43,7 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
       version: release?.version,
     }),
     annotations: withoutEmpty({
-      summary: `${serviceName}: ${finding.summary}`,
+      summary: `${serviceName}: ${finding.summary} ${describeAcceptance(finding)}`.trimEnd(),
       change: percent(finding.change),
       interval: hasInterval ? `${percent(finding.changeLow)} to ${percent(finding.changeHigh)}` : "",
       previous_version: release?.previousVersion ?? finding.drift?.sinceVersion,

@@ -135,12 +135,19 @@ export class Alertmanager {
     }
   }
 
-  /** Returns the alerts to fire, followed by those to resolve, which end at `nowMs`. */
+  /** Returns the alerts to fire and those to resolve, which end at `nowMs`. */
   #plan({ findings, allTenants }: Report, nowMs: number): SentAlert[] {
     const planned = new Map<string, SentAlert>();
     for (const [tenant, ofTenant] of findings) {
-      for (const alert of ofTenant.flatMap((finding) => alertFor(tenant, finding, this.#settings) ?? []))
-        planned.set(keyOf(alert), { alert, endsMs: nowMs + this.#settings.lifetimeMs });
+      for (const found of ofTenant) {
+        const alert = alertFor(tenant, found, this.#settings);
+        if (!alert) continue;
+        const key = keyOf(alert);
+        if (!found.finding?.acceptance)
+          planned.set(key, { alert, endsMs: nowMs + this.#settings.lifetimeMs });
+        // The alert is resolved with its new summary, so that the notification says who accepted it.
+        else if (this.#firing.has(key)) planned.set(key, { alert, endsMs: nowMs });
+      }
     }
     for (const [key, { alert, endsMs }] of this.#firing) {
       const { tenant = "" } = alert.labels;

@@ -4,7 +4,7 @@ import type { DueCheck, Subject } from "@hearth/findings";
 import type { BucketReader } from "@hearth/object-store";
 import { allowance, backoffMs, OwnerSemaphore, RecentMap, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { FindingEntry, StoredFindings } from "@hearth/tenant-store";
+import type { FindingEntry, StoredFindings, TenantAcceptances } from "@hearth/tenant-store";
 
 import { AnswerWarnings } from "../answer-warnings.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
@@ -44,6 +44,7 @@ export interface CheckingFrontend extends QueryFrontend {
 
 export interface CheckRunnerDeps {
   readonly store: Pick<StoredFindings, "read" | "update" | "withoutDeleted">;
+  readonly acceptances: TenantAcceptances;
   readonly lastDeletion: (tenants: readonly string[], signal: AbortSignal) => Promise<number>;
   readonly tenantDeletedMs: (tenant: string, signal: AbortSignal) => Promise<number>;
   readonly openBucket: () => Promise<BucketReader>;

@@ -1,4 +1,4 @@
-import type { DueCheck, Subject } from "@hearth/findings";
+import type { Acceptance, DueCheck, Subject } from "@hearth/findings";
 import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
 import { entryKey, type FindingEntry } from "@hearth/tenant-store";
 
@@ -25,13 +25,15 @@ export interface CheckBudget {
   readonly retriesFailed: boolean;
 }
 
-type SessionTask = Omit<ReviewTask, "known" | "ownCode">;
+type SessionTask = Omit<ReviewTask, "known" | "ownCode" | "acceptances">;
 
 interface Opening {
   readonly context: CheckContext;
   /** Undefined unless the call is about whole services of one tenant, and the bucket was read. */
   readonly stored: readonly FindingEntry[] | undefined;
   readonly recent: readonly CheckResult[];
+  /** A call about several tenants has none, because it merges their services. */
+  readonly acceptances: readonly Acceptance[];
 }
 
 /** Holds the results that one call knows, and adds to them by running the checks that are due. */
@@ -68,14 +70,21 @@ export class CheckSession {
     const isShared = tenants.length === 1 && matchers.length === 0;
     // This comes first, so that everything below respects at least these deletions.
     const lastDeletion = await checks.deps.lastDeletion(tenants, signal);
-    const [prefixes, recent, stored] = await Promise.all([
+    const [prefixes, recent, stored, acceptances] = await Promise.all([
       fetchOwnCodePrefixes(frontend, call),
       checks.recent({ tenants, matchers }, signal),
       isShared ? checks.deps.store.read(tenants[0]!, signal).catch(unreadable) : undefined,
+      tenants.length === 1 ? checks.deps.acceptances.list(tenants[0]!, signal).catch(unreadable) : [],
     ]);
     return new CheckSession(
       frontend,
-      { context: { tenants, matchers, prefixes, lastDeletion }, stored, recent },
+      {
+        context: { tenants, matchers, prefixes, lastDeletion },
+        // Without the acceptances, drift would have the wrong baseline, so nothing may be stored.
+        stored: acceptances && stored,
+        recent,
+        acceptances: acceptances ?? [],
+      },
       call,
     );
   }
@@ -113,7 +122,10 @@ export class CheckSession {
       json: entry.json,
       isOutdated: this.#outdated.has(entry),
     }));
-    return this.#frontend.merger.review({ ...task, known, ownCode: this.#ownCode }, this.#call);
+    const acceptances = this.#opening.acceptances.filter(
+      ({ serviceName }) => only === "" || serviceName === only,
+    );
+    return this.#frontend.merger.review({ ...task, known, acceptances, ownCode: this.#ownCode }, this.#call);
   }
 
   /** Runs the due checks and reviews again, until nothing more can run or the time is up. */

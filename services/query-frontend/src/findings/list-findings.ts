@@ -7,7 +7,7 @@ import {
 import { create } from "@bufbuild/protobuf";
 import { writtenAnswer } from "@hearth/rpc";
 
-import type { KnownRecord } from "./answer/findings-task.ts";
+import type { KnownRegression } from "./answer/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 import type { CheckingFrontend } from "./check-runner.ts";
 
@@ -24,10 +24,18 @@ export async function listFindings(
       `too many tenants to list findings for: count=${call.tenants.length} limit=${MAX_TENANTS} (not configurable)`,
     );
   }
-  const regressions: KnownRecord[] = [];
+  const { store, acceptances } = frontend.checks.deps;
+  const regressions: KnownRegression[] = [];
   for (const tenant of call.tenants) {
-    const entries = await frontend.checks.deps.store.read(tenant, call.signal);
-    regressions.push(...entries.filter(({ id }) => id.startsWith("regression ")));
+    const entries = (await store.read(tenant, call.signal)).filter(({ id }) => id.startsWith("regression "));
+    if (entries.length === 0) continue;
+    const accepted = Map.groupBy(
+      await acceptances.list(tenant, call.signal),
+      ({ serviceName }) => serviceName,
+    );
+    regressions.push(
+      ...entries.map((entry) => ({ ...entry, acceptances: accepted.get(entry.serviceName) ?? [] })),
+    );
   }
   if (regressions.length === 0) return create(ListFindingsResponseSchema);
   const task = { type: "findings" as const, regressions, nowMs: frontend.clock.nowMs() };

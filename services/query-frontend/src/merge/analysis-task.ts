@@ -1,7 +1,7 @@
 import type { JsonValue } from "@bufbuild/protobuf";
 import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions } from "@hearth/analysis";
 
-import type { KnownRecord } from "../findings/answer/findings-task.ts";
+import type { KnownRegression } from "../findings/answer/findings-task.ts";
 import type { ComparisonInputs } from "../queries/cells/answer/decode-comparison.ts";
 import type { FunctionData } from "../queries/functions/answer/function-data.ts";
 import type { UsageParts } from "../queries/usage/answer/decode-usage.ts";
@@ -39,7 +39,7 @@ export type AnalysisTask =
       readonly usage: UsageParts;
       readonly maxValues: number;
     }
-  | { readonly type: "findings"; readonly regressions: readonly KnownRecord[]; readonly nowMs: number };
+  | { readonly type: "findings"; readonly regressions: readonly KnownRegression[]; readonly nowMs: number };
 
 /** Returns the encoded inputs of a task. */
 export function analysisParts(task: AnalysisTask): readonly Uint8Array[] {

@@ -1,10 +1,13 @@
 import { createHash } from "node:crypto";
 import { isGauge } from "@hearth/analysis";
 import {
+  type ChangeReport,
   type CheckRecord,
   compareStatistics,
   NO_SAMPLES,
   finishScan,
+  markAccepted,
+  recentReleases,
   reportChanges,
   type Subject,
 } from "@hearth/findings";
@@ -23,23 +26,28 @@ import { reportedLabelSets } from "../../queries/labels/answer/label-sets.ts";
 /** Limits the message to the main thread. No call has the time to run more checks than this. */
 const MAX_DUE_CHECKS = 1000;
 
-export function review({ usage, options, known, ownCode, format }: ReviewTask, limit: ResponseLimit): Review {
+export function review(task: ReviewTask, limit: ResponseLimit): Review {
+  const { usage, options, known, ownCode, format } = task;
   const byService = Map.groupBy(known, ({ serviceName }) => serviceName);
   const recordsOf = ({ serviceName, profileTypeId }: Subject): CheckRecord[] =>
     withTheirChecks(
       (byService.get(serviceName) ?? []).filter((entry) => entry.profileTypeId === profileTypeId),
       ownCode,
     );
+  const accepted = Map.groupBy(task.acceptances, ({ serviceName }) => serviceName);
+  const acceptedVersions = (name: string) => new Set(accepted.get(name)?.map(({ version }) => version));
   const { report, due, regressions, latestReleaseMs } = reportChanges(
     decodeUsage(usage).groups,
-    { ...options, grid: usage.grid },
+    { ...options, grid: usage.grid, maxServices: 0, acceptedVersions },
     recordsOf,
   );
   const changed = format
     ? []
     : regressions.filter((each) => each.records.length > 0 || byService.has(each.serviceName));
   return {
-    answer: format ? encodeResult(ListChangesResponseSchema, report, format, limit) : new Uint8Array(),
+    answer: format
+      ? encodeResult(ListChangesResponseSchema, answerOf(report, task), format, limit)
+      : new Uint8Array(),
     due: due.slice(0, MAX_DUE_CHECKS),
     dueCount: due.length,
     serviceCount: new Set(regressions.map(({ serviceName }) => serviceName)).size,
@@ -48,6 +56,21 @@ export function review({ usage, options, known, ownCode, format }: ReviewTask, l
       ...subject,
       records: records.map((record) => encodeRecord(subject, record)),
     })),
+  };
+}
+
+/** Acceptances change the order of the services, so the list is cut only after they are applied. */
+function answerOf(report: ChangeReport, { options, known, acceptances }: ReviewTask): ChangeReport {
+  const services = markAccepted(report.services, acceptances).slice(0, options.maxServices || Infinity);
+  if (options.serviceName === "") return { ...report, services };
+  const records = known.map(({ profileTypeId, json }) => ({
+    profileTypeId,
+    record: JSON.parse(json) as CheckRecord,
+  }));
+  const sources = { records, acceptances, endMs: options.endMs };
+  return {
+    ...report,
+    services: services.map((each) => ({ ...each, recentReleases: recentReleases(each, sources) })),
   };
 }
 

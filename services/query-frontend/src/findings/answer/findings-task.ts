@@ -1,4 +1,4 @@
-import type { ChangeOptions, DueCheck, PlannedComparison, Scan, Subject } from "@hearth/findings";
+import type { Acceptance, ChangeOptions, DueCheck, PlannedComparison, Scan, Subject } from "@hearth/findings";
 import type { Encoding } from "@hearth/runtime";
 import type { FindingEntry } from "@hearth/tenant-store";
 
@@ -13,6 +13,11 @@ export interface KnownRecord {
   readonly json: string;
 }
 
+/** A stored regression, with the acceptances of its service. */
+export interface KnownRegression extends KnownRecord {
+  readonly acceptances: readonly Acceptance[];
+}
+
 /** The part of a stored entry that the analysis thread writes and reads. */
 export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "ownCode">;
 
@@ -22,6 +27,7 @@ export interface ReviewTask {
   readonly options: Omit<ChangeOptions, "grid">;
   /** An outdated record is a regression whose frames would now have other names. */
   readonly known: readonly (KnownRecord & { readonly isOutdated: boolean })[];
+  readonly acceptances: readonly Acceptance[];
   /** Identifies the current setting for own code. */
   readonly ownCode: string;
   /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */

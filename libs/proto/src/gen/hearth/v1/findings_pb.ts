@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/findings.proto.
  */
 export const file_hearth_v1_findings: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSL4AwoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCBITCgtjb21taXRzX3VybBgPIAEoCRIeChZvdGhlcl9wcm9maWxlX3R5cGVfaWRzGBUgAygJEh8KBWRyaWZ0GBYgASgLMhAuaGVhcnRoLnYxLkRyaWZ0EiMKCWFsbG9jYXRvchgXIAEoCzIQLmhlYXJ0aC52MS5DYXVzZSJGCgVEcmlmdBIVCg1zaW5jZV92ZXJzaW9uGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSFQoNcmVsZWFzZV9jb3VudBgDIAEoDSJHChFDb21wYXJlZFNlbGVjdGlvbhIWCg5sYWJlbF9zZWxlY3RvchgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMi6wEKBUNhdXNlEhUKDWZ1bmN0aW9uX25hbWUYASABKAkSDgoGY2FsbGVlGAIgASgJEgwKBGZpbGUYAyABKAkSDAoEbGluZRgEIAEoDRIOCgZjaGFuZ2UYBSABKAESEgoKY2hhbmdlX2xvdxgGIAEoARITCgtjaGFuZ2VfaGlnaBgHIAEoARIrCgxyZWFjaGVkX2Zyb20YCCABKAsyFS5oZWFydGgudjEuU291cmNlTGluZRIjCgdsaWJyYXJ5GAkgASgLMhIuaGVhcnRoLnYxLkxpYnJhcnkSFAoMaXNfY29sbGVjdG9yGAogASgIIj8KClNvdXJjZUxpbmUSFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIMCgRmaWxlGAIgASgJEgwKBGxpbmUYAyABKA0iQQoHTGlicmFyeRIMCgRuYW1lGAEgASgJEhMKC29sZF92ZXJzaW9uGAIgASgJEhMKC25ld192ZXJzaW9uGAMgASgJInkKB1JlbGVhc2USDQoFbGFiZWwYASABKAkSDwoHdmVyc2lvbhgCIAEoCRIYChBwcmV2aW91c192ZXJzaW9uGAMgASgJEg8KB3RpbWVfbXMYBCABKAESIwoHZmluZGluZxgFIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nIhUKE0xpc3RGaW5kaW5nc1JlcXVlc3QiQwoUTGlzdEZpbmRpbmdzUmVzcG9uc2USKwoIZmluZGluZ3MYASADKAsyGS5oZWFydGgudjEuU2VydmljZUZpbmRpbmciqgEKDlNlcnZpY2VGaW5kaW5nEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSDwoHdGltZV9tcxgDIAEoARIjCgdyZWxlYXNlGAQgASgLMhIuaGVhcnRoLnYxLlJlbGVhc2USIwoHZmluZGluZxgFIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEg4KBmVuZF9tcxgGIAEoASJGChZSZWZyZXNoRmluZGluZ3NSZXF1ZXN0EhgKEHByb2ZpbGVfdHlwZV9pZHMYASADKAkSEgoKbWF4X2FnZV9tcxgCIAEoDSJiChdSZWZyZXNoRmluZGluZ3NSZXNwb25zZRIYChBjb21wbGV0ZWRfY2hlY2tzGAEgASgNEhYKDnBlbmRpbmdfY2hlY2tzGAIgASgNEhUKDWZhaWxlZF9jaGVja3MYAyABKA1iBnByb3RvMw");
+  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSLFBAoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCBITCgtjb21taXRzX3VybBgPIAEoCRIpCgphY2NlcHRhbmNlGBAgASgLMhUuaGVhcnRoLnYxLkFjY2VwdGFuY2USFAoHdmVyc2lvbhgRIAEoCUgAiAEBEh4KFm90aGVyX3Byb2ZpbGVfdHlwZV9pZHMYEiADKAkSHwoFZHJpZnQYEyABKAsyEC5oZWFydGgudjEuRHJpZnQSIwoJYWxsb2NhdG9yGBQgASgLMhAuaGVhcnRoLnYxLkNhdXNlQgoKCF92ZXJzaW9uIkYKBURyaWZ0EhUKDXNpbmNlX3ZlcnNpb24YASABKAkSDwoHdmVyc2lvbhgCIAEoCRIVCg1yZWxlYXNlX2NvdW50GAMgASgNIkcKEUNvbXBhcmVkU2VsZWN0aW9uEhYKDmxhYmVsX3NlbGVjdG9yGAEgASgJEg0KBXN0YXJ0GAIgASgDEgsKA2VuZBgDIAEoAyLrAQoFQ2F1c2USFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDAoEZmlsZRgDIAEoCRIMCgRsaW5lGAQgASgNEg4KBmNoYW5nZRgFIAEoARISCgpjaGFuZ2VfbG93GAYgASgBEhMKC2NoYW5nZV9oaWdoGAcgASgBEisKDHJlYWNoZWRfZnJvbRgIIAEoCzIVLmhlYXJ0aC52MS5Tb3VyY2VMaW5lEiMKB2xpYnJhcnkYCSABKAsyEi5oZWFydGgudjEuTGlicmFyeRIUCgxpc19jb2xsZWN0b3IYCiABKAgiPwoKU291cmNlTGluZRIVCg1mdW5jdGlvbl9uYW1lGAEgASgJEgwKBGZpbGUYAiABKAkSDAoEbGluZRgDIAEoDSJBCgdMaWJyYXJ5EgwKBG5hbWUYASABKAkSEwoLb2xkX3ZlcnNpb24YAiABKAkSEwoLbmV3X3ZlcnNpb24YAyABKAkieQoHUmVsZWFzZRINCgVsYWJlbBgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJEhgKEHByZXZpb3VzX3ZlcnNpb24YAyABKAkSDwoHdGltZV9tcxgEIAEoARIjCgdmaW5kaW5nGAUgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmciFQoTTGlzdEZpbmRpbmdzUmVxdWVzdCJDChRMaXN0RmluZGluZ3NSZXNwb25zZRIrCghmaW5kaW5ncxgBIAMoCzIZLmhlYXJ0aC52MS5TZXJ2aWNlRmluZGluZyKqAQoOU2VydmljZUZpbmRpbmcSFAoMc2VydmljZV9uYW1lGAEgASgJEhcKD3Byb2ZpbGVfdHlwZV9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgBEiMKB3JlbGVhc2UYBCABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIjCgdmaW5kaW5nGAUgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmcSDgoGZW5kX21zGAYgASgBIkYKFlJlZnJlc2hGaW5kaW5nc1JlcXVlc3QSGAoQcHJvZmlsZV90eXBlX2lkcxgBIAMoCRISCgptYXhfYWdlX21zGAIgASgNImIKF1JlZnJlc2hGaW5kaW5nc1Jlc3BvbnNlEhgKEGNvbXBsZXRlZF9jaGVja3MYASABKA0SFgoOcGVuZGluZ19jaGVja3MYAiABKA0SFQoNZmFpbGVkX2NoZWNrcxgDIAEoDSJrCgpBY2NlcHRhbmNlEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJEgwKBG5vdGUYAyABKAkSEwoLYWNjZXB0ZWRfYnkYBCABKAkSEwoLYWNjZXB0ZWRfbXMYBSABKAEiSwoUQWNjZXB0UmVsZWFzZVJlcXVlc3QSFAoMc2VydmljZV9uYW1lGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSDAoEbm90ZRgDIAEoCSJCChVBY2NlcHRSZWxlYXNlUmVzcG9uc2USKQoKYWNjZXB0YW5jZRgBIAEoCzIVLmhlYXJ0aC52MS5BY2NlcHRhbmNlIj4KFVVuZG9BY2NlcHRhbmNlUmVxdWVzdBIUCgxzZXJ2aWNlX25hbWUYASABKAkSDwoHdmVyc2lvbhgCIAEoCSIYChZVbmRvQWNjZXB0YW5jZVJlc3BvbnNlIhgKFkxpc3RBY2NlcHRhbmNlc1JlcXVlc3QiRQoXTGlzdEFjY2VwdGFuY2VzUmVzcG9uc2USKgoLYWNjZXB0YW5jZXMYASADKAsyFS5oZWFydGgudjEuQWNjZXB0YW5jZSJ4Cg1SZWNlbnRSZWxlYXNlEiMKB3JlbGVhc2UYASABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSKQoKYWNjZXB0YW5jZRgDIAEoCzIVLmhlYXJ0aC52MS5BY2NlcHRhbmNlYgZwcm90bzM");
 
 /**
  * The result of comparing two sets of profiles per function, with the load taken out. See
@@ -133,17 +133,32 @@ export type Finding = Message<"hearth.v1.Finding"> & {
   commitsUrl: string;
 
   /**
+   * Set if somebody has accepted this regression. It then causes no alert. `CompareProfiles` sets
+   * neither this field nor `version`.
+   *
+   * @generated from field: hearth.v1.Acceptance acceptance = 16;
+   */
+  acceptance?: Acceptance | undefined;
+
+  /**
+   * For a regression, the version that side B ran. This is the version to accept.
+   *
+   * @generated from field: optional string version = 17;
+   */
+  version?: string | undefined;
+
+  /**
    * The other profile types that show the same cause. Their findings are not listed separately,
    * unless the request names their type.
    *
-   * @generated from field: repeated string other_profile_type_ids = 21;
+   * @generated from field: repeated string other_profile_type_ids = 18;
    */
   otherProfileTypeIds: string[];
 
   /**
    * Set if the cost built up over several releases, none of which is responsible by itself.
    *
-   * @generated from field: hearth.v1.Drift drift = 22;
+   * @generated from field: hearth.v1.Drift drift = 19;
    */
   drift?: Drift | undefined;
 
@@ -151,7 +166,7 @@ export type Finding = Message<"hearth.v1.Finding"> & {
    * If the garbage collector is a cause, the function that allocates more, if one stands out.
    * Its `change` is a fraction of the bytes that were allocated before.
    *
-   * @generated from field: hearth.v1.Cause allocator = 23;
+   * @generated from field: hearth.v1.Cause allocator = 20;
    */
   allocator?: Cause | undefined;
 };
@@ -537,4 +552,196 @@ export type RefreshFindingsResponse = Message<"hearth.v1.RefreshFindingsResponse
  */
 export const RefreshFindingsResponseSchema: GenMessage<RefreshFindingsResponse> = /*@__PURE__*/
   messageDesc(file_hearth_v1_findings, 11);
+
+/**
+ * Says that what a release costs is intended. It covers the release's regressions in all profile
+ * types, and those without a release that began in this version before `accepted_ms`.
+ *
+ * @generated from message hearth.v1.Acceptance
+ */
+export type Acceptance = Message<"hearth.v1.Acceptance"> & {
+  /**
+   * @generated from field: string service_name = 1;
+   */
+  serviceName: string;
+
+  /**
+   * Empty for a service without a version label.
+   *
+   * @generated from field: string version = 2;
+   */
+  version: string;
+
+  /**
+   * @generated from field: string note = 3;
+   */
+  note: string;
+
+  /**
+   * The name of a user, or of a token as in "token:deploy". Empty without authentication.
+   *
+   * @generated from field: string accepted_by = 4;
+   */
+  acceptedBy: string;
+
+  /**
+   * @generated from field: double accepted_ms = 5;
+   */
+  acceptedMs: number;
+};
+
+/**
+ * Describes the message hearth.v1.Acceptance.
+ * Use `create(AcceptanceSchema)` to create a new message.
+ */
+export const AcceptanceSchema: GenMessage<Acceptance> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 12);
+
+/**
+ * @generated from message hearth.v1.AcceptReleaseRequest
+ */
+export type AcceptReleaseRequest = Message<"hearth.v1.AcceptReleaseRequest"> & {
+  /**
+   * @generated from field: string service_name = 1;
+   */
+  serviceName: string;
+
+  /**
+   * The release need not have arrived yet. Leave this empty for a service without a version label.
+   *
+   * @generated from field: string version = 2;
+   */
+  version: string;
+
+  /**
+   * Says why the cost is acceptable, in at most 500 characters. It is required.
+   *
+   * @generated from field: string note = 3;
+   */
+  note: string;
+};
+
+/**
+ * Describes the message hearth.v1.AcceptReleaseRequest.
+ * Use `create(AcceptReleaseRequestSchema)` to create a new message.
+ */
+export const AcceptReleaseRequestSchema: GenMessage<AcceptReleaseRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 13);
+
+/**
+ * @generated from message hearth.v1.AcceptReleaseResponse
+ */
+export type AcceptReleaseResponse = Message<"hearth.v1.AcceptReleaseResponse"> & {
+  /**
+   * @generated from field: hearth.v1.Acceptance acceptance = 1;
+   */
+  acceptance?: Acceptance | undefined;
+};
+
+/**
+ * Describes the message hearth.v1.AcceptReleaseResponse.
+ * Use `create(AcceptReleaseResponseSchema)` to create a new message.
+ */
+export const AcceptReleaseResponseSchema: GenMessage<AcceptReleaseResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 14);
+
+/**
+ * @generated from message hearth.v1.UndoAcceptanceRequest
+ */
+export type UndoAcceptanceRequest = Message<"hearth.v1.UndoAcceptanceRequest"> & {
+  /**
+   * @generated from field: string service_name = 1;
+   */
+  serviceName: string;
+
+  /**
+   * @generated from field: string version = 2;
+   */
+  version: string;
+};
+
+/**
+ * Describes the message hearth.v1.UndoAcceptanceRequest.
+ * Use `create(UndoAcceptanceRequestSchema)` to create a new message.
+ */
+export const UndoAcceptanceRequestSchema: GenMessage<UndoAcceptanceRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 15);
+
+/**
+ * @generated from message hearth.v1.UndoAcceptanceResponse
+ */
+export type UndoAcceptanceResponse = Message<"hearth.v1.UndoAcceptanceResponse"> & {
+};
+
+/**
+ * Describes the message hearth.v1.UndoAcceptanceResponse.
+ * Use `create(UndoAcceptanceResponseSchema)` to create a new message.
+ */
+export const UndoAcceptanceResponseSchema: GenMessage<UndoAcceptanceResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 16);
+
+/**
+ * @generated from message hearth.v1.ListAcceptancesRequest
+ */
+export type ListAcceptancesRequest = Message<"hearth.v1.ListAcceptancesRequest"> & {
+};
+
+/**
+ * Describes the message hearth.v1.ListAcceptancesRequest.
+ * Use `create(ListAcceptancesRequestSchema)` to create a new message.
+ */
+export const ListAcceptancesRequestSchema: GenMessage<ListAcceptancesRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 17);
+
+/**
+ * @generated from message hearth.v1.ListAcceptancesResponse
+ */
+export type ListAcceptancesResponse = Message<"hearth.v1.ListAcceptancesResponse"> & {
+  /**
+   * The newest come first.
+   *
+   * @generated from field: repeated hearth.v1.Acceptance acceptances = 1;
+   */
+  acceptances: Acceptance[];
+};
+
+/**
+ * Describes the message hearth.v1.ListAcceptancesResponse.
+ * Use `create(ListAcceptancesResponseSchema)` to create a new message.
+ */
+export const ListAcceptancesResponseSchema: GenMessage<ListAcceptancesResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 18);
+
+/**
+ * @generated from message hearth.v1.RecentRelease
+ */
+export type RecentRelease = Message<"hearth.v1.RecentRelease"> & {
+  /**
+   * Its `finding` is that of the requested profile type, unless only another type has a regression.
+   *
+   * @generated from field: hearth.v1.Release release = 1;
+   */
+  release?: Release | undefined;
+
+  /**
+   * The profile type of the release's finding.
+   *
+   * @generated from field: string profile_type_id = 2;
+   */
+  profileTypeId: string;
+
+  /**
+   * Set if the release is accepted, whatever its verdict.
+   *
+   * @generated from field: hearth.v1.Acceptance acceptance = 3;
+   */
+  acceptance?: Acceptance | undefined;
+};
+
+/**
+ * Describes the message hearth.v1.RecentRelease.
+ * Use `create(RecentReleaseSchema)` to create a new message.
+ */
+export const RecentReleaseSchema: GenMessage<RecentRelease> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 19);
 

@@ -1,0 +1,97 @@
+import type { Finding, Release } from "@hearth/findings";
+import type { TimeRange } from "@hearth/wording/time-range";
+import { describeAcceptance } from "@hearth/wording/verdicts";
+
+import { fetchFleet, isLastingRegression } from "./fleet.ts";
+import { message, paragraph, sentence, text, value, type Report, type Text } from "./report.ts";
+import type { Server } from "./server.ts";
+import { NoDataError, QuestionError, quote } from "./sources/no-data.ts";
+
+export interface ReleaseChoice {
+  readonly serviceName: string;
+  /** It may be left out if only one version is in question. */
+  readonly version: string | undefined;
+}
+
+/**
+ * Accepts what a release costs, and shows the findings that this covers.
+ *
+ * @throws {NoDataError} if the service has no profiles, or if there is nothing to accept.
+ * @throws {QuestionError} if several versions could be meant.
+ */
+export async function acceptRelease(
+  server: Server,
+  { note, range, ...choice }: ReleaseChoice & { readonly note: string; readonly range: TimeRange },
+): Promise<Report> {
+  const { serviceName } = choice;
+  const lasting = await fetchLasting(server, serviceName, range);
+  const open = lasting.filter(({ finding }) => !finding?.acceptance);
+  const version = choice.version ?? onlyVersion(open.map(versionOf), serviceName, "open finding");
+  const { acceptance } = await server.analysis("acceptRelease", { serviceName, version, note });
+  const covered = lasting.filter((each) => versionOf(each) === version);
+  const summaries = new Set(covered.flatMap(({ finding }) => finding?.summary ?? []));
+  // The release may be yet to come, but the version may also be mistyped.
+  const warning = text`${nameOf(serviceName, version)} has no finding now. The acceptance covers the release if it gets one.`;
+  return {
+    blocks: [
+      ...(summaries.size > 0 ? [...summaries].map(sentence) : [warning]).map((each) => paragraph(each)),
+      paragraph(message(describeAcceptance({ acceptance }))),
+    ],
+    data: { acceptance, findingCount: summaries.size },
+  };
+}
+
+/**
+ * Takes back the acceptance of a release.
+ *
+ * @throws {NoDataError} if it has none.
+ * @throws {QuestionError} if several versions could be meant.
+ */
+export async function undoAcceptance(server: Server, choice: ReleaseChoice): Promise<Report> {
+  const { serviceName } = choice;
+  const { acceptances } = await server.analysis("listAcceptances", {});
+  const versions = acceptances.filter((each) => each.serviceName === serviceName).map((each) => each.version);
+  const version = choice.version ?? onlyVersion(versions, serviceName, "acceptance");
+  if (!versions.includes(version))
+    throw new NoDataError(`${quote(serviceName)} has no acceptance for the version ${quote(version)}`);
+  await server.analysis("undoAcceptance", { serviceName, version });
+  return {
+    blocks: [paragraph(text`${nameOf(serviceName, version)} is no longer accepted.`)],
+    data: { undone: { serviceName, version } },
+  };
+}
+
+interface Found {
+  readonly release?: Release;
+  readonly finding?: Finding;
+}
+
+/** The stored findings reach further back, but lack those that no background check has seen. */
+async function fetchLasting(server: Server, serviceName: string, range: TimeRange): Promise<Found[]> {
+  const [fleet, { findings }] = await Promise.all([
+    fetchFleet(server, { range, serviceName }),
+    server.analysis("listFindings", {}),
+  ]);
+  const events = fleet.services.flatMap((each) => each.events.filter(isLastingRegression));
+  const stored = findings.filter((each) => each.serviceName === serviceName && each.endMs === 0);
+  const isTold = (found: Found): boolean => events.some((event) => versionOf(event) === versionOf(found));
+  return [...events, ...stored.filter((each) => !isTold(each))];
+}
+
+function versionOf({ release, finding }: Found): string {
+  return release?.version ?? finding?.version ?? "";
+}
+
+function onlyVersion(versions: readonly string[], serviceName: string, noun: string): string {
+  const distinct = [...new Set(versions)];
+  if (distinct.length === 1) return distinct[0]!;
+  if (distinct.length === 0) throw new NoDataError(`${quote(serviceName)} has no ${noun}`);
+  const choices = distinct.map((each) => quote(each)).join(", ");
+  throw new QuestionError(
+    `${quote(serviceName)} has more than one ${noun}; name one of the versions ${choices}`,
+  );
+}
+
+function nameOf(serviceName: string, version: string): Text {
+  return version === "" ? value(serviceName) : text`${value(serviceName)} ${value(version)}`;
+}

@@ -271,7 +271,7 @@ describe("findings, through two query frontends", () => {
   );
 
   it(
-    "report drift, and store it",
+    "report drift and store it, unless its latest release is accepted",
     async () => {
       await push("drift", "shop", (minute) => {
         const number = Math.floor(minute / 12);
@@ -283,6 +283,15 @@ describe("findings, through two query frontends", () => {
         /^Compared with v0, 4 releases earlier, v4 needs about 18% more/u,
       );
       expect(await findings("drift", second)).toMatchObject([{ finding: { drift, summary } }]);
+
+      const accepted = { serviceName: "shop", version: "v4" };
+      await call("drift", "AcceptRelease", { ...accepted, note: "why" });
+      expect(await findings("drift", second)).toMatchObject([{ finding: { acceptance: accepted } }]);
+      await call("drift", "RefreshFindings");
+      expect(await findings("drift", second)).toEqual([]);
+      await call("drift", "UndoAcceptance", accepted);
+      await call("drift", "RefreshFindings");
+      expect(await findings("drift", second)).toMatchObject([{ finding: { drift } }]);
     },
     TIMEOUT_MS,
   );

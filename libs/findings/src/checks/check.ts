@@ -121,7 +121,12 @@ export function findingOf({ finding, a, b, drift }: FinishedComparison): Checked
     end,
   });
   const version = isRegression(finding) && b.version;
-  return { ...(drift ? asDrift(finding, drift) : finding), a: selection(a), b: selection(b), ...(version && { version }) };
+  return {
+    ...(drift ? asDrift(finding, drift) : finding),
+    a: selection(a),
+    b: selection(b),
+    ...(version && { version }),
+  };
 }
 
 function asDrift(finding: Finding, drift: Drift): Finding {

@@ -17,14 +17,18 @@ export function listFindings(
   nowMs: number,
 ): ServiceFinding[] {
   const all = regressions.map(
-    ({ serviceName, profileTypeId, record: { timeMs, check, endMs, lastSeenMs }, acceptances = [] }) => withAcceptance({
-      serviceName,
-      profileTypeId,
-      timeMs,
-      ...(check.release && { release: check.release }),
-      finding: findingOf(check),
-      endMs: endMs || (nowMs - lastSeenMs > GONE_MS ? Math.max(lastSeenMs, check.b.end) : 0),
-    }, acceptances),
+    ({ serviceName, profileTypeId, record: { timeMs, check, endMs, lastSeenMs }, acceptances = [] }) =>
+      withAcceptance(
+        {
+          serviceName,
+          profileTypeId,
+          timeMs,
+          ...(check.release && { release: check.release }),
+          finding: findingOf(check),
+          endMs: endMs || (nowMs - lastSeenMs > GONE_MS ? Math.max(lastSeenMs, check.b.end) : 0),
+        },
+        acceptances,
+      ),
   );
   const merged = mergeByCause(all.map((each) => ({ ...each, isOver: each.endMs > 0 })));
   return all

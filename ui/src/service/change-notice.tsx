@@ -19,9 +19,11 @@ import { CommitsLink, LineLink, Sentence } from "../changes/finding-text.tsx";
 import { untoldEvents } from "../changes/other-findings.ts";
 import { useOtherFindings } from "../changes/use-changes.ts";
 import { Icon } from "../controls/icon.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
-import { AcceptanceNote } from "./acceptance-note.tsx";
 import type { ServiceProps } from "./use-service.ts";
+
+const AcceptanceNote = onDemand(async () => (await import("./acceptance-note.tsx")).AcceptanceNote);
 
 interface TypedProps extends ServiceProps {
   readonly typeId: string;

@@ -6,6 +6,7 @@ import type { VNode } from "preact";
 import { linkTo, setParams, useAddress } from "../address/router.ts";
 import { FilterChips } from "../controls/filter-chips.tsx";
 import { Icon } from "../controls/icon.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { ErrorState } from "../controls/pane.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { ExportMenu } from "../export/export-menu.tsx";
@@ -25,11 +26,12 @@ import { ChartPane } from "./chart-pane.tsx";
 import { InvalidFilters, NoProfiles } from "./empty-states.tsx";
 import { LabelList } from "./label-list.tsx";
 import { versionsOf } from "./labels.ts";
-import { MissingSymbols } from "./missing-symbols.tsx";
 import { RejectedProfiles } from "./rejected-profiles.tsx";
-import { ReleaseList } from "./release-list.tsx";
 import { useService, type ServiceProps } from "./use-service.ts";
 import "./service.css";
+
+const MissingSymbols = onDemand(async () => (await import("./missing-symbols.tsx")).MissingSymbols);
+const ReleaseList = onDemand(async () => (await import("./release-list.tsx")).ReleaseList);
 
 export function ServiceView(): VNode {
   const service = useService();

@@ -145,7 +145,7 @@ export class Alertmanager {
         const key = keyOf(alert);
         if (!found.finding?.acceptance)
           planned.set(key, { alert, endsMs: nowMs + this.#settings.lifetimeMs });
-        // The alert is resolved with its new summary, so that the notification says who accepted it.
+        // The new summary lets the notification say who has accepted the finding.
         else if (this.#firing.has(key)) planned.set(key, { alert, endsMs: nowMs });
       }
     }

@@ -66,7 +66,7 @@ export const SERVICES: readonly Service[] = [
     cores: 4.3,
     version: "0.48",
     // A batch job runs for about ten minutes every hour and a half.
-    loadAt: (minute) => (wave(minute + 70, 90) > 0.94 ? 1.6 : 1),
+    loadAt: (minute) => (wave(minute + 70, 90) > 0.94 ? 1.8 : 1),
   },
   {
     name: "cart",

@@ -60,6 +60,17 @@ describe.each([0.5, 1, 2])("at %d times the load", (load) => {
     expectAll({ a: GUARDED, b, load }, { verdict: "slower", cause });
   });
 
+  it("a new function is found if its library is entered in two ways", () => {
+    const entered = (entry: string): string => `checkout:14 authorize:90 example.com/acl.${entry}`;
+    const a = { ...SHOP, [entered("Read")]: 4, [entered("Write")]: 4, "checkout:14 authorize:91": 8 };
+    const b = {
+      ...a,
+      [`${entered("Read")} example.com/acl.copyRules`]: 12,
+      [`${entered("Write")} example.com/acl.copyRules`]: 12,
+    };
+    expectAll({ a, b, load }, { verdict: "slower", cause: { callee: "example.com/acl.copyRules" } });
+  });
+
   it("a new call of the own code remains the cause", () => {
     const b = { ...GUARDED, "checkout:14 authorize:91 example.com/acl.Reload example.com/acl.parse": 25 };
     const cause = { functionName: "main.authorize", callee: "example.com/acl.Reload", line: 91 };

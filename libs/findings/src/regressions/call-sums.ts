@@ -127,11 +127,11 @@ export function gainOf({ a, b }: Sides<number>, load: number): number {
   return b / load - a;
 }
 
-/** Flags the nodes of the function tree whose stack contains a function. */
-export function nodesUnder({ functions }: Attribution, name: number): Uint8Array {
+/** Flags the nodes of the function tree whose stack contains one of the functions. */
+export function nodesUnder({ functions }: Attribution, names: ReadonlySet<number>): Uint8Array {
   const flags = new Uint8Array(functions.parent.length);
   for (let node = 1; node < flags.length; node++)
-    flags[node] = functions.name[node] === name ? 1 : flags[functions.parent[node]!]!;
+    flags[node] = names.has(functions.name[node]!) ? 1 : flags[functions.parent[node]!]!;
   return flags;
 }
 

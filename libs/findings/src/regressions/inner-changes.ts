@@ -7,17 +7,7 @@ import { largest } from "@hearth/analysis/statistics";
 
 import { type Attribution, type CallNames, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
-import {
-  addColumns,
-  type Column,
-  mapSides,
-  NO_COLUMN,
-  type SideRows,
-  type Sides,
-  subtractColumn,
-  sumColumns,
-} from "./cell-table.ts";
-import { sumInclusive } from "./inclusive-columns.ts";
+import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./cell-table.ts";
 import { angleChange, MIN_PICKED_Z, NOISE_FLOOR, testShare } from "./share-test.ts";
 import { MIN_CHANGE, referenceFor, type TestedUnit, type UnitTests } from "./unit-tests.ts";
 
@@ -108,7 +98,7 @@ function findChanges(search: Search): InnerChange[] {
     const change = steepestChange({ ...search, isInside }, sums, MIN_SHARE_OF_CHANGE * gain);
     if (!change) break;
     changes.push(change);
-    const isUnder = nodesUnder(attribution, change.callee);
+    const isUnder = nodesUnder(attribution, new Set([change.callee]));
     isInside = isInside.map((flag, node) => (isUnder[node] === 1 ? 0 : flag));
     sums = sumsOf(isInside);
   }
@@ -139,13 +129,28 @@ function steepestChange(search: Search, sums: CallSums, minGain: number): InnerC
   const isEqual = ({ values }: typeof first): boolean =>
     values.a === first.values.a && values.b === first.values.b;
   const { call, entry } = first.values.a > 0 ? candidates.findLast(isEqual)! : first;
-  const isCounted = Uint8Array.from(attribution.functions.nodeOf, (node) => isInside[node]!);
-  const columns = mapSides(rows, (side) => sumInclusive(attribution, side, [call.callee, entry], isCounted));
-  const column = mapSides(columns, (both) => both[0]!);
-  const columnOf = Int8Array.from(isCounted, (flag) => (flag === 1 ? 0 : NO_COLUMN));
-  const whole = entry === 0 ? sumColumns(rows, columnOf, 1)[0]! : mapSides(columns, (both) => both[1]!);
-  const { z } = testShare(rows, column, subtractColumn(whole, column));
+  const isUnder = nodesUnder(attribution, new Set([call.callee]));
+  const isAround = entry === 0 ? isInside : nodesUnder(attribution, entriesOf(search, call.callee));
+  const columnOf = Int8Array.from(attribution.functions.nodeOf, (node) => {
+    if (isInside[node] === 0) return NO_COLUMN;
+    return isUnder[node] === 1 ? 0 : isAround[node] === 1 ? 1 : NO_COLUMN;
+  });
+  const [column, surroundings] = sumColumns(rows, columnOf, 2) as [Column, Column];
+  const { z } = testShare(rows, column, surroundings);
   return direction * z >= MIN_STANDOUT_Z ? { ...call, column } : undefined;
+}
+
+/** Like {@link entryOf}, but for all paths, since a library may have several ways in. */
+function entriesOf({ attribution, isInside }: Search, callee: number): Set<number> {
+  const { parent, name } = attribution.functions;
+  const isOwn = (node: number): boolean => node !== 0 && attribution.index.owners[name[node]!] === "own";
+  const entryAt = new Uint32Array(parent.length);
+  const entries = new Set<number>();
+  for (let node = 1; node < parent.length; node++) {
+    entryAt[node] = isOwn(parent[node]!) ? name[node]! : entryAt[parent[node]!]!;
+    if (name[node] === callee && isInside[node] === 1) entries.add(entryAt[node]!);
+  }
+  return entries;
 }
 
 /**

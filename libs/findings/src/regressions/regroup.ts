@@ -77,7 +77,7 @@ export function regroup(
       kept = masked(kept, (node) => unitOf[node] !== unit.id);
       continue;
     }
-    const isUnder = nodesUnder(attribution, found.call.callee);
+    const isUnder = nodesUnder(attribution, new Set([found.call.callee]));
     const inside = masked(kept, (node) => isUnder[node] === 1);
     const holder = holderOf(attribution, sumByUnit(inside, unitOf, unitCount), found);
     // An own function stays the unit, unless own code above it has changed much more clearly.

@@ -3,9 +3,16 @@ import { invariant } from "@hearth/errors";
 
 import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
+import { lowerThreadPriority } from "./low-priority.ts";
 import { tendWorkerMemory } from "./memory/thread-garbage.ts";
 import { shareProgress } from "./progress.ts";
 import { Transferring } from "./worker-task.ts";
+
+/**
+ * The main thread answers every caller and guards the memory, so it must not have to share a
+ * processor equally with each busy worker. This gives it three times a worker's time.
+ */
+const WORKER_NICENESS = 5;
 
 /**
  * Serves the calls that the main thread sends to this thread. Call it once, from the thread's
@@ -17,6 +24,7 @@ import { Transferring } from "./worker-task.ts";
  */
 export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): void {
   invariant(parentPort, "serveCalls must run in a worker thread");
+  lowerThreadPriority(WORKER_NICENESS);
   tendWorkerMemory();
   const port = parentPort;
   const running = new Map<number, AbortController>();

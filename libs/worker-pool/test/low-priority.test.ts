@@ -18,4 +18,12 @@ describe("lowerThreadPriority", () => {
     lowerThreadPriority(19);
     expect(getPriority()).toBe(before);
   });
+
+  it("is applied to every worker thread", async () => {
+    await using threads = new Threads({ role: "query", maxThreads: 1, idleTimeoutMs: 1000 });
+    const entry = new URL("./priority-worker.ts", import.meta.url);
+    await using pool = new WorkerPool<typeof tasks>({ entry, maxQueued: 1 }, threads);
+    const want = platform() === "linux" ? Math.max(5, getPriority()) : getPriority();
+    expect(await pool.run("niceness", [0, 0], [], signal)).toEqual([want, want]);
+  });
 });

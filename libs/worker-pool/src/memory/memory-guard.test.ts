@@ -76,3 +76,13 @@ it("goes on watching while a thread takes long to exit", async () => {
   await checkAndWait(200);
   expect(events).toEqual(["shed"]);
 });
+
+it.each([
+  { busyMib: 30, want: "end 1" },
+  { busyMib: 60, want: "end 0" },
+])("of a busy thread of $busyMib MiB and a smaller idle one, chooses: $want", async ({ busyMib, want }) => {
+  const { threads, events, checkAndWait } = guarded(960, [busyMib, 20]);
+  threads[0] = { ...threads[0]!, work: { steps: 1, inputBytes: 0, patience: 1, isAbandoned: false } };
+  await checkAndWait(100);
+  expect(events[0]).toBe(want);
+});

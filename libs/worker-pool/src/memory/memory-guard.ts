@@ -14,7 +14,7 @@ const SHED_SHARE = 0.75;
 const SHORT_SHARE = 0.85;
 /** The share from which the largest thread is ended. */
 const CRITICAL_SHARE = 0.9;
-/** The share from which that happens however small the thread is, and whatever it is doing. */
+/** The share from which a thread is ended in any case. */
 const FINAL_SHARE = 0.94;
 
 /** A thread can fill about 25 MB of new memory in this time. */
@@ -111,13 +111,16 @@ export class MemoryGuard {
       this.#sizes.get(thread) ?? (isFinal ? MIN_ENDED_BYTES : 0);
     // Threads that are starting, or have been ended already, have endless patience.
     const started = threads.all.filter(({ work }) => work?.patience !== Infinity);
-    const [largest] = started.toSorted((a, b) => sizeOf(b) - sizeOf(a));
-    if (largest === undefined) return;
-    const sizeBytes = this.#sizes.get(largest) ?? 0;
-    if (!isFinal && (sizeBytes < MIN_ENDED_BYTES || this.#spares(largest))) return;
+    const bySize = started.toSorted((a, b) => sizeOf(b) - sizeOf(a));
+    if (bySize[0] === undefined) return;
+    const isAnyLarge = sizeOf(bySize[0]) >= MIN_ENDED_BYTES;
+    // Small threads all free about as much, and ending an idle one fails nobody's work.
+    const chosen = (isAnyLarge ? undefined : bySize.find(({ work }) => work === undefined)) ?? bySize[0];
+    const sizeBytes = this.#sizes.get(chosen) ?? 0;
+    if (!isFinal && (!isAnyLarge || this.#spares(chosen))) return;
     onAction("end_thread");
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
-    const ended = largest.end(new MemoryLimitError(use, "too_large"), {
+    const ended = chosen.end(new MemoryLimitError(use, "too_large"), {
       blamesOwner: sizeBytes >= MIN_BLAMED_BYTES,
     });
     // Native code delays the exit, and the other threads must not grow unwatched meanwhile.

@@ -77,6 +77,8 @@ export class Vocabulary {
   readonly #kinds = new Interned<readonly number[]>((parts, number) =>
     this.#note(ELEMENT.kind, number, parts),
   );
+  /** The label that was last made with each string as its value. */
+  readonly #labelsByValue = new Map<number, Labels[number]>();
   readonly #resolvedSets: Labels[] = [];
   readonly #resolvedKinds: DatasetKind[] = [];
   readonly #tenants = new Map<string, TenantNames>();
@@ -150,8 +152,12 @@ export class Vocabulary {
   }
 
   #labelSetNumber(labels: Labels): number {
-    const parts: number[] = [];
-    for (const label of labels) parts.push(this.stringNumber(label.name), this.stringNumber(label.value));
+    // An array that has grown by pushing keeps spare room, and there may be very many of these.
+    const parts = new Array<number>(2 * labels.length);
+    for (const [i, { name, value }] of labels.entries()) {
+      parts[2 * i] = this.stringNumber(name);
+      parts[2 * i + 1] = this.stringNumber(value);
+    }
     return this.#addLabelSet(parts);
   }
 
@@ -196,11 +202,16 @@ export class Vocabulary {
   }
 
   #resolveLabels(parts: readonly number[]): Labels {
-    const labels = [];
-    for (let i = 0; i + 1 < parts.length; i += 2) {
-      labels.push({ name: this.string(parts[i]!), value: this.string(parts[i + 1]!) });
-    }
-    return labels;
+    return Array.from({ length: parts.length / 2 }, (_, i) => this.#label(parts[2 * i]!, parts[2 * i + 1]!));
+  }
+
+  /** Most labels of a set are those of its profile type, which many services have in common. */
+  #label(nameNumber: number, valueNumber: number): Labels[number] {
+    const name = this.string(nameNumber);
+    const last = this.#labelsByValue.get(valueNumber);
+    const label = last?.name === name ? last : { name, value: this.string(valueNumber) };
+    this.#labelsByValue.set(valueNumber, label);
+    return label;
   }
 
   #resolveKind(parts: readonly number[]): DatasetKind {

@@ -45,7 +45,19 @@ describe("the demo", () => {
   it("has two slower releases and one leak, down to the line", async () => {
     const { findings } = await api.listFindings({});
     expect(findings.filter(({ endMs }) => endMs === 0)).toMatchObject([
-      { serviceName: "ledger", release: { version: "1.6.1" }, finding: { verdict: "slower" } },
+      {
+        serviceName: "ledger",
+        release: { version: "1.6.1" },
+        finding: {
+          verdict: "slower",
+          causes: [
+            {
+              functionName: "github.com/tallyworks/money/currency.(*Registry).Lookup",
+              library: { name: "github.com/tallyworks/money", oldVersion: "1.8.2", newVersion: "1.9.0" },
+            },
+          ],
+        },
+      },
       {
         serviceName: "checkout",
         release: { version: "2.14.0" },
@@ -81,23 +93,6 @@ describe("the demo", () => {
     const changes = await changesOf(service);
     expect(changes?.releases).toMatchObject([{ version, finding: { verdict } }]);
     expect(changes?.events.flatMap(({ release }) => release ?? [])).toEqual([]);
-  });
-
-  it("has the library's old and new version in the paths of ledger", async () => {
-    const { versions } = await api.getLineCosts({
-      profileTypeId: CPU,
-      labelSelector: '{service_name="ledger"}',
-      start: BigInt(NOW_UNIX_MS - 3 * HOUR_MS),
-      end: BigInt(NOW_UNIX_MS),
-      functionName: "github.com/tallyworks/money/currency.(*Registry).Lookup",
-    });
-    expect(
-      new Set(
-        JSON.stringify(versions, (_, each: unknown) => (typeof each === "bigint" ? 0 : each)).match(
-          /money@v[\d.]+/gu,
-        ),
-      ),
-    ).toEqual(new Set(["money@v1.8.2", "money@v1.9.0"]));
   });
 
   it("blames no code for the lower load of search", async () => {

@@ -5,16 +5,11 @@
  */
 import { largest } from "@hearth/analysis/statistics";
 
-import { type Attribution, type CallNames, unitsByFunctionNode } from "./attribution.ts";
+import { type Attribution, unitsByFunctionNode } from "./attribution.ts";
 import { CallSums, gainOf, masked, nodesUnder, oriented } from "./call-sums.ts";
 import { addColumns, type Column, NO_COLUMN, type SideRows, type Sides, sumColumns } from "./cell-table.ts";
 import { angleChange, MIN_PICKED_Z, NOISE_FLOOR, testShare } from "./share-test.ts";
-import { MIN_CHANGE, referenceFor, type TestedUnit, type UnitTests } from "./unit-tests.ts";
-
-/** A call inside a unit whose callee has changed, with the callee's stacks. */
-export interface InnerChange extends CallNames {
-  readonly column: Column;
-}
+import { type InnerChange, MIN_CHANGE, referenceFor, type TestedUnit, type UnitTests } from "./unit-tests.ts";
 
 /** Looking inside a unit takes several passes over the cells, so only this many get one. */
 const MAX_OPENED_UNITS = 5;

@@ -1,7 +1,7 @@
 import { sum } from "@hearth/analysis/statistics";
 
+import type { CallNames } from "./attribution.ts";
 import { addColumns, type Column, largerShare, type Layout, subtractColumn } from "./cell-table.ts";
-import type { InnerChange } from "./inner-changes.ts";
 import { MIN_PICKED_Z, type ShareTest, significantZ, testShare } from "./share-test.ts";
 import { findUnchangedCode, type UnchangedCode } from "./unchanged-code.ts";
 import { MIN_TESTED_SHARE, type UnitColumn, type UnitTable } from "./unit-table.ts";
@@ -26,6 +26,11 @@ export interface TestedUnit extends ShareTest {
   readonly decidingZ: number;
   /** The functions that stand out inside the unit, the steepest one first. */
   readonly inner: readonly InnerChange[];
+}
+
+/** A call inside a unit whose callee has changed, with the callee's stacks. */
+export interface InnerChange extends CallNames {
+  readonly column: Column;
 }
 
 export type Direction = 1 | -1;

@@ -152,13 +152,10 @@ export class Vocabulary {
   }
 
   #labelSetNumber(labels: Labels): number {
-    // An array that has grown by pushing keeps spare room, and there may be very many of these.
-    const parts = new Array<number>(2 * labels.length);
-    for (const [i, { name, value }] of labels.entries()) {
-      parts[2 * i] = this.stringNumber(name);
-      parts[2 * i + 1] = this.stringNumber(value);
-    }
-    return this.#addLabelSet(parts);
+    const parts: number[] = [];
+    for (const label of labels) parts.push(this.stringNumber(label.name), this.stringNumber(label.value));
+    // An array that has grown keeps spare room, which its copy does not.
+    return this.#addLabelSet(parts.slice());
   }
 
   #addLabelSet(parts: readonly number[]): number {

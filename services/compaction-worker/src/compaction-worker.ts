@@ -55,7 +55,7 @@ export interface CompactionWorkerDeps {
   readonly random: Random;
   readonly metrics: CompactionWorkerMetrics;
   readonly logger: Logger;
-  /** While this returns true, the worker takes no new jobs. */
+  /** While this returns true, the worker asks for new jobs less often. */
   readonly isMemoryShort?: () => boolean;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;
@@ -68,6 +68,12 @@ export interface CompactionWorkerDeps {
  * timeout. It may take several polls to get through to a busy metastore.
  */
 const FINAL_POLLS = 3;
+
+/**
+ * How long a shortage of memory keeps the worker from asking for jobs. If it never asked, segments
+ * would pile up, and their index entries and queries would make the shortage worse.
+ */
+const SHORTAGE_WAIT_MS = 5_000;
 
 /**
  * Runs the jobs that the metastore assigns. When the worker is closed, it either finishes its
@@ -84,6 +90,7 @@ export class CompactionWorker implements AsyncDisposable {
   readonly #stops = new Map<Job, AbortController>();
   #held: HeldJobs;
   #firstPollMs = 0;
+  #askedForJobsMs = -Infinity;
   #history = noPolls;
   #rest = noRest;
   /**
@@ -190,7 +197,10 @@ export class CompactionWorker implements AsyncDisposable {
   async #poll(): Promise<void> {
     const { clock, metrics } = this.#deps;
     const sentMs = clock.monotonicMs();
-    const poll = planPoll(this.#held, sentMs < this.#rest.untilMs || this.#deps.isMemoryShort?.() === true);
+    const sparesMemory =
+      this.#deps.isMemoryShort?.() === true && sentMs < this.#askedForJobsMs + SHORTAGE_WAIT_MS;
+    const poll = planPoll(this.#held, sentMs < this.#rest.untilMs || sparesMemory);
+    if (poll.jobCapacity > 0) this.#askedForJobsMs = sentMs;
     this.#hasNews = false;
     try {
       const answer = await this.#send(poll, sentMs);

@@ -28,7 +28,7 @@ export interface CompactionWorkerServiceDeps {
    * Whether the process also runs other services. If so, compaction lets them start first.
    */
   readonly isShared: boolean;
-  /** While this returns true, the worker takes no new jobs. */
+  /** While this returns true, the worker asks for new jobs less often. */
   readonly isMemoryShort?: () => boolean;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;

@@ -22,6 +22,7 @@ export interface HarnessOptions {
   readonly options?: Partial<CompactionWorkerOptions>;
   readonly storeFault?: (operation: ObjectOperation) => Fault;
   readonly pollFault?: (request: PollJobsRequest) => PollFault;
+  readonly isMemoryShort?: () => boolean;
   /** A hook that each merge awaits before finishing. Tests use it to keep a merge running. */
   readonly pause?: (job: CompactionJob, signal: AbortSignal) => Promise<void>;
 }
@@ -30,7 +31,13 @@ export interface HarnessOptions {
  * Creates an in-memory bucket, a fake metastore and a manual clock, along with functions for
  * starting workers that use them.
  */
-export function makeHarness({ options, storeFault, pollFault, pause }: HarnessOptions = {}) {
+export function makeHarness({
+  options,
+  storeFault,
+  pollFault,
+  pause,
+  isMemoryShort = () => false,
+}: HarnessOptions = {}) {
   const clock = new ManualClock();
   const bucket = new MemoryObjectStore({ clock });
   const objectStore = new FaultyObjectStore(bucket, { clock, plan: storeFault ?? (() => ({})) });
@@ -65,6 +72,7 @@ export function makeHarness({ options, storeFault, pollFault, pause }: HarnessOp
         ...shared,
         jobs: metastore,
         runner,
+        isMemoryShort,
         worker: `worker-${workerCount}`,
         onFatal: (problem) => problems.push(problem),
       },

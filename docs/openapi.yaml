@@ -6560,7 +6560,10 @@ components:
           type: string
     hearth.v1.UndoAcceptanceResponse:
       type: object
-      properties: {}
+      properties:
+        wasAccepted:
+          type: boolean
+          description: False if there was nothing to undo.
     hearth.v1.UnsymbolizedBinary:
       type: object
       properties:

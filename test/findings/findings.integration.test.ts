@@ -139,7 +139,7 @@ describe("findings, through two query frontends", () => {
       const [{ events, releases, versionLabel }] = (await changes(verdict, { profileTypeId })).services as [
         ServiceChanges,
       ];
-      const { a, b, summary: _, ...numbers } = releases[0]!.finding!;
+      const { a, b, summary: _, version: __, ...numbers } = releases[0]!.finding!;
       expect([numbers.verdict, events.some((event) => event.release), versionLabel]).toEqual([
         verdict,
         isBlamed,

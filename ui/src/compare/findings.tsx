@@ -50,7 +50,9 @@ export function Findings({ result, finding, sides, type, children }: FindingsPro
           A used {type.formatLevel(result.a.level)} and B {type.formatLevel(result.b.level)},{" "}
           {type.isGauge
             ? "per instance and on average. A leak is a function whose lowest value keeps rising in B, but did not in A. Its growth is measured from the first quarter of an instance’s life to the last."
-            : `summed over their instances. More load makes all functions cost more, while slower code affects only a few. Hearth estimates the load from the unchanged functions (${formatChange(result.loadChange)} in B), and factors it out.`}
+            : /^(?:mutex|block):/u.test(type.id)
+              ? "summed over their instances. Waiting for locks does not grow in step with the load, so only a steep rise counts."
+              : `summed over their instances. More load makes all functions cost more, while slower code affects only a few. Hearth estimates the load from the unchanged functions (${formatChange(result.loadChange)} in B), and factors it out. The verdict counts only the functions that clearly changed, so the graph’s total can differ from it.`}
         </p>
       </details>
     </section>

@@ -45,7 +45,10 @@ function AcceptDialog(props: AcceptableRelease & { readonly onClose: () => void 
           <p>Its findings will count again, and may send alerts. The note will be removed.</p>
         ) : (
           <>
-            <p>This resolves its alerts, and makes it the baseline for drift. Everyone will see your note.</p>
+            <p>
+              This resolves its alerts. When Hearth looks for cost that builds up over several releases, it
+              will start from this one. Everyone will see your note.
+            </p>
             <label class="field">
               Why
               <input

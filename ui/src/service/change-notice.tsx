@@ -73,7 +73,7 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
         <Sentence text={headline} />
       </b>
       <br />
-      <Sentence text={`${time}. ${detail}`} />{" "}
+      <Sentence text={`${time}. ${detail}`} /> {cause?.reachedFrom && "The cost is at "}
       {cause && <LineLink service={service.name} typeId={typeId} cause={cause} version={release?.version} />}
       {describeCoincidence(event)}
       <CommitsLink finding={finding} />

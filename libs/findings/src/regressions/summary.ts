@@ -45,8 +45,10 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
   if (verdict === "leak") return describeLeak(finding, subject, details.oldHeap ?? 0);
   if (subject.isGauge) return `No sign of a new leak: nothing has started to grow steadily.${level}`;
   if (isLockTime(subject.profileTypeId)) {
+    const isHolder = causes[0]?.callee.endsWith("Unlock") === true;
+    const holder = isHolder ? " Go charges the waiting to the function that held the lock." : "";
     return verdict === "slower"
-      ? `${describeContention(finding, subject)} ${placeOf(causes[0]!, finding.change)}`
+      ? `${describeContention(finding, subject)} ${placeOf(causes[0]!, finding.change)}${holder}`
       : `No sign of new contention: no lock is waited for much longer than before.${level}`;
   }
   if (verdict === "slower" || verdict === "faster") {
@@ -148,7 +150,7 @@ function placeOf(cause: FindingCause, total: number): string {
 
 function describeLibrary({ name, oldVersion, newVersion }: Library): string {
   const start = `That is in the library ${asWord(name)}`;
-  if (oldVersion === "" || newVersion === "") return `${start}.`;
+  if (oldVersion === "" || newVersion === "") return `${start}, whose version the profiles don't show.`;
   if (oldVersion === newVersion) return `${start}, which is still at ${asWord(newVersion)}.`;
   return `${start}, which changed from ${asWord(oldVersion)} to ${asWord(newVersion)}.`;
 }

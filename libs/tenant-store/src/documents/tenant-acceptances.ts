@@ -45,13 +45,16 @@ export class TenantAcceptances {
     return entry;
   }
 
-  /** Removes the acceptance of a release, if it has one. */
-  async undo(tenant: string, release: ReleaseKey, signal: AbortSignal): Promise<void> {
+  /** Removes the acceptance of a release, and returns whether it had one. */
+  async undo(tenant: string, release: ReleaseKey, signal: AbortSignal): Promise<boolean> {
+    let wasAccepted = false;
     const remove = (old: readonly Entry[]): readonly Entry[] => {
       const others = without(old, release);
+      wasAccepted ||= others.length < old.length;
       return others.length === old.length ? old : others;
     };
     await this.#document.update(tenant, remove, signal);
+    return wasAccepted;
   }
 
   #current(entries: readonly Entry[]): Entry[] {

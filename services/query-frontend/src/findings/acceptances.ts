@@ -27,9 +27,8 @@ export async function undoAcceptance(
   { checks }: CheckingFrontend,
   request: UndoAcceptanceRequest,
   { tenants, signal }: QueryCall,
-): Promise<object> {
-  await checks.deps.acceptances.undo(onlyTenant(tenants), releaseOf(request), signal);
-  return {};
+): Promise<{ wasAccepted: boolean }> {
+  return { wasAccepted: await checks.deps.acceptances.undo(onlyTenant(tenants), releaseOf(request), signal) };
 }
 
 /** Lists the acceptances of one tenant, newest first. */

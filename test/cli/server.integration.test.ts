@@ -19,7 +19,11 @@ const folder = temporaryFolder("cli");
 let server: TestServer;
 
 beforeAll(async () => {
-  server = await startServer([...longPushTimeouts, "-querier.max-query-length=1d"]);
+  server = await startServer([
+    ...longPushTimeouts,
+    "-querier.max-query-length=1d",
+    "-query-frontend.change-check-interval=0",
+  ]);
   await pushShop(server.url);
 }, TIMEOUT_MS);
 

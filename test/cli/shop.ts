@@ -26,11 +26,12 @@ export async function pushShop(url: string): Promise<void> {
     url,
     profiles.filter(({ service, profiler }) => wanted.has(`${service} ${profiler}`)),
   );
-  // The list of all services waits for its checks only for a while, so we run them first.
-  const request = { method: "POST", headers: { "content-type": "application/json" }, body: "{}" };
-  const refresh = async () =>
-    (await fetch(`${url}/hearth.v1.AnalysisService/RefreshFindings`, request)).json();
-  while (((await refresh()) as { pendingChecks?: number }).pendingChecks);
+  // The list of all services waits for its checks only for a while, so we run them first. They get
+  // the commands' range, because the server's clock moves on, and their sides would move with it.
+  const body = JSON.stringify({ start: Date.parse(RANGE.from), end: Date.parse(RANGE.to) });
+  const request = { method: "POST", headers: { "content-type": "application/json" }, body };
+  const list = async () => (await fetch(`${url}/hearth.v1.AnalysisService/ListChanges`, request)).json();
+  while (((await list()) as { pendingChecks?: number }).pendingChecks);
 }
 
 /** Returns what golden/server.txt needs, including a program that serves a real Go profile. */

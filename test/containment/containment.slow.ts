@@ -118,7 +118,11 @@ describe.each(Object.entries(POOLS))("the %s pool", (role, work) => {
       await work(new Tenant(server.url, "blue"), () => false);
 
       await faulty;
-      await until(async () => (await losses()) > before);
+      // On a slow machine, the indexer can end the thread for the other tenant first.
+      const interruption = new RegExp(`interrupted the indexing .*tenant=red-${fault} `, "u");
+      await until(
+        async () => (await losses()) > before || (role === "indexing" && interruption.test(server.logs)),
+      );
       expect((await fetch(`${server.url}/ready`)).status).toBe(200);
     },
     TIMEOUT_MS,

@@ -136,7 +136,7 @@ function Content({ service }: ServiceProps): VNode {
         />
       </div>
       <section class={get("panes") === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
-        <ReleaseList service={service} />
+        {service.changes.data && <ReleaseList service={service} />}
         <LabelList service={service} />
       </section>
     </div>

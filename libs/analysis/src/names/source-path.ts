@@ -63,7 +63,8 @@ export function fileRank(name: string, file: string): number {
   const folder = file.split("/").at(-2)?.split("@")[0];
   if (name.slice(name.lastIndexOf("/") + 1).startsWith(`${folder}.`)) return 5;
   // The standard library may be inlined anywhere, and a dependency into own code.
-  return /\/go(?:lang|[\d.-]*)\/src\/[^.]*\.go$/u.test(file) ? 2 : file.includes("@v") ? 3 : 4;
+  const [, ...belowRoot] = file.split(/\/go(?:lang|[\d.-]*)\/src\//u);
+  return /^[^.]*\.go$/u.test(belowRoot.at(-1) ?? "") ? 2 : file.includes("@v") ? 3 : 4;
 }
 
 /** Returns the one of a function's files that has the higher {@link fileRank}. */

@@ -10,8 +10,8 @@ const MAX_PATH_LENGTH = 600;
 
 /** The folders in which package managers reveal a library's name and version. */
 const VERSIONED_FOLDERS = [
-  // Go's module cache, and paths that `-trimpath` has shortened.
-  /(?:^|\/pkg\/mod\/)(?<name>[\w-]+\.[\w.!~/-]+)@v(?<version>[^/]+)\//u,
+  // A path within Go's module cache, or one that `-trimpath` has shortened.
+  /^(?<name>[\w-]+\.[\w.!~/-]+)@v(?<version>[^/]+)\//u,
   /\/\.(?:pnpm|bun)\/(?<name>@?[^/@]+)@(?<version>[^/_+]+)/u,
   // The archives of Yarn's Plug'n'Play.
   /\/cache\/(?<name>[^/]{1,200})-npm-(?<version>\d+\.\d+\.\d+)-/u,
@@ -58,8 +58,9 @@ function libraryOf(functionName: string, file: string): { name: string } {
 
 function versionedLibraryOf(file: string): { name: string; version: string } | undefined {
   if (file.length > MAX_PATH_LENGTH) return undefined;
+  const path = file.split("/pkg/mod/").at(-1)!;
   for (const pattern of VERSIONED_FOLDERS) {
-    const { name, version } = pattern.exec(file)?.groups ?? {};
+    const { name, version } = pattern.exec(path)?.groups ?? {};
     if (name === undefined || version === undefined) continue;
     const plain = name
       .replace(/\/v\d+$/u, "")

@@ -10,7 +10,7 @@ export interface CheckedKind {
   /** Matches the start of the IDs of the kind's profile types. */
   readonly pattern: string;
   /**
-   * What is looked for besides the regressions of releases:
+   * Every release is checked. This field says what else we look for:
    * - `all`: steps and spikes of the totals, and lasting changes in any function.
    * - `growth`: leaks, but only once the total has grown.
    * - `nothing`: waiting changes with the load and with other services, so only releases count.

@@ -8,7 +8,7 @@ import { isRegression } from "./verdicts.ts";
 const MAX_RELEASES = 20;
 
 export interface ReleaseSources {
-  /** What is kept about the service, in all profile types. */
+  /** These are the stored checks of the service, in all profile types. */
   readonly records: readonly { readonly profileTypeId: string; readonly record: CheckRecord }[];
   readonly acceptances: readonly Acceptance[];
   /** The end of the requested period. */

@@ -116,8 +116,8 @@ function steepestChange(search: Search, sums: CallSums, minGain: number): InnerC
       gainOf(caller, load) >= gainOf(path[0]!, load) / 2;
     return isCandidate ? { call: sums.callOn(path), entry, values } : [];
   });
-  // Of a chain of equal functions, the first is the new call. If they are not new, the last does
-  // the work.
+  // Nested functions can have the same cost. If they are new, we blame the outermost call.
+  // Otherwise we blame the innermost function, because it does the work.
   const steepness = ({ a, b }: Sides<number>): number => Math.sqrt(b / load) - Math.sqrt(a);
   const first = largest(candidates, ({ values }) => steepness(values));
   if (!first) return undefined;

@@ -19,7 +19,7 @@ export interface Subject {
   readonly builds?: Sides<Build> | undefined;
 }
 
-/** What the sentences say beyond the fields of a finding. */
+/** The sentences need these facts, which a finding has no fields for. */
 export interface Details {
   /** For a leak, what an instance held before it, in the profile's unit. */
   readonly oldHeap?: number | undefined;

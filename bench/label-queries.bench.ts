@@ -81,6 +81,7 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
     {
       metadata,
       backend,
+      merger: { overlaps: async () => [] },
       partialResults: new PartialResults(Infinity),
       damagedBlocks,
       limitsFor: () => ({ symbolizerEnabled: true, symbolizerMaxUnresolvedLocations: 0 }),

@@ -5281,6 +5281,10 @@ components:
           $ref: "#/components/schemas/hearth.v1.Cause"
           description: If the garbage collector is a cause, the function that allocates more, if one stands
             out. Its `change` is a fraction of the bytes that were allocated before.
+        program:
+          type: string
+          description: If the service's name covers several programs, this says which one is meant, for
+            example "namespace staging".
     hearth.v1.FunctionHistory:
       type: object
       properties:
@@ -5451,6 +5455,10 @@ components:
           items:
             $ref: "#/components/schemas/hearth.v1.LabelTotals"
           description: Sorted by name. Labels that start with two underscores are left out.
+        omitsEbpf:
+          type: boolean
+          description: True if eBPF profiles were left out because an SDK or the scraper recorded the same
+            program.
     hearth.v1.GetLimitsRequest:
       type: object
       properties: {}
@@ -5769,7 +5777,7 @@ components:
           items:
             $ref: "#/components/schemas/hearth.v1.ServiceChanges"
           description: Services with regressions come first, then those with other events. The order is
-            otherwise by level.
+            otherwise by total, or by level for a gauge.
         fleetChange:
           type: number
           format: double
@@ -5789,6 +5797,12 @@ components:
           minimum: 0
           description: The number of checks that have not run yet or have failed. Their findings are missing
             or old.
+        replacedEbpf:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.ReplacedEbpf"
+          description: The services of which some or all eBPF profiles were left out, so that nothing counts
+            twice.
     hearth.v1.ListFindingsRequest:
       type: object
       properties: {}
@@ -6315,6 +6329,14 @@ components:
         finding:
           $ref: "#/components/schemas/hearth.v1.Finding"
           description: The comparison with the previous version. Unset if the release has not been checked yet.
+    hearth.v1.ReplacedEbpf:
+      type: object
+      properties:
+        serviceName:
+          type: string
+        preferredService:
+          type: string
+          description: The service under which an SDK or the scraper has stored the same program.
     hearth.v1.RuleStatus:
       type: object
       properties:
@@ -6497,6 +6519,11 @@ components:
             $ref: "#/components/schemas/hearth.v1.RecentRelease"
           description: The last 20 releases, newest first, including earlier ones whose checks are still
             stored. Set only if the request has a `service_name`.
+        activeMs:
+          type: number
+          format: double
+          description: For how long the service sent profiles in this period. `level` is the mean during that
+            time.
     hearth.v1.ServiceFinding:
       type: object
       description: A stored finding with the verdict "slower" or "leak".

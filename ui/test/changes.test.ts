@@ -250,6 +250,7 @@ function report(services: Record<string, Partial<ServiceChanges>>): ChangeReport
     pendingChecks: 0,
     services: Object.entries(services).map(([serviceName, fields]) => ({
       serviceName,
+      activeMs: 3_600_000,
       hasRecurringSpikes: false,
       versionLabel: "version",
       profileTypeId: CPU_TYPE_ID,

@@ -12,6 +12,7 @@ import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from 
 import type { ApiClient } from "@hearth/reports";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
+import { CLIENT_ACCEPT } from "@hearth/wording/sources";
 import { UsageError } from "../command.ts";
 import { accessAdvice, hasInvalidSelector, readRefusal, RefusedError } from "./refusal.ts";
 
@@ -101,8 +102,7 @@ export class ServerApi implements ApiClient {
   ): Promise<Uint8Array> {
     const { url, tenant, token, withheld } = this.address;
     const headers = {
-      // Without this parameter, the server hides labels with dots, such as `service.version`.
-      accept: "*/*; allow-utf8-labelnames=true",
+      accept: CLIENT_ACCEPT,
       ...(content && { "content-type": content.type }),
       ...(tenant !== "" && { [TENANT_HEADER]: tenant }),
       ...(token !== "" && { authorization: `Bearer ${token}` }),

@@ -88,5 +88,4 @@ export {
   levelOf,
   measureUsage,
 } from "./usage/usage.ts";
-export { VERSION_LABELS } from "./usage/version-labels.ts";
 export { nodeTotals, type WeightedCallTree } from "./weighted-call-tree.ts";

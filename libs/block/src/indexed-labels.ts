@@ -1,4 +1,5 @@
 import type { Labels } from "@hearth/labels";
+import { EBPF } from "@hearth/labels/identity";
 import type { ProfileColumns } from "@hearth/profile";
 import { allowance } from "@hearth/runtime";
 
@@ -35,13 +36,16 @@ export function defaultIndexQuotaBytes(): number {
 
 /**
  * Reduces the labels of each series to the {@link INDEXED_LABELS} and returns the distinct sets.
- * The result is stored in `DatasetMeta.labelSets`.
+ * The result is stored in `DatasetMeta.labelSets`. The mark of eBPF profiles is kept too, so that a
+ * query can tell from the metadata whether it has to look for a second source.
  */
 export function indexedLabelSets({ series }: Pick<ProfileColumns, "series">): Labels[] {
   const sets = new Map<string, Labels>();
   for (const { labels } of series) {
     const indexed = labels
-      .filter(({ name }) => INDEXED_LABELS.includes(name))
+      .filter(
+        ({ name, value }) => INDEXED_LABELS.includes(name) || (name === EBPF.name && value === EBPF.value),
+      )
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
     sets.set(JSON.stringify(indexed), indexed);
   }

@@ -10,11 +10,12 @@ import {
   NO_PROFILES,
   isGauge as isGaugeType,
 } from "@hearth/analysis";
-import { between, mean, median, present } from "@hearth/analysis/statistics";
+import { between, mean, median, present, sum } from "@hearth/analysis/statistics";
 
 import { type ChangeEvent, type ChangeReport, type ServiceChanges } from "./changes/change-report.ts";
 import { fleetTrend, MIN_FLEET_SIZE } from "./changes/fleet-trend.ts";
 import { findLastingChanges } from "./changes/lasting-changes.ts";
+import { isAbout, matchersOf, type Program, programsOf } from "./changes/programs.ts";
 import { findVersions, type Rollout } from "./changes/releases.ts";
 import { CHECKED_KINDS, type CheckedKind, CPU_TIME, HEAP, kindOf } from "./checked-types.ts";
 import { CheckBook } from "./checks/check-book.ts";
@@ -25,6 +26,7 @@ import { mergeByCause } from "./checks/same-cause.ts";
 import type { ScanIntervals } from "./checks/scans.ts";
 import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
 import { type Timeline, timelineOf, without } from "./changes/timeline.ts";
+import { notability, totalOf } from "./ranking.ts";
 import { isRegression } from "./verdicts.ts";
 
 export interface ChangeOptions extends ScanIntervals, DriftOptions {
@@ -67,6 +69,7 @@ interface Service extends Usage, Subject {
   readonly parts: readonly LabeledUsage[];
   readonly levels: readonly number[];
   readonly level: number;
+  readonly activeMs: number;
   readonly previousLevel: number | undefined;
 }
 
@@ -80,7 +83,7 @@ const MIN_PREVIOUS_COVERAGE = 0.25;
  * Finds the lasting changes, spikes and releases of all services, and plans their checks. If the
  * usages have a `__profile_type__` label, each checked kind of profile is a fleet of its own.
  *
- * @param usages - grouped by `service_name` and the version labels. Groups may repeat.
+ * @param usages - grouped by `service_name`, and by program and version.  Groups may repeat.
  */
 export function reportChanges(
   usages: readonly LabeledUsage[],
@@ -96,6 +99,9 @@ export function reportChanges(
   const reviews = fleets.flatMap((fleet) => fleet.reviews);
   const orderOf = ({ profileTypeId }: Subject): number =>
     isMain(kindOf(profileTypeId)) ? -1 : CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
+  const isNotable = notability(reviews.filter(({ kind }) => isMain(kind)).map(({ changes }) => changes));
+  const leadOf = (service: ServiceChanges): ChangeEvent | undefined =>
+    isNotable(service) || isRegression(service.events[0]?.finding) ? service.events[0] : undefined;
   const services = withOneFindingPerCause(reviews.map(({ changes }) => changes))
     .flatMap((changes, i) => {
       const { kind } = reviews[i]!;
@@ -105,8 +111,8 @@ export function reportChanges(
     })
     .sort(
       (a, b) =>
-        byImportance(a.events[0], b.events[0], orderOf(a) - orderOf(b)) ||
-        b.level - a.level ||
+        byImportance(leadOf(a), leadOf(b), orderOf(a) - orderOf(b)) ||
+        totalOf(b) - totalOf(a) ||
         compareText(a.serviceName, b.serviceName),
     );
   const due = reviews
@@ -186,6 +192,7 @@ function reviewFleet(
         serviceName: service.serviceName,
         profileTypeId: service.profileTypeId,
         level: service.level,
+        activeMs: service.activeMs,
         ...periodChanges(service, ratio ?? 1),
         ...history,
         points: pointsOf(service, 1, options),
@@ -211,14 +218,22 @@ function during(values: readonly number[], period: Period, { periodSteps }: Chan
 
 /** A service may report the same resource under several types. We use the one that is current. */
 function serviceOf(serviceName: string, all: readonly LabeledUsage[], options: ChangeOptions): Service {
-  const { grid, periodSteps } = options;
   const recentMs = Math.max(...all.map(({ lastMs }) => lastMs)) - RECENT_MS;
   const [profileTypeId] = all
     .filter(({ lastMs }) => lastMs >= recentMs)
     .map((part) => typeOf(part, options))
     .sort(compareText) as [string];
   const parts = all.filter((part) => typeOf(part, options) === profileTypeId);
-  const isGauge = isGaugeType(profileTypeId);
+  const subject = { serviceName, profileTypeId, isGauge: isGaugeType(profileTypeId) };
+  return { ...subject, ...measure(parts, subject, options) };
+}
+
+function measure(
+  parts: readonly LabeledUsage[],
+  { isGauge }: Pick<Service, "isGauge">,
+  options: ChangeOptions,
+): Omit<Service, keyof Subject | "isGauge"> {
+  const { grid, periodSteps } = options;
   const usage = mergeUsage(parts, grid);
   const levels = levelsOf(usage, grid, isGauge);
   // A service that has just started has no complete step yet, so its level is computed from the
@@ -229,7 +244,10 @@ function serviceOf(serviceName: string, all: readonly LabeledUsage[], options: C
     (isActive ? levelOf(usage.total, coverageOf(usage, grid), isGauge) : 0);
   const previous = present(during(levels, 2, options));
   const previousLevel = previous.length >= MIN_PREVIOUS_COVERAGE * periodSteps ? mean(previous) : undefined;
-  return { ...usage, serviceName, profileTypeId, isGauge, parts, levels, level, previousLevel };
+  const periodMs = periodSteps * grid.stepMs;
+  const total = sum(during(usage.sums, 1, options));
+  const activeMs = isGauge ? periodMs : Math.min(periodMs, Math.round((1000 * total) / level) || 0);
+  return { ...usage, parts, levels, level, activeMs, previousLevel };
 }
 
 function periodChanges(
@@ -241,15 +259,59 @@ function periodChanges(
   return { previousLevel, periodChange: ratio - 1, changeAgainstFleet: ratio / fleetRatio - 1 };
 }
 
+type Reviewed = Service & Pick<CheckedKind, "betweenReleases">;
+
 /** @param trend - undefined if steps and spikes of the totals are not looked for. */
 function historyOf(
-  service: Service & Pick<CheckedKind, "betweenReleases">,
+  service: Reviewed,
   trend: readonly number[] | undefined,
   options: ChangeOptions,
   records: readonly CheckRecord[],
 ) {
-  const { grid, endMs, matchers } = options;
-  const { serviceName, profileTypeId, levels, isGauge, betweenReleases } = service;
+  const programs = programsOf(service.parts);
+  const reviews = programs.map((program) => {
+    const own = programs.length > 1 ? { ...service, ...measure(program.parts, service, options) } : service;
+    const known = records.filter((record) => isAbout(program, record));
+    return reviewProgram({ ...own, program }, trend, options, known);
+  });
+  // A spike has no finding that could name a program, so it is judged by the whole service.
+  const totals =
+    reviews.length > 1
+      ? trend && movesOfTotals(timelineOf(service, trend, options.grid), [], options)
+      : reviews[0]!.totals;
+  // Lasting changes from the previous period are included, because they explain why the two periods
+  // differ. Spikes are included only from the current period.
+  const events = [
+    ...reviews
+      .flatMap((review) => review.events)
+      .filter(({ after }) => after.startMs > periodStartMs(options, 2)),
+    ...(totals?.spikes ?? []).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
+  ];
+  // A program that has stopped keeps its regressions, just as a service does.
+  const ofStopped = records
+    .filter((record) => record.type === "regression" || record.type === "lineage")
+    .filter((record) => !programs.some((program) => isAbout(program, record)));
+  return {
+    events: events.sort((a, b) => byImportance(a, b)),
+    releases: reviews
+      .flatMap((review) => review.releases)
+      .filter(({ timeMs }) => timeMs >= periodStartMs(options, 2))
+      .sort((a, b) => a.timeMs - b.timeMs),
+    hasRecurringSpikes: totals?.hasRecurringSpikes ?? false,
+    versionLabel: reviews.find(({ versionLabel }) => versionLabel)?.versionLabel ?? "",
+    due: reviews.flatMap((review) => review.due),
+    regressions: [...reviews.flatMap((review) => review.regressions), ...ofStopped],
+  };
+}
+
+function reviewProgram(
+  service: Reviewed & { readonly program: Program },
+  trend: readonly number[] | undefined,
+  options: ChangeOptions,
+  records: readonly CheckRecord[],
+) {
+  const { grid, endMs } = options;
+  const { serviceName, profileTypeId, levels, isGauge, betweenReleases, program } = service;
   const versions = findVersions(service.parts, service, grid);
   const totals = trend && movesOfTotals(timelineOf(service, trend, grid), versions.rollouts, options);
   const book = new CheckBook(
@@ -263,25 +325,17 @@ function historyOf(
       ...versions,
       grid,
       endMs,
-      matchers,
+      matchers: [...options.matchers, ...matchersOf(program)],
+      program: program.mark,
     },
     records,
   );
   const review = reviewService(book, totals?.steps ?? [], options);
-  // Lasting changes from the previous period are included, because they explain why the two periods
-  // differ. Spikes are included only from the current period.
-  const events = [
-    ...review.events.filter(({ after }) => after.startMs > periodStartMs(options, 2)),
-    ...(totals?.spikes ?? []).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
-  ];
-  return {
-    events: events.sort((a, b) => byImportance(a, b)),
-    releases: review.releases.filter(({ timeMs }) => timeMs >= periodStartMs(options, 2)),
-    hasRecurringSpikes: totals?.hasRecurringSpikes ?? false,
-    versionLabel: versions.label,
-    due: book.due,
-    regressions: review.regressions,
-  };
+  const regressions = review.regressions.map((each) => ({
+    ...each,
+    ...(program.mark && { program: program.mark }),
+  }));
+  return { ...review, regressions, totals, versionLabel: versions.label, due: book.due };
 }
 
 function movesOfTotals(line: Timeline, rollouts: readonly Rollout[], { grid, periodSteps }: ChangeOptions) {

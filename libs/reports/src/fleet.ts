@@ -2,6 +2,7 @@ import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
 import { isOpen, isRegression } from "@hearth/findings/verdicts";
 import { equals, formatFilters } from "@hearth/wording/filters";
 import { isEquivalentType, profileType, type ProfileType } from "@hearth/wording/profile-types";
+import { OMITTED_EBPF } from "@hearth/wording/sources";
 import type { TimeRange } from "@hearth/wording/time-range";
 
 import { paragraph, type Block } from "./report.ts";
@@ -23,14 +24,18 @@ export interface Fleet {
   /** The most important service comes first. */
   readonly services: readonly ServiceState[];
   readonly pendingChecks: number;
+  /** Whether eBPF profiles were left out, because another source has the same programs. */
+  readonly omitsEbpf: boolean;
 }
 
 export interface ServiceState extends Partial<
-  Pick<ServiceChanges, "level" | "periodChange" | "profileTypeId">
+  Pick<ServiceChanges, "level" | "activeMs" | "periodChange" | "profileTypeId">
 > {
   readonly serviceName: string;
   /** All profile types of the service. It has no level if the wanted one is not among them. */
   readonly profileTypeIds: readonly string[];
+  /** If all of its CPU time is counted under another name, this is that service. */
+  readonly countedAs?: string;
   /** Regressions that still last come first. */
   readonly events: readonly TypedEvent[];
   readonly releases: ServiceChanges["releases"];
@@ -69,14 +74,20 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
     entries.filter((each) => !isMain(each)),
     (each) => each.serviceName,
   );
+  const replaced = new Map(
+    reports
+      .flatMap(({ replacedEbpf = [] }) => replacedEbpf)
+      .map((each) => [each.serviceName, each.preferredService]),
+  );
   const services = [...new Set([...listed.keys(), ...known.map(([name]) => name)])].map(
     (name): ServiceState => {
       const changes = listed.get(name);
       const found = (others.get(name) ?? []).flatMap(eventsOf).filter(isLastingRegression);
-      const { level, periodChange, profileTypeId } = changes ?? {};
+      const { level, activeMs, periodChange, profileTypeId } = changes ?? {};
       return {
         serviceName: name,
-        ...(changes && { level: level!, profileTypeId: profileTypeId! }),
+        ...(changes && { level: level!, activeMs: activeMs!, profileTypeId: profileTypeId! }),
+        ...(!changes && replaced.has(name) && { countedAs: replaced.get(name)! }),
         ...(periodChange !== undefined && { periodChange }),
         profileTypeIds: all.get(name) ?? [],
         events: firstWhere(isCurrentRegression, [...(changes ? eventsOf(changes) : []), ...found]),
@@ -87,6 +98,7 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
   return {
     services: firstWhere(({ events }) => events.some(isCurrentRegression), services),
     pendingChecks: reports.reduce((sum, { pendingChecks }) => sum + pendingChecks, 0),
+    omitsEbpf: replaced.size > 0,
   };
 }
 
@@ -107,6 +119,10 @@ export function pendingNote({ pendingChecks }: Fleet): Block[] {
   return pendingChecks > 0
     ? [paragraph("Some checks have not run yet, so findings may be missing.", "quiet")]
     : [];
+}
+
+export function sourcesNote({ omitsEbpf }: Fleet): Block[] {
+  return omitsEbpf ? [paragraph(OMITTED_EBPF, "quiet")] : [];
 }
 
 function eventsOf({ events, profileTypeId }: ServiceChanges): TypedEvent[] {

@@ -1,5 +1,6 @@
 import { NO_VALUE } from "@hearth/wording/names";
 import { formatShare } from "@hearth/wording/numbers";
+import { distinctSplits } from "@hearth/wording/splits";
 
 import { paragraph, table, value, type Block, type Report, type Text } from "./report.ts";
 import { NoDataError, quote, quoteIfOdd, suggest } from "./sources/no-data.ts";
@@ -23,7 +24,10 @@ export async function reportLabels(
     const names = all.map(({ name }) => name);
     throw new NoDataError(`${quote(source.name)} has no label ${quote(label)}${suggest(label, names)}`);
   }
-  const labels = (chosen ? [chosen] : all).map((each) => ({ ...each, values: each.values.slice(0, limit) }));
+  const labels = (chosen ? [chosen] : distinctSplits(all)).map((each) => ({
+    ...each,
+    values: each.values.slice(0, limit),
+  }));
   return {
     blocks: [paragraph(source.caption), chosen ? valueTable(source, labels[0]!) : overview(labels, limit)],
     link: source.link({ by: label }),

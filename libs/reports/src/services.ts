@@ -1,14 +1,16 @@
+import { spanOf } from "@hearth/findings/ranking";
 import { isCodeChange } from "@hearth/findings/verdicts";
 import { describeEvent } from "@hearth/wording/events";
 import { formatChange, plural } from "@hearth/wording/numbers";
 import { typeParam } from "@hearth/wording/profile-types";
-import { formatDuration } from "@hearth/wording/times";
+import { describeActivity, formatDuration } from "@hearth/wording/times";
 import { shortVersion, toneOf, verdictLabel } from "@hearth/wording/verdicts";
 
 import {
   fetchFleet,
   isCurrentRegression,
   pendingNote,
+  sourcesNote,
   typeOf,
   type FleetQuery,
   type TypedEvent,
@@ -46,18 +48,22 @@ export async function reportServices(
   }
   const services = found.slice(0, limit);
   const measured = fleet.services.find(({ level }) => level !== undefined);
+  const spanMs = spanOf(fleet.services.map(({ activeMs = 0 }) => ({ activeMs })));
   const rows = services.map((service): Row => {
     const {
       level,
+      activeMs = 0,
+      countedAs,
       periodChange,
       events: [event],
     } = service;
+    const activity = describeActivity(activeMs, spanMs);
     return {
       cells: [
         value(service.serviceName),
-        level === undefined ? "–" : typeOf(service).formatLevel(level),
+        level === undefined ? "–" : `${typeOf(service).formatLevel(level)} ${activity}`.trim(),
         periodChange === undefined ? "" : formatChange(periodChange),
-        event ? summarize(event, range.toMs) : "",
+        event ? summarize(event, range.toMs) : countedAs ? text`counted as ${value(countedAs)}` : "",
         options.showsTypes || level === undefined ? nameTypes(service.profileTypeIds).join(" ") : "",
       ],
       ...(event && isCurrentRegression(event) && { tone: toneOf(event.finding) }),
@@ -70,6 +76,7 @@ export async function reportServices(
     blocks: [
       paragraph(`${plural(found.length, "service")}, ${describePeriod(range)}`),
       table("service", titles, rows, found.length),
+      ...sourcesNote(fleet),
       ...pendingNote(fleet),
     ],
     link: server.link("services", { find: search, type, from: range.fromMs, to: range.toMs }),

@@ -52,6 +52,6 @@ export {
   type ClosableTransport,
   type UndiciTransportSettings,
 } from "./undici-transport.ts";
-export { allowUtf8LabelNames } from "./utf8-label-names.ts";
+export { acceptsOption } from "./accept-options.ts";
 export { type AnswerForm, answerFormKey, encodedMessage, writtenAnswer } from "./answer-form.ts";
 export { sentMessageKey, unknownFieldsOf } from "./unknown-fields.ts";

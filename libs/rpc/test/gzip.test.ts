@@ -4,7 +4,7 @@ import { Code } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { allowUtf8LabelNames, gzipCompression } from "../src/index.ts";
+import { acceptsOption, gzipCompression } from "../src/index.ts";
 
 describe("gzip", () => {
   it("round-trips", async () => {
@@ -46,7 +46,7 @@ describe("gzip", () => {
   });
 });
 
-describe("allowUtf8LabelNames", () => {
+describe("acceptsOption", () => {
   it.each([
     { accept: null, want: false },
     { accept: "*/*", want: false },
@@ -58,7 +58,7 @@ describe("allowUtf8LabelNames", () => {
     { accept: "allow-utf8-labelnames=true", want: false },
     { accept: ";;=,/;allow-utf8-labelnames", want: false },
   ])("returns $want for $accept", ({ accept, want }) => {
-    expect(allowUtf8LabelNames(new Headers(accept === null ? {} : { accept }))).toBe(want);
+    expect(acceptsOption(new Headers(accept === null ? {} : { accept }), "allow-utf8-labelnames")).toBe(want);
   });
 });
 

@@ -16,6 +16,13 @@ const LANGUAGES: readonly (readonly [RegExp, string])[] = [
   [/^pyroscope-rs$|pyroscope\/rust/u, "Rust"],
 ];
 
+const UNNAMED_PREFIX = "unknown_service:";
+
+/** Returns the part of a service's name that is worth showing where there is little room. */
+export function shortServiceName(serviceName: string): string {
+  return (serviceName.startsWith(UNNAMED_PREFIX) && serviceName.slice(UNNAMED_PREFIX.length)) || serviceName;
+}
+
 /**
  * Sorts names alphabetically, and numbers within them by value, so that 2.9 precedes 2.10. We avoid
  * `Intl.Collator`, because the browser takes tens of milliseconds to create the first one.

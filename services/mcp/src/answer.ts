@@ -4,6 +4,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { Server, type ApiClient, type Site } from "@hearth/reports";
 import { createMcpServer } from "@hearth/reports/mcp";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
+import { CLIENT_ACCEPT } from "@hearth/wording/sources";
 import { createMcpHandler } from "@modelcontextprotocol/server";
 
 export interface AnswerDeps extends Pick<SmallServiceDeps, "publicApi" | "clock" | "logger"> {
@@ -56,7 +57,7 @@ function clientOf(transport: Transport, { inTurn }: McpRequest): ApiClient {
     warnings: new Set(),
     async call(method, request, signal) {
       const { message, header } = await inTurn(
-        () => transport.unary(method, signal, undefined, HEADERS, request),
+        () => transport.unary(method, signal, undefined, { accept: CLIENT_ACCEPT }, request),
         signal,
       );
       const warning = header.get("x-hearth-warning");
@@ -68,6 +69,3 @@ function clientOf(transport: Transport, { inTurn }: McpRequest): ApiClient {
   };
   return client;
 }
-
-/** Without this, the server hides labels with dots, such as `service.version`. */
-const HEADERS = { accept: "*/*; allow-utf8-labelnames=true" };

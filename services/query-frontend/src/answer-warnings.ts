@@ -1,3 +1,5 @@
+import type { SourcePreference } from "./sources/source-preference.ts";
+
 /**
  * The response header that carries query warnings. For gRPC calls, the warnings are also sent in
  * the trailers.
@@ -55,4 +57,6 @@ export interface QueryContext {
   readonly warnings: AnswerWarnings;
   /** If present, it collects the entries of the backends' `NamingUsage.indexes`. */
   readonly usedIndexes?: Map<string, string> | undefined;
+  /** If present, eBPF profiles are left out where another source has recorded the same program. */
+  readonly sources?: SourcePreference | undefined;
 }

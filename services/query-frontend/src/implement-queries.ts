@@ -1,7 +1,7 @@
 import type { DescMethod, DescService, Message, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import {
-  allowUtf8LabelNames,
+  acceptsOption,
   answerFormKey,
   callerKey,
   implement,
@@ -15,6 +15,7 @@ import { onlyReads } from "@hearth/server";
 import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { unusedFields } from "./request/unused-fields.ts";
+import { SourcePreference } from "./sources/source-preference.ts";
 
 /** The function that answers a method. */
 export type Query<Method extends Pick<DescMethod, "input" | "output">, Frontend = QueryFrontend> = (
@@ -73,10 +74,13 @@ function queryHandler<Frontend extends QueryFrontend>(
   };
 }
 
-function callOf({ values, requestHeader, signal }: HandlerContext): QueryCall {
+function callOf({ service, values, requestHeader, signal }: HandlerContext): QueryCall {
+  // Pyroscope's API returns all that is stored, unless the caller is one of our own clients.
+  const prefersSdk = service.typeName.startsWith("hearth.") || acceptsOption(requestHeader, "prefer-sdk");
   return {
     tenants: values.get(tenantsKey),
-    acceptsUtf8LabelNames: allowUtf8LabelNames(requestHeader),
+    acceptsUtf8LabelNames: acceptsOption(requestHeader, "allow-utf8-labelnames"),
+    sources: prefersSdk ? new SourcePreference() : undefined,
     identity: values.get(callerKey)?.identity,
     answerForm: values.get(answerFormKey),
     signal,

@@ -66,7 +66,7 @@ export class QueryFrontendService implements AsyncDisposable {
     const blockCostBytes = deps.isBucketLocal ? LOCAL_BLOCK_COST_BYTES : BLOCK_COST_BYTES;
     const plan = { ...settings, blockCostBytes, timeoutMs: settings.queryTimeoutMs };
     this.#frontend = {
-      executor: new QueryExecutor(plan, measured),
+      executor: new QueryExecutor(plan, { ...measured, merger: this.#merger }),
       merger: this.#merger,
       counter: new QueryCounter(measured),
       checks: new CheckRunner({

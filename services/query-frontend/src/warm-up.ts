@@ -137,7 +137,10 @@ function sampleFrontend(
   };
   const merger = new Merger(settings, deps);
   return {
-    executor: new QueryExecutor({ ...settings, blockCostBytes: 0, timeoutMs: settings.queryTimeoutMs }, deps),
+    executor: new QueryExecutor(
+      { ...settings, blockCostBytes: 0, timeoutMs: settings.queryTimeoutMs },
+      { ...deps, merger },
+    ),
     merger,
     counter: new QueryCounter(deps),
     metadata,

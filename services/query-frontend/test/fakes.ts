@@ -186,6 +186,7 @@ export function testFrontend(
       {
         metadata: metastore,
         backend,
+        merger,
         limitsFor,
         partialResults,
         damagedBlocks,

@@ -1,6 +1,7 @@
 import type { MessageShape, DescService } from "@bufbuild/protobuf";
 import type { QuerierService } from "@hearth/proto/querier/v1";
 import type { Json, RequestJson } from "@hearth/wording/json";
+import { CLIENT_ACCEPT } from "@hearth/wording/sources";
 
 import { request } from "./http.ts";
 
@@ -20,8 +21,7 @@ export function createClient<Service extends DescService>(serviceName: string): 
   return async (method, message, signal) => {
     const response = await request(`${serviceName}/${method.charAt(0).toUpperCase()}${method.slice(1)}`, {
       method: "POST",
-      // Without this parameter, the server hides labels with dots, such as `service.version`.
-      headers: { "Content-Type": "application/json", Accept: "*/*; allow-utf8-labelnames=true" },
+      headers: { "Content-Type": "application/json", Accept: CLIENT_ACCEPT },
       body: JSON.stringify(message),
       signal: signal ?? null,
     });

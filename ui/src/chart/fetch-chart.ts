@@ -1,4 +1,5 @@
-import { VERSION_LABELS, type TimeGrid } from "@hearth/analysis";
+import type { TimeGrid } from "@hearth/analysis";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { NO_VALUE } from "@hearth/wording/names";
 import { profileType } from "@hearth/wording/profile-types";
 

@@ -1,4 +1,4 @@
-import { VERSION_LABELS } from "@hearth/analysis";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { compareNames } from "@hearth/wording/names";
 import { plural } from "@hearth/wording/numbers";
 import { sortTypeIds, typeParam } from "@hearth/wording/profile-types";

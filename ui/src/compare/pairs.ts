@@ -1,4 +1,5 @@
-import { VERSION_LABELS, type LabelTotals } from "@hearth/analysis";
+import type { LabelTotals } from "@hearth/analysis";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import type { Release } from "@hearth/findings";
 import type { Params } from "@hearth/wording/address";
 import { sidesOfRelease } from "@hearth/wording/events";

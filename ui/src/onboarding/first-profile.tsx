@@ -49,6 +49,10 @@ export function FirstProfile(): VNode {
             .
           </p>
           <p>
+            To see every pod of a cluster, or every program of a Linux host, without changing any code, choose
+            eBPF.
+          </p>
+          <p>
             You can also{" "}
             <a class="link" href={linkTo("file")}>
               open a file

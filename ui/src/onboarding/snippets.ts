@@ -88,5 +88,22 @@ service:
   pipelines:
     profiles: { receivers: [otlp], exporters: [otlphttp] }`,
     },
+    {
+      name: "eBPF",
+      hint: "This profiles the CPU time of every program, with no change to its code. It needs root and Linux 5.10.",
+      code: `# On Kubernetes, add this value to Hearth's chart:
+helm upgrade hearth CHART --reuse-values --set ebpf.enabled=true${withTenant(` \\\n  --set ebpf.tenant=${tenant}`)}${withToken(" \\\n  --set ebpf.token.existingSecret=SECRET")}
+
+# On a Linux host, run OpenTelemetry's profiler with this file:
+#   sudo ${withToken("--preserve-env=HEARTH_TOKEN ")}otelcol-ebpf-profiler --config ebpf.yaml \\
+#     --feature-gates=+service.profilesSupport
+receivers: { profiling: {} }
+exporters:
+  otlphttp:
+    endpoint: ${url}${headers && `\n    headers: { ${headers} }`}
+service:
+  pipelines:
+    profiles: { receivers: [profiling], exporters: [otlphttp] }`,
+    },
   ];
 }

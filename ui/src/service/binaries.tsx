@@ -31,6 +31,11 @@ export function Binaries({ list: { binaries = [], totalCount = 0 }, load, droppe
         The profiler sent only addresses for these binaries. They get functions and lines, in earlier profiles
         too, from the unstripped binary or its debug file.
       </p>
+      <p>
+        For the packages of a Linux distribution, the server can fetch these files itself. For Debian, start
+        it with <code>-symbolizer.debuginfod-url=https://debuginfod.debian.net</code>. Or upload the files of
+        the package that ends in <code>-dbgsym</code> or <code>-debuginfo</code>.
+      </p>
       {may("write") ? <Uploads load={load} dropped={dropped} /> : <p>Uploading needs the role “write”.</p>}
       <table class="plain binaries">
         <thead>

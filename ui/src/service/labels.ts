@@ -1,6 +1,8 @@
-import { VERSION_LABELS, type LabelTotals } from "@hearth/analysis";
+import type { LabelTotals } from "@hearth/analysis";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { isUserLabel, type Filter } from "@hearth/wording/filters";
 import { compareNames } from "@hearth/wording/names";
+import { distinctSplits } from "@hearth/wording/splits";
 
 export interface LabelGroups {
   /** The labels that have several values, have a filter, or split the chart. */
@@ -15,13 +17,14 @@ export function groupLabels(
   splitBy = "",
 ): LabelGroups {
   const rankOf = (label: LabelTotals): number => (VERSION_LABELS.includes(label.name) ? 0 : label.valueCount);
+  const isChosen = (name: string): boolean =>
+    name === splitBy || filters.some((filter) => filter.name === name);
+  const distinct = distinctSplits(labels);
   const sorted = labels
-    .filter(({ name }) => isUserLabel(name))
+    .filter((label) => isUserLabel(label.name) && (distinct.includes(label) || isChosen(label.name)))
     .sort((a, b) => rankOf(a) - rankOf(b) || compareNames(a.name, b.name));
   const { varying = [], constant = [] } = Object.groupBy(sorted, ({ name, valueCount }) =>
-    valueCount > 1 || name === splitBy || filters.some((filter) => filter.name === name)
-      ? "varying"
-      : "constant",
+    valueCount > 1 || isChosen(name) ? "varying" : "constant",
   );
   return { varying, constant };
 }

@@ -31,6 +31,7 @@ import { useService, type ServiceProps } from "./use-service.ts";
 import "./service.css";
 
 const MissingSymbols = onDemand(async () => (await import("./missing-symbols.tsx")).MissingSymbols);
+const SourceNote = onDemand(async () => (await import("./source-note.tsx")).SourceNote);
 const ReleaseList = onDemand(async () => (await import("./release-list.tsx")).ReleaseList);
 
 export function ServiceView(): VNode {
@@ -136,6 +137,7 @@ function Content({ service }: ServiceProps): VNode {
         />
       </div>
       <section class={get("panes") === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
+        {rangeTotals.data?.omitsEbpf && type.name === "CPU" && <SourceNote />}
         {service.changes.data && <ReleaseList service={service} />}
         <LabelList service={service} />
       </section>

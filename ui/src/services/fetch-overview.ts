@@ -1,4 +1,5 @@
 import type { ChangeReport } from "@hearth/findings";
+import { NAMESPACE_LABELS } from "@hearth/labels/identity";
 import { LANGUAGE_LABELS } from "@hearth/wording/names";
 import {
   CPU_TYPE_ID,
@@ -93,6 +94,6 @@ async function fetchReport(
 }
 
 async function fetchServices(range: TimeRange, signal: AbortSignal): Promise<ServiceInfo[]> {
-  const labelNames = ["service_name", "namespace", "__profile_type__", ...LANGUAGE_LABELS];
+  const labelNames = ["service_name", "__profile_type__", ...NAMESPACE_LABELS, ...LANGUAGE_LABELS];
   return describeServices(await fetchLabelSets(labelNames, range, signal));
 }

@@ -1,6 +1,8 @@
 import type { ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
+import { notability, totalOf } from "@hearth/findings/ranking";
 import { isOpen } from "@hearth/findings/verdicts";
-import { compareNames, languageOf } from "@hearth/wording/names";
+import { NAMESPACE_LABELS } from "@hearth/labels/identity";
+import { compareNames, languageOf, shortServiceName } from "@hearth/wording/names";
 import { sortTypeIds } from "@hearth/wording/profile-types";
 
 import { untoldEvents, type OtherFinding } from "../changes/other-findings.ts";
@@ -11,6 +13,7 @@ const FULL_COLOR_CHANGE = 0.35;
 
 const NO_CHANGES: Omit<ServiceChanges, "serviceName"> = {
   level: 0,
+  activeMs: 0,
   events: [],
   releases: [],
   points: [],
@@ -39,6 +42,8 @@ export interface Overview {
   /** The services that sent only other types of profiles. */
   readonly others: readonly ServiceInfo[];
   readonly fleetChange: number;
+  /** The services whose eBPF profiles are left out, at least in part. */
+  readonly replacedEbpf: NonNullable<ChangeReport["replacedEbpf"]>;
 }
 
 export function describeServices(labelSets: readonly Readonly<Record<string, string>>[]): ServiceInfo[] {
@@ -48,7 +53,8 @@ export function describeServices(labelSets: readonly Readonly<Record<string, str
       const valuesOf = (name: string): string[] => [...new Set(sets.flatMap((labels) => labels[name] ?? []))];
       const description = [
         ...new Set(sets.map((labels) => languageOf((name) => labels[name]))),
-        ...valuesOf("namespace"),
+        shortServiceName(serviceName) !== serviceName && "unnamed program",
+        ...new Set(NAMESPACE_LABELS.flatMap(valuesOf)),
       ];
       return {
         serviceName,
@@ -79,9 +85,12 @@ export function buildOverview(
     }
   }
   const [first] = reports.values();
+  const replacedEbpf = first?.replacedEbpf ?? [];
+  const replaced = new Set(replacedEbpf.map(({ serviceName }) => serviceName));
   return {
     rows: [...rows.values()],
-    others: services.filter(({ serviceName }) => !rows.has(serviceName)),
+    others: services.filter(({ serviceName }) => !rows.has(serviceName) && !replaced.has(serviceName)),
+    replacedEbpf,
     fleetChange: first?.fleetChange ?? 0,
   };
 }
@@ -133,14 +142,19 @@ export function heatOf({ changeAgainstFleet = 0 }: ServiceChanges): number {
   return Math.max(-1, Math.min(1, changeAgainstFleet / FULL_COLOR_CHANGE));
 }
 
-/** Sorts by `name`, by `level`, or otherwise by the size of the change and then by level. */
+/** Sorts by `name`, by use (`level`), or otherwise by the size of the change and then by use. */
 export function sortRows(rows: readonly ServiceRow[], order: string): ServiceRow[] {
-  const byName = rows.toSorted((a, b) => compareNames(a.serviceName, b.serviceName));
+  const byName = rows.toSorted((a, b) =>
+    compareNames(shortServiceName(a.serviceName), shortServiceName(b.serviceName)),
+  );
   if (order === "name") return byName;
-  const byLevel = byName.sort((a, b) => b.level - a.level);
-  return order === "level"
-    ? byLevel
-    : byLevel.sort((a, b) => rankOf(b) - rankOf(a) || movementOf(b) - movementOf(a));
+  const byUse = byName.sort((a, b) => totalOf(b) - totalOf(a));
+  if (order === "level") return byUse;
+  const isNotable = notability(rows);
+  const { notable = [], rest = [] } = Object.groupBy(byUse, (row) =>
+    isNotable(row) || regressionsOf(row).length > 0 ? "notable" : "rest",
+  );
+  return [...notable.sort((a, b) => rankOf(b) - rankOf(a) || movementOf(b) - movementOf(a)), ...rest];
 }
 
 export function matchesSearch({ serviceName, description }: ServiceInfo, search: string): boolean {

@@ -1,3 +1,4 @@
+import { shortServiceName } from "@hearth/wording/names";
 import { plural } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
@@ -39,8 +40,9 @@ export function UnversionedServices({ rows }: { readonly rows: readonly ServiceR
   if (!first) return null;
   return (
     <p class="services-note">
-      {first.serviceName} {rest.length > 0 ? `and ${plural(rest.length, "other service")} have` : "has"} no
-      version label, so Hearth cannot name a slow release.{" "}
+      {shortServiceName(first.serviceName)}{" "}
+      {rest.length > 0 ? `and ${plural(rest.length, "other service")} have` : "has"} no version label, so
+      Hearth cannot name a slow release.{" "}
       <a class="link" href={serviceLink(first)}>
         See how to set one
       </a>

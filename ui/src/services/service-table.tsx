@@ -1,5 +1,6 @@
 import { NO_PROFILES } from "@hearth/analysis";
 import type { ChangeEvent, Release } from "@hearth/findings";
+import { spanOf } from "@hearth/findings/ranking";
 import { isCodeChange } from "@hearth/findings/verdicts";
 import {
   describeCoincidence,
@@ -8,10 +9,11 @@ import {
   sidesOfRelease,
   untoldRelease,
 } from "@hearth/wording/events";
+import { shortServiceName } from "@hearth/wording/names";
 import { formatChange, formatSigned } from "@hearth/wording/numbers";
 import { isEquivalentType, profileType, typeParam } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
-import { formatDuration, formatTime } from "@hearth/wording/times";
+import { describeActivity, formatDuration, formatTime } from "@hearth/wording/times";
 import { describeAcceptance, shortVersion, statementOf, toneOf, upgradeOf } from "@hearth/wording/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
@@ -35,8 +37,15 @@ interface RowProps {
   readonly row: ServiceRow;
 }
 
-export function ServiceTable({ overview }: Pick<RowProps, "overview">): VNode {
-  const { rows, type, range } = overview;
+export function ServiceTable({
+  overview,
+  rows,
+}: {
+  readonly overview: LoadedOverview;
+  readonly rows: readonly ServiceRow[];
+}): VNode {
+  const { type, range } = overview;
+  const spanMs = spanOf(overview.rows);
   const [maxRows, setMaxRows] = useState(INITIAL_ROWS);
   const isPhone = useIsPhone();
   const period = formatDuration(range.toMs - range.fromMs);
@@ -57,7 +66,7 @@ export function ServiceTable({ overview }: Pick<RowProps, "overview">): VNode {
         </thead>
         <tbody onPointerLeave={() => pointedService.set("")}>
           {rows.slice(0, maxRows).map((row) => (
-            <Row key={row.serviceName} overview={overview} row={row} />
+            <Row key={row.serviceName} overview={overview} row={row} spanMs={spanMs} />
           ))}
         </tbody>
       </table>
@@ -84,7 +93,7 @@ function SortHeader({ order, label }: { readonly order: string; readonly label: 
   );
 }
 
-function Row({ overview, row }: RowProps): VNode {
+function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }): VNode {
   const { type, range } = overview;
   const {
     serviceName,
@@ -108,7 +117,7 @@ function Row({ overview, row }: RowProps): VNode {
     <tr onClick={open} onPointerEnter={() => pointedService.set(row.serviceName)}>
       <td class="column-name">
         <a class="cut" href={link} title={row.serviceName}>
-          {row.serviceName}
+          {shortServiceName(serviceName)}
         </a>
         <small class="quiet cut">{row.description}</small>
       </td>
@@ -122,7 +131,10 @@ function Row({ overview, row }: RowProps): VNode {
           <small class="quiet">{hasType ? "too few profiles" : `no ${type.name} profiles`}</small>
         )}
       </td>
-      <td class="column-level">{hasType && type.formatShortLevel(row.level)}</td>
+      <td class="column-level">
+        {hasType && type.formatShortLevel(row.level)}
+        <small class="quiet">{describeActivity(row.activeMs, spanMs)}</small>
+      </td>
       <td class="column-delta">{hasType && <PeriodChange overview={overview} row={row} />}</td>
       <td class="column-event">
         {findings.map((each) => (

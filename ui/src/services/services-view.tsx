@@ -37,6 +37,7 @@ const REFRESHES_PER_RANGE = 90;
 const MIN_REFRESH_MS = 10_000;
 
 const FirstProfile = onDemand(async () => (await import("../onboarding/first-profile.tsx")).FirstProfile);
+const ReplacedEbpf = onDemand(async () => (await import("./replaced-ebpf.tsx")).ReplacedEbpf);
 
 export function ServicesView(): VNode {
   return useProfileStats()?.hasProfiles === false ? <FirstProfile /> : <ServiceList />;
@@ -103,7 +104,7 @@ function Services({ overview, findings, status }: ServicesProps): VNode {
         <ServicesExport overview={overview} rows={rows} />
       </div>
       {isActive && !span && <ShareBar overview={overview} search={search} />}
-      {rows.length > 0 && <ServiceTable overview={{ ...overview, rows }} />}
+      {rows.length > 0 && <ServiceTable overview={overview} rows={rows} />}
       {span && <SpanSearch id={span} />}
       {!best && !span && (
         <EmptyState title={search ? `No service matches “${search}”` : "No profiles in this time range"}>
@@ -118,6 +119,7 @@ function Services({ overview, findings, status }: ServicesProps): VNode {
         </EmptyState>
       )}
       <OtherServices services={others} typeName={type.name} />
+      {overview.replacedEbpf.length > 0 && <ReplacedEbpf replaced={overview.replacedEbpf} />}
       <UnversionedServices rows={rows} />
       <UnnamedServiceHint services={matches} />
     </>

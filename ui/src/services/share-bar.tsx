@@ -1,3 +1,5 @@
+import { totalOf } from "@hearth/findings/ranking";
+import { shortServiceName } from "@hearth/wording/names";
 import { formatChange, plural } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
@@ -25,10 +27,10 @@ export function ShareBar({
   readonly search: string;
 }): VNode {
   const pointed = useStore(pointedService);
-  const total = rows.reduce((sum, { level }) => sum + level, 0);
+  const total = rows.reduce((sum, row) => sum + totalOf(row), 0);
   const { wide = [], narrow = [] } = Object.groupBy(
     sortRows(rows, "level").filter(({ level }) => level > 0),
-    ({ level }) => (level / total < MIN_SHARE ? "narrow" : "wide"),
+    (row) => (totalOf(row) / total < MIN_SHARE ? "narrow" : "wide"),
   );
   return (
     <div aria-hidden="true">
@@ -38,11 +40,11 @@ export function ShareBar({
             key={row.serviceName}
             class={row.serviceName === pointed ? "pointed" : undefined}
             title={`${row.serviceName}: ${type.formatLevel(row.level)}`}
-            style={{ width: `${(row.level / total) * 100}%`, background: heatColor(heatOf(row)) }}
+            style={{ width: `${(totalOf(row) / total) * 100}%`, background: heatColor(heatOf(row)) }}
             data-dimmed={!matchesSearch(row, search) || undefined}
             onClick={() => navigate(serviceLink(row))}
           >
-            <b>{row.serviceName}</b>
+            <b>{shortServiceName(row.serviceName)}</b>
             <small>
               {type.formatShortLevel(row.level)}
               {heatOf(row) !== 0 && row.events.every((event) => event.type === "spike") && (

@@ -1,3 +1,4 @@
+import { meanLevel, spanOf } from "@hearth/findings/ranking";
 import { plural } from "@hearth/wording/numbers";
 import type { ProfileType } from "@hearth/wording/profile-types";
 
@@ -17,7 +18,7 @@ export function summarizeLevel({ rows }: Overview, type: ProfileType): string {
   const services = plural(count, "service");
   // Each gauge is a mean per instance, so the sum over services would mean nothing.
   if (type.isGauge) return `${type.name} per instance in ${services}`;
-  const total = type.formatLevel(sumOf(rows, "level"));
+  const total = type.formatLevel(meanLevel(rows, spanOf(rows)));
   if (type.levelUnit === "cores") return `${services} ${count === 1 ? "uses" : "use"} ${total}`;
   return `${type.name}: ${total} in ${services}`;
 }

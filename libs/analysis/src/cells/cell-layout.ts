@@ -1,22 +1,3 @@
-/** The labels that can name the process that sent a profile, in order of preference. */
-export const INSTANCE_LABELS: readonly string[] = [
-  "pod",
-  "pod_name",
-  "k8s_pod_name",
-  "k8s.pod.name",
-  "kubernetes_pod_name",
-  "service_instance_id",
-  "service.instance.id",
-  "instance",
-  "instance_id",
-  "container_id",
-  "container.id",
-  "hostname",
-  "host",
-  "host_name",
-  "host.name",
-];
-
 /** The labels that can name the kind of request that a sample worked for. */
 export const ENDPOINT_LABELS: readonly string[] = [
   "span_name",

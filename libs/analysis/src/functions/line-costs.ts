@@ -1,5 +1,5 @@
 import type { LabeledUsage } from "../usage/usage.ts";
-import { SOURCE_LABELS, VERSION_LABELS } from "../usage/version-labels.ts";
+import { SOURCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { addLineSums, type LineSums } from "./line-sums.ts";
 
 /** The JSON form of `hearth.v1.GetLineCostsResponse`, which documents the fields. */

@@ -15,5 +15,4 @@ export {
 } from "./usage.ts";
 export { stepFor } from "./chart-step.ts";
 export { isGauge } from "./gauge.ts";
-export { BUILD_LABELS, SOURCE_LABELS, VERSION_LABELS } from "./version-labels.ts";
 export { isWaiting } from "./waiting.ts";

@@ -18,6 +18,7 @@ import { isGauge } from "./gauge.ts";
 export interface LabelTotalsReport {
   readonly profileTypes: readonly ProfileTypeUsage[];
   readonly labels: readonly LabelTotals[];
+  readonly omitsEbpf?: boolean;
 }
 
 export interface ProfileTypeUsage extends Coverage {

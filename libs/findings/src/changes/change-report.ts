@@ -8,11 +8,14 @@ export interface ChangeReport {
   readonly startMs: number;
   readonly stepMs: number;
   readonly pendingChecks: number;
+  readonly replacedEbpf?: readonly { readonly serviceName: string; readonly preferredService: string }[];
 }
 
 export interface ServiceChanges {
   readonly serviceName: string;
   readonly level: number;
+  /** For how long the service sent profiles in the period. */
+  readonly activeMs: number;
   /**
    * `previousLevel`, `periodChange` and `changeAgainstFleet` are absent if the previous period has
    * too little data to compare with.
@@ -72,6 +75,7 @@ export interface Release {
 export interface CheckedFinding extends Finding {
   readonly a?: ComparedSelection;
   readonly b?: ComparedSelection;
+  readonly program?: string;
 }
 
 export interface ComparedSelection {

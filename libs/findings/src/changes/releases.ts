@@ -1,4 +1,5 @@
-import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage, VERSION_LABELS } from "@hearth/analysis";
+import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { between, mean } from "@hearth/analysis/statistics";
 
 import type { Release } from "./change-report.ts";

@@ -68,12 +68,12 @@ export class CheckBook {
     check: Check,
     { isRetrospective, isRepeat }: { isRetrospective: boolean; isRepeat: boolean },
   ): void {
-    const { serviceName, profileTypeId } = this.history;
+    const { serviceName, profileTypeId, program } = this.history;
     const priority = PRIORITIES[check.type] + (isRepeat ? REPEAT_PRIORITY : 0);
     this.#due.set(`${check.key} ${check.timeMs}`, {
       serviceName,
       profileTypeId,
-      check,
+      check: { ...check, ...(program && { program }) },
       isRetrospective,
       priority,
     });

@@ -5,6 +5,7 @@
  */
 import type { Drift, Finding } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
+import type { ProgramMark } from "../changes/programs.ts";
 import { asWord, isRegression } from "../verdicts.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */
@@ -12,6 +13,7 @@ export interface Topic {
   readonly key: string;
   /** When the change happened. Two plans may differ by a few minutes on this. */
   readonly timeMs: number;
+  readonly program?: ProgramMark;
 }
 
 export interface Side extends ComparedSelection {
@@ -114,15 +116,17 @@ export interface DueCheck extends Subject {
   readonly priority: number;
 }
 
-export function findingOf({ finding, a, b, drift }: FinishedComparison): CheckedFinding {
+export function findingOf({ finding, a, b, drift, program }: FinishedComparison): CheckedFinding {
   const selection = ({ labelSelector, start, end }: Side): ComparedSelection => ({
     labelSelector,
     start,
     end,
   });
   const version = isRegression(finding) && b.version;
+  const told = drift ? asDrift(finding, drift) : finding;
   return {
-    ...(drift ? asDrift(finding, drift) : finding),
+    ...told,
+    ...(program?.name && { program: program.name, summary: `In ${program.name}: ${told.summary}` }),
     a: selection(a),
     b: selection(b),
     ...(version && { version }),

@@ -1,6 +1,7 @@
 import type { TimeGrid, Usage } from "@hearth/analysis";
 import { between, present } from "@hearth/analysis/statistics";
 
+import { matcher, type ProgramMark } from "../changes/programs.ts";
 import type { Run, Versions } from "../changes/releases.ts";
 import type { CheckedKind } from "../checked-types.ts";
 import type { Side, Subject } from "./check.ts";
@@ -8,7 +9,7 @@ import type { Side, Subject } from "./check.ts";
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 
-/** Describes one service and profile type, using only its totals. */
+/** Describes one program of a service in one profile type, using only its totals. */
 export interface ServiceHistory extends Subject, Versions {
   readonly usage: Usage;
   /** The level in each step of the grid, or NaN. */
@@ -18,8 +19,9 @@ export interface ServiceHistory extends Subject, Versions {
   readonly endMs: number;
   readonly isGauge: boolean;
   readonly betweenReleases: CheckedKind["betweenReleases"];
-  /** The request's matchers that narrow down the service's series, such as `region="eu"`. */
+  /** The matchers that narrow down the service's series, such as `region="eu"`. */
   readonly matchers: readonly string[];
+  readonly program?: ProgramMark | undefined;
 }
 
 export interface TimeSpan {
@@ -30,11 +32,10 @@ export interface TimeSpan {
 /** Selects the profiles of one version, or those of all versions. */
 export function sideOf(history: ServiceHistory, version: string | undefined, span: TimeSpan): Side {
   const { serviceName, label, matchers } = history;
-  const name = /^\w+$/u.test(label) ? label : JSON.stringify(label);
   const all = [
-    `service_name=${JSON.stringify(serviceName)}`,
+    matcher("service_name", "=", serviceName),
     ...matchers,
-    ...(label === "" || version === undefined ? [] : [`${name}=${JSON.stringify(version)}`]),
+    ...(label === "" || version === undefined ? [] : [matcher(label, "=", version)]),
   ];
   const [start, end] = [Math.floor(span.start), Math.ceil(Math.min(span.end, history.endMs))];
   const usage = usageOf(history, version);

@@ -1,5 +1,6 @@
 /* What the labels of a side say about how it was built. */
-import { BUILD_LABELS, type LabeledUsage } from "@hearth/analysis/usage";
+import type { LabeledUsage } from "@hearth/analysis/usage";
+import { BUILD_LABELS } from "@hearth/labels/identity";
 import { largest } from "@hearth/analysis/statistics";
 
 import type { Sides } from "./cell-table.ts";

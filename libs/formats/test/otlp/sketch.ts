@@ -100,6 +100,7 @@ export interface ExportSketch {
   readonly profiles: readonly JsonObject[];
   readonly resource?: readonly JsonObject[];
   readonly scope?: readonly JsonObject[];
+  readonly scopeName?: string;
   readonly dictionary?: JsonObject;
 }
 
@@ -108,13 +109,14 @@ export function exportSketch({
   profiles,
   resource = [],
   scope = [],
+  scopeName = "",
   dictionary = {},
 }: ExportSketch): JsonObject {
   return {
     resourceProfiles: [
       {
         resource: { attributes: [...resource] },
-        scopeProfiles: [{ scope: { attributes: [...scope] }, profiles: [...profiles] }],
+        scopeProfiles: [{ scope: { name: scopeName, attributes: [...scope] }, profiles: [...profiles] }],
       },
     ],
     dictionary: { ...DICTIONARY, ...dictionary },

@@ -1,16 +1,12 @@
-import {
-  VERSION_LABELS,
-  type LineCosts,
-  type ProfileAnalysis,
-  type ProfileTypeUsage,
-  type Run,
-} from "@hearth/analysis";
+import type { LineCosts, ProfileAnalysis, ProfileTypeUsage, Run } from "@hearth/analysis";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { NotFoundError } from "@hearth/errors";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import type { Params } from "@hearth/wording/address";
 import { equals, formatFilters, splitSelector } from "@hearth/wording/filters";
 import type { Format } from "@hearth/wording/numbers";
 import { isEquivalentType, sortTypeIds, typeParam, type ProfileType } from "@hearth/wording/profile-types";
+import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/wording/sources";
 import type { TimeRange } from "@hearth/wording/time-range";
 
 import { describePeriod } from "../period.ts";
@@ -38,14 +34,14 @@ export class ServerSource implements Source {
   readonly usage: ProfileTypeUsage;
   readonly format: Format;
   readonly benchmarkOutputs = [];
+  readonly #omitsEbpf: boolean;
 
   /** @throws {NoDataError} with the nearest names, if there are no such profiles. */
   static async open(server: Server, selection: Selection): Promise<ServerSource> {
     const { name, type, range } = selection;
     const request = { labelSelector: selectorFor(name), ...times(range) };
-    const usages = (await server.analysis("getLabelTotals", request)).profileTypes.filter(
-      ({ total }) => total > 0,
-    );
+    const { profileTypes, omitsEbpf = false } = await server.analysis("getLabelTotals", request);
+    const usages = profileTypes.filter(({ total }) => total > 0);
     const ids = sortTypeIds(usages.map(({ profileTypeId }) => profileTypeId));
     if (ids.length === 0) throw await noProfiles(server, selection);
     const id = type === undefined ? ids[0]! : chooseType(type, ids, quote(name));
@@ -53,14 +49,17 @@ export class ServerSource implements Source {
       server.api.warnings.add(
         `the profiles of the type ${other} are left out, because they cannot be added to ${id}`,
       );
-    return new ServerSource(
-      server,
-      selection,
-      usages.find(({ profileTypeId }) => profileTypeId === id)!,
-    );
+    const usage = usages.find(({ profileTypeId }) => profileTypeId === id)!;
+    return new ServerSource(server, selection, usage, omitsEbpf && reportedType(id).name === "CPU");
   }
 
-  private constructor(server: Server, { name, range }: Selection, usage: ProfileTypeUsage) {
+  private constructor(
+    server: Server,
+    { name, range }: Selection,
+    usage: ProfileTypeUsage,
+    omitsEbpf: boolean,
+  ) {
+    this.#omitsEbpf = omitsEbpf;
     this.server = server;
     this.name = name;
     this.selector = selectorFor(name);
@@ -73,7 +72,8 @@ export class ServerSource implements Source {
   get caption(): Text {
     const { type, usage } = this;
     const level = type.formatLevel(usage.level) + (type.isGauge ? " per instance" : "");
-    return text`${type.name} of ${value(this.name)}: ${level}, ${describePeriod(this.range)}`;
+    const note = this.#omitsEbpf ? `. ${OMITTED_EBPF} The filter ${EBPF_FILTER} shows them.` : "";
+    return text`${type.name} of ${value(this.name)}: ${level}, ${describePeriod(this.range)}${note}`;
   }
 
   get facts(): object {

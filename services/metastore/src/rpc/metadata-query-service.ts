@@ -85,6 +85,7 @@ export function metadataQueryService(deps: {
       return {
         ...response,
         memoryBytes: BigInt(memoryBytes),
+        hasEbpf: blocks.some(({ hasEbpf }) => hasEbpf),
         newBlocksWait,
         tenantsDeletedMs: Object.fromEntries(deleted),
       };

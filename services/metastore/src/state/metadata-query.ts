@@ -1,4 +1,5 @@
 import { asksForFormerName, formerValue, labelValue, type Labels, type NameMatcher } from "@hearth/labels";
+import { EBPF } from "@hearth/labels/identity";
 import { type BlockMeta, DAY_SUMMARY_LEVEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import { allowance, type Stepwise } from "@hearth/runtime";
@@ -51,6 +52,8 @@ export interface MatchingBlock {
   readonly deletions: readonly Deletion[];
   /** The estimated memory of the matching datasets, once they are decoded. */
   readonly memoryBytes: number;
+  /** Whether a matching label set is that of an eBPF profiler. */
+  readonly hasEbpf: boolean;
   /** Decodes the block's metadata, keeping only the matching datasets and label sets. */
   read(): BlockMeta;
 }
@@ -86,7 +89,7 @@ function* matchBlocks(
     matchers.set(partition, kinds);
     for (const row of rows) {
       yield;
-      const { selection, hidden, deletions, memoryBytes } = selectDatasets(
+      const { selection, hidden, deletions, memoryBytes, hasEbpf } = selectDatasets(
         { partition, row },
         kinds,
         scopes,
@@ -105,7 +108,7 @@ function* matchBlocks(
         partition.block(row, query, (kind, position) =>
           hidden?.has(position) ? undefined : kinds.match(kind)?.kind,
         );
-      blocks.push({ partition, row, shard, level, selection, deletions, memoryBytes, read });
+      blocks.push({ partition, row, shard, level, selection, deletions, memoryBytes, hasEbpf, read });
     }
   }
   return blocks;
@@ -195,6 +198,7 @@ interface KindMatch {
    * `sets` formatted as a string for use in cache keys, or an empty string if all label sets match.
    */
   readonly narrowing: string;
+  readonly hasEbpf: boolean;
 }
 
 /**
@@ -228,13 +232,12 @@ class KindMatcher {
   #decide(kindNumber: number): KindMatch | null {
     const kind = this.#partition.vocabulary.kind(kindNumber);
     if (!this.#tenants.has(kind.tenant)) return null;
-    if (this.#predicates.length === 0 || kind.labelSets.length === 0)
-      return { kind, sets: undefined, narrowing: "" };
     const matching = [...kind.labelSets.keys()].filter((i) => this.#matches(kind.labelSets[i]!));
-    if (matching.length === 0) return null;
-    if (matching.length === kind.labelSets.length) return { kind, sets: undefined, narrowing: "" };
     const labelSets = matching.map((i) => kind.labelSets[i]!);
-    return { kind: { ...kind, labelSets }, sets: matching, narrowing: `(${matching.join()})` };
+    const hasEbpf = labelSets.some((labels) => labelValue(labels, EBPF.name) === EBPF.value);
+    if (matching.length === kind.labelSets.length) return { kind, sets: undefined, narrowing: "", hasEbpf };
+    if (matching.length === 0) return null;
+    return { kind: { ...kind, labelSets }, sets: matching, narrowing: `(${matching.join()})`, hasEbpf };
   }
 
   /**
@@ -271,6 +274,7 @@ interface DatasetSelection {
   /** The deletions that may affect rows in the selected datasets. */
   readonly deletions: readonly Deletion[];
   readonly memoryBytes: number;
+  readonly hasEbpf: boolean;
 }
 
 const NO_DELETIONS: readonly Deletion[] = [];
@@ -285,6 +289,7 @@ function selectDatasets(
   const isInside = partition.rowIsInside(row, range);
   let selection = "";
   let memoryBytes = 0;
+  let hasEbpf = false;
   let hidden: Set<number> | undefined;
   let deletions: Map<number, Deletion> | undefined;
   partition.forEachDataset(
@@ -302,11 +307,12 @@ function selectDatasets(
       for (const deletion of scope?.deletions ?? []) (deletions ??= new Map()).set(deletion.number, deletion);
       selection += `${here}${match.narrowing} `;
       memoryBytes += DATASET_BYTES + 2 * match.kind.service.length;
+      hasEbpf ||= match.hasEbpf;
     },
     kinds.isMatch,
   );
   const sorted = deletions ? [...deletions.values()].sort((a, b) => a.number - b.number) : NO_DELETIONS;
-  return { selection, hidden, deletions: sorted, memoryBytes };
+  return { selection, hidden, deletions: sorted, memoryBytes, hasEbpf };
 }
 
 function overlaps(times: { minTimeMs: number; maxTimeMs: number }, range: SearchRange): boolean {

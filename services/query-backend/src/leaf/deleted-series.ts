@@ -9,11 +9,15 @@ import { selectSeries, type SeriesIndex } from "@hearth/labels";
  */
 export function deletedSpansOf(
   index: SeriesIndex,
-  { tenant, minTimeMs, maxTimeMs }: DatasetMeta,
+  { tenant, service, minTimeMs, maxTimeMs }: DatasetMeta,
   deletions: readonly CompiledDeletion[],
 ): DeletedSpans | undefined {
   const touching = deletions.filter(
-    (deletion) => deletion.tenant === tenant && minTimeMs < deletion.endMs && maxTimeMs >= deletion.startMs,
+    (deletion) =>
+      deletion.tenant === tenant &&
+      minTimeMs < deletion.endMs &&
+      maxTimeMs >= deletion.startMs &&
+      deletion.matchers.every((matcher) => matcher.name !== "service_name" || matcher.matches(service)),
   );
   if (touching.length === 0) return undefined;
   return deletedSpans(

@@ -1,4 +1,4 @@
-import { VERSION_LABELS } from "@hearth/analysis/usage";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import {
   type BlockMeta,
   type DatasetMeta,

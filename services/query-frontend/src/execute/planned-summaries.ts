@@ -1,4 +1,4 @@
-import { VERSION_LABELS } from "@hearth/analysis/usage";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { dayOf, INDEXED_LABELS, isDaySummary, SETTLED_LEVEL } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";

@@ -36,11 +36,18 @@ import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } fr
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { Matcher } from "../request/selectors.ts";
 import type { QueryRange } from "../request/time-range.ts";
+import { fetchOverlaps, type OverlapDeps } from "../sources/fetch-overlaps.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
 import { type HeldResults, PartialResults } from "./partial-results.ts";
-import { leafDeletions, mostStacksOf, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
+import {
+  LABEL_SECTIONS,
+  leafDeletions,
+  mostStacksOf,
+  plannedBlocks,
+  type PlannedBlock,
+} from "./planned-blocks.ts";
 import { selectsWholeTypes, withSummaries } from "./planned-summaries.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
 import { QueryProgress } from "./query-progress.ts";
@@ -103,6 +110,7 @@ export interface QueryExecutorDeps {
   readonly metadata: MetadataClient;
   readonly backend: BackendClient;
   readonly damagedBlocks: DamagedBlocks;
+  readonly merger: OverlapDeps["merger"];
   readonly partialResults: PartialResults;
   readonly limitsFor: (tenants: readonly string[]) => SymbolizerLimits;
   readonly clock: Clock;
@@ -199,8 +207,16 @@ export class QueryExecutor {
   }
 
   /** Returns the plan that {@link run} would execute, without reading any blocks. */
-  async plan(scope: QueryScope, context: Planning): Promise<QueryPlan<PlannedBlock>> {
-    const blocks = await this.#findBlocks(scope, context);
+  async plan(scope: QueryScope, context: Planning): Promise<QueryPlan<PlannedBlock> & { hasEbpf: boolean }> {
+    const { blocks, hasEbpf } = await this.#findBlocks(scope, context);
+    return { ...(await this.#planReads(blocks, scope, context)), hasEbpf };
+  }
+
+  async #planReads(
+    blocks: readonly PlannedBlock[],
+    scope: QueryScope,
+    context: Planning,
+  ): Promise<QueryPlan<PlannedBlock>> {
     const maxLeaves = Math.min(this.#settings.maxLeaves, scope.maxLeaves ?? Infinity);
     const plan = await this.#inTurns(planQuery(blocks, { ...this.#settings, maxLeaves }), context.signal);
     // Blocks can extend beyond the query's time range, so splitting them by time can produce leaves
@@ -243,7 +259,7 @@ export class QueryExecutor {
 
   async #withReplanning<T>(
     tenants: readonly string[],
-    { signal, warnings, usedIndexes }: QueryContext,
+    { signal, warnings, usedIndexes, sources }: QueryContext,
     attempt: (attempt: Attempt) => Promise<T>,
   ): Promise<T> {
     using limit = deadline(this.#settings.timeoutMs, this.#deps.clock, signal);
@@ -252,6 +268,7 @@ export class QueryExecutor {
       signal: limit.signal,
       warnings,
       usedIndexes,
+      sources,
       progress,
       tenantsDeletedMs: new Map<string, bigint>(),
     };
@@ -279,7 +296,7 @@ export class QueryExecutor {
   async #findBlocks(
     scope: QueryScope,
     { signal, warnings, heldMetadata, tenantsDeletedMs }: Planning,
-  ): Promise<readonly PlannedBlock[]> {
+  ): Promise<{ blocks: readonly PlannedBlock[]; hasEbpf: boolean }> {
     const { tenants, range, matchers, sections } = scope;
     const daySummaries = scope.summaries && selectsWholeTypes(matchers) && { daySummaries: true };
     const request = {
@@ -296,7 +313,11 @@ export class QueryExecutor {
     const blocks = await this.#inTurns(plannedBlocks(response, sections), signal);
     const metadataBytes = blocks.reduce((sum, { metaSizeBytes }) => sum + metaSizeBytes, 0);
     this.#countFetched(tenants, "metastore", metadataBytes);
-    return daySummaries ? this.#inTurns(withSummaries(blocks, scope), signal) : blocks;
+    const { hasEbpf } = response;
+    return {
+      blocks: daySummaries ? await this.#inTurns(withSummaries(blocks, scope), signal) : blocks,
+      hasEbpf,
+    };
   }
 
   /** A query for a whole tenant can have too many blocks to handle without a pause. */
@@ -304,8 +325,28 @@ export class QueryExecutor {
     return new Turns(this.#deps.clock).finish(steps, signal);
   }
 
+  /** Like `#findBlocks`, but hides repeated eBPF profiles if the caller prefers other sources. */
+  async #findPreferred(scope: QueryScope, attempt: Attempt): Promise<readonly PlannedBlock[]> {
+    const { sources, signal } = attempt;
+    const found = await this.#findBlocks(scope, attempt);
+    let { blocks } = found;
+    // Lists of series count nothing, and must show what can be selected.
+    if (!sources || scope.sections === LABEL_SECTIONS || !found.hasEbpf) return blocks;
+    for (const tenant of scope.tenants) {
+      const overlaps = await fetchOverlaps({ ...scope, tenants: [tenant] }, attempt, {
+        merger: this.#deps.merger,
+        read: async (own, query) => {
+          const responses = await this.#read(own, query, await this.plan(own, attempt), attempt);
+          return responses.flatMap(({ reports }) => reports);
+        },
+      });
+      blocks = await this.#inTurns(sources.hide(blocks, tenant, overlaps), signal);
+    }
+    return blocks;
+  }
+
   async #openPlan(scope: QueryScope, attempt: Attempt): Promise<PlanReader> {
-    const plan = await this.plan(scope, attempt);
+    const plan = await this.#planReads(await this.#findPreferred(scope, attempt), scope, attempt);
     const earlier = new Map<string, string>();
     const read = async (query: Query): Promise<Report[]> => {
       const responses = await this.#read(scope, query, plan, attempt);
@@ -327,7 +368,7 @@ export class QueryExecutor {
 
   async #attemptLabels(scope: QueryScope, query: LabelQuery, attempt: Attempt): Promise<string[]> {
     const cache = this.#labelCache.get(query, scope.matchers);
-    const { known, unknown } = cache.lookUp(await this.#findBlocks(scope, attempt));
+    const { known, unknown } = cache.lookUp((await this.#findBlocks(scope, attempt)).blocks);
     if (unknown.length === 0) return joinLabelLists([cache.union(known, [])], this.#deps.clock);
     const plan = await this.#inTurns(planBlocks(unknown, this.#settings), attempt.signal);
     const responses = await this.#read(scope, query, plan, attempt);

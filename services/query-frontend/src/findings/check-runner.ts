@@ -9,6 +9,7 @@ import type { FindingEntry, StoredFindings, TenantAcceptances } from "@hearth/te
 import { AnswerWarnings } from "../answer-warnings.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
+import { SourcePreference } from "../sources/source-preference.ts";
 import { runCheck } from "./run-check.ts";
 
 /** Calls with the same scope can use each other's results. */
@@ -127,7 +128,12 @@ export class CheckRunner implements AsyncDisposable {
   ): Promise<CheckResult> {
     const { clock } = frontend;
     const { tenants, prefixes, lastDeletion } = context;
-    const call = { tenants, signal: this.#stop.signal, warnings: new AnswerWarnings() };
+    const call = {
+      tenants,
+      signal: this.#stop.signal,
+      warnings: new AnswerWarnings(),
+      sources: new SourcePreference(),
+    };
     const { type } = due.check;
     const ownCode = ownCodeHash(prefixes);
     try {
@@ -194,7 +200,7 @@ function scopeKey({ tenants, matchers }: CheckScope): string {
 }
 
 function topicKey(scope: CheckScope, { serviceName, profileTypeId, check }: DueCheck): string {
-  return hashOf([scopeKey(scope), serviceName, profileTypeId, check.key, check.timeMs]);
+  return hashOf([scopeKey(scope), serviceName, profileTypeId, check.program, check.key, check.timeMs]);
 }
 
 function hashOf(value: unknown): string {

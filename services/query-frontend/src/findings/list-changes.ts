@@ -8,6 +8,7 @@ import { writtenAnswer } from "@hearth/rpc";
 import { type Encoding, throwIfAborted } from "@hearth/runtime";
 
 import { fetchUsage } from "../queries/usage/usage-query.ts";
+import { SourcePreference } from "../sources/source-preference.ts";
 import { CheckSession } from "./check-session.ts";
 import { type ChangesRequest, planReview } from "./review-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
@@ -40,11 +41,13 @@ export async function encodeChanges(
 ): Promise<Uint8Array<ArrayBuffer>> {
   const { query, options } = planReview(frontend, request, call);
   frontend.merger.warmUpAnalysis();
+  const sources = new SourcePreference(options.serviceName);
   const [usage, session] = await Promise.all([
-    fetchUsage(frontend, query, call),
+    fetchUsage(frontend, query, { ...call, sources }),
     CheckSession.open(frontend, options.matchers, call),
   ]);
-  const taskOf = (scans: ScanIntervals) => ({ usage, options: { ...options, ...scans }, format });
+  const { replaced } = sources;
+  const taskOf = (scans: ScanIntervals) => ({ usage, replaced, options: { ...options, ...scans }, format });
   const [focused, fleet] = [taskOf(FOCUSED_SCANS), taskOf(FLEET_SCANS)];
   const isNamed = options.serviceName !== "";
   const first = await session.review(isNamed ? focused : fleet);

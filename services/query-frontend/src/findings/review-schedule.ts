@@ -6,12 +6,13 @@
  * checks, such as a deletion, takes the note with them.
  */
 import { crc32 } from "node:zlib";
-import { VERSION_LABELS } from "@hearth/analysis/usage";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 
 import { LABEL_SECTIONS } from "../execute/planned-blocks.ts";
 import { fetchSeries, type LabelScope } from "../queries/labels/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
+import { fetchOverlaps } from "../sources/fetch-overlaps.ts";
 
 export interface ReviewNote {
   readonly reviewedMs: number;
@@ -73,7 +74,7 @@ export async function fetchRunningVersions(
   call: QueryCall,
 ): Promise<Map<string, string>> {
   const scope = { tenants: call.tenants, range, matchers, sections: LABEL_SECTIONS };
-  const { leaves } = await frontend.executor.plan(scope, call);
+  const { leaves, hasEbpf } = await frontend.executor.plan(scope, call);
   const lastSeenMs = new Map<string, number>();
   for (const { meta } of new Set(leaves.flatMap(({ blocks }) => blocks))) {
     for (const { name, maxTimeMs } of meta.datasets) {
@@ -83,6 +84,15 @@ export async function fetchRunningVersions(
   }
   if (lastSeenMs.size === 0) return new Map();
   const latest = { ...range, startMs: Math.max(range.startMs, range.endMs - RUNNING_MS) };
+  if (hasEbpf) {
+    const overlaps = await fetchOverlaps({ ...scope, range: latest }, call, {
+      merger: frontend.merger,
+      read: (own, query) => frontend.executor.run(own, query, { ...call, sources: undefined }),
+    });
+    // A pod that is checked under the name from its SDK or the scraper must not alert twice.
+    for (const { serviceName, preferredService, isWhole } of overlaps)
+      if (isWhole && preferredService !== serviceName) lastSeenMs.delete(serviceName);
+  }
   const labelNames = [SERVICE_NAME_LABEL, ...VERSION_LABELS];
   const reports = await fetchSeries(frontend, { range: latest, matchers, labelNames }, call);
   const running = await frontend.merger.versions(reports, call);

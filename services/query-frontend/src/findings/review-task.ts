@@ -1,4 +1,5 @@
-import { type TimeGrid, VERSION_LABELS } from "@hearth/analysis/usage";
+import type { TimeGrid } from "@hearth/analysis/usage";
+import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import type { ScanIntervals } from "@hearth/findings";
 import { CHECKED_TYPES } from "@hearth/findings/checked-types";
 import { formatProfileType, isClassicLabelName } from "@hearth/labels";
@@ -68,7 +69,12 @@ export function planReview(frontend: QueryFrontend, request: ChangesRequest, cal
       range: period && { ...period, startMs: Math.max(grid.startMs, oldestMs) },
       matchers: [...selected, { name: PROFILE_TYPE_LABEL, ...types }],
       grid,
-      groupBy: [SERVICE_NAME_LABEL, ...VERSION_LABELS, ...(chosenType ? [] : [PROFILE_TYPE_LABEL])],
+      groupBy: [
+        SERVICE_NAME_LABEL,
+        ...PROGRAM_LABELS,
+        ...VERSION_LABELS,
+        ...(chosenType ? [] : [PROFILE_TYPE_LABEL]),
+      ],
     },
     options: {
       periodSteps,

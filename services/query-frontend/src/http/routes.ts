@@ -1,5 +1,5 @@
 import { CanceledError } from "@hearth/errors";
-import { allowUtf8LabelNames } from "@hearth/rpc";
+import { acceptsOption } from "@hearth/rpc";
 import { callerOf, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
@@ -58,7 +58,7 @@ async function respond(
   try {
     const call = {
       tenants: callerOf(request.raw).requireTenants(),
-      acceptsUtf8LabelNames: allowUtf8LabelNames(header),
+      acceptsUtf8LabelNames: acceptsOption(header, "allow-utf8-labelnames"),
       answerForm: { type: "message" as const },
       signal: gone.signal,
       warnings: new AnswerWarnings(),

@@ -80,7 +80,10 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
       const byType = Map.groupBy(groups, ({ labels }) => labels["__profile_type__"] ?? "");
       return [
         method.getLabelTotals.output,
-        reportLabelTotals(byType, tallies, { ...task, grid: task.usage.grid }),
+        {
+          ...reportLabelTotals(byType, tallies, { ...task, grid: task.usage.grid }),
+          omitsEbpf: task.omitsEbpf,
+        },
       ];
     }
     case "findings": {

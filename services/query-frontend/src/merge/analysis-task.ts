@@ -38,6 +38,7 @@ export type AnalysisTask =
       readonly profileTypeId: string;
       readonly usage: UsageParts;
       readonly maxValues: number;
+      readonly omitsEbpf: boolean;
     }
   | { readonly type: "findings"; readonly regressions: readonly KnownRegression[]; readonly nowMs: number };
 

@@ -2,6 +2,8 @@ import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { largestFunctions, overviewOf } from "../queries/functions/answer/function-data.ts";
+import { decodeUsage } from "../queries/usage/answer/decode-usage.ts";
+import { findOverlaps } from "../sources/find-overlaps.ts";
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
 import { finishCheck, hashVersions, review } from "../findings/answer/findings-answers.ts";
@@ -27,6 +29,13 @@ export const reviewChanges = workerTask(({ task, maxBytes }: { task: ReviewTask;
 });
 
 export const versions = workerTask(hashVersions);
+
+export const overlaps = workerTask(({ ebpf, preferred }: Record<"ebpf" | "preferred", Uint8Array[]>) =>
+  findOverlaps({
+    ebpf: decodeUsage({ reports: ebpf }).groups,
+    preferred: decodeUsage({ reports: preferred }).groups,
+  }),
+);
 
 export const check = workerTask(finishCheck);
 

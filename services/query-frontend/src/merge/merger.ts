@@ -17,6 +17,7 @@ import type { PartialResults } from "../execute/partial-results.ts";
 import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { largestFunctions, Overview, overviewOf } from "../queries/functions/answer/function-data.ts";
+import type { Overlap } from "../sources/find-overlaps.ts";
 import { analysisParts, type AnalysisTask, functionParts } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { CheckTask, EncodedRecord, Review, ReviewTask } from "../findings/answer/findings-task.ts";
@@ -187,6 +188,14 @@ export class Merger implements AsyncDisposable {
   versions(reports: EncodedLabelSets, call: MergeCall): Promise<Map<string, string>> {
     return this.#analyze(reports, call, (signal, share) =>
       this.#analysisPool.run("versions", reports, ownBuffers(reports), signal, share),
+    );
+  }
+
+  /** Matches the programs that an eBPF profiler has recorded with those of other sources. */
+  overlaps(reports: Record<"ebpf" | "preferred", Uint8Array[]>, call: MergeCall): Promise<Overlap[]> {
+    const parts = [...reports.ebpf, ...reports.preferred];
+    return this.#analyze(parts, call, (signal, share) =>
+      this.#analysisPool.run("overlaps", reports, ownBuffers(parts), signal, share),
     );
   }
 

@@ -4,6 +4,7 @@
  */
 import { isIPv6 } from "node:net";
 import { shorten } from "@hearth/errors";
+import { containerVersion } from "@hearth/labels/identity";
 import * as z from "zod";
 
 import type { Problem } from "../problem.ts";
@@ -185,12 +186,11 @@ function storedLabels({ metadata }: Pod, container: Container): Texts {
   return { ...Object.fromEntries([...own, ...service]), ...place };
 }
 
-/** The tag `latest` names no release, so we use the digest instead, if the image has one. */
-function versionOf({ metadata: { labels = {} } }: Pod, { image = "" }: Container): string {
-  const [name = "", digest = ""] = image.split("@");
-  const tag = name.split("/").at(-1)!.split(":")[1] ?? "latest";
-  const ofImage = tag === "latest" ? (digest.split(":")[1] ?? "").slice(0, 12) : tag;
-  return labels["version"] || labels["app.kubernetes.io/version"] || ofImage;
+function versionOf({ metadata: { labels, annotations } }: Pod, { image = "" }: Container): string {
+  const [name = "", digest] = image.split("@");
+  const tag = name.split("/").at(-1)!.split(":")[1];
+  const annotated = annotations?.["resource.opentelemetry.io/service.version"];
+  return annotated || containerVersion({ podLabel: (key) => labels?.[key], tag, digest });
 }
 
 function asLabels(texts: Texts = {}): (readonly [string, string])[] {

@@ -82,7 +82,7 @@ class ExportDecoder {
     const scopes: OtlpScope[] = [];
     while (reader.position < end) {
       const tag = reader.uint32();
-      if (tag === bytesTag(1)) attributes = this.#readAttributes(reader.nestedEnd(end), 1);
+      if (tag === bytesTag(1)) ({ attributes } = this.#readOwner(reader.nestedEnd(end), 1));
       else if (tag === bytesTag(2)) scopes.push(this.#readScope(reader.nestedEnd(end)));
       else reader.skip(tag, end);
     }
@@ -90,36 +90,36 @@ class ExportDecoder {
     return { attributes, scopes };
   }
 
-  /** Decodes the attributes of a resource (field 1) or a scope (field 3). */
-  #readAttributes(end: number, field: number): readonly OtlpAttribute[] {
+  /** Decodes a resource, whose attributes are field 1, or a scope, whose attributes are field 3. */
+  #readOwner(end: number, field: number): Pick<OtlpScope, "name" | "attributes"> {
     const reader = this.#reader;
+    let name = "";
     const attributes: OtlpAttribute[] = [];
     while (reader.position < end) {
       const tag = reader.uint32();
-      if (tag !== bytesTag(field)) {
-        reader.skip(tag, end);
-        continue;
-      }
-      reader.countEntry();
-      attributes.push(readKeyValue(reader, reader.nestedEnd(end)));
+      if (tag === bytesTag(field)) {
+        reader.countEntry();
+        attributes.push(readKeyValue(reader, reader.nestedEnd(end)));
+      } else if (tag === bytesTag(1)) name = readText(reader, end);
+      else reader.skip(tag, end);
     }
     reader.closeAt(end);
-    return attributes;
+    return { name, attributes };
   }
 
   #readScope(end: number): OtlpScope {
     const reader = this.#reader;
     reader.countEntry();
-    let attributes: readonly OtlpAttribute[] = [];
+    let scope: Omit<OtlpScope, "profiles"> = { name: "", attributes: [] };
     const profiles: OtlpProfile[] = [];
     while (reader.position < end) {
       const tag = reader.uint32();
-      if (tag === bytesTag(1)) attributes = this.#readAttributes(reader.nestedEnd(end), 3);
+      if (tag === bytesTag(1)) scope = this.#readOwner(reader.nestedEnd(end), 3);
       else if (tag === bytesTag(2)) profiles.push(this.#readProfile(reader.nestedEnd(end)));
       else reader.skip(tag, end);
     }
     reader.closeAt(end);
-    return { attributes, profiles };
+    return { ...scope, profiles };
   }
 
   #readProfile(end: number): OtlpProfile {

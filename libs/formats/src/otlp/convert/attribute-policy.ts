@@ -1,3 +1,5 @@
+import { MAIN_CONTAINER_KEY } from "./service-name.ts";
+
 /**
  * Selects which attributes become labels. High-cardinality attributes should be excluded, because
  * every distinct label set creates a new series. A pattern is a key, or a prefix followed by `*`.
@@ -41,6 +43,11 @@ const DENIED_BY_DEFAULT = [
   "span.id",
   "trace_id",
   "trace.id",
+  // Datadog's tracers set these pprof labels.
+  "span id",
+  "local root span id",
+  "trace id",
+  MAIN_CONTAINER_KEY,
 ];
 
 export class AttributeFilter {

@@ -3,6 +3,7 @@ import type { Label, Labels } from "@hearth/labels";
 import { excessiveTotal } from "@hearth/profile";
 import { hasOnlyPayload } from "../export/layout-error.ts";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
+import { withoutThreadId } from "./async-profiler.ts";
 import { AttributeFilter, DEFAULT_ATTRIBUTE_POLICY, type AttributePolicy } from "./attribute-policy.ts";
 import { AttributeReader, type TextAttribute } from "./attribute-reader.ts";
 import {
@@ -28,6 +29,7 @@ import { sampleValue, type ValueRules } from "./sample-value.ts";
 import { ScopeLabels } from "./scope-labels.ts";
 import { countLongStrings } from "./string-converter.ts";
 import { SymbolsConverter } from "./symbols-converter.ts";
+import { withoutNumbers } from "./thread-names.ts";
 
 export interface ConvertOptions {
   /** The default timestamp, used for profiles that do not specify a time. */
@@ -84,7 +86,8 @@ class ExportConverter {
   readonly #kinds: KindReader;
   readonly #symbols: SymbolsConverter;
   readonly #links: LinkConverter;
-  readonly #sampleAttributes: SampleAttributes;
+  /** Other senders keep the numbers of their threads, as they do in Pyroscope. */
+  readonly #sampleAttributes: Record<"ebpf" | "others", SampleAttributes>;
   readonly #numbering = new PayloadNumbering();
   readonly #profiles: ConvertedProfile[] = [];
   readonly #rejections: ProfileRejection[] = [];
@@ -110,7 +113,10 @@ class ExportConverter {
     this.#kinds = new KindReader(dictionary.strings, this.#reader);
     this.#symbols = new SymbolsConverter(dictionary, this.#reader, options.limits);
     this.#links = new LinkConverter(dictionary.links);
-    this.#sampleAttributes = new SampleAttributes(this.#reader, this.#filter);
+    this.#sampleAttributes = {
+      ebpf: new SampleAttributes(this.#reader, this.#filter, withoutNumbers),
+      others: new SampleAttributes(this.#reader, this.#filter, withoutThreadId),
+    };
   }
 
   convert(): ConvertedExport {
@@ -233,7 +239,7 @@ class ExportConverter {
     const { judge } = this.#options;
     if (judge === undefined) return undefined;
     const series: SampleSeries[] = [];
-    for (let i = firstSample; i < endSample; i++) series.push(this.#seriesOf(i));
+    for (let i = firstSample; i < endSample; i++) series.push(this.#seriesOf(i, profile.labels));
     return new PartFates({ ...profile, series }, judge);
   }
 
@@ -262,7 +268,7 @@ class ExportConverter {
       if (!isKept && value < 0) continue;
       if (isKept) this.#checkAttributeCount(i);
       const labels = isKept
-        ? scopeLabels.labels(kind.name, fates?.series[position] ?? this.#seriesOf(i))
+        ? scopeLabels.labels(kind.name, fates?.series[position] ?? this.#seriesOf(i, scopeLabels))
         : scopeLabels.prepared(fate.totalLabels);
       if (value === 0 || labels === undefined) {
         if (value === 0) this.#counts.zeroSamples++;
@@ -290,9 +296,9 @@ class ExportConverter {
     });
   }
 
-  #seriesOf(sample: number): SampleSeries {
+  #seriesOf(sample: number, { isEbpf }: ScopeLabels): SampleSeries {
     const { firstAttribute, attribute } = this.#exported.samples;
-    return this.#sampleAttributes.seriesOf(
+    return this.#sampleAttributes[isEbpf ? "ebpf" : "others"].seriesOf(
       attribute.subarray(firstAttribute[sample], firstAttribute[sample + 1]),
     );
   }

@@ -1,7 +1,6 @@
 import { indexOutOfRange, malformed } from "./converted-export.ts";
 import type { AttributeFilter } from "./attribute-policy.ts";
 import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
-import { withoutThreadId } from "./async-profiler.ts";
 import { namesService, NO_SERVICE, serviceOf, type ServiceCandidate } from "./service-name.ts";
 
 /**
@@ -20,6 +19,8 @@ export interface SampleSeries {
 
 const NO_ATTRIBUTES: SampleSeries = { attributes: [], service: NO_SERVICE };
 const SERVICE_KEY = "service.name";
+/** The eBPF profiler puts this before the pprof labels of a Go program. */
+const PPROF_LABEL_PREFIX = "process.context.label.";
 
 /**
  * Converts each sample's attribute indexes to a `SampleSeries`. Results are cached, because many
@@ -28,12 +29,15 @@ const SERVICE_KEY = "service.name";
 export class SampleAttributes {
   readonly #reader: AttributeReader;
   readonly #filter: AttributeFilter;
+  readonly #threadNameOf: (name: string) => string;
   readonly #byIndexes = new Map<string, SampleSeries>();
   readonly #byContent = new Map<string, SampleSeries>();
   readonly #relevant = new Map<number, TextAttribute | null>();
   readonly #numbers = new Map<string, number>();
 
-  constructor(reader: AttributeReader, filter: AttributeFilter) {
+  /** @param threadNameOf - turns the name of a thread into the value of its label. */
+  constructor(reader: AttributeReader, filter: AttributeFilter, threadNameOf: (name: string) => string) {
+    this.#threadNameOf = threadNameOf;
     this.#reader = reader;
     this.#filter = filter;
   }
@@ -69,8 +73,11 @@ export class SampleAttributes {
   #relevantAttribute(index: number): TextAttribute | null {
     const known = this.#relevant.get(index);
     if (known !== undefined) return known;
-    const { key, value: sent } = this.#attribute(index);
-    const value = key === "thread.name" ? withoutThreadId(sent) : sent;
+    const sent = this.#attribute(index);
+    const key = sent.key.startsWith(PPROF_LABEL_PREFIX)
+      ? sent.key.slice(PPROF_LABEL_PREFIX.length)
+      : sent.key;
+    const value = key === "thread.name" ? this.#threadNameOf(sent.value) : sent.value;
     const attribute = value !== "" && (this.#filter.keeps(key) || namesService(key)) ? { key, value } : null;
     this.#relevant.set(index, attribute);
     return attribute;

@@ -1,5 +1,6 @@
 import type { Rejection } from "@hearth/errors";
 import { compareBytes, type Label, type Labels } from "@hearth/labels";
+import { EBPF } from "@hearth/labels/identity";
 import { seriesKey } from "@hearth/profile";
 import type { OtlpAttribute, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
 import type { AttributeFilter } from "./attribute-policy.ts";
@@ -7,6 +8,7 @@ import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
 import { RejectedProfile, type PrepareLabels } from "./converted-export.ts";
 import type { SampleSeries } from "./sample-attributes.ts";
 import { betterService, serviceOf, type ServiceCandidate } from "./service-name.ts";
+import { withVersion } from "./service-version.ts";
 
 export interface ScopeLabelOptions {
   readonly reader: AttributeReader;
@@ -29,6 +31,9 @@ type Outcome =
  * label limit.
  */
 const MAX_ATTRIBUTES = 1024;
+
+/** The profiler names its scope after its Go module, or after the Collector that contains it. */
+const EBPF_SCOPE = "ebpf-profiler";
 
 /**
  * Builds the label sets for the profiles in one resource and scope. If several attributes have the
@@ -58,17 +63,23 @@ export class ScopeLabels {
    * resources apart even if they have the same labels.
    */
   readonly identity: Uint8Array;
+  /** Whether the eBPF profiler has made the profiles. */
+  readonly isEbpf: boolean;
   #trimmedCount = 0;
 
   constructor({ resource, scope }: { resource: OtlpResource; scope: OtlpScope }, options: ScopeLabelOptions) {
     const { reader, filter, maxLabelNamesPerSeries } = options;
-    const ofResource = [...resolveAll(resource.attributes, reader), ...options.defaultAttributes];
+    const ofResource = withVersion([
+      ...resolveAll(resource.attributes, reader),
+      ...options.defaultAttributes,
+    ]);
     const all = [...ofResource, ...resolveAll(scope.attributes, reader)];
     const kept = [...firstByKey(all.filter(({ key }) => filter.keeps(key)))];
     this.#maxCount = maxLabelNamesPerSeries === 0 ? Number.POSITIVE_INFINITY : maxLabelNamesPerSeries;
     this.#attributes = new Map(kept.slice(0, Math.min(this.#maxCount, MAX_ATTRIBUTES)));
     this.#leftOutCount = kept.length - this.#attributes.size;
     this.#service = serviceOf(ofResource);
+    this.isEbpf = scope.name.includes(EBPF_SCOPE);
     this.#prepareLabels = options.prepareLabels;
     this.identity = reader.identityOf(all);
   }
@@ -154,7 +165,9 @@ export class ScopeLabels {
       ["service_name", serviceName],
       ["__otel__", "true"],
     ]);
+    if (this.isEbpf) values.set(EBPF.name, EBPF.value);
     const add = (key: string, value: string): void => {
+      if (this.isEbpf && key === EBPF.name) return;
       if (values.size < this.#maxCount || values.has(key)) values.set(key, value);
       else trimmedCount++;
     };

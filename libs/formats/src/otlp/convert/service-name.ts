@@ -1,3 +1,5 @@
+import { isSidecar } from "@hearth/labels/identity";
+
 import type { TextAttribute } from "./attribute-reader.ts";
 
 /** A possible value for `service_name`. The candidate with the lowest rank is used. */
@@ -8,6 +10,18 @@ export interface ServiceCandidate {
 
 const UNKNOWN_SERVICE = "unknown_service";
 
+const WORKLOAD_KEYS = [
+  "k8s.deployment.name",
+  "k8s.statefulset.name",
+  "k8s.daemonset.name",
+  "k8s.cronjob.name",
+  "k8s.replicaset.name",
+  "k8s.job.name",
+];
+const CONTAINER_KEY = "k8s.container.name";
+/** The chart's Collector copies the annotation `kubectl.kubernetes.io/default-container` here. */
+export const MAIN_CONTAINER_KEY = "k8s.pod.default_container";
+
 /**
  * The attributes that can name a service, in order of preference. Pod names and container IDs are
  * deliberately missing, because every restart would create a new service.
@@ -15,13 +29,8 @@ const UNKNOWN_SERVICE = "unknown_service";
 const KEYS = [
   "service.name",
   "process.environment_variable.OTEL_SERVICE_NAME",
-  "k8s.deployment.name",
-  "k8s.statefulset.name",
-  "k8s.daemonset.name",
-  "k8s.cronjob.name",
-  "k8s.replicaset.name",
-  "k8s.job.name",
-  "k8s.container.name",
+  ...WORKLOAD_KEYS,
+  CONTAINER_KEY,
 ];
 
 /** The suffixes that Kubernetes generates for each rollout and for each run of a cron job. */
@@ -40,9 +49,19 @@ export function isUnknownService(name: string): boolean {
   return name === UNKNOWN_SERVICE || name.startsWith(`${UNKNOWN_SERVICE}:`);
 }
 
-/** Returns the best service name that the attributes offer. If ranks tie, the first name wins. */
+/**
+ * Returns the best service name that the attributes offer. If ranks tie, the first name wins. A
+ * workload's name belongs to its application, so a sidecar is called `WORKLOAD/CONTAINER`.
+ */
 export function serviceOf(attributes: readonly TextAttribute[]): ServiceCandidate {
-  return attributes.reduce((best, attribute) => betterService(best, candidateOf(attribute)), NO_SERVICE);
+  const best = attributes.reduce((known, each) => betterService(known, candidateOf(each)), NO_SERVICE);
+  if (!WORKLOAD_KEYS.includes(KEYS[best.rank] ?? "")) return best;
+  const valueOf = (wanted: string): string | undefined =>
+    attributes.find(({ key, value }) => key === wanted && value !== "")?.value;
+  const name = valueOf(CONTAINER_KEY);
+  if (!name || !isSidecar({ name, workload: best.name, mainContainer: valueOf(MAIN_CONTAINER_KEY) }))
+    return best;
+  return { ...best, name: `${best.name}/${name}` };
 }
 
 /** Returns the candidate with the lower rank, or `first` if their ranks are equal. */

@@ -47,6 +47,8 @@ export interface OtlpResource {
 }
 
 export interface OtlpScope {
+  /** The name of the library that made the profiles. */
+  readonly name: string;
   readonly attributes: readonly OtlpAttribute[];
   readonly profiles: readonly OtlpProfile[];
 }

@@ -79,8 +79,10 @@ class JsonExportDecoder {
   }
 
   #readScope(scope: JsonObject): OtlpScope {
+    const library = objectOf(fieldOf(scope, "scope"), "scope");
     return {
-      attributes: this.#readAttributes(objectOf(fieldOf(scope, "scope"), "scope")),
+      name: textOf(fieldOf(library, "name"), "name"),
+      attributes: this.#readAttributes(library),
       profiles: this.#list(scope, "profiles").map((profile) => this.#readProfile(profile)),
     };
   }

@@ -11,6 +11,7 @@ import {
   type ServiceColumns,
 } from "@hearth/formats/otlp";
 import type { Label, Labels } from "@hearth/labels";
+import { EBPF } from "@hearth/labels/identity";
 import { isPreciseTime } from "@hearth/profile";
 import type { ReportedProfile } from "../../arrivals/report.ts";
 import { judgeOf, type MeteringTask } from "../metering/metering-task.ts";
@@ -174,7 +175,13 @@ function convertLimits(limits: PrepareLimits): ConvertLimits {
  * The labels that we add when converting from OTLP. All other labels come from OTLP attributes, and
  * may be truncated or removed to fit the tenant's limits.
  */
-const OWN_LABELS: ReadonlySet<string> = new Set(["__name__", "__otel__", "__sampled__", "service_name"]);
+const OWN_LABELS: ReadonlySet<string> = new Set([
+  "__name__",
+  "__otel__",
+  "__sampled__",
+  "service_name",
+  EBPF.name,
+]);
 
 /**
  * Applies a tenant's relabeling rules to a label set, trims the result to fit the tenant's limits,

@@ -1,5 +1,6 @@
 import { isSampled, type ProfileSample } from "@hearth/analysis";
-import { INSTANCE_LABELS, InstanceSlots, SLOT_LABEL } from "@hearth/analysis/cell-layout";
+import { InstanceSlots, SLOT_LABEL } from "@hearth/analysis/cell-layout";
+import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { ExactSums, LARGEST_HIGH, WORD } from "@hearth/columns";
 import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { encodeProfileColumns, ProfileCounter } from "@hearth/profile";

@@ -41,12 +41,16 @@ export function review(task: ReviewTask, limit: ResponseLimit): Review {
     { ...options, grid: usage.grid, maxServices: 0, acceptedVersions },
     recordsOf,
   );
+  const replacedEbpf = Array.from(task.replaced ?? [], ([serviceName, preferredService]) => ({
+    serviceName,
+    preferredService,
+  }));
   const changed = format
     ? []
     : regressions.filter((each) => each.records.length > 0 || byService.has(each.serviceName));
   return {
     answer: format
-      ? encodeResult(ListChangesResponseSchema, answerOf(report, task), format, limit)
+      ? encodeResult(ListChangesResponseSchema, answerOf({ ...report, replacedEbpf }, task), format, limit)
       : new Uint8Array(),
     due: due.slice(0, MAX_DUE_CHECKS),
     dueCount: due.length,
@@ -106,17 +110,16 @@ export function finishCheck(task: CheckTask): EncodedRecord {
 /** A regression is stored for longer than its check, so it supplies the check once that is gone. */
 function withTheirChecks(known: ReviewTask["known"], ownCode: string): CheckRecord[] {
   const records = known.map(({ json }) => JSON.parse(json) as CheckRecord);
-  const isKept = ({ key, timeMs }: CheckRecord): boolean =>
-    records.some((other) => other.type !== "regression" && other.key === key && other.timeMs === timeMs);
+  const kept = new Set(records.filter(({ type }) => type !== "regression").map(topicId));
   const checks = records.flatMap((record, i) =>
     record.type === "regression" && !known[i]!.isOutdated && !record.check.isIncomplete ? record.check : [],
   );
-  return [...records, ...checks.filter((check) => check.ownCode === ownCode && !isKept(check))];
+  return [...records, ...checks.filter((check) => check.ownCode === ownCode && !kept.has(topicId(check)))];
 }
 
 function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckRecord): EncodedRecord {
   const isRegression = record.type === "regression";
-  const id = `${isRegression ? "regression " : ""}${record.key} ${record.timeMs}`;
+  const id = `${isRegression ? "regression " : ""}${topicId(record)}`;
   const symbols = isRegression ? record.check.symbols : "finding" in record ? record.symbols : undefined;
   return {
     serviceName,
@@ -128,6 +131,10 @@ function encodeRecord({ serviceName, profileTypeId }: Subject, record: CheckReco
     ...extentOf(record),
     json: JSON.stringify(record),
   };
+}
+
+function topicId({ key, timeMs, program }: CheckRecord): string {
+  return `${key} ${timeMs}${program ? ` ${JSON.stringify(program.labels)}` : ""}`;
 }
 
 function extentOf(record: CheckRecord): { startMs: number; endMs: number } {

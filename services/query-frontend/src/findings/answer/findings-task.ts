@@ -24,6 +24,8 @@ export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "o
 /** Plans the checks of all services, and reports on them as far as the results are known. */
 export interface ReviewTask {
   readonly usage: UsageParts;
+  /** See `SourcePreference.replaced`. */
+  readonly replaced?: ReadonlyMap<string, string>;
   readonly options: Omit<ChangeOptions, "grid">;
   /** An outdated record is a regression whose frames would now have other names. */
   readonly known: readonly (KnownRecord & { readonly isOutdated: boolean })[];

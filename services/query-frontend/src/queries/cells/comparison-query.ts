@@ -1,6 +1,7 @@
 import type { AnalysisOptions } from "@hearth/analysis";
 import { cellStepMs } from "@hearth/analysis/cell-layout";
-import { BUILD_LABELS, isGauge } from "@hearth/analysis/usage";
+import { isGauge } from "@hearth/analysis/usage";
+import { BUILD_LABELS } from "@hearth/labels/identity";
 
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";

@@ -1,5 +1,5 @@
 import { type JsonValue, toJson } from "@bufbuild/protobuf";
-import { VERSION_LABELS } from "@hearth/analysis/usage";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { InvalidArgumentError } from "@hearth/errors";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import {

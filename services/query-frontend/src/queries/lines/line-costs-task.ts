@@ -1,4 +1,4 @@
-import { SOURCE_LABELS, VERSION_LABELS } from "@hearth/analysis/usage";
+import { SOURCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { GetLineCostsRequest } from "@hearth/proto/hearth/v1";
 

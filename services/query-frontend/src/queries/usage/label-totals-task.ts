@@ -28,5 +28,11 @@ export async function fetchLabelTotalsTask(
     talliedType: profileTypeId,
   };
   const usage = await fetchUsage(frontend, query, call);
-  return { type: "label-totals", profileTypeId, usage, maxValues: request.maxValues || DEFAULT_MAX_VALUES };
+  return {
+    type: "label-totals",
+    profileTypeId,
+    usage,
+    maxValues: request.maxValues || DEFAULT_MAX_VALUES,
+    omitsEbpf: Boolean(call.sources?.replaced.size),
+  };
 }

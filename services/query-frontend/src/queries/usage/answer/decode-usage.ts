@@ -8,7 +8,7 @@ export interface UsageParts {
   readonly grid: TimeGrid;
 }
 
-export function decodeUsage({ reports }: UsageParts): {
+export function decodeUsage({ reports }: Pick<UsageParts, "reports">): {
   groups: LabeledUsage[];
   tallies: LabelTally[];
   valueCount: number;

@@ -1,0 +1,16 @@
+const DIGITS = "0123456789";
+/** A main thread has the name of its program, and these end with a digit. */
+const PROGRAMS: ReadonlySet<string> = new Set(["python2", "python3", "apache2", "sqlite3", "bzip2"]);
+
+/**
+ * Turns `pool-2-thread-17` into `pool-N-thread-N`, because some programs start a thread for each
+ * task. Digits within a word or a version stay, as in `C2 Compiler` and `python3.11`.
+ */
+export function withoutNumbers(threadName: string): string {
+  return threadName.replaceAll(/[\p{L}\d.]+/gu, (word) => {
+    let end = word.length;
+    while (end > 0 && DIGITS.includes(word[end - 1]!)) end--;
+    const isName = end === word.length || word[end - 1] === "." || (end > 0 && word.length <= 2);
+    return isName || PROGRAMS.has(word) ? word : `${word.slice(0, end)}N`;
+  });
+}

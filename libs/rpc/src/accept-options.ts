@@ -1,0 +1,21 @@
+/**
+ * Returns whether the client has added `OPTION=true` to any media type in its `Accept` header.
+ * Malformed parts of the header are ignored rather than failing the request.
+ *
+ * - `allow-utf8-labelnames`: it accepts label names that do not match `[a-zA-Z_][a-zA-Z0-9_]*`.
+ * - `prefer-sdk`: it wants no eBPF profiles of programs that an SDK or the scraper has recorded.
+ */
+export function acceptsOption(header: Headers, option: "allow-utf8-labelnames" | "prefer-sdk"): boolean {
+  const accept = header.get("accept");
+  return accept !== null && accept.split(",").some((mediaType) => hasOption(mediaType, option));
+}
+
+function hasOption(mediaType: string, option: string): boolean {
+  return mediaType
+    .split(";")
+    .slice(1)
+    .some((parameter) => {
+      const [name = "", value = ""] = parameter.split("=");
+      return name.trim().toLowerCase() === option && /^(?:true|"true")$/.test(value.trim());
+    });
+}

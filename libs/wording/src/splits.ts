@@ -1,0 +1,30 @@
+import { INSTANCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+
+interface Split {
+  readonly name: string;
+  readonly valueCount: number;
+  readonly values: readonly { readonly total: number }[];
+}
+
+/** Within each list, labels often are other names for the same thing. The first ones read best. */
+const ALIASES: readonly (readonly string[])[] = [
+  [...INSTANCE_LABELS, "k8s.pod.uid", "k8s_pod_uid", "k8s.pod.ip", "k8s.node.name"],
+  [...VERSION_LABELS, "container.image.tag", "k8s.replicaset.name", "pod_template_hash"],
+  ["process.executable.name", "process.executable.path"],
+];
+
+/**
+ * Leaves out the labels that divide the profiles exactly as a better one does. For example, a pod's
+ * name, its UID and the ID of its only container are one split.
+ */
+export function distinctSplits<Label extends Split>(labels: readonly Label[]): Label[] {
+  const totalsOf = ({ valueCount, values }: Label): string =>
+    `${valueCount} ${values.map(({ total }) => total.toPrecision(9)).sort()}`;
+  const repeats = ALIASES.flatMap((names) => {
+    const present = names.flatMap((name) =>
+      labels.filter((each) => each.name === name && each.valueCount > 1),
+    );
+    return [...Map.groupBy(present, totalsOf).values()].flatMap((same) => same.slice(1));
+  });
+  return labels.filter((label) => !repeats.includes(label));
+}

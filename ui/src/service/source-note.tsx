@@ -1,0 +1,18 @@
+import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/wording/sources";
+import type { VNode } from "preact";
+
+import { linkWith } from "../address/router.ts";
+
+export function SourceNote(): VNode {
+  return (
+    <section>
+      <h2 class="label-head">Two sources</h2>
+      <p class="label-note">
+        {OMITTED_EBPF}{" "}
+        <a class="link" href={linkWith({ q: EBPF_FILTER, type: "", by: "", focus: "", fn: "" })}>
+          Show the eBPF profiles
+        </a>
+      </p>
+    </section>
+  );
+}

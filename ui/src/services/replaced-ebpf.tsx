@@ -1,0 +1,26 @@
+import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/wording/sources";
+import type { VNode } from "preact";
+
+import { linkTo } from "../address/router.ts";
+import type { Overview } from "./overview.ts";
+
+const MAX_NAMED = 20;
+
+/** Names the services whose eBPF profiles the list leaves out, and links to those profiles. */
+export function ReplacedEbpf({ replaced }: { readonly replaced: Overview["replacedEbpf"] }): VNode {
+  return (
+    <p class="services-note">
+      {OMITTED_EBPF} See those of{" "}
+      {replaced.slice(0, MAX_NAMED).map(({ serviceName, preferredService }, index) => (
+        <>
+          {index > 0 && ", "}
+          <a class="link" href={linkTo("service", { service: serviceName, q: EBPF_FILTER })}>
+            {serviceName}
+          </a>
+          {preferredService !== serviceName && ` (listed as ${preferredService})`}
+        </>
+      ))}
+      {replaced.length > MAX_NAMED && ` and ${replaced.length - MAX_NAMED} more`}.
+    </p>
+  );
+}

@@ -6267,8 +6267,8 @@ components:
           type: integer
           minimum: 0
           description: Makes the call much cheaper by skipping services. A service is then reviewed once in
-            this many milliseconds, and whenever its versions change or the verdict on its release
-            is due. 0 reviews all services.
+            this many milliseconds, or twice while it has a regression, and whenever its versions
+            change or the verdict on its release is due. 0 reviews all services.
     hearth.v1.RefreshFindingsResponse:
       type: object
       properties:

@@ -17,8 +17,11 @@ export interface MonitorDeps extends SmallServiceDeps, TenantStoreDeps {
 const MAX_DELAY_MS = 2 * 60_000;
 
 /** A service without a recent release is reviewed in one of this many refreshes. */
-const REFRESHES_PER_REVIEW = 12;
-/** Reviews are at most this far apart. Otherwise, `ListFindings` would take a service for gone. */
+const REFRESHES_PER_REVIEW = 24;
+/**
+ * The reviews of a service with a regression, which has twice as many turns, are at most this far
+ * apart. Otherwise, `ListFindings` would take the service for gone.
+ */
 const MAX_REVIEW_GAP_MS = 65 * 60_000;
 
 /** The monitor's calls to the rest of Hearth. */
@@ -62,7 +65,7 @@ export class MonitorApi {
     const profileTypeIds = [...this.#settings.changeCheckProfileTypes];
     const intervalMs = this.#settings.changeCheckIntervalMs;
     const maxAgeMs = Math.ceil(
-      Math.max(0, Math.min(REFRESHES_PER_REVIEW * intervalMs, MAX_REVIEW_GAP_MS - intervalMs)),
+      Math.max(0, Math.min(REFRESHES_PER_REVIEW * intervalMs, 2 * (MAX_REVIEW_GAP_MS - intervalMs))),
     );
     const response = await this.#analysis(tenant).refreshFindings({ profileTypeIds, maxAgeMs }, { signal });
     // The query frontend logs why a check failed.

@@ -18,9 +18,9 @@ describe("background checks", () => {
   });
 
   it.each([
-    { interval: 1, maxAge: 12 },
-    { interval: 5, maxAge: 60 },
-    { interval: 45, maxAge: 20 },
+    { interval: 1, maxAge: 24 },
+    { interval: 5, maxAge: 120 },
+    { interval: 45, maxAge: 40 },
     { interval: 90, maxAge: 0 },
   ])(
     "give each service a turn within $maxAge minutes if they run every $interval",

@@ -20,7 +20,7 @@ const MINUTE_MS = 60_000;
 const MAX_FOCUSED_SERVICES = 3;
 const FOCUSED_SCANS = { scanIntervalMs: 5 * MINUTE_MS };
 /** These are longer than the waits in the background, so that it usually comes first. */
-const FLEET_SCANS = { scanIntervalMs: 65 * MINUTE_MS, versionedScanIntervalMs: 275 * MINUTE_MS };
+const FLEET_SCANS = { scanIntervalMs: 125 * MINUTE_MS, versionedScanIntervalMs: 275 * MINUTE_MS };
 
 export function listChanges(
   frontend: CheckingFrontend,

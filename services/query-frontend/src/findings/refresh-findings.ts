@@ -6,13 +6,13 @@ import { mapAhead } from "@hearth/runtime";
 import { fetchUsage } from "../queries/usage/usage-query.ts";
 import { type CheckingFrontend, CHECKS_PER_TENANT } from "./check-runner.ts";
 import { CheckSession } from "./check-session.ts";
-import { fetchRunningVersions, planReviews } from "./review-schedule.ts";
+import { fetchLastSeen, planReviews, withRunningVersions } from "./review-schedule.ts";
 import { narrowToService, planReview, type ReviewPlan } from "./review-task.ts";
 import type { UsageParts } from "../queries/usage/answer/decode-usage.ts";
 import type { Review } from "./answer/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 
-/** With hourly reviews, a service is scanned every hour, or every four if it has versions. */
+/** A service is scanned in each of its turns, or every four hours if it has versions. */
 const SCAN_INTERVALS = { scanIntervalMs: 25 * 60_000, versionedScanIntervalMs: 210 * 60_000 };
 const MAX_PROFILE_TYPES = 20;
 
@@ -78,14 +78,15 @@ async function refreshScheduled(
 ): Promise<Counts> {
   const { clock } = frontend;
   const { range, matchers } = plan.query;
-  const running = range && (await fetchRunningVersions(frontend, { range, matchers }, call));
-  if (!range || !running?.size) return NO_CHECKS;
+  const lastSeen = range && (await fetchLastSeen(frontend, { range, matchers }, call));
+  if (!range || !lastSeen?.size) return NO_CHECKS;
   const session = await openSession(frontend, call);
-  const services = Array.from(running, ([serviceName, versions]) => ({
+  const noted = Array.from(lastSeen, ([serviceName, lastSeenMs]) => ({
     serviceName,
-    versions,
+    lastSeenMs,
     note: session.noteOn({ serviceName, profileTypeId }),
   }));
+  const services = await withRunningVersions(frontend, { range, matchers }, noted, call);
   const due = planReviews(services, { nowMs: range.endMs, maxAgeMs });
   const endMs = clock.monotonicMs() + timeMs;
   const reviews: Review[] = [];
@@ -97,7 +98,12 @@ async function refreshScheduled(
     reviews.push(review);
     // The metadata still lists a service whose profiles were deleted. Its name must not be stored.
     if (review.dueCount > 0 || review.serviceCount === 0) return;
-    const note = { reviewedMs: range.endMs, versions, releaseMs: review.latestReleaseMs };
+    const note = {
+      reviewedMs: range.endMs,
+      versions,
+      releaseMs: review.latestReleaseMs,
+      hasRegression: review.hasRegression,
+    };
     session.addNote({ serviceName, profileTypeId }, range, note);
   });
   await Array.fromAsync(reviewing);

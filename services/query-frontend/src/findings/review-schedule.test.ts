@@ -45,6 +45,21 @@ describe("planReviews", () => {
     expect(minutes).toEqual([0, 100, 110, 115, 125, 145, 165, 225, 345]);
   });
 
+  it("gives a service with a regression twice as many turns", () => {
+    const note = { reviewedMs: START_MS - 60 * MINUTE_MS, versions: "1", releaseMs: 0 };
+    const dueCount = (hasRegression: boolean): number =>
+      planReviews(
+        Array.from({ length: 100 }, (_, i) => ({
+          serviceName: `service-${i}`,
+          versions: "1",
+          note: { ...note, hasRegression },
+        })),
+        { nowMs: START_MS, maxAgeMs: 120 * MINUTE_MS },
+      ).length;
+    expect(dueCount(true)).toBe(100);
+    expect(dueCount(false)).toBeLessThan(65);
+  });
+
   it("puts news before turns, and long waits before short ones", () => {
     const service = (serviceName: string, versions: string, waitedMinutes: number) => ({
       serviceName,

@@ -6,12 +6,14 @@
  * checks, such as a deletion, takes the note with them.
  */
 import { crc32 } from "node:zlib";
-import { VERSION_LABELS } from "@hearth/labels/identity";
+import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 
 import { LABEL_SECTIONS } from "../execute/planned-blocks.ts";
 import { fetchSeries, type LabelScope } from "../queries/labels/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
+import { type Matcher, SERVICE_NAME_LABEL } from "../request/selectors.ts";
+import type { QueryRange } from "../request/time-range.ts";
 import { fetchOverlaps } from "../sources/fetch-overlaps.ts";
 
 export interface ReviewNote {
@@ -25,6 +27,8 @@ export interface ReviewNote {
   readonly releaseMs: number;
   /** The time at which a check that read incomplete data is due again, if there was one. */
   readonly repeatMs?: number;
+  /** Whether a regression still lasted. Its service is then reviewed twice as often. */
+  readonly hasRegression?: boolean;
 }
 
 export interface ScheduledService {
@@ -37,6 +41,10 @@ export interface ScheduledService {
 const MINUTE_MS = 60_000;
 /** By the time that a version has been silent for this long, a review takes it for stopped. */
 const RUNNING_MS = 5 * MINUTE_MS;
+/** Most services send several profiles within this time, and it is far cheaper to read. */
+const NEWEST_MS = MINUTE_MS;
+/** If a pattern of service names would be longer than this, we read all services instead. */
+const MAX_LIST_LENGTH = 2000;
 /**
  * A release is reviewed when it reaches these ages, at which its comparison is repeated. They allow
  * for the delay of uploads, and the first verdict gets several tries.
@@ -55,8 +63,9 @@ export function planReviews(
         (ageMs) => note.reviewedMs < note.releaseMs + ageMs && note.releaseMs + ageMs <= nowMs,
       ));
   const hasTurn = ({ serviceName, note }: ScheduledService): boolean => {
+    const periodMs = note?.hasRegression ? maxAgeMs / 2 : maxAgeMs;
     // Each service has its own phase, so that the turns are spread over the refreshes.
-    const turnAt = (timeMs: number): number => Math.floor(timeMs / maxAgeMs + crc32(serviceName) / 2 ** 32);
+    const turnAt = (timeMs: number): number => Math.floor(timeMs / periodMs + crc32(serviceName) / 2 ** 32);
     return (
       note === undefined || turnAt(nowMs) !== turnAt(note.reviewedMs) || nowMs >= (note.repeatMs ?? Infinity)
     );
@@ -67,12 +76,12 @@ export function planReviews(
     .sort((a, b) => Number(hasNews(b)) - Number(hasNews(a)) || reviewedMs(a) - reviewedMs(b));
 }
 
-/** Returns {@link ScheduledService.versions} for each service that has profiles in the scope. */
-export async function fetchRunningVersions(
+/** Returns the time of the last profile of each service that the scope has and that is checked. */
+export async function fetchLastSeen(
   frontend: QueryFrontend,
   { range, matchers }: LabelScope,
   call: QueryCall,
-): Promise<Map<string, string>> {
+): Promise<Map<string, number>> {
   const scope = { tenants: call.tenants, range, matchers, sections: LABEL_SECTIONS };
   const { leaves, hasEbpf } = await frontend.executor.plan(scope, call);
   const lastSeenMs = new Map<string, number>();
@@ -82,19 +91,50 @@ export async function fetchRunningVersions(
       lastSeenMs.set(serviceName, Math.max(lastSeenMs.get(serviceName) ?? 0, Number(maxTimeMs)));
     }
   }
-  if (lastSeenMs.size === 0) return new Map();
-  const latest = { ...range, startMs: Math.max(range.startMs, range.endMs - RUNNING_MS) };
-  if (hasEbpf) {
-    const overlaps = await fetchOverlaps({ ...scope, range: latest }, call, {
-      merger: frontend.merger,
-      read: (own, query) => frontend.executor.run(own, query, { ...call, sources: undefined }),
-    });
-    // A pod that is checked under the name from its SDK or the scraper must not alert twice.
-    for (const { serviceName, preferredService, isWhole } of overlaps)
-      if (isWhole && preferredService !== serviceName) lastSeenMs.delete(serviceName);
+  if (!hasEbpf) return lastSeenMs;
+  const overlaps = await fetchOverlaps({ ...scope, range: lastPart(range, RUNNING_MS) }, call, {
+    merger: frontend.merger,
+    read: (own, query) => frontend.executor.run(own, query, { ...call, sources: undefined }),
+  });
+  // A pod that is checked under the name from its SDK or the scraper must not alert twice.
+  for (const { serviceName, preferredService, isWhole } of overlaps)
+    if (isWhole && preferredService !== serviceName) lastSeenMs.delete(serviceName);
+  return lastSeenMs;
+}
+
+/**
+ * Finds out which versions the services run. If the newest profiles have the versions that a
+ * service's note has, nothing has happened. Only the other services need a longer look.
+ */
+export async function withRunningVersions(
+  frontend: QueryFrontend,
+  { range, matchers }: LabelScope,
+  services: readonly (Omit<ScheduledService, "versions"> & { readonly lastSeenMs: number })[],
+  call: QueryCall,
+): Promise<ScheduledService[]> {
+  const labelNames = [SERVICE_NAME_LABEL, ...PROGRAM_LABELS, ...VERSION_LABELS];
+  const versionsIn = async (lengthMs: number, more: readonly Matcher[]): Promise<Map<string, string>> => {
+    const query = { range: lastPart(range, lengthMs), matchers: [...matchers, ...more], labelNames };
+    return frontend.merger.versions(await fetchSeries(frontend, query, call), call);
+  };
+  const running = await versionsIn(NEWEST_MS, []);
+  const unsure = services
+    .filter(({ lastSeenMs }) => lastSeenMs >= range.endMs - RUNNING_MS)
+    .filter(({ serviceName, note }) => !note || running.get(serviceName) !== note.versions)
+    .map(({ serviceName }) => serviceName);
+  if (unsure.length > 0) {
+    const value = unsure.map((name) => name.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&")).join("|");
+    const listed = { name: SERVICE_NAME_LABEL, type: MatchType.REGEX, value };
+    const confirmed = await versionsIn(RUNNING_MS, value.length > MAX_LIST_LENGTH ? [] : [listed]);
+    for (const [serviceName, versions] of confirmed) running.set(serviceName, versions);
   }
-  const labelNames = [SERVICE_NAME_LABEL, ...VERSION_LABELS];
-  const reports = await fetchSeries(frontend, { range: latest, matchers, labelNames }, call);
-  const running = await frontend.merger.versions(reports, call);
-  return new Map(Array.from(lastSeenMs, ([name, timeMs]) => [name, running.get(name) ?? String(timeMs)]));
+  return services.map(({ serviceName, note, lastSeenMs }) => ({
+    serviceName,
+    note,
+    versions: running.get(serviceName) ?? String(lastSeenMs),
+  }));
+}
+
+function lastPart({ startMs, endMs }: QueryRange, lengthMs: number): QueryRange {
+  return { startMs: Math.max(startMs, endMs - lengthMs), endMs };
 }

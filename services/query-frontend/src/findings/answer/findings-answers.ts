@@ -56,6 +56,9 @@ export function review(task: ReviewTask, limit: ResponseLimit): Review {
     dueCount: due.length,
     serviceCount: new Set(regressions.map(({ serviceName }) => serviceName)).size,
     latestReleaseMs,
+    hasRegression: regressions.some(({ records }) =>
+      records.some((each) => each.type === "regression" && each.endMs === 0),
+    ),
     regressions: changed.map(({ records, ...subject }) => ({
       ...subject,
       records: records.map((record) => encodeRecord(subject, record)),

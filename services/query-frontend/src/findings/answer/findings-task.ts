@@ -44,6 +44,8 @@ export interface Review {
   readonly serviceCount: number;
   /** The time of the latest release of any reported service, or 0. */
   readonly latestReleaseMs: number;
+  /** Whether any reported service has a regression that still lasts. */
+  readonly hasRegression: boolean;
   readonly regressions: readonly (Subject & { readonly records: readonly EncodedRecord[] })[];
 }
 

@@ -514,8 +514,8 @@ export type RefreshFindingsRequest = Message<"hearth.v1.RefreshFindingsRequest">
 
   /**
    * Makes the call much cheaper by skipping services. A service is then reviewed once in this many
-   * milliseconds, and whenever its versions change or the verdict on its release is due. 0 reviews
-   * all services.
+   * milliseconds, or twice while it has a regression, and whenever its versions change or the
+   * verdict on its release is due. 0 reviews all services.
    *
    * @generated from field: uint32 max_age_ms = 2;
    */

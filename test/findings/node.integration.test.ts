@@ -115,6 +115,18 @@ describe("the programs of a node", () => {
     expect(summariesOf(await changes("labeled"))).toEqual([expect.stringMatching(/^2 needs about 30%/u)]);
   });
 
+  it.each([
+    { versions: ["1.9.0", "1.10.0"], want: [expect.stringMatching(/^1.10.0 needs about 30%/u)] },
+    { versions: ["blue", "green"], want: [] },
+  ])(
+    "are compared if $versions run side by side from the start, and have an order",
+    async ({ versions, want }) => {
+      const at: History["at"] = (_, pod) => ({ version: versions[pod]!, costs: pod === 0 ? USUAL : SLOW });
+      await push(versions[0]!, "web", at, { podCount: 2 });
+      expect(summariesOf(await changes(versions[0]!))).toEqual(want);
+    },
+  );
+
   describe.each([
     { name: "an SDK", tenant: "sdk", service: "web", type: "cpu", labels: { pod: "" } },
     { name: "the Node.js SDK", tenant: "nodejs", service: "web", type: "node", labels: {} },

@@ -2,6 +2,7 @@ import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage } from "@heart
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import { between, mean } from "@hearth/analysis/statistics";
 
+import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
 import type { Release } from "./change-report.ts";
 
 export interface Versions {
@@ -45,12 +46,19 @@ const MIN_ABSENCE_MS = 10 * 60_000;
 /** A version has stopped once other versions have sent profiles without it for this long. */
 const MIN_SILENCE_MS = 2 * 60_000;
 const MAX_RELEASES = 50;
+/** Matches versions such as `1.2.0` and `v3`, but not a commit that happens to have no letter. */
+const NUMBERED = /^v?\d{1,6}(?:\.\d{1,6}){0,3}$/u;
 
 /**
  * Finds a service's versions and releases. A release is a version that appears after the service
- * was already running, or that returns after an absence.
+ * was already running, or that returns after an absence. If profiling begins during a rollout, the
+ * version with the higher number is the release.
  */
-export function findVersions(parts: readonly LabeledUsage[], service: Usage, grid: TimeGrid): Versions {
+export function findVersions(
+  parts: readonly LabeledUsage[],
+  service: Usage & { readonly isGauge?: boolean },
+  grid: TimeGrid,
+): Versions {
   const valueCount = (name: string): number =>
     new Set(parts.flatMap(({ labels }) => labels[name] ?? [])).size;
   const label =
@@ -63,8 +71,9 @@ export function findVersions(parts: readonly LabeledUsage[], service: Usage, gri
       runsOf(version, byVersion.size === 1 ? service : mergeUsage(usages, grid), service, grid),
     )
     .sort((a, b) => a.startMs - b.startMs);
+  const isLater = ({ startMs }: Run): boolean => startMs > service.firstMs + 2 * service.intervalMs;
   const rollouts = runs
-    .filter(({ version, startMs }) => version !== "" && startMs > service.firstMs + 2 * service.intervalMs)
+    .filter((run) => run.version !== "" && isLater(run))
     .slice(-MAX_RELEASES)
     .flatMap((run) => {
       const step = Math.floor((run.startMs - grid.startMs) / grid.stepMs);
@@ -74,7 +83,29 @@ export function findVersions(parts: readonly LabeledUsage[], service: Usage, gri
       const settledMs = run.startMs + rolloutSteps(run.usage, service, step, grid) * grid.stepMs;
       return { release, run, previous, settledMs };
     });
-  return { label, runs, rollouts };
+  // A service that is older than the grid was judged when it began. Heaps need a time before.
+  const isNew = service.firstMs > grid.startMs + grid.stepMs + 2 * service.intervalMs && !service.isGauge;
+  const first = isNew ? runs.filter((run) => !isLater(run)) : [];
+  return { label, runs, rollouts: [...rolloutsUnderWay(first, label), ...rollouts] };
+}
+
+/** Orders versions that have run side by side from the start, if their numbers allow that. */
+function rolloutsUnderWay(runs: readonly Run[], label: string): Rollout[] {
+  const ordered = runs
+    .filter(({ version, startMs, endMs }) => NUMBERED.test(version) && endMs - startMs >= MIN_SIDE_MS)
+    .sort((a, b) => compareNumbers(a.version, b.version))
+    .slice(-MAX_RELEASES);
+  return ordered.slice(1).map((run, i) => {
+    const previous = ordered[i]!;
+    const release = { label, version: run.version, previousVersion: previous.version, timeMs: run.startMs };
+    return { release, run, previous, settledMs: run.startMs };
+  });
+}
+
+function compareNumbers(a: string, b: string): number {
+  const [own, other] = [a, b].map((version) => version.replace("v", "").split(".").map(Number));
+  const differences = [0, 1, 2, 3].map((i) => (own![i] ?? 0) - (other![i] ?? 0));
+  return differences.find(Boolean) ?? 0;
 }
 
 function runsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): Run[] {

@@ -13,6 +13,7 @@ export const BLOCK_BYTES = 4096;
 /** `main.steadily` allocates at most one block in this time. */
 export const STEADY_PERIOD_MS = 20;
 export const ALLOC_SPACE = "memory:alloc_space:bytes:space:bytes";
+export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const HOUR_MS = 3_600_000;
 
 /** Returns the path of the program, which is linked statically so that it also runs in a pod. */
@@ -63,6 +64,12 @@ export class Reader {
     const query = { ...lastHour(), profileTypeID, labelSelector, step: 1 };
     const { series } = await this.#querier.selectSeries(query, this.#call);
     return series.flatMap(({ points }) => points.map(({ timestamp }) => Number(timestamp)));
+  }
+
+  /** Returns the sum of the profiles of this type, as Grafana would show it. */
+  async total(profileTypeID: string, labelSelector: string, endMs: number): Promise<number> {
+    const query = { ...lastHour(), end: BigInt(endMs), profileTypeID, labelSelector };
+    return Number((await this.#querier.selectMergeStacktraces(query, this.#call)).flamegraph?.total);
   }
 
   /** Returns how many blocks of `main.steadily` are stored for each scrape. */

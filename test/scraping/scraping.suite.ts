@@ -16,7 +16,7 @@ import { CA_PATH } from "../support/certificates.ts";
 import { longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
-import { ALLOC_SPACE, BLOCK_BYTES, buildAllocator, Reader, STEADY_PERIOD_MS } from "./allocator.ts";
+import { ALLOC_SPACE, BLOCK_BYTES, buildAllocator, CPU, Reader, STEADY_PERIOD_MS } from "./allocator.ts";
 
 const INTERVAL_MS = 2000;
 const SHOP = '{service_name="shop"}';
@@ -67,6 +67,27 @@ it("stores exactly what a Go program allocates, before and after it restarts", a
     expect.arrayContaining(["goroutine", "memory", "process_cpu"]),
   );
 });
+
+it("stores the CPU time of a busy program to within 5%, with the default settings", async () => {
+  const [port = 0] = await freePorts(1);
+  const program = await startProgram(port);
+  await program.spin();
+  const flags = [...longPushTimeouts, `-scrape.targets=shop=127.0.0.1:${port}`];
+  const reader = new Reader(opened.use(await ServerProcess.start({ dir, flags })).url);
+  // A busy machine gives the program less than a core, so we compare with what the kernel counted.
+  const readings: { timeMs: number; nanos: number }[] = [];
+  let times: number[] = [];
+  const hasRecordings = async (): Promise<boolean> => {
+    readings.push({ nanos: await program.cpuNanos(), timeMs: systemClock.nowMs() });
+    await systemClock.sleep(200);
+    return (times = await reader.times(CPU, SHOP)).length >= 5;
+  };
+  await waitUntil(hasRecordings, { timeoutMs: 240_000, what: () => "five recordings are stored" });
+  const [startMs, endMs] = [times[1]!, times[4]!];
+  const usedAt = (ms: number): number => readings.find(({ timeMs }) => timeMs >= ms)!.nanos;
+  const stored = (await reader.total(CPU, SHOP, times[3]!)) - (await reader.total(CPU, SHOP, times[0]!));
+  expect(Math.abs(stored / (usedAt(endMs) - usedAt(startMs)) - 1)).toBeLessThan(0.05);
+}, 360_000);
 
 it("counts an interval once although two scrapers, unaware of each other, fetch it", async () => {
   const [port = 0] = await freePorts(1);
@@ -142,7 +163,7 @@ it("picks up a new job that needs mutual TLS and a password", async () => {
   const [cert_file, key_file] = [join(dirname(CA_PATH), "node.crt"), join(dirname(CA_PATH), "node.key")];
   const [ca, cert, key] = [CA_PATH, cert_file, key_file].map((path) => readFileSync(path));
   const profile = buildPprof({
-    sampleTypes: [["goroutine", "count"]],
+    sampleTypes: [["samples", "count"]],
     samples: [{ stack: ["a"], values: [1] }],
   });
   const target = createServer({ ca, cert, key, requestCert: true }, (request, response) => {
@@ -193,6 +214,8 @@ async function startProgram(port: number) {
   return {
     stop,
     allocate: (count: number) => get(`/allocate?count=${count}`),
+    spin: () => get("/spin"),
+    cpuNanos: async () => Number(await get("/cpu")),
     steadyCount: async () => Number(await get("/steady")),
   };
 }

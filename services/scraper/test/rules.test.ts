@@ -16,7 +16,13 @@ const MEMORY = [
   ["alloc_space", "bytes"],
   ["inuse_space", "bytes"],
 ] as const;
-const TASK = { maxSizeBytes: 100_000, timeMs: 1000, isCumulative: true, previous: undefined };
+const TASK = {
+  maxSizeBytes: 100_000,
+  timeMs: 1000,
+  encoding: "",
+  answer: "totals",
+  previous: undefined,
+} as const;
 
 /** Scrapes the profiles in order, and returns each outcome with its totals by `type stack`. */
 function scrape(...sketches: (Partial<PprofSketch> & Pick<PprofSketch, "samples">)[]) {
@@ -185,9 +191,9 @@ describe("jobs", () => {
       ],
     });
     expect(targetsOf({ labels: { __address__: "a" } }, job!)).toMatchObject([
-      { url: "http://a/debug/pprof/block?host=a", isCumulative: false, isRecording: true },
-      { url: "http://a/debug/pprof/mutex?host=a", isCumulative: true },
-      { url: "http://a/debug/pprof/delta_heap?host=a", isCumulative: false },
+      { url: "http://a/debug/pprof/block?host=a", answer: "recording" },
+      { url: "http://a/debug/pprof/mutex?host=a", answer: "totals" },
+      { url: "http://a/debug/pprof/delta_heap?host=a", answer: "deltas" },
     ]);
   });
 });

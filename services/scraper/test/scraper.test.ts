@@ -260,7 +260,8 @@ describe("a hostile target", () => {
     await once(server, "listening");
     const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
     const limits = { timeoutMs: 1000, maxBytes, owner: "", reserve() {} };
-    return await download(url, limits, { get: httpGet({}, "", clock), clock }, new AbortController().signal);
+    const deps = { get: httpGet({}, "", clock), clock };
+    return (await download(url, limits, deps, new AbortController().signal)).body;
   };
 
   it.each([
@@ -310,6 +311,12 @@ describe("a hostile target", () => {
       handler: (_, out) => out.writeHead(500, { "x-go-pprof": "1" }).end("already in use\n"),
       reason: "status",
       message: "the target answered with status 500: already in use",
+    },
+    {
+      name: "compresses the text of an error",
+      handler: (_, out) => out.writeHead(500, { "x-go-pprof": "1", "content-encoding": "br" }).end("binary"),
+      reason: "status",
+      message: "the target answered with status 500",
     },
   ])("fails with $reason if it $name", async ({ name: _name, handler, ...problem }) => {
     await expect(downloadFrom(handler, 1000)).rejects.toMatchObject({ problem });

@@ -3,7 +3,8 @@
 //	allocator ADDRESS
 //
 // GET /allocate?count=N allocates N blocks in main.onRequest. In addition, main.steadily allocates
-// one block every 20 ms, and GET /steady says how many it has allocated so far.
+// one block every 20 ms, and GET /steady says how many it has allocated so far. After GET /spin,
+// the program keeps one core busy, and GET /cpu says how many nanoseconds of CPU time it has used.
 package main
 
 import (
@@ -15,6 +16,7 @@ import (
 	"runtime"
 	"strconv"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -52,6 +54,17 @@ func main() {
 	})
 	http.HandleFunc("/steady", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, steadyCount.Load())
+	})
+	http.HandleFunc("/spin", func(http.ResponseWriter, *http.Request) {
+		go func() {
+			for {
+			}
+		}()
+	})
+	http.HandleFunc("/cpu", func(w http.ResponseWriter, _ *http.Request) {
+		var usage syscall.Rusage
+		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
+		fmt.Fprint(w, usage.Utime.Nano()+usage.Stime.Nano())
 	})
 	log.Fatal(http.ListenAndServe(os.Args[1], http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// Go publishes allocations only after a garbage collection.

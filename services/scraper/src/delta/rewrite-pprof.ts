@@ -1,13 +1,18 @@
 import { WireReader, WireWriter } from "@hearth/columns/protobuf";
 
-import type { Subtraction } from "./subtract.ts";
+export interface NewSamples {
+  /** The indexes of the sample types to keep. */
+  readonly columns: readonly number[];
+  /** The new values of all samples, with one for each of `columns`. */
+  readonly values: BigInt64Array;
+}
 
 export interface PprofChanges {
   readonly timeMs: number;
   /** If this is absent, the profile keeps its duration. */
   readonly durationMs?: number | undefined;
   /** If this is absent, the profile keeps its samples. */
-  readonly samples?: Pick<Subtraction, "columns" | "values"> | undefined;
+  readonly samples?: NewSamples | undefined;
 }
 
 /** Field numbers in `google.v1.Profile` and `google.v1.Sample`. */

@@ -7,6 +7,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import type { PprofProfile } from "@hearth/formats/pprof";
 import { fingerprint } from "@hearth/labels";
 
+import type { NewSamples } from "./rewrite-pprof.ts";
 import { sampleKeys } from "./sample-keys.ts";
 
 /** The cumulative values of one scrape. */
@@ -19,14 +20,10 @@ export interface Baseline {
   readonly totals: BigInt64Array<ArrayBuffer>;
 }
 
-export interface Subtraction {
+export interface Subtraction extends NewSamples {
   readonly baseline: Baseline;
   /** Without a delta, the cumulative sample types are left out. */
   readonly outcome: "delta" | "first" | "restart";
-  /** The indexes of the sample types to keep. */
-  readonly columns: readonly number[];
-  /** The new values of all samples, with one for each of `columns`. */
-  readonly values: BigInt64Array;
 }
 
 const CUMULATIVE_TYPES = new Set(["alloc_objects", "alloc_space", "contentions", "delay"]);
@@ -65,6 +62,11 @@ export function subtract(profile: PprofProfile, previous: Baseline | undefined):
     }
   }
   return { baseline, outcome: growth ? "delta" : previous ? "restart" : "first", columns, values };
+}
+
+/** Returns the baseline for an endpoint that counts from 0 again after each of its answers. */
+export function zeroBaseline({ identity }: Baseline): Baseline {
+  return { identity, keys: new Float64Array(0), totals: new BigInt64Array(0) };
 }
 
 /** Sums the samples with equal keys. The first sample of each key will carry its growth. */
@@ -120,7 +122,8 @@ function sumOf(totals: BigInt64Array, part: number, width: number): bigint {
   return sum;
 }
 
-function checkShape({ samples, sampleTypes }: PprofProfile): void {
+/** @throws {InvalidArgumentError} unless each sample has one value per sample type. */
+export function checkShape({ samples, sampleTypes }: PprofProfile): void {
   if (sampleTypes.length > MAX_SAMPLE_TYPES)
     throw new InvalidArgumentError(`it has more than ${MAX_SAMPLE_TYPES} sample types`);
   for (let sample = 0; sample < samples.count; sample++) {
@@ -129,7 +132,8 @@ function checkShape({ samples, sampleTypes }: PprofProfile): void {
   }
 }
 
-function textOf({ bytes, strings }: PprofProfile, index: number): string {
+/** Returns an entry of the string table, or its start if it is long. */
+export function textOf({ bytes, strings }: PprofProfile, index: number): string {
   if (index >= strings.count) return "";
   const text = bytes.subarray(strings.start[index], strings.end[index]);
   return new TextDecoder().decode(text.subarray(0, MAX_TEXT_BYTES));

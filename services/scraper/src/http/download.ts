@@ -14,6 +14,13 @@ export interface DownloadLimits {
   readonly reserve: (sizeBytes: number) => void;
 }
 
+export interface Download {
+  /** The body as it was sent. Decompressing it is left to a worker thread. */
+  readonly body: Uint8Array<ArrayBuffer>;
+  /** The header `Content-Encoding`, or an empty string. */
+  readonly encoding: string;
+}
+
 const MAX_ERROR_BYTES = 1024;
 const TLS_ERROR = /CERT|TLS|SSL|EPROTO|SIGNATURE/u;
 
@@ -27,7 +34,7 @@ export async function download(
   { timeoutMs, maxBytes, owner, reserve }: DownloadLimits,
   { get, clock }: { readonly get: Get; readonly clock: Clock },
   signal: AbortSignal,
-): Promise<Uint8Array<ArrayBuffer>> {
+): Promise<Download> {
   using limit = deadline(timeoutMs, clock, signal);
   let [bodyBytes, isOver] = [0, false];
   const onWaiting = (sizeBytes: number): void => void (isOver || reserve(bodyBytes + sizeBytes));
@@ -38,7 +45,7 @@ export async function download(
     // A body that ends with its connection looks complete after we have cut it off.
     throwIfAborted(limit.signal);
     if (body === undefined) throw new ScrapeError(tooLarge(maxBytes));
-    return body;
+    return { body, encoding: response.headers["content-encoding"] ?? "" };
   } catch (cause) {
     throwIfAborted(signal);
     if (cause instanceof ScrapeError) throw cause;
@@ -51,7 +58,8 @@ export async function download(
 async function statusProblem(response: Response): Promise<Problem> {
   const { status, headers } = response;
   // Tenants see this text, so we quote only Go's profiler, and never what another server answers.
-  const body = headers["x-go-pprof"] === undefined ? undefined : await readBody(response, MAX_ERROR_BYTES);
+  const isQuoted = "x-go-pprof" in headers && (headers["content-encoding"] ?? "identity") === "identity";
+  const body = isQuoted ? await readBody(response, MAX_ERROR_BYTES) : undefined;
   response.discard();
   const text = shorten(new TextDecoder().decode(body).trim());
   const message = `the target answered with status ${status}${text && `: ${text}`}`;

@@ -93,7 +93,11 @@ async function requestOptions(config: HttpConfig, baseDir: string): Promise<Requ
   const authorization = await authorizationOf(config, read);
   if (authorization !== undefined && !/^[ -~]+$/u.test(authorization))
     throw misconfigured("the credentials must be a single line of ASCII characters");
-  const headers = { "user-agent": "hearth", ...(authorization && { authorization }) };
+  const headers = {
+    "user-agent": "hearth",
+    "accept-encoding": "identity",
+    ...(authorization && { authorization }),
+  };
   const tls = config.tls_config;
   if (tls === undefined) return { headers };
   const ca = await read("ca_file", tls.ca_file);

@@ -5,9 +5,21 @@ export interface ProfileKind {
   readonly name: string;
   readonly path: string;
   readonly isEnabled: boolean;
-  /** Whether the program records for as long as the parameter `seconds` says. */
-  readonly isRecording: boolean;
+  /** Whether the profile takes the parameter `seconds`. If this is undefined, its URL decides. */
+  readonly isRecording: boolean | undefined;
 }
+
+/**
+ * A recording covers as many seconds as we ask for. The other answers have levels as they are now,
+ * and allocations and waits either as totals since the program started, or as deltas since the
+ * previous request.
+ */
+export type Answer = "recording" | "totals" | "deltas";
+
+/** With `seconds`, Go's endpoints for these levels would report only by how much they changed. */
+const LEVEL_NAMES = new Set(["memory", "heap", "allocs", "goroutine", "goroutineleak", "threadcreate"]);
+/** godeltaprof's endpoints subtract the previous request themselves. */
+const DELTA_NAMES = new Set(["delta_heap", "delta_block", "delta_mutex"]);
 
 const BUILT_IN: Readonly<Record<string, Omit<ProfileKind, "name">>> = {
   process_cpu: { path: "/debug/pprof/profile", isEnabled: true, isRecording: true },
@@ -35,7 +47,15 @@ export function profileKindsOf({ pprof_config }: JobEntry["profiling_config"]): 
       name,
       path: own?.path ?? usual?.path ?? "",
       isEnabled: own?.enabled ?? (!isReplaced && (own !== undefined || usual?.isEnabled === true)),
-      isRecording: own?.delta ?? usual?.isRecording ?? false,
+      isRecording: own?.delta ?? usual?.isRecording,
     };
   });
+}
+
+/** Tells how a profile's endpoint answers. Its path counts too, since a target can replace it. */
+export function answerOf({ name, isRecording }: ProfileKind, url: URL): Answer {
+  const endpoint = url.pathname.split("/").at(-1)!;
+  if (name.startsWith("godeltaprof_") || DELTA_NAMES.has(endpoint)) return "deltas";
+  if (LEVEL_NAMES.has(name) || LEVEL_NAMES.has(endpoint)) return "totals";
+  return (isRecording ?? url.searchParams.has("seconds")) ? "recording" : "totals";
 }

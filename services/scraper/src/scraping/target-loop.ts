@@ -5,7 +5,7 @@ import { childController, type Clock, type Random, type TaskGroup } from "@heart
 import type { Logger } from "@hearth/telemetry";
 
 import type { PreparedScrape, ScrapeTask, TimedBaseline } from "../delta/prepare-scrape.ts";
-import { download } from "../http/download.ts";
+import { download, type Download } from "../http/download.ts";
 import type { Get } from "../http/http-get.ts";
 import type { JobConfig } from "../jobs/job-config.ts";
 import type { ScraperMetrics } from "../metrics.ts";
@@ -77,7 +77,7 @@ export class TargetLoop {
         while (clock.nowMs() < slotMs) await clock.sleep(slotMs - clock.nowMs(), stop);
         stop.throwIfAborted();
         this.isOwned = replicas.owns(job.name, address);
-        const currentMs = nextSlotMs(address, job.intervalMs, clock.nowMs() - job.intervalMs / 2 - 1);
+        const currentMs = this.#openSlotMs();
         if (!this.isOwned || this.target.problem) {
           this.#keep(undefined);
           this.last = undefined;
@@ -89,6 +89,12 @@ export class TargetLoop {
     } finally {
       this.#keep(undefined);
     }
+  }
+
+  /** Returns the first slot in which a scrape can still begin, which is until its middle. */
+  #openSlotMs(): number {
+    const { clock, job } = this.#deps;
+    return nextSlotMs(this.target.address, job.intervalMs, clock.nowMs() - job.intervalMs / 2 - 1);
   }
 
   /** Resolves before the push ends, so that a slow distributor does not delay the next scrape. */
@@ -115,12 +121,17 @@ export class TargetLoop {
     stop: AbortSignal,
   ): Promise<{ profile: Uint8Array | undefined; problem: Problem | undefined }> {
     const { job, prepare, isReplicated, maxProfileBytes, metrics } = this.#deps;
-    const body = await this.#download(slotMs, memory, stop);
-    // Another replica may have stored a slot that this one has missed, so a delta cannot span it.
-    const hasGap = isReplicated && (this.#baseline?.timeMs ?? Infinity) < slotMs - job.intervalMs;
+    const { intervalMs } = job;
+    const { requestedMs, ...response } = await this.#download(slotMs, memory, stop);
+    const slotCount = Math.max(1, (this.#openSlotMs() - slotMs) / intervalMs);
+    const answer =
+      this.target.answer === "recording" ? { requestedMs, intervalMs, slotCount } : this.target.answer;
+    // A delta cannot span a missed slot if another replica may have stored that slot. Nor can we
+    // tell when godeltaprof's delta begins, since a failed request may or may not have reset it.
+    const maySpan = !isReplicated && answer === "totals";
+    const hasGap = !maySpan && (this.#baseline?.timeMs ?? Infinity) < slotMs - intervalMs;
     const previous = hasGap ? undefined : this.#baseline;
-    const { isCumulative } = this.target;
-    const task = { body, maxSizeBytes: maxProfileBytes, timeMs: slotMs, isCumulative, previous };
+    const task = { ...response, maxSizeBytes: maxProfileBytes, timeMs: slotMs, answer, previous };
     const result = await prepare(task, this.owner, memory.signal);
     if (result.type === "refused") throw new ScrapeError(result.problem);
     if (result.outcome !== undefined && result.outcome !== "delta")
@@ -128,22 +139,27 @@ export class TargetLoop {
     return { profile: result.profile, problem: this.#keep(result.baseline) };
   }
 
-  async #download(slotMs: number, memory: Reservation, stop: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
+  async #download(
+    slotMs: number,
+    memory: Reservation,
+    stop: AbortSignal,
+  ): Promise<Download & { requestedMs: number }> {
     const { job, clock, maxProfileBytes } = this.#deps;
     const url = new URL(this.target.url);
-    let timeoutMs = job.entry.scrape_timeout;
-    if (this.target.isRecording) {
+    let requestedMs = 0;
+    if (this.target.answer === "recording") {
       const most = recordingSeconds(job.intervalMs, clock.nowMs() - slotMs);
       const wanted = Math.floor(Number(url.searchParams.get("seconds")));
       const seconds = wanted > 0 ? Math.min(wanted, most) : most;
       url.searchParams.set("seconds", String(seconds));
-      timeoutMs += seconds * 1000;
+      requestedMs = seconds * 1000;
     }
+    const timeoutMs = job.entry.scrape_timeout + requestedMs;
     const reserve = (sizeBytes: number): void => memory.resize(sizeBytes);
     const limits = { timeoutMs, maxBytes: maxProfileBytes, owner: this.owner.group, reserve };
     using either = childController(stop);
     memory.signal.addEventListener("abort", () => either.abort(memory.signal.reason), { once: true });
-    return await download(url, limits, this.#deps, either.signal);
+    return { ...(await download(url, limits, this.#deps, either.signal)), requestedMs };
   }
 
   /** Replaces the baseline. If the new one does not fit, there is none, and we return why. */

@@ -2,7 +2,7 @@ import { shorten } from "@hearth/errors";
 import { labelSet, withLabels, type Labels } from "@hearth/labels";
 
 import type { JobConfig } from "../jobs/job-config.ts";
-import type { ProfileKind } from "../jobs/profile-kinds.ts";
+import { answerOf, type Answer, type ProfileKind } from "../jobs/profile-kinds.ts";
 import type { Problem } from "../problem.ts";
 
 /** A program as discovery has found it, before relabeling. */
@@ -24,9 +24,7 @@ export interface Target {
   readonly url: string;
   /** The labels of the stored profiles. */
   readonly labels: Labels;
-  readonly isRecording: boolean;
-  /** Whether allocations and waits are totals since the start of the program. */
-  readonly isCumulative: boolean;
+  readonly answer: Answer;
   /** If this is set, the target is listed, but never scraped. */
   readonly problem: Problem | undefined;
 }
@@ -35,8 +33,6 @@ export interface Target {
 export const MAX_KEY_CHARACTERS = 4096;
 const ADDRESS = /^(?:[\w.-]+|\[[\da-f:.]+\])(?::\d+)?$/iu;
 const PARAMETER = "__param_";
-/** godeltaprof's endpoints subtract the previous scrape themselves. */
-const DELTA_PATH = /\/delta_(?:heap|block|mutex)$/u;
 
 /** Applies a job's relabeling to a candidate, once for each of its profiles. */
 export function targetsOf(candidate: Candidate, job: JobConfig): Target[] {
@@ -64,6 +60,9 @@ function toTarget(
   const values = new Map(relabeled.map(({ name, value }) => [name, value]));
   const address = values.get("__address__") ?? "";
   const url = urlOf(values, job);
+  const answer = url ? answerOf(kind, url) : "totals";
+  // The parameter applies to a whole job or program, but it is only meant to shorten recordings.
+  if (answer !== "recording" && url?.searchParams.has("seconds")) url.searchParams.delete("seconds");
   const labels = labelSet([
     ...relabeled.filter(({ name }) => !name.startsWith("__") || name === "__name__"),
     { name: "__name__", value: kind.name },
@@ -73,18 +72,13 @@ function toTarget(
   ]);
   const key = JSON.stringify([url?.href, candidate.incarnation, labels.map(Object.values)]);
   if (key.length > MAX_KEY_CHARACTERS) return oversized(address, labels);
-  const isDelta =
-    kind.isRecording ||
-    kind.name.startsWith("godeltaprof_") ||
-    (url !== undefined && (url.searchParams.has("seconds") || DELTA_PATH.test(url.pathname)));
   const problem = candidate.problem ?? (url ? undefined : invalidUrl(values));
   return {
     key: key + (problem?.message ?? ""),
     address,
     url: url?.href ?? "",
     labels,
-    isRecording: kind.isRecording,
-    isCumulative: !isDelta,
+    answer,
     problem,
   };
 }
@@ -96,7 +90,9 @@ function urlOf(values: ReadonlyMap<string, string>, job: JobConfig): URL | undef
   if (!/^https?$/u.test(scheme) || !ADDRESS.test(address)) return undefined;
   const url = URL.parse(`${scheme}://${address}`);
   if (url === null) return undefined;
-  const parts = [values.get("__path_prefix__"), values.get("__profile_path__")];
+  // The first name is Alloy's. As there, it replaces the job's prefix.
+  const prefix = values.get("__profile_path_prefix__") ?? values.get("__path_prefix__");
+  const parts = [prefix, values.get("__profile_path__")];
   const [path = "", ...query] = `/${parts.join("/")}`.split("?");
   url.pathname = path.replaceAll(/\/+/gu, "/");
   url.search = query.join("?");
@@ -142,8 +138,7 @@ function oversized(address: string, all: Labels): Target {
     address: shorten(address),
     url: "",
     labels,
-    isRecording: false,
-    isCumulative: false,
+    answer: "totals",
     problem,
   };
 }

@@ -1,0 +1,75 @@
+/*
+ * A recording covers only part of its slot, but queries add profiles up over time, so the rest
+ * would look idle. We therefore scale a recording to its slot, just as a profiler scales a sample
+ * to its period.
+ */
+import { exactToBigInt } from "@hearth/columns";
+import { isGauge } from "@hearth/analysis/usage";
+import { shorten } from "@hearth/errors";
+import type { PprofProfile } from "@hearth/formats/pprof";
+
+import { ScrapeError } from "../problem.ts";
+import type { NewSamples } from "./rewrite-pprof.ts";
+import { checkShape, textOf } from "./subtract.ts";
+
+export interface Recording {
+  /** The parameter `seconds`. It applies if the profile states no duration. */
+  readonly requestedMs: number;
+  readonly intervalMs: number;
+  /** The number of slots that the scrape has taken up. It is 1 unless the target was slow. */
+  readonly slotCount: number;
+}
+
+/** A stated duration may miss a whole second by this much. Go takes up to 200 ms to stop. */
+const EARLY_MS = 20;
+const LATE_MS = 250;
+
+/**
+ * Scales all values to the time that a recording stands for. That is one interval, unless the
+ * target has recorded for longer, and thereby kept us from scraping the next slots.
+ *
+ * @throws {ScrapeError} if the profile has a level, such as the live heap.
+ * @throws {InvalidArgumentError} if the samples do not fit the sample types.
+ */
+export function scaleRecording(
+  profile: PprofProfile,
+  { requestedMs, intervalMs, slotCount }: Recording,
+): NewSamples & { readonly durationMs: number } {
+  checkShape(profile);
+  const { samples, sampleTypes } = profile;
+  const recordedMs = recordedMsOf(profile) || requestedMs;
+  const durationMs = Math.min(slotCount, Math.ceil(recordedMs / intervalMs)) * intervalMs;
+  const [times, by] = [BigInt(durationMs), BigInt(recordedMs)];
+  const values = new BigInt64Array(samples.count * sampleTypes.length);
+  for (const [column, { type, unit }] of sampleTypes.entries()) {
+    checkNoLevel(textOf(profile, type));
+    // Counts are small, so their sum is only right if each passes its rounding error on.
+    const carries = textOf(profile, unit) === "count";
+    let rest = by / 2n;
+    for (let at = column; at < values.length; at += sampleTypes.length) {
+      const product = exactToBigInt(samples.value, at) * times + rest;
+      values[at] = product / by;
+      if (carries) rest = product % by;
+    }
+  }
+  return { columns: [...sampleTypes.keys()], values, durationMs };
+}
+
+/**
+ * Leaves out the time that a profiler needs to stop. The factor is then the same in every slot,
+ * which findings rely on: they count samples by the value that the rarest stacks have in common.
+ */
+function recordedMsOf({ durationNanos }: PprofProfile): number {
+  const statedMs = Math.max(0, Number(durationNanos / 1_000_000n));
+  const wholeMs = Math.floor((statedMs + EARLY_MS) / 1000) * 1000;
+  return wholeMs > 0 && statedMs - wholeMs <= LATE_MS ? wholeMs : statedMs;
+}
+
+function checkNoLevel(type: string): void {
+  if (!isGauge(`:${type}:`)) return;
+  throw new ScrapeError({
+    reason: "configuration",
+    message: `the profile was requested with seconds, so it has only the change of ${shorten(type)}`,
+    remedy: "set delta to false for this profile in pprof_config",
+  });
+}

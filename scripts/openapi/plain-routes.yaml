@@ -126,6 +126,11 @@ paths:
           description: The service and labels for resources that do not have their own.
           schema: { type: string }
           example: checkout{region=eu}
+        - name: OTLP-Profiles-Development-Version
+          in: header
+          description: The version of the messages. Any value but 1 is refused.
+          schema: { type: string }
+          example: "1"
       requestBody:
         required: true
         content:

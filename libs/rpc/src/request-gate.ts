@@ -5,6 +5,7 @@ import type { Caller } from "@hearth/tenancy";
 
 import { callerKey, tenantsKey } from "./call-context.ts";
 import { toConnectError } from "./error-mapping.ts";
+import type { ServiceRegistration } from "./service-registration.ts";
 
 /**
  * Throws if `caller` may not make a call. Returns "open" if anybody may make it, even a caller who
@@ -31,16 +32,22 @@ export function needsTenant({ typeName }: DescService): boolean {
  *
  * @param admit - decides about calls from clients. Pass undefined for calls between Hearth's own
  *   processes, which carry the tenants in the message instead.
+ * @param services - may have their own checks for the headers of clients.
  */
-export function requestGate(admit: AdmitCall | undefined): (context: HandlerContext) => void {
+export function requestGate(
+  admit: AdmitCall | undefined,
+  services: readonly ServiceRegistration[],
+): (context: HandlerContext) => void {
+  const checks = new Map(services.map(({ service, checkHeaders }) => [service.typeName, checkHeaders]));
   return (context) => {
     requireKnownVersion(context.requestHeader);
     if (admit === undefined) return;
     const caller = context.values.get(callerKey);
     invariant(caller !== undefined, "the server has identified the caller");
     try {
-      if (admit(caller, context) === "open" || !needsTenant(context.service)) return;
-      context.values.set(tenantsKey, caller.requireTenants());
+      if (admit(caller, context) !== "open" && needsTenant(context.service))
+        context.values.set(tenantsKey, caller.requireTenants());
+      checks.get(context.service.typeName)?.(context.requestHeader);
     } catch (error) {
       throw toConnectError(error);
     }

@@ -36,6 +36,8 @@ export interface ServiceRegistration {
    * silently ignoring a misspelled field would do harm.
    */
   readonly refusesUnknownFields?: boolean | undefined;
+  /** Throws to refuse an admitted call before its body is read. */
+  readonly checkHeaders?: ((headers: Headers) => void) | undefined;
   /** A port for clients refuses to serve a service without roles, such as an internal one. */
   readonly roles?: ServiceRoles | undefined;
 }
@@ -57,7 +59,7 @@ export interface AuditedMethod<Method extends Pick<DescMethod, "input" | "output
 }
 
 export interface ServiceOptions<S extends DescService> extends Partial<
-  Pick<ServiceRegistration, "readMaxBytes" | "jsonToBinary" | "decompressesZstd">
+  Pick<ServiceRegistration, "readMaxBytes" | "jsonToBinary" | "decompressesZstd" | "checkHeaders">
 > {
   readonly roles?: ServiceRoles<S>;
 }
@@ -88,6 +90,7 @@ export function implement<S extends DescService>(
     readMaxBytes: options.readMaxBytes,
     jsonToBinary: options.jsonToBinary,
     decompressesZstd: options.decompressesZstd,
+    checkHeaders: options.checkHeaders,
     roles: options.roles,
   };
 }

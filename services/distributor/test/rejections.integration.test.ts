@@ -92,6 +92,13 @@ const CASES: readonly Case[] = [
     only: ["Push over gRPC", "OTLP over gRPC"],
     change: { headers: { "grpc-encoding": "lzma" } },
   },
+  ...["2", "01", "1, 1", ""].map((version): Case => ({
+    name: `the OTLP version "${version}", before decoding`,
+    reason: "invalid_request",
+    remedy: /^update Hearth/,
+    only: ["otlp"],
+    change: { headers: { "otlp-profiles-development-version": version }, body: Uint8Array.of(10, 99) },
+  })),
   {
     name: "a content type that OTLP lacks",
     reason: "unsupported_media_type",
@@ -383,6 +390,14 @@ describe("a rejection", () => {
     );
     for (const { problem, remedy: shown } of listed) expect(problem).not.toContain(shown);
   });
+
+  it.each(PROTOCOLS.filter(({ endpoint }) => endpoint === "otlp"))(
+    "spares version 1 of $name",
+    async (otlp) => {
+      const headers = { "otlp-profiles-development-version": "1" };
+      expect(otlp.errorOf(await server.newTenant().send({ ...otlp.encode({}), headers }))).toBeUndefined();
+    },
+  );
 
   it("names the rate if the request would fit into the burst", async () => {
     const tenant = server.newTenant({

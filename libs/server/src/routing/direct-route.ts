@@ -94,7 +94,7 @@ export function directRoute(
  */
 function directMethods(options: DirectRouteOptions): ReadonlyMap<string, DirectMethod> {
   const methods = new Map<string, DirectMethod>();
-  const gate = requestGate(options.admit);
+  const gate = requestGate(options.admit, options.services);
   for (const [path, method] of unaryMethods(options.services, options.readMaxBytes)) {
     const hasEmptyAnswer = method.spec.method.output.fields.length === 0;
     if (options.admit !== undefined && !hasEmptyAnswer) continue;

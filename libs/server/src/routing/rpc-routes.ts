@@ -132,7 +132,7 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
 
 /** Returns the options for the router that {@link mountRpcs} fills. */
 export function routerOptions(options: RpcRoutesOptions): ConnectRouterOptions {
-  const gate = requestGate(options.admit);
+  const gate = requestGate(options.admit, options.services);
   return {
     interceptors: [...options.interceptors],
     acceptCompression: compressionsOf(options),

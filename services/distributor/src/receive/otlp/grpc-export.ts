@@ -15,6 +15,7 @@ import { throwExplained } from "../explain-error.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import { partialSuccessOf } from "./partial-success.ts";
+import { checkProtocolVersion, VERSION_HEADER } from "./protocol-version.ts";
 import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
 
 /** Size limit of a gRPC or Connect message. */
@@ -72,5 +73,6 @@ export function exportService(
     roles: "write",
     readMaxBytes: READ_MAX_BYTES,
     decompressesZstd: true,
+    checkHeaders: (headers) => checkProtocolVersion(headers.get(VERSION_HEADER)),
   });
 }

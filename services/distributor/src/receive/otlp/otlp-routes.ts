@@ -26,6 +26,7 @@ import {
   type ExportEncoding,
 } from "./export-encoding.ts";
 import { partialSuccessOf, type PartialSuccess } from "./partial-success.ts";
+import { checkProtocolVersion, VERSION_HEADER } from "./protocol-version.ts";
 
 /**
  * The URL path of the Export RPC. Clients may also send OTLP/HTTP requests to this path, and we
@@ -95,6 +96,7 @@ async function store(
   encoding: ExportEncoding,
   deps: WriteRouteDeps,
 ): Promise<PartialSuccess | undefined> {
+  checkProtocolVersion(request.headers[VERSION_HEADER]);
   const { distributor } = deps;
   const tenant = tenantOf(request);
   const body = bodyOf(request, distributor.bodyLimit(tenant));

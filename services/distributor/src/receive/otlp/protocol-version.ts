@@ -1,0 +1,20 @@
+import { RejectedError, shorten } from "@hearth/errors";
+
+/** Senders raise this version when they change the messages in a way that old servers misread. */
+export const VERSION_HEADER = "otlp-profiles-development-version";
+
+/**
+ * Refuses an export whose version we cannot decode. Without the header, the version is 1, so a
+ * mirror's copy needs none.
+ *
+ * @param version - the header's value. Repeated headers arrive joined by commas, and are refused.
+ * @throws {RejectedError} if the version is unsupported, malformed or repeated.
+ */
+export function checkProtocolVersion(version: string | string[] | null | undefined): void {
+  if ((version ?? "1") === "1") return;
+  throw new RejectedError({
+    reason: "invalid_request",
+    problem: `the header OTLP-Profiles-Development-Version must be 1, and given once: got "${shorten(String(version))}"`,
+    remedy: "update Hearth, or use an exporter that sends version 1",
+  });
+}

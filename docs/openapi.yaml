@@ -326,6 +326,12 @@ paths:
           schema:
             type: string
           example: checkout{region=eu}
+        - name: OTLP-Profiles-Development-Version
+          in: header
+          description: The version of the messages. Any value but 1 is refused.
+          schema:
+            type: string
+          example: "1"
       requestBody:
         required: true
         content:
@@ -372,6 +378,12 @@ paths:
           schema:
             type: string
           example: checkout{region=eu}
+        - name: OTLP-Profiles-Development-Version
+          in: header
+          description: The version of the messages. Any value but 1 is refused.
+          schema:
+            type: string
+          example: "1"
       requestBody:
         required: true
         content:
@@ -8046,6 +8058,32 @@ components:
           items:
             $ref: "#/components/schemas/types.v1.Point"
           description: The points of the series, sorted by time. Time buckets without data are omitted.
+    types.v1.StackFrameFilter:
+      type: object
+      description: A stack trace must pass all four lists. Inlined functions count, and a stack trace
+        without frames fails any filter that is not empty. Regular expressions have RE2's syntax,
+        and are not anchored.
+      properties:
+        includeFunctionNames:
+          type: array
+          items:
+            type: string
+          description: All of these names must occur.
+        excludeFunctionNames:
+          type: array
+          items:
+            type: string
+          description: None of these names may occur.
+        includeFunctionNameRegexes:
+          type: array
+          items:
+            type: string
+          description: Each of these expressions must match some function's name.
+        excludeFunctionNameRegexes:
+          type: array
+          items:
+            type: string
+          description: None of these expressions may match any function's name.
     types.v1.StackTraceSelector:
       type: object
       description: Restricts a query result to a subset of the stack traces.
@@ -8060,6 +8098,10 @@ components:
           $ref: "#/components/schemas/types.v1.GoPGO"
           description: Options for Go's profile-guided optimization, which apply only to pprof output. If this
             field is set, `call_site` is ignored.
+        frameFilter:
+          $ref: "#/components/schemas/types.v1.StackFrameFilter"
+          description: Selects stack traces by the functions anywhere in them. It applies in addition to the
+            others.
     types.v1.TimeSeriesAggregationType:
       type: string
       description: Determines how the values in one time bucket are combined.

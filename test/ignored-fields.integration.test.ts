@@ -111,11 +111,11 @@ describe("an unknown field", () => {
   });
 
   it("is named in a nested, large and compressed binary message", async () => {
-    const selector = [7 * 8 + 2, 2, 3 * 8, 1];
+    const selector = [7 * 8 + 2, 2, 9 * 8, 1];
     const longSelector = [2 * 8 + 2, 0x80, 0x80, 0x04, ...Buffer.alloc(2 ** 16, " ")];
     const body = gzipSync(Uint8Array.from([...selector, ...longSelector, 6 * 8, 9]));
     const { warning } = await post(PATH, body, { "content-encoding": "gzip" });
-    expect(warning).toBe(`${IGNORED}stack_trace_selector.#3, format=9`);
+    expect(warning).toBe(`${IGNORED}stack_trace_selector.#9, format=9`);
   });
 
   it("cannot make the header large", async () => {

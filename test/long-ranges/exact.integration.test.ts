@@ -110,6 +110,22 @@ describe("with tiny pages and budgets, the answer equals that of the whole tree"
       },
     ));
 
+  it("for flame graphs with a frame filter", () =>
+    holds(fc.tuple(anySelection, anyMaxNodes), async ([selection, maxNodes], { querier, stacksOf }) => {
+      // The second question meets the results that the first one has left in the caches.
+      for (const part of ["malloc", "Work"]) {
+        const { flamegraph } = await querier.selectMergeStacktraces({
+          ...querierRequestOf(selection, maxNodes),
+          stackTraceSelector: { frameFilter: { excludeFunctionNameRegexes: [part] } },
+        });
+        const stacks = stacksOf(selection).filter(
+          ({ frames }) => !frames.some(({ name }) => name.includes(part)),
+        );
+        const { bytes } = drawFlameGraph(treesOf(stacks), maxNodes, "binary", ResponseLimit.NONE);
+        expect(flamegraph).toEqual(fromBinary(FlameGraphSchema, bytes));
+      }
+    }));
+
   it("for diffs", () =>
     holds(
       fc.tuple(anySelection, anySelection, anyMaxNodes),

@@ -22,7 +22,7 @@ export {
   type MatchOperator,
 } from "./matcher.ts";
 export { MatcherBudget, MatchingLimit } from "./matcher-budget.ts";
-export { compilePattern, type TextPredicate } from "./pattern.ts";
+export { compilePattern, compileSearch, type TextPredicate } from "./pattern.ts";
 export { formatProfileType, parseProfileType, storedTypeName, type ProfileType } from "./profile-type.ts";
 export {
   createRelabeler,

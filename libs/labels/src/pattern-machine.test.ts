@@ -34,6 +34,17 @@ describe("PatternMachine", () => {
       { numRuns: 2000 },
     );
   });
+
+  it("finds a pattern in the same texts as RE2JS", () => {
+    fc.assert(
+      fc.property(patterns, texts, (pattern, all) => {
+        const machine = new PatternMachine(pattern, 2 ** 20, true);
+        const matching = all.filter((text) => machine.matches(text, noLimit));
+        expect(matching).toEqual(all.filter((text) => pattern.matcher(text).find()));
+      }),
+      { numRuns: 1000 },
+    );
+  });
 });
 
 describe("matching many values against a regular expression", () => {

@@ -1,7 +1,7 @@
 import type { RE2JS } from "re2js";
 
 /**
- * A regular expression engine that matches entire strings and keeps track of how much work it does.
+ * A regular expression engine that matches strings and keeps track of how much work it does.
  * We use RE2JS to compile patterns but not to run them, because RE2JS can spend up to a second on
  * one string and cannot be interrupted.
  *
@@ -105,6 +105,7 @@ export class PatternMachine {
   readonly #start: number;
   readonly #hasAssertions: boolean;
   readonly #maxStateBytes: number;
+  readonly #isSearch: boolean;
   readonly #states = new Map<string, State>();
   #stateBytes = 0;
   #first: State | undefined;
@@ -117,13 +118,15 @@ export class PatternMachine {
    *
    * @param maxStateBytes - the memory limit for cached states. The whole cache is cleared when it
    *   reaches this limit.
+   * @param isSearch - whether the pattern may match any part of a text, rather than all of it.
    */
-  constructor(pattern: RE2JS, maxStateBytes: number) {
+  constructor(pattern: RE2JS, maxStateBytes: number, isSearch = false) {
     const program = pattern.re2().prog as { readonly inst: readonly Instruction[]; readonly start: number };
     this.#program = program.inst;
     this.#start = program.start;
     this.#hasAssertions = program.inst.some(({ op }) => op === ASSERTION);
     this.#maxStateBytes = maxStateBytes;
+    this.#isSearch = isSearch;
     this.#visited = new Uint32Array(Math.ceil(program.inst.length / 32));
     this.#visitedBytes = Buffer.from(this.#visited.buffer);
   }
@@ -143,9 +146,14 @@ export class PatternMachine {
   }
 
   #step(from: State, character: number, work: MatchWork): State {
-    const targets: number[] = [];
+    // A search may begin at any character, and once it has matched, it keeps that match.
+    let targets = this.#isSearch ? [this.#start] : [];
     for (const position of this.#resolveAssertions(from, character, work)) {
       const instruction = this.#program[position]!;
+      if (this.#isSearch && instruction.op === MATCH) {
+        targets = [position];
+        break;
+      }
       if (instruction.matchRune(character)) targets.push(instruction.out);
     }
     work.spend(TRANSITION_STEPS + from.positions.length);

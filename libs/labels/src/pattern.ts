@@ -8,7 +8,7 @@ import { type PatternPredicate, plainPredicate } from "./plain-pattern.ts";
 
 /**
  * Compiles user-supplied regular expressions. Patterns use RE2 syntax and match in linear time.
- * They are anchored at both ends, and `.` also matches newlines.
+ * Except in a search, they are anchored at both ends, and `.` also matches newlines.
  */
 
 /** The maximum length, in UTF-8 bytes, of a pattern that we pass to RE2JS. */
@@ -57,17 +57,19 @@ let cache: RecentMap<string, CompiledPattern> | undefined;
  *   is longer than 4 KiB.
  */
 export function compilePattern(pattern: string, budget = MatcherBudget.ofUser()): TextPredicate {
-  budget.addPattern(pattern);
-  cache ??= new RecentMap(allowance(CACHE_BYTES));
-  let compiled = cache.get(pattern);
-  if (compiled) budget.addInstructions(compiled.instructionCount);
-  else {
-    const plain = plainPredicate(pattern);
-    compiled = plain ? { matches: plain, instructionCount: 0, sizeBytes: 0 } : enginePattern(pattern, budget);
-    cache.set(pattern, compiled, ENTRY_BYTES + compiled.sizeBytes);
-  }
-  const { matches } = compiled;
+  const matches = cachedPattern(pattern, budget, false);
   return (text) => matches(text, budget);
+}
+
+/**
+ * Compiles a regular expression that may match any part of a text, as in Go's `MatchString`.
+ *
+ * @param budget - is charged only for compiling. Each match is charged to its own argument.
+ * @throws {InvalidArgumentError} if the pattern is invalid, exceeds the budget, or is longer than
+ *   4 KiB.
+ */
+export function compileSearch(pattern: string, budget: MatcherBudget): PatternPredicate {
+  return cachedPattern(pattern, budget, true);
 }
 
 /**
@@ -79,6 +81,22 @@ export function compilePattern(pattern: string, budget = MatcherBudget.ofUser())
 export function compileEngine(pattern: string): RE2JS {
   measurePattern(pattern, MatcherBudget.ofUser());
   return compileMeasured(pattern);
+}
+
+function cachedPattern(pattern: string, budget: MatcherBudget, isSearch: boolean): PatternPredicate {
+  budget.addPattern(pattern);
+  cache ??= new RecentMap(allowance(CACHE_BYTES));
+  const key = (isSearch ? "s" : "m") + pattern;
+  let compiled = cache.get(key);
+  if (compiled) budget.addInstructions(compiled.instructionCount);
+  else {
+    const plain = isSearch ? undefined : plainPredicate(pattern);
+    compiled = plain
+      ? { matches: plain, instructionCount: 0, sizeBytes: 0 }
+      : enginePattern(pattern, budget, isSearch);
+    cache.set(key, compiled, ENTRY_BYTES + compiled.sizeBytes);
+  }
+  return compiled.matches;
 }
 
 /**
@@ -100,23 +118,27 @@ function measurePattern(pattern: string, budget: MatcherBudget): number {
   return instructionCount;
 }
 
-function compileMeasured(pattern: string): RE2JS {
+function compileMeasured(pattern: string, flags = RE2JS.DOTALL): RE2JS {
   try {
-    return RE2JS.compile(pattern, RE2JS.DOTALL);
+    return RE2JS.compile(pattern, flags);
   } catch (error) {
     if (!(error instanceof RE2JSException)) throw error;
     throw new InvalidArgumentError(shorten(error.message), { cause: error });
   }
 }
 
-function enginePattern(pattern: string, budget: MatcherBudget): CompiledPattern {
+function enginePattern(pattern: string, budget: MatcherBudget, isSearch: boolean): CompiledPattern {
   const instructionCount = measurePattern(pattern, budget);
   const stateBytes = Math.min(
     MIN_STATE_BYTES + instructionCount * STATE_BYTES_PER_INSTRUCTION,
     MAX_STATE_BYTES,
   );
-  const machine = new PatternMachine(compileMeasured(pattern), stateBytes);
-  const prefix = literalPrefix(pattern);
+  const machine = new PatternMachine(
+    compileMeasured(pattern, isSearch ? 0 : RE2JS.DOTALL),
+    stateBytes,
+    isSearch,
+  );
+  const prefix = isSearch ? "" : literalPrefix(pattern);
   const matches: PatternPredicate = (text, work) => {
     work.spend(1);
     return text.startsWith(prefix) && machine.matches(text, work);

@@ -35,6 +35,14 @@ export class FunctionMarks {
     });
   }
 
+  /** Sets bit `i` for the stack traces with a frame whose stored name passes `tests[i]`. */
+  static matching(tests: readonly ((name: string) => boolean)[], tables: SharedTables): FunctionMarks {
+    return new FunctionMarks(tables, {
+      ofFrame: ({ name }) => tests.reduce((bits, test, bit) => (test(name) ? bits | (1 << bit) : bits), 0),
+      ofNode: (ofParent, ofFrame) => ofParent | ofFrame,
+    });
+  }
+
   /** Gives the mark `names.length` to the stack traces that start with these stored names. */
   static startingWith(names: readonly string[], tables: SharedTables): FunctionMarks {
     const numbers = new Map(names.map((name, i) => [name, i + 1]));

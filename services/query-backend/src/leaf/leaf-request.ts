@@ -72,6 +72,7 @@ export interface TimeSeriesQuery {
   readonly stepMs: number;
   readonly groupBy: readonly string[];
   readonly callSite: readonly string[];
+  readonly frameFilter?: FrameFilter | undefined;
   readonly exemplars: ObservationKind | false;
   /**
    * The maximum number of series to report, or 0 for no limit. The series with the largest sums are
@@ -80,7 +81,7 @@ export interface TimeSeriesQuery {
   readonly maxSeries: number;
   /** Saves the work of counting profiles, which only averages need. All counts are then 0. */
   readonly sumsOnly?: boolean;
-  /** Replaces `callSite`. With a selector, profiles without selected samples count as 0. */
+  /** Replaces `callSite` and `frameFilter`. Profiles without selected samples then count as 0. */
   readonly selector?: SampleSelector;
   /** The functions that get sums of their own. See {@link TimeSeries.functionSums}. */
   readonly functions?: readonly string[];
@@ -214,6 +215,15 @@ export interface SampleSelector {
   readonly withoutFunctions: readonly string[];
   /** Whether an ID also matches all samples of a series that has the ID as a label. */
   readonly idsInLabels?: boolean;
+  readonly frameFilter?: FrameFilter | undefined;
+}
+
+/** See `StackFrameFilter` in `types.proto`. At least one list has an entry. */
+export interface FrameFilter {
+  readonly includeFunctionNames: readonly string[];
+  readonly excludeFunctionNames: readonly string[];
+  readonly includeFunctionNameRegexes: readonly string[];
+  readonly excludeFunctionNameRegexes: readonly string[];
 }
 
 export type LeafReport =

@@ -1,3 +1,4 @@
+import { frameTests, type StackTest } from "./frame-filter.ts";
 import { FunctionMarks } from "./function-marks.ts";
 import type { SampleSelector } from "./leaf-request.ts";
 import { selectProfiles } from "./select-rows.ts";
@@ -23,22 +24,27 @@ export class SampleFilter {
   /** Summaries hold a sum for each stack, so functions can be filtered, but IDs cannot. */
   readonly allowsSummaries: boolean;
   readonly selector: SampleSelector;
-  readonly #marks: FunctionMarks | undefined;
-  readonly #callSite: FunctionMarks | undefined;
+  readonly #tests: StackTest[] = [];
   /** All pages of a dataset have the same stack traces. */
   readonly #kept = new WeakMap<object, Uint8Array>();
 
   constructor(selector: SampleSelector, tables: SharedTables) {
-    const { spanIds, traceIds, profileIds, callSite, withFunctions, withoutFunctions } = selector;
+    const { spanIds, traceIds, profileIds, callSite, withFunctions, withoutFunctions, frameFilter } =
+      selector;
     const hasSpans = spanIds.length + traceIds.length > 0;
     this.selector = selector;
-    if (withFunctions.length + withoutFunctions.length > 0)
-      this.#marks = FunctionMarks.containing(
-        [...withFunctions.map((name) => [name]), withoutFunctions],
-        tables,
-      );
-    if (callSite.length > 0) this.#callSite = FunctionMarks.startingWith(callSite, tables);
-    this.needs = { samples: hasSpans, calls: Boolean(this.#marks ?? this.#callSite) };
+    if (withFunctions.length + withoutFunctions.length > 0) {
+      const groups = [...withFunctions.map((name) => [name]), withoutFunctions];
+      // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
+      this.#tests.push({
+        marks: FunctionMarks.containing(groups, tables),
+        wanted: 2 ** withFunctions.length - 1,
+      });
+    }
+    if (callSite.length > 0)
+      this.#tests.push({ marks: FunctionMarks.startingWith(callSite, tables), wanted: callSite.length });
+    if (frameFilter) this.#tests.push(...frameTests(frameFilter, tables));
+    this.needs = { samples: hasSpans, calls: this.#tests.length > 0 };
     this.dropsSamples = readsSamples(this.needs);
     this.allowsSummaries = !hasSpans && profileIds.length === 0;
   }
@@ -54,13 +60,11 @@ export class SampleFilter {
   stacks({ calls }: Pick<Selection, "calls">): Uint8Array | undefined {
     if (!calls || !this.needs.calls) return undefined;
     if (this.#kept.has(calls)) return this.#kept.get(calls);
-    const { withFunctions, callSite } = this.selector;
-    const [marks, matched] = [this.#marks?.of(calls), this.#callSite?.of(calls)];
-    // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
-    const wanted = 2 ** withFunctions.length - 1;
-    const kept = new Uint8Array(calls.numberOf.length);
-    for (let i = 0; i < kept.length; i++)
-      kept[i] = (!marks || marks[i] === wanted) && (!matched || matched[i] === callSite.length) ? 1 : 0;
+    const kept = new Uint8Array(calls.numberOf.length).fill(1);
+    for (const { marks, wanted } of this.#tests) {
+      const found = marks.of(calls);
+      for (let i = 0; i < kept.length; i++) kept[i]! &= found[i] === wanted ? 1 : 0;
+    }
     this.#kept.set(calls, kept);
     return kept;
   }

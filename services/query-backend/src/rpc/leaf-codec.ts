@@ -114,6 +114,7 @@ function queryFromWire({ query }: Query): LeafQuery {
         maxSeries: query.value.maxSeries,
         sumsOnly: query.value.sumsOnly,
         callSite: query.value.callSite,
+        frameFilter: query.value.frameFilter,
         exemplars: query.value.exemplars && (query.value.spanExemplars ? "span" : "profile"),
         ...(query.value.selector && { selector: selectorFromWire(query.value.selector) }),
         functions: checkCount(
@@ -214,6 +215,7 @@ function selectorFromWire(wire: WireSelector | undefined): SampleSelector {
     withFunctions: checkCount("with_functions", wire?.withFunctions ?? [], MAX_MARKED_GROUPS - 1),
     withoutFunctions: wire?.withoutFunctions ?? [],
     idsInLabels: wire?.idsInLabels ?? false,
+    frameFilter: wire?.frameFilter,
   };
 }
 

@@ -103,6 +103,7 @@ export function readsStacks({ query }: Query): boolean {
   const selector = query.value && "selector" in query.value ? query.value.selector : undefined;
   if (selector?.withFunctions.length || selector?.withoutFunctions.length || selector?.callSite.length)
     return true;
+  if (selector?.frameFilter || (query.case === "timeSeries" && query.value.frameFilter)) return true;
   if (query.case === "timeSeries") return query.value.callSite.length + query.value.functions.length > 0;
   return query.case === "tree" || query.case === "pprof" || query.case === "cells" || query.case === "lines";
 }

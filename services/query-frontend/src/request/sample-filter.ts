@@ -2,6 +2,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { SampleFilter } from "@hearth/proto/hearth/v1";
 
+import { checkCount } from "./frame-filter.ts";
 import { profileId, spanId, traceId } from "./sample-selector.ts";
 import type { Matcher } from "./selectors.ts";
 
@@ -80,13 +81,6 @@ export function functionNames(field: string, names: readonly string[]): string[]
     }
   }
   return [...new Set(names)];
-}
-
-function checkCount(field: string, items: readonly string[], limit: number): readonly string[] {
-  if (items.length <= limit) return items;
-  throw new InvalidArgumentError(
-    `${field} has too many entries: count=${items.length} limit=${limit} (not configurable)`,
-  );
 }
 
 /** Any matcher that doesn't ask for one well-formed ID is left to the labels of the series. */

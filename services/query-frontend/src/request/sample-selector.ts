@@ -4,6 +4,8 @@ import { briefQuote } from "@hearth/labels";
 import type { SampleSelectorSchema } from "@hearth/proto/hearth/query/v1";
 import type { StackTraceSelector } from "@hearth/proto/types/v1";
 
+import { frameFilter } from "./frame-filter.ts";
+
 /** The sample filters as they appear in a client's request, with the IDs still in text form. */
 export interface RequestedSamples {
   readonly spanSelector?: readonly string[];
@@ -15,7 +17,7 @@ export interface RequestedSamples {
 /**
  * Parses the filters that restrict a tree or pprof query to a subset of the samples.
  *
- * @throws {InvalidArgumentError} if an ID is malformed.
+ * @throws {InvalidArgumentError} if an ID is malformed, or the frame filter is invalid.
  */
 export function sampleSelector(requested: RequestedSamples): MessageInitShape<typeof SampleSelectorSchema> {
   return {
@@ -23,6 +25,7 @@ export function sampleSelector(requested: RequestedSamples): MessageInitShape<ty
     traceIds: (requested.traceIdSelector ?? []).map(traceId),
     profileIds: (requested.profileIdSelector ?? []).map(profileId),
     callSite: callSite(requested.stackTraceSelector),
+    frameFilter: frameFilter(requested.stackTraceSelector),
   };
 }
 

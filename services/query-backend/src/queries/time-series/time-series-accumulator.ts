@@ -7,7 +7,8 @@ import { TimeSeriesSum } from "./time-series-query.ts";
 
 export function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Accumulator {
   const sum = new TimeSeriesSum(query);
-  const filter = new SampleFilter(query.selector ?? { ...ALL_SAMPLES, callSite: query.callSite }, tables);
+  const { callSite, frameFilter } = query;
+  const filter = new SampleFilter(query.selector ?? { ...ALL_SAMPLES, callSite, frameFilter }, tables);
   const hasFunctions = Boolean(query.functions?.length);
   const readsSpans = query.exemplars === "span";
   const reducer = new RowReducer(sum, query, filter, tables);

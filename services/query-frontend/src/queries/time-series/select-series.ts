@@ -6,6 +6,7 @@ import type { Encoding } from "@hearth/runtime";
 
 import { fetchTimeSeries, type TimeSeriesQuery } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { frameFilter } from "../../request/frame-filter.ts";
 import { queriedStepMs, wholeSteps } from "../../request/query-step.ts";
 import { callSite } from "../../request/sample-selector.ts";
 import { profileSelection } from "../../request/selectors.ts";
@@ -33,6 +34,7 @@ export async function selectSeries(
       groupBy: request.groupBy,
       aggregation: request.aggregation === TimeSeriesAggregationType.AVERAGE ? "average" : "sum",
       callSite: callSite(request.stackTraceSelector),
+      frameFilter: frameFilter(request.stackTraceSelector),
       exemplars: exemplarKind(request.exemplarType),
       limit: Math.max(0, Number(request.limit ?? 0n)),
       maxReported: 0,

@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "@hearth/errors";
+import type { StackFrameFilter } from "@hearth/proto/types/v1";
 
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
 import type { TimeSeriesParts } from "./answer/series-answer.ts";
@@ -26,6 +27,7 @@ export interface TimeSeriesQuery {
    * this prefix are counted. An empty list matches all stacks.
    */
   readonly callSite: readonly string[];
+  readonly frameFilter?: StackFrameFilter | undefined;
   readonly exemplars: "profile" | "span" | false;
   /** The maximum number of series to return, or 0 for no limit. */
   readonly limit: number;
@@ -46,16 +48,18 @@ export async function fetchTimeSeries(
   query: TimeSeriesQuery,
   call: QueryCall,
 ): Promise<TimeSeriesParts> {
-  const { range, matchers, stepMs, callSite, exemplars, aggregation, limit, maxReported } = query;
+  const { range, matchers, stepMs, callSite, frameFilter, exemplars, aggregation, limit, maxReported } =
+    query;
   const groupBy = distinctGroupLabels(query.groupBy);
   checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
+  const readsSamples = callSite.length > 0 || frameFilter !== undefined || exemplars === "span";
   const reports = await frontend.executor.run(
     {
       tenants: call.tenants,
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
-      sections: callSite.length > 0 || exemplars === "span" ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
+      sections: readsSamples ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     (leafCount) => ({
       case: "timeSeries",
@@ -64,6 +68,7 @@ export async function fetchTimeSeries(
         stepMs: BigInt(stepMs),
         groupBy,
         callSite: [...callSite],
+        frameFilter,
         exemplars: exemplars !== false,
         spanExemplars: exemplars === "span",
         // Only a backend that sees all profiles can tell which series have the largest sums.

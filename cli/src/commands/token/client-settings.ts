@@ -149,29 +149,24 @@ export function clientSettings(access: Access): { readonly title: string; readon
   }));
 }
 
+/** These use plain headers, because the eBPF profiler's image has no `bearertokenauth`. */
 function collectorLines({ url, token, tenant }: Access): ReturnType<Client["lines"]> {
   const { protocol, hostname, port } = new URL(url);
   const isSecure = protocol === "https:";
-  const auth = "    auth: { authenticator: bearertokenauth }";
-  const tenantHeader = tenant && `      X-Scope-OrgID: "${tenant}"`;
+  const headers = [
+    "    headers:",
+    `      Authorization: Bearer ${token}`,
+    tenant && `      X-Scope-OrgID: "${tenant}"`,
+  ];
   return [
-    "extensions:",
-    `  bearertokenauth: { token: ${token} }`,
     "exporters:",
     "  otlphttp:",
     `    endpoint: ${url}`,
-    auth,
-    tenant && "    headers:",
-    tenantHeader,
+    ...headers,
     "  otlp:",
     `    endpoint: "${hostname}:${port || (isSecure ? 443 : 80)}"`,
-    // Over gRPC, the Collector uses its authenticators only with TLS.
-    isSecure ? auth : "    tls: { insecure: true }",
-    (tenant !== undefined || !isSecure) && "    headers:",
-    !isSecure && `      Authorization: Bearer ${token}`,
-    tenantHeader,
-    "service:",
-    "  extensions: [bearertokenauth]",
+    !isSecure && "    tls: { insecure: true }",
+    ...headers,
   ];
 }
 

@@ -162,8 +162,11 @@ it.each(["http://hearth", "https://[::1]:4040/prefix"])("the settings in YAML ar
   });
   const files = settings.filter(({ title }) => /Collector|Grafana|Prometheus/u.test(title));
   expect(files.map((file) => Object.keys(parse(file.text) as object)[0])).toEqual([
-    "extensions",
+    "exporters",
     "apiVersion",
     "scrape_configs",
   ]);
+  // The eBPF profiler's Collector has no extension for tokens.
+  const exporter = { headers: { Authorization: "Bearer t", "X-Scope-OrgID": "a" } };
+  expect(parse(files[0]!.text)).toMatchObject({ exporters: { otlp: exporter, otlphttp: exporter } });
 });

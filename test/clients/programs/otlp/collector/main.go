@@ -1,10 +1,12 @@
-// This program is an OpenTelemetry Collector with only OTLP and bearer tokens.
+// This program is an OpenTelemetry Collector with OTLP, and with what the chart uses of the image
+// otel/opentelemetry-collector-ebpf-profiler. Keep it at the version that the chart pins.
 package main
 
 import (
 	"log"
 
-	"github.com/open-telemetry/opentelemetry-collector-contrib/extension/bearertokenauthextension"
+	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/k8sattributesprocessor"
+	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/resourceprocessor"
 	"go.opentelemetry.io/collector/component"
 	"go.opentelemetry.io/collector/confmap"
 	"go.opentelemetry.io/collector/confmap/provider/envprovider"
@@ -14,6 +16,7 @@ import (
 	"go.opentelemetry.io/collector/otelcol"
 	"go.opentelemetry.io/collector/receiver/otlpreceiver"
 	"go.opentelemetry.io/collector/service/telemetry/otelconftelemetry"
+	profiler "go.opentelemetry.io/ebpf-profiler/collector"
 )
 
 func main() {
@@ -31,15 +34,15 @@ func main() {
 }
 
 func factories() (otelcol.Factories, error) {
-	receivers, err := otelcol.MakeFactoryMap(otlpreceiver.NewFactory())
+	receivers, err := otelcol.MakeFactoryMap(otlpreceiver.NewFactory(), profiler.NewFactory())
 	if err != nil {
 		return otelcol.Factories{}, err
 	}
-	extensions, err := otelcol.MakeFactoryMap(bearertokenauthextension.NewFactory())
+	processors, err := otelcol.MakeFactoryMap(k8sattributesprocessor.NewFactory(), resourceprocessor.NewFactory())
 	if err != nil {
 		return otelcol.Factories{}, err
 	}
 	exporters, err := otelcol.MakeFactoryMap(otlpexporter.NewFactory(), otlphttpexporter.NewFactory())
 	telemetry := otelconftelemetry.NewFactory()
-	return otelcol.Factories{Receivers: receivers, Exporters: exporters, Extensions: extensions, Telemetry: telemetry}, err
+	return otelcol.Factories{Receivers: receivers, Processors: processors, Exporters: exporters, Telemetry: telemetry}, err
 }

@@ -22,9 +22,10 @@ export function parseManifests(text: string): Manifest[] {
 /** Returns the settings that the first pod of each workload would start with. */
 export function settingsOfWorkloads(manifests: readonly Manifest[]): HearthSettings[] {
   const configFile = manifests.find(({ data }) => data?.["config.yaml"])?.data?.["config.yaml"];
-  return manifests.flatMap(({ metadata, spec }) => {
+  return manifests.flatMap(({ kind, metadata, spec }) => {
     const container = spec?.template?.spec.containers[0];
-    if (container === undefined) return [];
+    // The only DaemonSet is the eBPF profiler, which is not Hearth.
+    if (container === undefined || kind === "DaemonSet") return [];
     const argv = container.args.map((flag) => flag.replace("$(POD_NAME)", `${metadata.name}-0`));
     return settingsOf(
       argv,

@@ -133,6 +133,13 @@ describe("an upgrade", () => {
     expect((await podsWith("old")) !== (await podsWith("new"))).toBe(restarts);
   });
 
+  it("restarts the eBPF profiler for a changed token", async () => {
+    const values = "--set=ebpf.enabled=true,ebpf.token.existingSecret=a";
+    const podsWith = async (token: string): Promise<string> =>
+      podsOf(await upgrade([{ kind: "Secret", metadata: { name: "a" }, data: { token } }], values));
+    expect(await podsWith("old")).not.toBe(await podsWith("new"));
+  });
+
   it("restarts pods once for a changed Secret in extraObjects", async () => {
     const secret = (key: string): object => ({
       kind: "Secret",

@@ -4,7 +4,7 @@
 # Values that are shared with a parent chart.
 # @schema {additionalProperties: true}
 global:
-  # Registry of the image. It overrides `pyroscope.image.registry`.
+  # Registry of the images. It overrides `pyroscope.image.registry` and `ebpf.image.registry`.
   # @schema {type: [string, "null"]}
   imageRegistry: null
 
@@ -26,7 +26,7 @@ pyroscope:
   workerThreads: 0
   # With false, every pod stores its own profiles, as the service hearth.
   disableSelfProfile: true
-  # The service account of all pods except the scrapers.
+  # The service account of all pods except the scrapers and the eBPF profiler.
   serviceAccount:
     # Creates the account. Otherwise, it must exist.
     create: true
@@ -309,7 +309,7 @@ scraper:
   # Further jobs, in the form of `scrape_configs`. Scrapers reload them without a restart. They end up in a ConfigMap, so mount credentials as files.
   # @schema {items: {type: object, required: [job_name]}}
   scrapeConfigs: []
-  # The scrapers' own service account, so that no other pod of Hearth may list pods.
+  # The scrapers' own service account, so that Hearth's other services may not list pods.
   serviceAccount:
     # Creates the account. Otherwise, it must exist.
     create: true
@@ -318,6 +318,64 @@ scraper:
   # Permission to list and watch pods, which is all that scrapers need.
   rbac:
     # Creates the roles and binds them to the account.
+    create: true
+
+# OpenTelemetry's eBPF profiler, which records the CPU time of every program on every node; see docs/ebpf.md.
+ebpf:
+  # Runs the profiler as a DaemonSet. Its pods are privileged, and need Linux 5.10 or later.
+  enabled: false
+  # The image, which OpenTelemetry publishes. It is pulled with `pyroscope.imagePullSecrets`.
+  image:
+    # Registry of the image.
+    registry: docker.io
+    # Name of the image.
+    repository: otel/opentelemetry-collector-ebpf-profiler
+    # Tag of the image. The chart's configuration is written for this version.
+    tag: 0.165.0
+    # When to pull the image.
+    # @schema {enum: [Always, IfNotPresent, Never]}
+    pullPolicy: IfNotPresent
+  # Tenant that gets the profiles. By default, it is the token's only tenant, or `anonymous` if there is no token.
+  tenant: ""
+  # A token with the role `write`, which the profiler needs if authentication is on.
+  token:
+    # Secret that holds the token, without a line break at the end.
+    existingSecret: ""
+    # Key of the token in that Secret.
+    key: token
+  # How the profiler connects if Hearth has TLS on.
+  tls:
+    # A name in Hearth's certificate. By default, it must contain that of the Service, such as `hearth.NAMESPACE.svc`.
+    serverName: ""
+    # The authority that issued Hearth's certificate. The profiler also trusts the public ones.
+    ca:
+      # Secret that holds it. By default, it is `tls.existingSecret`, if that has the key.
+      existingSecret: ""
+      # Key in that Secret.
+      key: ca.crt
+    # Secret with a client's `tls.crt` and `tls.key`, if certificates are required. Pods reload it without a restart.
+    clientSecret: ""
+  # The Collector's configuration as a map, such as `{receivers: {profiling: {samples_per_second: 50}}}`. It is merged over the chart's, and lists replace the chart's lists.
+  extraConfig: {}
+  # Resources of each pod.
+  resources: { requests: { cpu: 50m, memory: 256Mi }, limits: { memory: 1Gi } }
+  # Labels of the nodes to profile.
+  nodeSelector: { kubernetes.io/os: linux }
+  # Taints that pods tolerate. By default, they tolerate all.
+  tolerations: [{ operator: Exists }]
+  # Priority class of pods.
+  priorityClassName: ""
+  # Annotations for pods.
+  podAnnotations: {}
+  # The profiler's own service account.
+  serviceAccount:
+    # Creates the account. Otherwise, it must exist.
+    create: true
+    # Name of the account. By default, it is named after the DaemonSet.
+    name: ""
+  # Permission to list and watch the pods of all namespaces, which is all that the profiler needs.
+  rbac:
+    # Creates the role and binds it to the account.
     create: true
 
 # Tokens, roles and sign-in; see docs/operate.md. The chart creates no Secrets, and pods reload them without a restart.
@@ -427,7 +485,7 @@ networkPolicy:
   egress: []
   # Peers that query frontends may reach to send alerts, such as `[{namespaceSelector: …}]`. They matter only if `egress` has rules.
   alertmanagers: []
-  # Further egress rules for the scrapers, which matter only if `egress` has rules. The default allows all pods, and the usual ports of the Kubernetes API.
+  # Further egress rules for the scrapers and the eBPF profiler, which matter only if `egress` has rules. The default allows all pods, and the usual ports of the Kubernetes API.
   scraperEgress: [{ to: [{ namespaceSelector: {} }] }, { ports: [{ port: 443 }, { port: 6443 }] }]
   # Peers that query frontends may reach to send the samples of recording rules. They matter only if `egress` has rules.
   remoteWriteReceivers: []

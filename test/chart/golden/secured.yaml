@@ -32,6 +32,27 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
+  name: hearth-ebpf
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: ebpf
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: ebpf
+  policyTypes: [Ingress]
+  ingress: []
+---
+# Source: hearth/templates/network-policies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
   name: hearth-scraper
   namespace: "hearth"
   labels:
@@ -95,6 +116,19 @@ spec:
       app.kubernetes.io/name: "hearth"
       app.kubernetes.io/instance: "hearth"
       app.kubernetes.io/component: scraper
+---
+# Source: hearth/templates/ebpf.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearth-ebpf
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: ebpf
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
 ---
 # Source: hearth/templates/scraper.yaml
 apiVersion: v1
@@ -166,6 +200,79 @@ data:
   overrides.yaml: |
     overrides: {}
 ---
+# Source: hearth/templates/ebpf.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-ebpf
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: ebpf
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  collector.yaml: |
+    exporters:
+      otlp_http:
+        endpoint: https://hearth.hearth.svc:4040
+        headers:
+          Authorization: Bearer ${env:HEARTH_TOKEN}
+        tls:
+          cert_file: /etc/hearth/client/tls.crt
+          key_file: /etc/hearth/client/tls.key
+          reload_interval: 1m
+          server_name_override: profiles.example.com
+    processors:
+      k8s_attributes:
+        extract:
+          annotations:
+          - from: pod
+            key: kubectl.kubernetes.io/default-container
+            tag_name: k8s.pod.default_container
+          metadata:
+          - k8s.namespace.name
+          - k8s.pod.name
+          - k8s.container.name
+          - k8s.node.name
+          - k8s.deployment.name
+          - k8s.statefulset.name
+          - k8s.daemonset.name
+          - k8s.cronjob.name
+          - k8s.job.name
+          - k8s.replicaset.name
+          - container.image.name
+          - container.image.tags
+          - container.image.repo_digests
+          - service.version
+          otel_annotations: true
+        filter:
+          node_from_env_var: NODE_NAME
+        pod_association:
+        - sources:
+          - from: resource_attribute
+            name: container.id
+        wait_for_metadata: true
+        wait_for_metadata_timeout: 1m
+      resource:
+        attributes:
+        - action: insert
+          key: k8s.node.name
+          value: ${env:NODE_NAME}
+    receivers:
+      profiling: {}
+    service:
+      pipelines:
+        profiles:
+          exporters:
+          - otlp_http
+          processors:
+          - k8s_attributes
+          - resource
+          receivers:
+          - profiling
+---
 # Source: hearth/templates/scraper.yaml
 apiVersion: v1
 kind: ConfigMap
@@ -197,6 +304,35 @@ data:
       static_configs:
       - targets:
         - 10.0.0.1:6060
+---
+# Source: hearth/templates/ebpf.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: hearth-ebpf.hearth
+  labels:
+    app.kubernetes.io/component: ebpf
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+rules:
+  - { apiGroups: [""], resources: [pods], verbs: [list, watch] }
+---
+# Source: hearth/templates/ebpf.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: hearth-ebpf.hearth
+  labels:
+    app.kubernetes.io/component: ebpf
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: hearth-ebpf.hearth }
+subjects:
+  - { kind: ServiceAccount, name: hearth-ebpf, namespace: "hearth" }
 ---
 # Source: hearth/templates/scraper.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -414,6 +550,86 @@ spec:
     app.kubernetes.io/component: all
   ports:
     - { name: http2, port: 80, targetPort: http2, appProtocol: https }
+---
+# Source: hearth/templates/ebpf.yaml
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: hearth-ebpf
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: ebpf
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  minReadySeconds: 10
+  updateStrategy:
+    rollingUpdate: { maxUnavailable: 10% }
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: ebpf
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: ebpf
+        app.kubernetes.io/instance: hearth
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: hearth
+        app.kubernetes.io/version: 0.1.0
+      annotations:
+        checksum/config: 9a95fd621eab48f5a0995f4af3b1b2568b21daf0827153c3c0e3586585e649c1
+    spec:
+      serviceAccountName: hearth-ebpf
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      hostPID: true
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+      - operator: Exists
+      containers:
+        - name: profiler
+          image: "docker.io/otel/opentelemetry-collector-ebpf-profiler:0.165.0"
+          imagePullPolicy: IfNotPresent
+          args: [--config=/etc/hearth/config/collector.yaml, --feature-gates=+service.profilesSupport]
+          env:
+            - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
+            - name: HEARTH_TOKEN
+              valueFrom:
+                secretKeyRef: { name: "profiler-token", key: "token" }
+            - { name: SSL_CERT_DIR, value: /etc/hearth/ca }
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 50m
+              memory: 256Mi
+          securityContext: { privileged: true, runAsUser: 0, readOnlyRootFilesystem: true }
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - { name: config, mountPath: /etc/hearth/config }
+            - { name: host-proc, mountPath: /proc, readOnly: true }
+            - { name: host-sys-kernel, mountPath: /sys/kernel, readOnly: true }
+            - { name: host-sys-kernel-tracing, mountPath: /sys/kernel/tracing, readOnly: true }
+            - { name: host-lib-modules, mountPath: /lib/modules, readOnly: true }
+            - { name: ca, mountPath: /etc/hearth/ca, readOnly: true }
+            - { name: client, mountPath: /etc/hearth/client, readOnly: true }
+      volumes:
+        - { name: config, configMap: { name: hearth-ebpf } }
+        - { name: host-proc, hostPath: { path: /proc } }
+        - { name: host-sys-kernel, hostPath: { path: /sys/kernel } }
+        - { name: host-sys-kernel-tracing, hostPath: { path: /sys/kernel/tracing } }
+        - { name: host-lib-modules, hostPath: { path: /lib/modules } }
+        - name: ca
+          secret:
+            secretName: "hearth-tls"
+            optional: true
+            items: [{ key: "ca.crt", path: ca.crt }]
+        - { name: client, secret: { secretName: "profiler-tls" } }
 ---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1

@@ -18,3 +18,7 @@ scraper:
   namespaces: [shop]
   relabelConfigs: [{ action: labeldrop, regex: pod_template_hash }]
   scrapeConfigs: [{ job_name: machines, static_configs: [{ targets: ["10.0.0.1:6060"] }] }]
+ebpf:
+  enabled: true
+  token: { existingSecret: profiler-token }
+  tls: { serverName: profiles.example.com, clientSecret: profiler-tls }

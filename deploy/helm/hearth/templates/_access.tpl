@@ -83,6 +83,12 @@ auth.oidc.groups-claim: {{ quote .groupsClaim }}
 {{ (first .).Values.tls.existingSecret | default (concat . (list "server.http-tls-cert-path" "server.http_tls_config.cert_file") | include "hearth.setting") }}
 {{- end }}
 
+{{- define "hearth.hasCertificateRequirement" -}}
+{{- $tls := (first .).Values.tls }}
+{{- $own := concat . (list "server.http-tls-client-auth" "server.http_tls_config.client_auth_type") | include "hearth.setting" }}
+{{- if empty $tls.clientCa.existingSecret | ternary $own $tls.clientAuth | eq "RequireAndVerifyClientCert" }}yes{{ end }}
+{{- end }}
+
 {{- define "hearth.hasMutualTls" -}}
 {{ or (concat . (list "server.grpc-tls-ca-path" "server.grpc_tls_config.client_ca_file") | include "hearth.setting") (concat . (list "metastore.raft.tls-ca-path" "metastore.raft.tls_ca_path") | include "hearth.setting") }}
 {{- end }}
@@ -133,9 +139,7 @@ http{{ if include "hearth.hasTls" . }}s{{ end }}
 {{- if and (or $values.tls.clientCa.existingSecret $values.tls.probeSecret) (not $hasTls) }}
 - Client certificates need TLS. Set tls.existingSecret.
 {{- end }}
-{{- $ownClientAuth := concat . (list "server.http-tls-client-auth" "server.http_tls_config.client_auth_type") | include "hearth.setting" }}
-{{- $clientAuth := empty $values.tls.clientCa.existingSecret | ternary $ownClientAuth $values.tls.clientAuth }}
-{{- if and (eq $clientAuth "RequireAndVerifyClientCert") (not $values.tls.probeSecret) }}
+{{- if and (include "hearth.hasCertificateRequirement" .) (not $values.tls.probeSecret) }}
 - Clients must present a certificate, which Kubernetes' probes cannot. Set tls.probeSecret to a Secret with a client certificate, or tls.clientAuth to VerifyClientCertIfGiven.
 {{- end }}
 {{- if and $hasTls $values.serviceMonitor.enabled (not $values.serviceMonitor.tlsConfig) }}

@@ -10,7 +10,7 @@ metadata:
   annotations: {{- merge $checksum ($component.podAnnotations | default dict) | toYaml | nindent 4 }}
 spec:
   {{- $isScraper := eq $component.target "scraper" }}
-  serviceAccountName: {{ include ($isScraper | ternary "hearth.scraperAccountName" "hearth.serviceAccountName") $root }}
+  serviceAccountName: {{ if $isScraper }}{{ include "hearth.podReaderName" . }}{{ else }}{{ include "hearth.serviceAccountName" $root }}{{ end }}
   automountServiceAccountToken: {{ or $isScraper $component.serviceAccount.automountToken }}
   enableServiceLinks: false
   securityContext: {{- toYaml ($component.podSecurityContext | default dict) | nindent 4 }}

@@ -7,6 +7,7 @@
 {{- include "hearth.indexProblems" (list . $index) }}
 {{- range $components }}{{ include "hearth.podProblems" (list $ .) }}{{ include "hearth.accessProblems" (list $ .) }}{{ end }}
 {{- with $components.scraper }}{{ include "hearth.scraperProblems" (list $ .) }}{{ end }}
+{{- if .Values.ebpf.enabled }}{{ include "hearth.ebpfProblems" (list . ($components.all | default $components.distributor)) }}{{ end }}
 {{- if .Values.serviceMonitor.enabled }}{{ include "hearth.scrapeProblems" . }}{{ end }}
 {{- $backend := include "hearth.setting" (list . $index "storage.backend" "storage.backend") }}
 {{- $sharedDir := include "hearth.setting" (list . $index "storage.filesystem.dir" "storage.filesystem.dir") }}
@@ -83,17 +84,22 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 {{- end }}
 {{- end }}
 
-{{- define "hearth.podProblems" -}}
+{{- define "hearth.resourceProblems" -}}
 {{- $component := last . }}
 {{- range $resource, $request := ($component.resources).requests }}
 {{- $limit := get ($component.resources.limits | default dict) $resource }}
 {{- if and $limit (gt (include "hearth.quantity" $request | float64) (include "hearth.quantity" $limit | float64)) }}
 {{- $path := eq $component.target "all" | ternary "pyroscope.resources" (printf "pyroscope.components.%s.resources" $component.target) }}
-{{- if eq $component.target "scraper" }}{{ $path = "scraper.resources" }}{{ end }}
+{{- if has $component.target (list "scraper" "ebpf") }}{{ $path = print $component.target ".resources" }}{{ end }}
 {{- if (first $).Values.architecture.overwriteResources }}{{ $path = "architecture.overwriteResources" }}{{ end }}
 - {{ $component.name }} requests {{ include "hearth.text" $request }} of {{ $resource }}, which is above its limit of {{ include "hearth.text" $limit }}. Set {{ $path }}.limits.{{ $resource }} to at least the request.
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{- define "hearth.podProblems" -}}
+{{- $component := last . }}
+{{- include "hearth.resourceProblems" . }}
 {{- if and (eq $component.service.scheme "HTTPS") (not (or (include "hearth.hasTls" .) $component.extraContainers (toJson $component.initContainers | contains `"restartPolicy":"Always"`))) }}
 - {{ append . "service.scheme" | include "hearth.origin" }}.service.scheme is HTTPS, but Hearth serves plain HTTP, so all probes would fail. Set tls.existingSecret, set it to HTTP, or add a sidecar for TLS to extraContainers and give its port to the probes as httpGet.port.
 {{- end }}

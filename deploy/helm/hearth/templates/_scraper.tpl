@@ -1,8 +1,3 @@
-{{- define "hearth.scraperAccountName" -}}
-{{- $account := .Values.scraper.serviceAccount }}
-{{- $account.name | default ($account.create | ternary (print (include "hearth.fullname" .) "-scraper") "default") }}
-{{- end }}
-
 {{/* The scrapers' jobs, as a YAML list. */}}
 {{- define "hearth.scrapeJobs" -}}
 {{- with .Values.scraper }}

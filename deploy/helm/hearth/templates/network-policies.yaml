@@ -1,6 +1,8 @@
 {{- $policy := .Values.networkPolicy }}
 {{- if $policy.enabled }}
-{{- range $target, $_ := include "hearth.components" . | fromYaml }}
+{{- $components := include "hearth.components" . | fromYaml }}
+{{- if .Values.ebpf.enabled }}{{ $_ := set $components "ebpf" (include "hearth.ebpfComponent" . | fromYaml) }}{{ end }}
+{{- range $target, $_ := $components }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -9,7 +11,11 @@ spec:
   podSelector:
     matchLabels: {{- include "hearth.selector" (list $ .) | nindent 6 }}
   policyTypes: [Ingress{{ if $policy.egress }}, Egress{{ end }}]
+  {{- if eq $target "ebpf" }}
+  ingress: {{ toJson ($policy.extraIngress | default list) }}
+  {{- else }}
   ingress:
+    {{- /* This also admits the eBPF profiler, whatever networkPolicy.clients says. */}}
     - from:
         - podSelector:
             matchLabels: {{- include "hearth.releaseSelector" $ | nindent 14 }}
@@ -26,6 +32,7 @@ spec:
       from: {{- toYaml $policy.adminClients | nindent 8 }}
     {{- end }}
     {{- with $policy.extraIngress }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- end }}
   {{- with $policy.egress }}
   egress:
     - to:
@@ -33,7 +40,7 @@ spec:
             matchLabels: {{- include "hearth.releaseSelector" $ | nindent 14 }}
     - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
     {{- toYaml . | nindent 4 }}
-    {{- with and (eq $target "scraper") $policy.scraperEgress }}{{ toYaml . | nindent 4 }}{{ end }}
+    {{- with and (has $target (list "scraper" "ebpf")) $policy.scraperEgress }}{{ toYaml . | nindent 4 }}{{ end }}
     {{- if and $policy.alertmanagers (has $target (list "all" "query-frontend")) }}
     - to: {{- toYaml $policy.alertmanagers | nindent 8 }}
     {{- end }}

@@ -4,7 +4,8 @@ import { DataLossError, ResourceExhaustedError, UnavailableError } from "@hearth
 import { checkSymbols, stringAt, type Symbols } from "@hearth/symbols";
 import { buildElf, buildSymbols } from "@hearth/testing";
 
-import { symbolize } from "../src/index.ts";
+import { readElf, symbolize } from "../src/index.ts";
+import { sourceOf } from "../src/range-source.ts";
 import { fixtureFile, FIXTURES, indexOf, openBytes, type Fixture, type Frame } from "./fixtures.ts";
 
 const PAGE_BYTES = 4096;
@@ -78,6 +79,51 @@ describe.each(Object.entries(FIXTURES))("%s", (name, fixture) => {
       expect(hasLines).toBe(!NAMES_ONLY.has(name));
     },
   );
+});
+
+describe("a file that Alloy has stripped", () => {
+  /** Does what `OnlyKeepDebug` of Parca's agent does, which Alloy uses. */
+  async function stripped(name: string): Promise<Buffer> {
+    const file = fixtureFile(name);
+    const { sections, segments } = await readElf(sourceOf(file));
+    const isKept = /^\.(?:z?debug_|gopclntab|go\.buildinfo|plt$|plt\.got|comment)/u;
+    for (const [index, section] of sections.entries()) {
+      if ([0, 2, 3, 4, 7, 11].includes(section.type) || isKept.test(section.name)) continue;
+      const at = file.readUInt32LE(40) + 64 * index;
+      file.fill(0, at + 32, at + 40).writeUInt32LE(8, at + 4);
+    }
+    for (const [index, { type }] of segments.entries())
+      if (type !== 4) file.writeUInt32LE(0, file.readUInt32LE(32) + 56 * index);
+    // The entry point is lost too.
+    return file.fill(0, 24, 32);
+  }
+
+  async function framesAfterStripping(name: string, bias: number | undefined): Promise<string[][]> {
+    const { bytes } = await indexOf(await stripped(name));
+    return (await framesIn(bytes, profileOf(FIXTURES[name]!, bias))).map((frames) => frames.map(comparable));
+  }
+
+  it.each(["c-gcc-pie", "c-gcc-fixed", "c-lld", "c-arm64", "c-names", "c-dynsym", "cpp-clang"])(
+    "has all frames of %s, given the addresses of the file",
+    async (name) => {
+      const want = FIXTURES[name]!.addresses.map(({ frames }) => frames.map(comparable));
+      expect([await framesAfterStripping(name, 0), await framesAfterStripping(name, undefined)]).toEqual([
+        want,
+        want,
+      ]);
+    },
+  );
+
+  it("names the functions of a Go program that has neither symbols nor DWARF", async () => {
+    const outermost = (frames: readonly string[]) => frames.at(-1)?.split(" ")[0];
+    expect((await framesAfterStripping("go-stripped-arm64", 0)).map(outermost)).toEqual(
+      FIXTURES["go-stripped-arm64"]!.addresses.map(({ frames }) => outermost(frames.map(comparable))),
+    );
+  });
+
+  it("names nothing at the addresses of a process, which only the lost segments could translate", async () => {
+    expect((await framesAfterStripping("c-lld", 0x55_d4_3a_7c_00_00)).flat()).toEqual([]);
+  });
 });
 
 describe("a file whose DWARF cannot be used", () => {

@@ -6,7 +6,7 @@ import { CodeMap } from "../code-map.ts";
 import { DwarfFile, loadDwarfSections } from "../dwarf/dwarf-file.ts";
 import { readUnits } from "../dwarf/read-units.ts";
 import { supplementIdOf } from "../dwarf/supplement.ts";
-import { Detail, detailOf } from "../elf/detail.ts";
+import { Detail, detailOf, hasData } from "../elf/detail.ts";
 import {
   readElf,
   SectionFlag,
@@ -14,6 +14,7 @@ import {
   SegmentFlag,
   SegmentType,
   type ElfFile,
+  type Section,
 } from "../elf/elf-file.ts";
 import { FunctionSymbols } from "../elf/symbol-table.ts";
 import { encodeIndex } from "../format/index-header.ts";
@@ -49,6 +50,7 @@ export interface BuiltIndex {
 /** More code than this outside of Go's tables means that the binary has C code with DWARF. */
 const MAX_FOREIGN_BYTES = 1024;
 const MAX_CODE_RANGES = 64;
+const MAX_LOST_BYTES = 2 ** 31;
 /** Demangling makes real names a few times longer, but crafted ones 2,000 times. */
 const DEMANGLED_PER_BYTE = 16;
 const FREE_DEMANGLED_CHARACTERS = 16 << 20;
@@ -117,10 +119,14 @@ class IndexBuild {
   }
 
   async #readLines(): Promise<GoCode | undefined> {
-    const go = await this.#unlessDamaged(() => readGo(this.#elf, this.#map));
+    const hasDwarf = detailOf(this.#elf) === Detail.dwarf;
+    // Without the program's data, Go's tables lack the inlined calls that DWARF has.
+    const go =
+      hasDwarf && !hasData(this.#elf)
+        ? undefined
+        : await this.#unlessDamaged(() => readGo(this.#elf, this.#map));
     const isAllGo = go !== undefined && this.#map.codeBytes - go.sizeBytes <= MAX_FOREIGN_BYTES;
-    if (!isAllGo && detailOf(this.#elf) === Detail.dwarf)
-      await this.#unlessDamaged(() => this.#readDwarf(go !== undefined));
+    if (!isAllGo && hasDwarf) await this.#unlessDamaged(() => this.#readDwarf(go !== undefined));
     return go;
   }
 
@@ -155,10 +161,24 @@ class IndexBuild {
 }
 
 function codeRangesOf(elf: ElfFile): readonly CodeRange[] {
-  const sections = elf.sections.filter(
-    ({ flags, sizeBytes }) => flags & SectionFlag.executable && sizeBytes > 0,
-  );
+  const sections = elf.sections
+    .filter(({ flags }) => flags & SectionFlag.executable)
+    .map((section) => ({
+      address: section.address,
+      sizeBytes: section.sizeBytes || lostSizeOf(section, elf),
+    }))
+    .filter(({ sizeBytes }) => sizeBytes > 0);
   return sections.length > 0 && sections.length <= MAX_CODE_RANGES ? sections : codeSegmentsOf(elf);
+}
+
+/**
+ * Alloy's and Parca's stripped files keep the address of each section, but not its size. We assume
+ * that it reaches to the next one. Too much is harmless, because functions have their own sizes.
+ */
+function lostSizeOf({ type, address }: Section, { sections }: ElfFile): number {
+  if (type !== SectionType.noBits || address === 0) return 0;
+  const later = sections.filter((each) => each.flags & SectionFlag.allocated && each.address > address);
+  return Math.min(MAX_LOST_BYTES, ...later.map((each) => each.address - address));
 }
 
 function codeSegmentsOf({ segments }: ElfFile): CodeSegment[] {

@@ -7,7 +7,12 @@ export type Detail = (typeof Detail)[keyof typeof Detail];
 /** Judges a file by the names of its sections, without reading them. */
 export function detailOf(elf: ElfFile): Detail {
   if (findSection(elf, ".debug_info", ".zdebug_info")) return Detail.dwarf;
-  if (findSection(elf, ".gopclntab", ".go.buildinfo")) return Detail.goTable;
+  if (findSection(elf, ".gopclntab", ".go.buildinfo")) return hasData(elf) ? Detail.goTable : Detail.names;
   if (findSection(elf, ".symtab", ".gnu_debugdata")) return Detail.names;
   return findSection(elf, ".dynsym") ? Detail.exportedNames : Detail.none;
+}
+
+/** Tells whether a file has its program's variables, which Alloy and Parca strip with the code. */
+export function hasData(elf: ElfFile): boolean {
+  return findSection(elf, ".noptrdata", ".data") !== undefined;
 }

@@ -40,7 +40,7 @@ export const SectionType = {
   noBits: 8,
   dynamicSymbols: 11,
 } as const;
-export const SectionFlag = { writable: 1, executable: 4, compressed: 0x800 } as const;
+export const SectionFlag = { writable: 1, allocated: 2, executable: 4, compressed: 0x800 } as const;
 export const SegmentType = { load: 1, notes: 4 } as const;
 export const SegmentFlag = { executable: 1 } as const;
 

@@ -79,7 +79,7 @@ export async function findGoModule(sections: LoadedSections): Promise<GoModule |
   const module = await findModuleData(sections, [address, address + word(4)]);
   const field = (index: number): number => module?.seek(index * WORD_BYTES).address() ?? 0;
   // Since Go 1.26, the header has 0 here. With cgo, `.text` starts with C code and would be wrong.
-  const textStart = field(TEXT_FIELD) || word(3);
+  const textStart = field(TEXT_FIELD) || word(3) || ownTextStart(sections.elf);
   if (textStart === 0) throw header.damaged("nothing tells where its code starts");
   return {
     isOld: bytes.readUInt32LE(0) === MAGIC_1_18,
@@ -93,6 +93,14 @@ export async function findGoModule(sections: LoadedSections): Promise<GoModule |
     functions: part(8),
     dataCandidates: DATA_FIELDS.map(field),
   };
+}
+
+/** Returns the address of `.text` if Go's own linker made the file, and otherwise 0. */
+function ownTextStart({ sections }: ElfFile): number {
+  const hasCRuntime = sections.some(({ name }) =>
+    [".init", ".init_array", ".eh_frame", ".comment"].includes(name),
+  );
+  return hasCRuntime ? 0 : (sections.find(({ name }) => name === ".text")?.address ?? 0);
 }
 
 async function findTable(sections: LoadedSections): Promise<{ bytes: Buffer; address: number } | undefined> {

@@ -69,7 +69,10 @@ function writeSymbols(
     // Python functions in different files may have the same name.
     const key = nameIndex * 2 ** 15 + fileIndex;
     const functionId = functions.get(key) ?? functions.size + 1;
-    if (!functions.has(key)) writeNumbers(out, FIELD.function, [functionId, nameIndex, 0, fileIndex]);
+    // Go's compiler rejects a profile without start lines. The shop doesn't know the real ones.
+    const startLine = file.endsWith(".go") ? 1 : 0;
+    if (!functions.has(key))
+      writeNumbers(out, FIELD.function, [functionId, nameIndex, 0, fileIndex, startLine]);
     functions.set(key, functionId);
     const location = out.begin(FIELD.location);
     out.number(1, locationId);

@@ -337,7 +337,7 @@ paths:
           example: '{service_name="checkout"}'
       responses:
         "200":
-          description: An uncompressed pprof file. If there are no profiles, the status is 404 instead.
+          description: An uncompressed pprof file. If there are no profiles, the status is 404 instead, and if they have no start lines, 400.
           headers: *warning
           content:
             application/octet-stream:

@@ -8,9 +8,6 @@ import { selectionFields, type Selection } from "../selection/selection.ts";
 
 export type SelectionFormat = StackFormat | "dot" | "pgo";
 
-/** The number of frames per stack that `profilecli query go-pgo` keeps by default. */
-const PGO_FRAMES = 5;
-
 /**
  * Fetches a selection as a file. All formats include even the smallest functions, except DOT, whose
  * legend says what was left out.
@@ -24,13 +21,19 @@ export async function fetchProfile(selection: Selection, format: SelectionFormat
     if (!dot) throw new Error("There are no samples.");
     return new Blob([dot]);
   }
+  if (format === "pgo") {
+    // Unlike the RPC, this route refuses a profile that Go would reject.
+    const { labelSelector: selector, start, end } = selectionFields(selection);
+    const query = new URLSearchParams({ selector, from: String(start), until: String(end) });
+    return await (await request(`api/v1/pgo?${query.toString()}`)).blob();
+  }
   const response = await request("querier.v1.QuerierService/SelectMergeProfile", {
     method: "POST",
     headers: { "Content-Type": "application/proto" },
-    body: encodeRequest(selection, format),
+    body: encodeRequest(selection),
   });
   const pprof = await response.blob();
-  if (format === "pprof" || format === "pgo") return pprof;
+  if (format === "pprof") return pprof;
   const worker = new ProfileWorker();
   try {
     await worker.run("open", pprof, { format: "pprof", isQueryResult: true });
@@ -41,7 +44,7 @@ export async function fetchProfile(selection: Selection, format: SelectionFormat
 }
 
 /** Encodes a `SelectMergeProfileRequest`. Only a binary request gets a pprof file in response. */
-function encodeRequest(selection: Selection, format: SelectionFormat): Uint8Array<ArrayBuffer> {
+function encodeRequest(selection: Selection): Uint8Array<ArrayBuffer> {
   const { profileTypeID, labelSelector, start, end, profileIdSelector = [] } = selectionFields(selection);
   const out = new WireWriter();
   out.bytes(1, new TextEncoder().encode(profileTypeID));
@@ -49,13 +52,5 @@ function encodeRequest(selection: Selection, format: SelectionFormat): Uint8Arra
   out.number(3, start);
   out.number(4, end);
   for (const id of profileIdSelector) out.bytes(7, new TextEncoder().encode(id));
-  if (format === "pgo") {
-    const stackTraceSelector = out.begin(6);
-    const goPgo = out.begin(2);
-    out.number(1, PGO_FRAMES);
-    out.number(2, 1); // aggregate_callees
-    out.end(goPgo);
-    out.end(stackTraceSelector);
-  }
   return out.finish();
 }

@@ -18,6 +18,7 @@ export function SelectionExports({ name, selection }: Named & { readonly selecti
   const target = { url: serverUrl(), tenant: chosenTenant.value };
   const filters = filtersOf(selection);
   const span = findId(filters, SPAN_LABELS);
+  const isOneProfile = findId(filters, [PROFILE_ID]) !== undefined;
   const ignored = [selection.filter && "functions", span && `the ${idNoun(span)}`].filter(Boolean);
   return (
     <>
@@ -26,9 +27,11 @@ export function SelectionExports({ name, selection }: Named & { readonly selecti
       )}
       <StackExports name={name} write={write} />
       {download("Call graph as DOT", `${name}.dot`, () => write("dot"))}
-      {selection.typeId === CPU_TYPE_ID && download("Go PGO", "default.pgo", () => write("pgo"))}
+      {selection.typeId === CPU_TYPE_ID &&
+        !isOneProfile &&
+        download("Go PGO", "default.pgo", () => write("pgo"))}
       <MenuItem onSelect={() => copyText(curlCommand(selection, target))}>Copy as curl</MenuItem>
-      {!findId(filters, [PROFILE_ID]) && (
+      {!isOneProfile && (
         <>
           <MenuItem onSelect={() => copyText(hearthCommand(withoutIds(selection), target))}>
             Copy as hearth

@@ -20,6 +20,7 @@ const GO_PGO = create(GoPGOSchema, { keepLocations: 5, aggregateCallees: true })
  *
  * @throws {NotFoundError} if there are no profiles. Go would accept an empty file, and silently
  *   build a slower program.
+ * @throws {FailedPreconditionError} if the profiles have no start lines, which Go needs.
  */
 export async function pgo(
   frontend: QueryFrontend,
@@ -53,5 +54,6 @@ export async function pgo(
     throw new NotFoundError(
       "there are no CPU profiles in this time range; check the service, from and until",
     );
-  return await frontend.merger.run("pprof", { ...parts, format: "binary" }, call);
+  const options = { ...parts.options, needsStartLines: true };
+  return await frontend.merger.run("pprof", { ...parts, options, format: "binary" }, call);
 }

@@ -2,6 +2,29 @@ import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
 import { movedValues, type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
+export const NO_START_LINES =
+  "Go would reject this profile, because its functions have no start lines (Function.start_line); " +
+  "eBPF profilers and other languages send none, so profile the program with Go 1.20 or later, through the SDK or the scraper";
+
+/**
+ * Tells whether Go's compiler accepts a profile. It reads the last two locations of each stack, and
+ * one function with a start line among them is enough. Source: `cmd/internal/pgo/pprof.go`.
+ */
+export function hasStartLines(sum: ProfileSum): boolean {
+  const { stacktraces, locations, lines, functions } = sum.symbols;
+  const hasStartLine = (stack: number): boolean => {
+    const location = stacktraces.location[stack]!;
+    const own = lines.functionIndex.subarray(
+      locations.firstLine[location],
+      locations.firstLine[location + 1],
+    );
+    return own.some((index) => functions.startLine[index] !== 0);
+  };
+  return valuedStacktraces(sum).some(
+    (stack) => hasStartLine(stack) || hasStartLine(stacktraces.parent[stack]!),
+  );
+}
+
 /**
  * Clears the line number of every stack's leaf function, so that samples from different lines in
  * the same callee can be merged.

@@ -3,6 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import { encodeProfileColumns } from "@hearth/profile";
 import { ProfileSchema, type Profile } from "@hearth/proto/google/v1";
 import { ResponseLimit } from "@hearth/runtime";
+import { stringAt } from "@hearth/symbols";
 
 import { encodedColumns, profileColumns } from "../../../../test/answers.ts";
 import { mergePprof, type PprofOptions } from "./merge-pprof.ts";
@@ -91,6 +92,30 @@ describe("mergePprof of many releases", () => {
 
   it("refuses to leave anything out if there is no node limit", () => {
     expect(() => merge(0, 500)).toThrow("the response is too large");
+  });
+});
+
+describe("mergePprof for Go's compiler", () => {
+  const options = { header, maxNodes: 0, aggregateCallees: true, needsStartLines: true };
+  const merge = (columns: Uint8Array[], more = {}) =>
+    mergePprof({ columns, options: { ...options, ...more }, format: "binary" }, ResponseLimit.NONE);
+
+  /** Returns the stack `main;serve;parse`, in which only one function has a start line, if any. */
+  function withStartLine(name: string): Uint8Array {
+    const columns = profileColumns("main;serve;parse 5");
+    const { functions, strings } = columns.symbols;
+    for (const [index, each] of functions.name.entries())
+      functions.startLine[index] = index > 0 && stringAt(strings, each) === name ? 7 : 0;
+    return encodeProfileColumns(columns);
+  }
+
+  it.each(["none", "main"])("refuses, or else warns, if the function with a start line is %s", (name) => {
+    expect(() => merge([withStartLine(name)])).toThrow("no start lines");
+    expect(merge([withStartLine(name)], { needsStartLines: false }).warning).toContain("no start lines");
+  });
+
+  it.each(["serve", "parse"])("accepts mixed profiles, as Go does, if %s has a start line", (name) => {
+    expect(merge([withStartLine("none"), withStartLine(name)]).warning).toBeUndefined();
   });
 });
 

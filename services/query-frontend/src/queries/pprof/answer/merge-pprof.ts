@@ -1,10 +1,10 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { FailedPreconditionError, InvalidArgumentError } from "@hearth/errors";
 import type { EncodedAnswer } from "@hearth/formats/output/message";
 import { encodePprof, encodePprofJson } from "@hearth/formats/pprof";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { truncateStacks } from "./truncate-stacks.ts";
-import { joinCallees } from "./go-pgo.ts";
+import { hasStartLines, joinCallees, NO_START_LINES } from "./go-pgo.ts";
 import { type ProfileSum, sumProfiles } from "./profile-sum.ts";
 import { withoutLines } from "./without-lines.ts";
 
@@ -24,6 +24,8 @@ export interface PprofOptions {
   readonly maxNodes: number;
   /** Whether to ignore the line in each stack's last function, for profile-guided optimization. */
   readonly aggregateCallees: boolean;
+  /** Whether a profile that Go would reject is an error. With `aggregateCallees`, it is a warning. */
+  readonly needsStartLines?: boolean;
 }
 
 /** The profile columns that the backends reported, together with the merge options. */
@@ -47,6 +49,8 @@ export function mergePprof(
   if (columns.length === 0) return { bytes: new TextEncoder().encode(EMPTY[format]), isCut: false };
   const whole = sumProfiles(columns);
   const { isCut } = whole;
+  const isRejected = aggregateCallees && !hasStartLines(whole);
+  if (isRejected && options.needsStartLines) throw new FailedPreconditionError(NO_START_LINES);
   const encode = (sum: ProfileSum): EncodedAnswer["bytes"] =>
     (format === "json" ? encodePprofJson : encodePprof)({
       ...truncateStacks(sum, maxNodes),
@@ -61,7 +65,7 @@ export function mergePprof(
   try {
     const bytes = encode(aggregateCallees ? joinCallees(whole) : whole);
     limit.check(bytes.length);
-    return { bytes, isCut };
+    return { bytes, isCut, ...(isRejected && { warning: NO_START_LINES }) };
   } catch (error) {
     if (maxNodes === 0 || !(error instanceof InvalidArgumentError)) throw error;
     const warning =

@@ -17,6 +17,7 @@ export {
   createMatcher,
   createMatchers,
   isClassicLabelName,
+  withoutDots,
   type Matcher,
   type MatcherCondition,
   type MatchOperator,

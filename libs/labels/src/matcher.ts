@@ -57,6 +57,11 @@ export function isClassicLabelName(name: string): boolean {
   return CLASSIC_NAME.test(name);
 }
 
+/** Returns the name that a label with dots has in metrics and alerts, such as `k8s_pod_name`. */
+export function withoutDots(name: string): string {
+  return name.replaceAll(".", "_");
+}
+
 function predicateOf(operator: MatchOperator, value: string, budget: MatcherBudget): TextPredicate {
   switch (operator) {
     case "=":

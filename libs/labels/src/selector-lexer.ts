@@ -35,10 +35,11 @@ const BLANK_OR_COMMENT = /[ \t\r\n]*(?:#[^\r\n]*(?:[\r\n][ \t\r\n]*|$))*/y;
 /**
  * The patterns for identifiers outside and inside braces. The metric name outside the braces may
  * contain colons, so that a full profile type is read as one identifier. Label names inside the
- * braces cannot contain colons.
+ * braces cannot contain colons. Unlike in Prometheus, they may contain dots without being quoted,
+ * because people type `k8s.pod.name` as they see it.
  */
 const OUTER_NAME = /[a-zA-Z_:][a-zA-Z0-9_:]*/y;
-const INNER_NAME = /[a-zA-Z_][a-zA-Z0-9_]*/y;
+const INNER_NAME = /[a-zA-Z_][a-zA-Z0-9_.]*/y;
 const OPERATOR = /=~|!~|!=|=/y;
 
 /**

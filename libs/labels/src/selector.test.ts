@@ -25,6 +25,7 @@ describe("parseSelector", () => {
     { selector: 'name{a="b"}', want: ["a = b", "__name__ = name"] },
     { selector: 'cpu{__name__="cpu"}', want: ["__name__ = cpu", "__name__ = cpu"] },
     { selector: '{"service.name"="x"}', want: ["service.name = x"] },
+    { selector: '{k8s.pod.name=~"x",a.b!="y"}', want: ["k8s.pod.name =~ x", "a.b != y"] },
     { selector: '{"cpu",a="b"}', want: ["__name__ = cpu", "a = b"] },
     { selector: '{a="b"} # all of them', want: ["a = b"] },
     { selector: '{ # first\n a="b" # second\n}', want: ["a = b"] },

@@ -1,6 +1,7 @@
 import { rejection, shorten, type Rejection } from "@hearth/errors";
 import { formatLabels, labelValue, sortLabels } from "./label-set.ts";
 import type { Label } from "./label.ts";
+import { withoutDots } from "./matcher.ts";
 
 export interface LabelLimits {
   /** The maximum number of labels in a series, including `__name__`. */
@@ -45,7 +46,7 @@ export function sanitizeLabels(labels: readonly Label[]): readonly Label[] | Lab
   const sanitized: Label[] = [];
   for (const { name, value } of labels) {
     if (!isSanitizableName(name)) return invalidName(labels, name);
-    const newName = name.replaceAll(".", "_");
+    const newName = withoutDots(name);
     const known = values.get(newName);
     if (known === undefined) sanitized.push({ name: newName, value });
     else if (known !== value) return clash(labels, newName);

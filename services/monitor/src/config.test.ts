@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf, renderSettings } from "@hearth/config";
 
-import { alertSettings, type AlertSettings } from "./config.ts";
+import { alertSettings, extraLabels, type AlertSettings } from "./config.ts";
 
 const valid = {
   ...defaultsOf(alertSettings),
@@ -16,6 +16,8 @@ describe("the settings for alerts", () => {
     { change: { externalUrl: "" }, flag: "external-url" },
     { change: { labels: ["cluster"] }, flag: "labels" },
     { change: { labels: ["tenant=other"] }, flag: "labels" },
+    { change: { labels: ["service.name=other"] }, flag: "labels" },
+    { change: { labels: ["k8s.cluster=a", "k8s_cluster=b"] }, flag: "labels" },
     { change: { bearerToken: "hunter2", basicAuthUsername: "user" }, flag: "bearer-token" },
     { change: { bearerToken: "hunter2\nx" }, flag: "bearer-token" },
     { change: { basicAuthPassword: "hunter2" }, flag: "basic-auth-password" },
@@ -24,6 +26,12 @@ describe("the settings for alerts", () => {
     const problems = alertSettings.check({ ...valid, ...change });
     expect(problems).toEqual([expect.stringMatching(`^-alerts.${flag} `)]);
     expect(problems.join()).not.toContain("hunter2");
+  });
+
+  it("accept label names with dots, and send them with underscores", () => {
+    const labels = ["k8s.cluster.name=eu.1"];
+    expect(alertSettings.check({ ...valid, labels })).toEqual([]);
+    expect(extraLabels({ labels })).toEqual({ k8s_cluster_name: "eu.1" });
   });
 
   it("hide their secrets in /config", () => {

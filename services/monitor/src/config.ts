@@ -29,7 +29,7 @@ export const monitorSettings = defineSettings("Change monitor", {
 
 /** The labels that Hearth itself gives to an alert. */
 const OWN_LABELS = ["alertname", "tenant", "service_name", "profile_type", "version"];
-const LABEL = /^([a-zA-Z_]\w*)=(.+)$/u;
+const LABEL = /^([a-zA-Z_][\w.]*)=(.+)$/u;
 
 export const alertSettings = defineSettings(
   "Alerts about slower releases and leaks",
@@ -47,7 +47,7 @@ export const alertSettings = defineSettings(
     labels: setting.list({
       flag: "alerts.labels",
       default: [],
-      doc: "Further labels for every alert, such as cluster=eu,severity=warning.",
+      doc: "Further labels for every alert, such as cluster=eu,severity=warning. Dots in names become underscores.",
     }),
     includeWaiting: setting.bool({
       flag: "alerts.include-waiting",
@@ -66,16 +66,26 @@ export const alertSettings = defineSettings(
       problems.push(
         "-alerts.external-url must be the URL of Hearth's UI, such as https://profiles.example.com, because alerts link to it",
       );
-    if (!labels.every((label) => LABEL.test(label) && !OWN_LABELS.includes(label.split("=")[0] ?? "")))
+    const names = labels.map((label) => labelOf(label)[0]);
+    if (
+      !labels.every((label) => LABEL.test(label)) ||
+      new Set([...names, ...OWN_LABELS]).size < names.length + OWN_LABELS.length
+    )
       problems.push(
-        `-alerts.labels must be names and values such as cluster=eu, and cannot set ${OWN_LABELS.join(", ")}`,
+        `-alerts.labels must be names and values such as cluster=eu, and cannot set a label twice, or ${OWN_LABELS.join(", ")}`,
       );
     return problems;
   },
 );
 
 export function extraLabels({ labels }: Pick<AlertSettings, "labels">): Record<string, string> {
-  return Object.fromEntries(labels.map((label) => LABEL.exec(label)?.slice(1) ?? []));
+  return Object.fromEntries(labels.map(labelOf));
+}
+
+/** Alertmanager accepts dots in names only in its newer modes. */
+function labelOf(text: string): [name: string, value: string] {
+  const [, name = "", value = ""] = LABEL.exec(text) ?? [];
+  return [name.replaceAll(".", "_"), value];
 }
 
 /** Returns the URL of `path` below a base URL, which may have a path of its own. */

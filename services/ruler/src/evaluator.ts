@@ -1,6 +1,8 @@
 import { createClient } from "@connectrpc/connect";
 import { Code, DomainError, failureClassOf, InvalidArgumentError, UnavailableError } from "@hearth/errors";
+import { withoutDots } from "@hearth/labels";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { QuerierService } from "@hearth/proto/querier/v1";
 import { deadline, throwIfAborted } from "@hearth/runtime";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { Caller } from "@hearth/tenancy";
@@ -68,7 +70,12 @@ export class Evaluator {
   async #evaluate(task: EvaluationTask, stop: AbortSignal): Promise<Evaluation> {
     const { tenant, rule, maxBytes } = task;
     const { tenantLabel } = this.#settings;
-    const { groups, isTruncated, warning } = await this.#query(task, stop);
+    const first = await this.#query(task, stop);
+    // If a series has both spellings, the later one wins, which is that of the rule.
+    const others = await this.#otherSpellings(task, first.groups, stop);
+    const spelled = { ...rule, groupBy: [...others, ...rule.groupBy] };
+    const { groups, isTruncated, warning } =
+      others.length > 0 ? await this.#query({ ...task, rule: spelled }, stop) : first;
     const maxSeries = this.#deps.limitsFor(tenant).rulerMaxSeriesPerRule;
     // A part of the series would look like a drop in the total, so the window gets none.
     if (isTruncated && groups.length === maxSeries && maxSeries > 0) {
@@ -77,7 +84,7 @@ export class Evaluator {
       );
     }
     const fixedLabels = tenantLabel === "" ? [] : [[tenantLabel, tenant] as const];
-    const samples = isTruncated ? undefined : samplesOf(rule, groups, { fixedLabels, maxBytes });
+    const samples = isTruncated ? undefined : samplesOf(spelled, groups, { fixedLabels, maxBytes });
     if (!samples) {
       throw new InvalidArgumentError(
         `the samples are too large: limit_bytes=${MAX_SAMPLE_BYTES} for all of a tenant's rules, and half of that for the label values of one rule (not configurable); group by fewer labels`,
@@ -92,6 +99,28 @@ export class Evaluator {
       warning: warning ?? late,
       isIncomplete,
     };
+  }
+
+  /**
+   * Clients that know only classic names ask for `k8s_pod_name` where profiles have `k8s.pod.name`.
+   * For the labels that some groups lack, this returns those that are recorded under the same name.
+   */
+  async #otherSpellings(
+    { tenant, rule, window }: EvaluationTask,
+    groups: readonly Group[],
+    stop: AbortSignal,
+  ): Promise<string[]> {
+    const lacking = rule.groupBy
+      .map(withoutDots)
+      .filter((name, index) => name.includes("_") && groups.some(({ labelValues }) => !labelValues[index]));
+    if (lacking.length === 0) return [];
+    using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, stop, "the query");
+    const client = createClient(QuerierService, this.#deps.publicApi(Caller.forTenants([tenant])));
+    const { names } = await client.labelNames(
+      { matchers: rule.matchers, start: BigInt(window.startMs), end: BigInt(window.endMs) },
+      { signal: limit.signal, headers: { accept: "*/*; allow-utf8-labelnames=true" } },
+    );
+    return names.filter((name) => lacking.includes(withoutDots(name)) && !rule.groupBy.includes(name));
   }
 
   /** Repeats the previous window's query, and returns a warning if its total has grown since. */

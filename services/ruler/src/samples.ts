@@ -1,3 +1,4 @@
+import { withoutDots } from "@hearth/labels";
 import type { RecordingRule } from "@hearth/tenant-store/rules";
 
 import { RULE_ID_LABEL } from "./config.ts";
@@ -24,7 +25,7 @@ export interface SampleOptions {
 /**
  * Turns the totals of a rule's query into samples. A label of the profiles replaces an external
  * label of the same name. Groups that end up with the same labels are summed, because a receiver
- * refuses two samples of one series.
+ * refuses two samples of one series. Dots in names become underscores, which all receivers accept.
  *
  * @returns undefined if the samples exceed `maxBytes`.
  */
@@ -33,12 +34,13 @@ export function samplesOf(
   groups: readonly Group[],
   { fixedLabels, maxBytes }: SampleOptions,
 ): Sample[] | undefined {
-  const external = rule.externalLabels.map(({ name, value }) => [name, value] as const);
+  const external = rule.externalLabels.map(({ name, value }) => [withoutDots(name), value] as const);
+  const groupNames = rule.groupBy.map(withoutDots);
   const own = [["__name__", rule.metricName], [RULE_ID_LABEL, rule.id], ...fixedLabels] as const;
   const samples = new Map<string, Sample>();
   let sizeBytes = 0;
   for (const { labelValues, total } of groups) {
-    const grouped = rule.groupBy.map((name, index) => [name, labelValues[index] ?? ""] as const);
+    const grouped = groupNames.map((name, index) => [name, labelValues[index] ?? ""] as const);
     const byName = new Map([...external, ...grouped, ...own].filter(([, value]) => value !== ""));
     const labels = [...byName].sort(([a], [b]) => (a < b ? -1 : 1)).flat();
     const key = JSON.stringify(labels);

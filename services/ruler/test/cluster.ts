@@ -6,6 +6,7 @@ import {
   type ObjectOperation,
 } from "@hearth/object-store/testing";
 import { AnalysisService, type GetGroupTotalsRequest } from "@hearth/proto/hearth/v1";
+import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement, inProcessTransport } from "@hearth/rpc";
 import type { HttpRequest } from "@hearth/rpc/outbound";
 import { seededRandom, untilAborted, type Random } from "@hearth/runtime";
@@ -206,6 +207,11 @@ export class Cluster implements AsyncDisposable {
         return { groups: groups.slice(0, maxGroups), isTruncated: groups.length > maxGroups, isProvisional };
       },
     });
-    return inProcessTransport([analysis], []);
+    const querier = implement(QuerierService, {
+      labelNames: async () => ({
+        names: [...new Set(this.profiles.flatMap(({ labels }) => Object.keys(labels)))],
+      }),
+    });
+    return inProcessTransport([analysis, querier], []);
   }
 }

@@ -71,6 +71,24 @@ describe("through crashes, stalls and faults of the bucket, the queries and the 
   });
 });
 
+it.each(["k8s.pod.name", "k8s_pod_name"])(
+  "a rule that groups by %s records both spellings as k8s_pod_name",
+  async (name) => {
+    await using cluster = new Cluster();
+    cluster.fill("acme", 2, { "k8s.pod.name": "a" });
+    cluster.fill("acme", 2, { k8s_pod_name: "b" });
+    await cluster.addRule("acme", {
+      id: "pods",
+      groupBy: [name],
+      externalLabels: [{ name: "x.y", value: "z" }],
+    });
+    cluster.start();
+    await cluster.runFor(3.4);
+    const valuesOf = (text: string) => cluster.receiver.points(text).map(({ value }) => value);
+    expect(["k8s_pod_name=a", "k8s_pod_name=b", "x_y=z"].map(valuesOf)).toEqual([[60], [60], [60, 60]]);
+  },
+);
+
 describe("a window", () => {
   it("is delivered right after its delay, and only one of several rulers queries it", async () => {
     await using cluster = await clusterWithRule();

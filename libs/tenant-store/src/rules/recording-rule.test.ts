@@ -24,10 +24,23 @@ it("gives a static rule without an ID one that never changes, because it is a la
   expect(parseStaticRule({ ...STATIC, id: "cpu-1" })).toMatchObject({ id: "cpu-1", provisioned: true });
 });
 
+it("accepts label names with dots in a rule's matchers and grouping", () => {
+  const matchers = [...STATIC.matchers, '{k8s.namespace.name="shop"}'];
+  expect(parseStaticRule({ ...STATIC, matchers, group_by: ["k8s.pod.name"] }).groupBy).toEqual([
+    "k8s.pod.name",
+  ]);
+});
+
 it.each([
   { rules: [{ ...STATIC, metric_name: "cpu" }], want: "must start with profiles_recorded_" },
   { rules: [{ ...STATIC, matchers: [] }], want: "__profile_type__" },
   { rules: [{ ...STATIC, groupby: [] }], want: "groupby" },
+  { rules: [{ ...STATIC, group_by: ["a-b"] }], want: "must match" },
+  { rules: [{ ...STATIC, group_by: ["a.b", "a_b"] }], want: "would both be recorded as" },
+  {
+    rules: [{ ...STATIC, group_by: ["a.b"], external_labels: [{ name: "a_b", value: "c" }] }],
+    want: "would both",
+  },
   { rules: [STATIC, STATIC], want: "the same id" },
 ])("refuses static rules with the message $want", ({ rules, want }) => {
   expect(staticRuleList.safeParse(rules).error?.message).toContain(want);

@@ -1,5 +1,12 @@
 import { AlreadyExistsError, InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
-import { briefQuote, isClassicLabelName, type Label, MatcherBudget, parseSelector } from "@hearth/labels";
+import {
+  briefQuote,
+  isClassicLabelName,
+  type Label,
+  MatcherBudget,
+  parseSelector,
+  withoutDots,
+} from "@hearth/labels";
 import type { UpsertRecordingRuleRequest } from "@hearth/proto/settings/v1";
 import * as z from "zod";
 
@@ -51,10 +58,7 @@ export function parseRule(request: RuleRequest): RecordingRule {
   const names = [...groupBy, ...externalLabels.map((label) => label.name)];
   if (names.length > MAX_LABELS)
     throw invalid(`group_by and external_labels have ${names.length} labels, and the limit is ${MAX_LABELS}`);
-  for (const name of names) {
-    if (!isClassicLabelName(name))
-      throw invalid(`label name ${briefQuote(name)} must match [a-zA-Z_][a-zA-Z0-9_]*`);
-  }
+  checkLabelNames(names);
   return {
     id,
     generation: Number(request.generation),
@@ -95,6 +99,22 @@ export function ruleMessage({ generation, functionName, ...rule }: RecordingRule
     generation: BigInt(generation),
     ...(functionName !== undefined && { stacktraceFilter: { functionName: { functionName } } }),
   };
+}
+
+function checkLabelNames(names: readonly string[]): void {
+  const byRecordedName = new Map<string, string>();
+  for (const name of names) {
+    const recorded = withoutDots(name);
+    if (!isClassicLabelName(recorded) || name.startsWith("."))
+      throw invalid(`label name ${briefQuote(name)} must match [a-zA-Z_][a-zA-Z0-9_.]*`);
+    const other = byRecordedName.get(recorded) ?? name;
+    if (other !== name) {
+      throw invalid(
+        `the labels ${briefQuote(other)} and ${briefQuote(name)} would both be recorded as ${briefQuote(recorded)}; leave one of them out`,
+      );
+    }
+    byRecordedName.set(recorded, name);
+  }
 }
 
 function profileTypeOf(selectors: readonly string[]): string {

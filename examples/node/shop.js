@@ -23,6 +23,8 @@ Pyroscope.init({
   // By default, the SDK measures no CPU time, and uploads only once a minute.
   wall: { collectCpuTime: true },
   flushIntervalMs: 10_000,
+  // With the source maps in this folder, TypeScript and bundles show their own files and lines.
+  sourceMapper: await Pyroscope.SourceMapper.create([import.meta.dirname]),
 });
 Pyroscope.start();
 

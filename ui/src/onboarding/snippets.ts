@@ -64,6 +64,8 @@ Pyroscope.init({
   serverAddress: "${url}",${withTenant(`\n  tenantID: "${tenant}",`)}${withToken('\n  basicAuthUser: "hearth",\n  basicAuthPassword: process.env.HEARTH_TOKEN,')}
   tags: { version: "1.0.0" },
   wall: { collectCpuTime: true },
+  // For TypeScript, in an async function:
+  // sourceMapper: await Pyroscope.default.SourceMapper.create(["dist"]),
 });
 Pyroscope.start();`,
     },

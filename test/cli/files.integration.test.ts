@@ -35,7 +35,7 @@ it("saves the profile of a server that is stopped, and ends as that did", async 
   await once(child.stdout, "data");
   child.kill("SIGTERM");
   expect(await once(child, "exit")).toEqual([143, null]);
-  expect(readdirSync(join(folder.path, "stopped"))).toEqual(["run-1.cpuprofile"]);
+  expect(readdirSync(join(folder.path, "stopped"))).toEqual(["run-1.cpuprofile", "run-1.cpuprofile.txt"]);
 });
 
 describe("get, as folded stacks", () => {

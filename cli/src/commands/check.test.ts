@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { describeCoverage } from "@hearth/reports";
 import { afterAll, describe, expect, it } from "@jest/globals";
 import { runInProcess } from "../../test/run-in-process.ts";
 
@@ -20,6 +21,14 @@ const BENCHMARK =
 const results = (a: number, b: number): string =>
   `goos: linux\nBenchmarkA-2 \t 100\t ${a} ns/op\nBenchmarkB/big-2 \tlog line\n  50\t ${b} ns/op\t 3 B/op\nPASS\n`;
 const GO = { "a.folded": BENCHMARK, "b.folded": BENCHMARK, "a.txt": results(10, 900) };
+
+type Seconds = readonly [profiled: number, run: number, lostCount?: number];
+
+function covered(a: Seconds, b: Seconds): Record<string, string> {
+  const note = ([profiled, run, lostCount = 0]: Seconds): string =>
+    describeCoverage({ profiledNanos: profiled * 1e9, runNanos: run * 1e9, lostCount });
+  return { "b.folded": program(), "a.folded.txt": note(a), "b.folded.txt": note(b) };
+}
 
 describe("check", () => {
   it.each<{ name: string; files: Record<string, string>; line?: string; want: number }>([
@@ -68,6 +77,15 @@ describe("check", () => {
       files: { "b/1.folded": program(0.3), "b/2.folded": program(3) },
       line: "a.folded b",
       want: 4,
+    },
+    { name: "runs that their profiles cover", files: covered([1, 1.4], [1, 1.6]), want: 0 },
+    { name: "runs that are mostly outside of their profiles", files: covered([1, 3], [1, 3]), want: 4 },
+    { name: "more time outside of the profile", files: covered([1, 1], [1, 1.8]), want: 4 },
+    { name: "a process that left no profile", files: covered([1, 1], [1, 1, 1]), want: 4 },
+    {
+      name: "a regression in an incomplete profile",
+      files: { ...covered([1, 3], [2, 9]), "b.folded": program(2) },
+      want: 1,
     },
     { name: "a file that is no profile", files: { "b.folded": "\0\0\u0007" }, want: 3 },
     { name: "a missing file", files: {}, want: 2 },

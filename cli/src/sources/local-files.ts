@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { DomainError, FailedPreconditionError, NotFoundError } from "@hearth/errors";
 import type { FileFormat } from "@hearth/formats/table";
-import { NoDataError, type LocalFile } from "@hearth/reports";
+import { NoDataError, parseCoverage, type LocalFile } from "@hearth/reports";
 import { compareNames } from "@hearth/wording/names";
 import { UsageError } from "../command.ts";
 
@@ -70,19 +70,21 @@ export async function parseFile(path: string, file: File, format?: FileFormat): 
   }
 }
 
-/** Parses a file on disk, together with the output of `go test` if that is beside it. */
+/** Parses a file on disk, together with the output of `go test` or `exec` that is beside it. */
 export async function readLocalFile(
   path: string,
   stdin: NodeJS.ReadableStream | undefined,
   format?: FileFormat,
 ): Promise<LocalFile> {
   const file = await parseFile(path, await openFile(path, stdin), format);
+  let coverage: LocalFile["coverage"];
   // For `cpu.pprof`, the output is in `cpu.pprof.txt` or `cpu.txt`.
   for (const beside of [`${path}.txt`, path.replace(/(?:\.\w+)?(?:\.gz)?$/u, ".txt")]) {
     const text = beside === path ? "" : await readBytes(beside, "utf8").catch(() => "");
-    if (/^(?:Benchmark|goos:|FAIL)/mu.test(text)) return { ...file, benchmarkOutput: text };
+    coverage ??= parseCoverage(text);
+    if (/^(?:Benchmark|goos:|FAIL)/mu.test(text)) return { ...file, coverage, benchmarkOutput: text };
   }
-  return file;
+  return { ...file, coverage };
 }
 
 /** A long selector is not even a valid path. */

@@ -3,7 +3,15 @@ import { existsSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { commandLine, shellWord } from "@hearth/config/command-line";
-import { FileSource, reportTop } from "@hearth/reports";
+import {
+  coverageProblem,
+  describeCoverage,
+  FileSource,
+  reportTop,
+  totalOf,
+  type Coverage,
+  type LocalFile,
+} from "@hearth/reports";
 import { Option } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
 import { labelOption, uploadProfile, uploadTarget, type UploadTarget } from "../client/upload-profile.ts";
@@ -23,10 +31,12 @@ export interface RecordingFlags extends ServerFlags {
 
 /** One run of a program. */
 export interface Recording {
-  /** Node.js writes a file for each of its threads and processes. */
   readonly files: readonly File[];
   /** The output of `go test`, if it ran benchmarks. */
   readonly benchmarkOutput?: string | undefined;
+  /** Without `profiledNanos`, the CPU time in the files is used. */
+  readonly coverage?: Omit<Coverage, "profiledNanos"> & Partial<Coverage>;
+  readonly warnings?: readonly string[];
 }
 
 export function recordingOptions(): Option[] {
@@ -63,12 +73,16 @@ export class Recordings {
   }
 
   /** @throws {NoDataError} if the recording has no samples. */
-  async add({ files, benchmarkOutput }: Recording): Promise<void> {
+  async add(recording: Recording): Promise<void> {
+    const { files, benchmarkOutput = "", warnings = [] } = recording;
     const parsed = await Promise.all(files.map((file) => parseFile(file.name, file)));
     const source = new FileSource("", parsed, this.#flags.type);
     this.#sources.push(source);
-    if (this.#flags.output !== undefined)
-      await this.#save(this.#flags.output, source, { files, benchmarkOutput });
+    const coverage = coverageOf(recording, parsed);
+    for (const warning of [...warnings, coverageProblem(coverage)])
+      if (warning) this.#context.terminal.warn(warning);
+    const notes = benchmarkOutput + (coverage ? `${describeCoverage(coverage)}\n` : "");
+    if (this.#flags.output !== undefined) await this.#save(this.#flags.output, source, { files, notes });
     if (!this.#upload) return;
     const { api, target } = this.#upload;
     for (const file of files)
@@ -93,7 +107,12 @@ export class Recordings {
     if (last !== undefined) terminal.hint("Flame graph", commandLine("open", shellWord(last)));
   }
 
-  async #save(output: string, source: FileSource, { files, benchmarkOutput }: Recording): Promise<void> {
+  /** The notes go into a text file beside the profile, where `check` looks for them. */
+  async #save(
+    output: string,
+    source: FileSource,
+    { files, notes }: { files: readonly File[]; notes: string },
+  ): Promise<void> {
     const { host, pathOf, terminal } = this.#context;
     const extension = files.length === 1 ? extname(files[0]!.name) : ".pprof";
     const isFolder =
@@ -112,8 +131,8 @@ export class Recordings {
       : await encodeProfile(source, formatOfPath(typed), typed.endsWith(".gz"));
     await saveFile(pathOf(typed), content, host.pid);
     const beside = `${pathOf(typed)}.txt`;
-    if (benchmarkOutput !== undefined) await saveFile(beside, Buffer.from(benchmarkOutput), host.pid);
-    // The results of an earlier benchmark must not be taken for those of this profile.
+    if (notes !== "") await saveFile(beside, Buffer.from(notes), host.pid);
+    // The notes of an earlier run must not be taken for those of this profile.
     else await rm(beside, { force: true });
     this.#saved.push(typed);
     terminal.note(`Saved ${typed}.`);
@@ -125,4 +144,11 @@ export class Recordings {
       if (!existsSync(this.#context.pathOf(path))) return path;
     }
   }
+}
+
+function coverageOf({ coverage }: Recording, files: readonly LocalFile[]): Coverage | undefined {
+  if (!coverage) return undefined;
+  const cpu = files[0]?.content.profiles.find(({ type }) => type === "cpu");
+  const { profiledNanos = cpu ? totalOf(cpu) : 0, runNanos, lostCount } = coverage;
+  return { profiledNanos, runNanos: Math.max(profiledNanos, runNanos), lostCount };
 }

@@ -17,10 +17,13 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
+import { FileSource } from "./sources/file-source.ts";
+import { quote } from "./sources/no-data.ts";
 import { ServerSource } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
 import { withPositions } from "./top.ts";
 import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
+import { coverageProblem, hiddenIncrease } from "./sources/coverage.ts";
 import { findWorkloads, isTimed, type CheckedSide, type Workload } from "./runs/workloads.ts";
 
 export interface CheckOptions {
@@ -85,7 +88,7 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
   const judged = found.workloads
     .map((workload) => judge(workload, typeId, { ...options, noise, testCount: found.workloads.length }))
     .sort((x, y) => Number(y.verdict === "slower") - Number(x.verdict === "slower") || y.change - x.change);
-  const gaps = [...new Set([...found.gaps, ...a.gaps, ...b.gaps])];
+  const gaps = [...new Set([...found.gaps, ...a.gaps, ...b.gaps, ...coverageGaps(sides, options)])];
   const invisible = Math.max(MAX_INVISIBLE_CHANGE, options.maxIncrease);
   if (judged.some((each) => each.workload.costs && each.smallestVisibleChange > invisible))
     gaps.push("The runs differ so much that even twice the cost might not show. Record more of them.");
@@ -120,6 +123,19 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
     link: b.link(),
     data,
   };
+}
+
+function coverageGaps(sides: Sides<CheckedSide>, { maxIncrease }: CheckOptions): string[] {
+  const [a, b] = [sides.a, sides.b].map(({ source, operations = 1 }) => {
+    const files = source instanceof FileSource && isTimed(source) ? source.files : [];
+    const coverages = files.flatMap(({ coverage }) => coverage ?? []);
+    const problem = coverages.map(coverageProblem).find(Boolean);
+    return { coverages, operations, gap: problem && `${quote(source.name)} is incomplete. ${problem}` };
+  });
+  // The results of a benchmark already include the time that it waits for other processes.
+  const isBenchmark = (sides.a.benchmarkOutputs ?? sides.a.source.benchmarkOutputs).length > 0;
+  const gap = b!.gap ?? a!.gap ?? (isBenchmark ? undefined : hiddenIncrease(a!, b!, maxIncrease));
+  return gap === undefined ? [] : [gap];
 }
 
 function judge(workload: Workload, typeId: string, options: Parameters<typeof judgeFixedWork>[1]): Judged {

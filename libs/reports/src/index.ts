@@ -21,7 +21,8 @@ export {
 export { createRule, reportRules } from "./rules.ts";
 export { Server, type ApiClient, type Site } from "./server.ts";
 export { reportServices } from "./services.ts";
-export { FileSource, type LocalFile } from "./sources/file-source.ts";
+export { coverageProblem, describeCoverage, parseCoverage, type Coverage } from "./sources/coverage.ts";
+export { FileSource, totalOf, type LocalFile } from "./sources/file-source.ts";
 export { NoDataError, QuestionError, quote } from "./sources/no-data.ts";
 export { selectorFor, ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 export type { Sides, Source } from "./sources/source.ts";

@@ -1,60 +1,102 @@
+import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { usageError } from "../../define-command.ts";
+import type { Recording } from "../../sources/recordings.ts";
+import { RECORDER, RECORDER_FILE } from "./node-recorder.ts";
+import { collectNodeRun, type EndedRun } from "./node-run.ts";
 
 /** How to make a program write a CPU profile. */
 export interface ProfiledCommand {
   readonly program: string;
   readonly args: readonly string[];
-  /** The extension of the files that the program writes. */
-  readonly extension: string;
+  /** Variables to add to the environment. */
+  readonly env?: NodeJS.ProcessEnv;
   /** Files to create in the folder before the program starts. */
   readonly helpers?: Readonly<Record<string, string>>;
+  /** Whether standard output may have the results of benchmarks. */
+  readonly printsResults?: boolean;
+  readonly collect: (run: EndedRun) => Promise<Recording>;
 }
 
-/**
- * Node.js writes its profile only when it exits by itself. This script makes a signal an ordinary
- * exit, unless the program handles the signal.
- */
-const EXIT_ON_SIGNAL = `for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]])
-  process.on(signal, () => process.listenerCount(signal) === 1 && process.exit(code));
-`;
+/** These are refused at once. Any other command may be a script that starts Node.js. */
+const OTHER_RUNTIMES = /^(?:python[\d.]*|ruby|php|dotnet|go|cargo|mvnw?|gradlew?|bun|deno)$/u;
 
-/** In this folder, the script's few samples don't count as the user's own code. */
-const EXIT_SCRIPT = "node_modules/hearth/exit.cjs";
+/** The JVM needs about this much CPU time to start JFR, which has no samples of that. */
+const JFR_START_NANOS = 1.5e9;
+
+/** Measures the test alone, because `go test` also runs the compiler. */
+const TIMES_SCRIPT = '"$@"; code=$?; times > "$0.out"; exit $code\n';
 
 /**
- * Adds the flags with which a command profiles itself into `folder`.
+ * Adds the flags or variables with which a command profiles itself into `folder`.
  *
  * @throws {UsageError} if we don't know how to profile the program.
  */
-export function withProfiler([program = "", ...args]: readonly string[], folder: string): ProfiledCommand {
+export function withProfiler(
+  [program = "", ...args]: readonly string[],
+  folder: string,
+  { env, platform }: Pick<NodeJS.Process, "env" | "platform">,
+): ProfiledCommand {
   const name = basename(program).replace(/\.exe$/iu, "");
-  if (name === "node" || name === "nodejs") {
-    const flags = ["--cpu-prof", `--cpu-prof-dir=${folder}`, `--require=${join(folder, EXIT_SCRIPT)}`];
-    return {
-      program,
-      args: [...flags, ...args],
-      extension: ".cpuprofile",
-      helpers: { [EXIT_SCRIPT]: EXIT_ON_SIGNAL },
-    };
-  }
   if (name === "java") {
+    const path = join(folder, "recording.jfr");
     const flags = [
-      `-XX:StartFlightRecording=settings=profile,dumponexit=true,filename=${join(folder, "recording.jfr")}`,
+      `-XX:StartFlightRecording=settings=profile,dumponexit=true,filename=${path}`,
       "-XX:FlightRecorderOptions=stackdepth=1024",
       // Otherwise, a sample counts toward the nearest safepoint instead of its own line.
       "-XX:+UnlockDiagnosticVMOptions",
       "-XX:+DebugNonSafepoints",
     ];
-    return { program, args: [...flags, ...args], extension: ".jfr" };
+    const collect = ({ cpuNanos }: EndedRun) => collectFile(path, cpuNanos && cpuNanos - JFR_START_NANOS);
+    return { program, args: [...flags, ...args], collect };
   }
   if (name === "go" && args[0] === "test") {
+    const [path, script] = [join(folder, "recording.pprof"), join(folder, "times.sh")];
     // Go wants `-C` first. With a profile, it also leaves the test's binary behind.
     const start = args[1] === "-C" ? 3 : args[1]?.startsWith("-C=") ? 2 : 1;
-    const flags = [`-cpuprofile=${join(folder, "recording.pprof")}`, `-o=${join(folder, "test")}`];
-    return { program, args: args.toSpliced(start, 0, ...flags), extension: ".pprof" };
+    const flags = [`-cpuprofile=${path}`, `-o=${join(folder, "test")}`];
+    if (platform !== "win32") flags.push(`-exec=/bin/sh "${script}"`);
+    return {
+      program,
+      args: args.toSpliced(start, 0, ...flags),
+      helpers: { [basename(script)]: TIMES_SCRIPT },
+      printsResults: true,
+      collect: async () => collectFile(path, await readTimes(`${script}.out`)),
+    };
   }
-  throw usageError(
-    `cannot profile ${[program, ...(name === "go" ? args.slice(0, 1) : [])].join(" ")}; the command must start with node, java or go test`,
+  if (OTHER_RUNTIMES.test(name)) {
+    throw usageError(
+      `cannot profile ${[program, ...(name === "go" ? args.slice(0, 1) : [])].join(" ")}; the command must be java, go test, or one that runs Node.js`,
+    );
+  }
+  const preload = `--require ${JSON.stringify(join(folder, RECORDER_FILE))}`;
+  return {
+    program,
+    args,
+    env: { NODE_OPTIONS: `${preload} ${env["NODE_OPTIONS"] ?? ""}`.trimEnd() },
+    helpers: { [RECORDER_FILE]: RECORDER },
+    collect: collectNodeRun,
+  };
+}
+
+async function collectFile(path: string, runNanos: number | undefined): Promise<Recording> {
+  const content = await readFile(path).catch(() => Buffer.alloc(0));
+  return {
+    files: content.length > 0 ? [new File([content], basename(path))] : [],
+    ...(runNanos !== undefined && { coverage: { runNanos, lostCount: 0 } }),
+  };
+}
+
+/** Adds up the output of the shell's `times`, which has four durations such as `0m1.250s`. */
+async function readTimes(path: string): Promise<number | undefined> {
+  const text = await readFile(path, "utf8").catch(() => undefined);
+  const durations = text
+    ?.trim()
+    .replaceAll(",", ".")
+    .split(/\s/u)
+    .map((each) => each.split("m"));
+  return durations?.reduce(
+    (sum, [minutes, seconds = ""]) => sum + 60e9 * Number(minutes) + 1e9 * Number.parseFloat(seconds),
+    0,
   );
 }

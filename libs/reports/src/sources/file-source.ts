@@ -18,6 +18,7 @@ import { plural, type Format } from "@hearth/wording/numbers";
 import type { ProfileType } from "@hearth/wording/profile-types";
 
 import { text, value, type Text } from "../report.ts";
+import type { Coverage } from "./coverage.ts";
 import { quote } from "./no-data.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
 import { chooseType, reportedType } from "./type-names.ts";
@@ -27,6 +28,8 @@ export interface LocalFile {
   readonly content: FileContent;
   /** The output of the `go test -bench` that wrote the file. */
   readonly benchmarkOutput?: string | undefined;
+  /** How much of its run the file covers, if `hearth exec` has measured that. */
+  readonly coverage?: Coverage | undefined;
 }
 
 /** One or more files, whose samples are added up. */

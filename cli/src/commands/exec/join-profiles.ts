@@ -1,0 +1,112 @@
+import { RECORDER_FILE, type CpuNode, type CpuProfile } from "./node-recorder.ts";
+
+interface JoinedNode extends Pick<CpuNode, "id" | "callFrame"> {
+  readonly children: number[];
+  readonly positionTicks: { readonly line: number; ticks: number }[];
+}
+
+/** A function in which a thread waits, or does what is not the program's work. */
+interface Wait {
+  readonly name: string;
+  readonly file: string;
+  /** What the process may use meanwhile that is not the program's work. */
+  readonly cores: number;
+}
+
+/** Sampling has a cost even while a thread waits. The last three belong to compilers. */
+const WAITS: readonly Wait[] = [
+  { name: "(idle)", file: "", cores: 0.1 },
+  { name: "spawnSync", file: "node:internal/child_process", cores: 0.1 },
+  { name: "makeSyncRequest", file: "node:internal/modules/esm/hooks", cores: 1 },
+  { name: "runCallSync", file: "/esbuild/lib/main.js", cores: 1 },
+  { name: "", file: "/tsx/dist/preflight.cjs", cores: 1 },
+];
+
+const ROOT_ID = 1;
+const COMPILING: Wait = { name: "", file: "", cores: 1 };
+
+/**
+ * Joins the profiles of several threads into one, in which they follow each other. V8 samples a
+ * thread while it waits too. Those samples are left out, or each parent would repeat the time of
+ * its children. So is the compiling of TypeScript, which depends on the state of a cache.
+ */
+export class JoinedProfile {
+  readonly #nodes = new Map<string, JoinedNode>();
+  readonly #samples: number[] = [];
+  /** It has one entry more than there are samples, which is the length of the last one. */
+  readonly #timeDeltas = [0];
+  #startTime: number | undefined;
+  #totalMicros = 0;
+
+  get isEmpty(): boolean {
+    return this.#samples.length === 0;
+  }
+
+  /** Adds a thread. Returns how long it worked, and how much CPU time its waiting may have cost. */
+  add({ nodes, samples, timeDeltas, startTime }: CpuProfile): { busyMicros: number; overheadMicros: number } {
+    this.#startTime ??= startTime;
+    const parents = new Map<number, JoinedNode | Wait>();
+    const places = new Map<number, JoinedNode | Wait>();
+    if (nodes.some(isInCompilerThread)) parents.set(nodes[0]!.id, COMPILING);
+    for (const node of nodes) {
+      const place = this.#place(node, parents.get(node.id));
+      places.set(node.id, place);
+      for (const child of node.children ?? []) parents.set(child, place);
+    }
+    const times = { busyMicros: 0, overheadMicros: 0 };
+    let balanceMicros = 0;
+    for (const [index, sample] of samples.entries()) {
+      // A sample lasts until the next one. If that came out of order, we make up for it later.
+      balanceMicros = Math.min(balanceMicros, 0) + (timeDeltas[index + 1] ?? 0);
+      const [place, micros] = [places.get(sample), Math.max(balanceMicros, 0)];
+      if (place && !("id" in place)) times.overheadMicros += place.cores * micros;
+      else if (place && place.id !== ROOT_ID) {
+        this.#samples.push(place.id);
+        this.#timeDeltas.push(micros);
+        times.busyMicros += micros;
+      }
+    }
+    this.#totalMicros += times.busyMicros;
+    return times;
+  }
+
+  toJSON(): CpuProfile {
+    const startTime = this.#startTime ?? 0;
+    return {
+      nodes: [...this.#nodes.values()],
+      startTime,
+      endTime: startTime + this.#totalMicros,
+      samples: this.#samples,
+      timeDeltas: this.#timeDeltas.slice(0, -1),
+    };
+  }
+
+  #place(node: CpuNode, parent: JoinedNode | Wait | undefined): JoinedNode | Wait {
+    const { functionName, url } = node.callFrame;
+    const wait = WAITS.find(({ name, file }) => name === functionName && url.endsWith(file));
+    if (wait) return wait;
+    return parent && (!("id" in parent) || url.endsWith(RECORDER_FILE)) ? parent : this.#join(node, parent);
+  }
+
+  #join({ callFrame, positionTicks = [] }: CpuNode, parent: JoinedNode | undefined): JoinedNode {
+    const { functionName, url, lineNumber, columnNumber } = callFrame;
+    const key = [parent?.id, lineNumber, columnNumber, functionName, url].join("\0");
+    let node = this.#nodes.get(key);
+    if (!node) {
+      node = { id: this.#nodes.size + 1, callFrame, children: [], positionTicks: [] };
+      this.#nodes.set(key, node);
+      parent?.children.push(node.id);
+    }
+    for (const { line, ticks } of positionTicks) {
+      const same = node.positionTicks.find((each) => each.line === line);
+      if (same) same.ticks += ticks;
+      else node.positionTicks.push({ line, ticks });
+    }
+    return node;
+  }
+}
+
+/** Node.js runs module hooks in a thread of their own, and esbuild has one too. */
+function isInCompilerThread({ callFrame: { functionName, url } }: CpuNode): boolean {
+  return url === "node:internal/modules/esm/worker" || functionName === "startSyncServiceWorker";
+}

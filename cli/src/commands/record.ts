@@ -42,7 +42,7 @@ export const run = defineCommand<RecordingFlags & { seconds?: number }>({
     const recordings = new Recordings({ ...flags, ...(type && { type }) }, context);
     const seconds = Number(url.searchParams.get("seconds") ?? 0);
     context.terminal.note(seconds > 0 ? `Recording for ${seconds} s…` : "Fetching a profile…");
-    await recordings.add({ files: [new File(await fetchProfile(url, seconds), "recording.pprof")] });
+    await recordings.add({ file: new File(await fetchProfile(url, seconds), "recording.pprof") });
     await recordings.show(url.host);
   },
 });

@@ -31,7 +31,7 @@ export interface RecordingFlags extends ServerFlags {
 
 /** One run of a program. */
 export interface Recording {
-  readonly files: readonly File[];
+  readonly file: File;
   /** The output of `go test`, if it ran benchmarks. */
   readonly benchmarkOutput?: string | undefined;
   /** Without `profiledNanos`, the CPU time in the files is used. */
@@ -74,20 +74,19 @@ export class Recordings {
 
   /** @throws {NoDataError} if the recording has no samples. */
   async add(recording: Recording): Promise<void> {
-    const { files, benchmarkOutput = "", warnings = [] } = recording;
-    const parsed = await Promise.all(files.map((file) => parseFile(file.name, file)));
-    const source = new FileSource("", parsed, this.#flags.type);
+    const { file, benchmarkOutput = "", warnings = [] } = recording;
+    const parsed = await parseFile(file.name, file);
+    const source = new FileSource("", [parsed], this.#flags.type);
     this.#sources.push(source);
     const coverage = coverageOf(recording, parsed);
     for (const warning of [...warnings, coverageProblem(coverage)])
       if (warning) this.#context.terminal.warn(warning);
     const notes = benchmarkOutput + (coverage ? `${describeCoverage(coverage)}\n` : "");
-    if (this.#flags.output !== undefined) await this.#save(this.#flags.output, source, { files, notes });
+    if (this.#flags.output !== undefined) await this.#save(this.#flags.output, source, { file, notes });
     if (!this.#upload) return;
     const { api, target } = this.#upload;
-    for (const file of files)
-      for (const warning of await uploadProfile(api, file, target, UNTIL_KILLED))
-        this.#context.terminal.warn(warning);
+    for (const warning of await uploadProfile(api, file, target, UNTIL_KILLED))
+      this.#context.terminal.warn(warning);
     this.#context.terminal.note(`Uploaded as ${this.#flags.service}.`);
   }
 
@@ -111,23 +110,19 @@ export class Recordings {
   async #save(
     output: string,
     source: FileSource,
-    { files, notes }: { files: readonly File[]; notes: string },
+    { file, notes }: { file: File; notes: string },
   ): Promise<void> {
     const { host, pathOf, terminal } = this.#context;
-    const extension = files.length === 1 ? extname(files[0]!.name) : ".pprof";
+    const extension = extname(file.name);
     const isFolder =
       /[/\\]$/u.test(output) || statSync(pathOf(output), { throwIfNoEntry: false })?.isDirectory();
     const typed = isFolder ? this.#nextRun(output, extension) : output;
     // The profiler's own file has all of its types and labels, so we convert only if we must.
-    const isNative =
-      files.length === 1 &&
-      (extension === ".pprof" ? formatOfPath(typed) === "pprof" : typed.endsWith(extension));
+    const isNative = extension === ".pprof" ? formatOfPath(typed) === "pprof" : typed.endsWith(extension);
     if (!isNative && /\.(?:jfr|cpuprofile)$/u.test(typed))
-      terminal.warn(
-        `${typed} is written as pprof, because the recording is not a single file of that format`,
-      );
+      terminal.warn(`${typed} is written as pprof, because the recording has another format`);
     const content = isNative
-      ? await files[0]!.bytes()
+      ? await file.bytes()
       : await encodeProfile(source, formatOfPath(typed), typed.endsWith(".gz"));
     await saveFile(pathOf(typed), content, host.pid);
     const beside = `${pathOf(typed)}.txt`;
@@ -146,9 +141,9 @@ export class Recordings {
   }
 }
 
-function coverageOf({ coverage }: Recording, files: readonly LocalFile[]): Coverage | undefined {
+function coverageOf({ coverage }: Recording, { content }: LocalFile): Coverage | undefined {
   if (!coverage) return undefined;
-  const cpu = files[0]?.content.profiles.find(({ type }) => type === "cpu");
+  const cpu = content.profiles.find(({ type }) => type === "cpu");
   const { profiledNanos = cpu ? totalOf(cpu) : 0, runNanos, lostCount } = coverage;
   return { profiledNanos, runNanos: Math.max(profiledNanos, runNanos), lostCount };
 }

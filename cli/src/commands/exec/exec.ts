@@ -41,7 +41,7 @@ export const run = defineCommand<RecordingFlags & { runs: number }>({
   wrapsProgram: true,
   examples: [
     "exec -- node app.js",
-    "exec -- npm run bench",
+    "exec -- npx tsx app.ts",
     "exec -o app.jfr -- java -jar app.jar",
     "exec --runs 3 -o base/ -- go test -bench . ./parser",
     "exec --service nightly --label version=1.4.0 -- node job.js",
@@ -61,18 +61,18 @@ export const run = defineCommand<RecordingFlags & { runs: number }>({
       if (runs > 1) context.terminal.note(`Run ${number} of ${runs}:`);
       const { recording, ...ended } = await record(command, context);
       outcome = ended;
-      if (outcome.exitCode !== 0 && !(outcome.isInterrupted && recording.files.length > 0)) {
+      if (outcome.exitCode !== 0 && !(outcome.isInterrupted && recording.file)) {
         context.terminal.note(
           `exec: ${command[0]} ended with exit code ${outcome.exitCode}, so there is no profile`,
         );
         return outcome.exitCode;
       }
-      if (recording.files.length === 0) {
+      if (!recording.file) {
         throw new NoDataError(
           `${command[0]} has written no profile; only Node.js is profiled in child processes, and only if it inherits NODE_OPTIONS and is not killed`,
         );
       }
-      await recordings.add(recording);
+      await recordings.add({ ...recording, file: recording.file });
     }
     await recordings.show(command.join(" "));
     return outcome.exitCode;
@@ -82,7 +82,7 @@ export const run = defineCommand<RecordingFlags & { runs: number }>({
 async function record(
   command: readonly string[],
   context: Context,
-): Promise<Outcome & { recording: Recording }> {
+): Promise<Outcome & { recording: Partial<Recording> }> {
   await using folder = await mkdtempDisposable(join(tmpdir(), "hearth-exec-"));
   const profiled = withProfiler(command, folder.path, context.host);
   for (const [name, content] of Object.entries(profiled.helpers ?? {}))

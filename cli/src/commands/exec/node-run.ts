@@ -21,7 +21,7 @@ export interface EndedRun {
 }
 
 /** Returns one profile for all processes and threads, with source maps applied. */
-export async function collectNodeRun(run: EndedRun): Promise<Recording> {
+export async function collectNodeRun(run: EndedRun): Promise<Partial<Recording>> {
   const { folder, cpuNanos } = run;
   const runningCount = await waitForStragglers(run);
   const names = (await readdir(folder)).sort();
@@ -52,7 +52,7 @@ export async function collectNodeRun(run: EndedRun): Promise<Recording> {
   // If the system has counted a killed process, we know how much is missing.
   const lostCount = cpuNanos === undefined ? unsavedPids(names).length : runningCount;
   return {
-    files: joined.isEmpty ? [] : [new File([JSON.stringify(joined)], "recording.cpuprofile")],
+    ...(!joined.isEmpty && { file: new File([JSON.stringify(joined)], "recording.cpuprofile") }),
     coverage: { profiledNanos, runNanos, lostCount },
     warnings: maps.warnings,
   };

@@ -15,7 +15,7 @@ export interface ProfiledCommand {
   readonly helpers?: Readonly<Record<string, string>>;
   /** Whether standard output may have the results of benchmarks. */
   readonly printsResults?: boolean;
-  readonly collect: (run: EndedRun) => Promise<Recording>;
+  readonly collect: (run: EndedRun) => Promise<Partial<Recording>>;
 }
 
 /** These are refused at once. Any other command may be a script that starts Node.js. */
@@ -79,10 +79,10 @@ export function withProfiler(
   };
 }
 
-async function collectFile(path: string, runNanos: number | undefined): Promise<Recording> {
+async function collectFile(path: string, runNanos: number | undefined): Promise<Partial<Recording>> {
   const content = await readFile(path).catch(() => Buffer.alloc(0));
   return {
-    files: content.length > 0 ? [new File([content], basename(path))] : [],
+    ...(content.length > 0 && { file: new File([content], basename(path)) }),
     ...(runNanos !== undefined && { coverage: { runNanos, lostCount: 0 } }),
   };
 }

@@ -24,7 +24,7 @@ export interface PprofOptions {
   readonly maxNodes: number;
   /** Whether to ignore the line in each stack's last function, for profile-guided optimization. */
   readonly aggregateCallees: boolean;
-  /** Whether a profile that Go would reject is an error. With `aggregateCallees`, it is a warning. */
+  /** Whether to refuse a profile for optimization that Go would reject, instead of warning. */
   readonly needsStartLines?: boolean;
 }
 

@@ -9,7 +9,14 @@ interface Split {
 /** Within each list, labels often are other names for the same thing. The first ones read best. */
 const ALIASES: readonly (readonly string[])[] = [
   [...INSTANCE_LABELS, "k8s.pod.uid", "k8s_pod_uid", "k8s.pod.ip", "k8s.node.name"],
-  [...VERSION_LABELS, "container.image.tag", "k8s.replicaset.name", "pod_template_hash"],
+  [
+    ...VERSION_LABELS,
+    "container.image.tag",
+    "container.image.tags",
+    "container.image.repo_digests",
+    "k8s.replicaset.name",
+    "pod_template_hash",
+  ],
   ["process.executable.name", "process.executable.path"],
 ];
 

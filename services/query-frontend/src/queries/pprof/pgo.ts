@@ -8,6 +8,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers, profileSelection } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
 import type { QueryParameters } from "../../request/query-parameters.ts";
+import { SourcePreference } from "../../sources/source-preference.ts";
 
 const GO_CPU_TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 /** A day has the quiet hours as well as the busy ones. */
@@ -49,7 +50,9 @@ export async function pgo(
     maxNodes: 0,
     goPgo: GO_PGO,
   };
-  const parts = range && (await fetchColumns(frontend, { ...query, range }, call));
+  const parts =
+    range &&
+    (await fetchColumns(frontend, { ...query, range }, { ...call, sources: new SourcePreference() }));
   if (!parts?.columns.length)
     throw new NotFoundError(
       "there are no CPU profiles in this time range; check the service, from and until",

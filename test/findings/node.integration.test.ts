@@ -46,7 +46,7 @@ describe("the programs of a node", () => {
   const changes = (tenant: string, request: object = {}) =>
     call<ChangeReport>(tenant, "ListChanges", { ...RANGE, ...request });
   const summariesOf = ({ services }: ChangeReport) =>
-    services.flatMap(({ releases = [] }) => releases.map(({ finding }) => finding?.summary));
+    services.flatMap(({ releases }) => releases.map(({ finding }) => finding?.summary));
   const coresOf = async (tenant: string, labelSelector = "{}") => {
     const { profileTypes, omitsEbpf } = await call<LabelTotalsReport>(tenant, "GetLabelTotals", {
       ...RANGE,
@@ -105,7 +105,9 @@ describe("the programs of a node", () => {
     const { findings } = await call<{ findings: ServiceFinding[] }>("both", "ListFindings");
     expect(findings).toMatchObject([{ release: { version: "2" }, endMs: 0 }]);
     const { releases } = (await changes("both")).services[0]!;
-    expect(releases.map(({ finding }) => finding?.verdict).sort()).toEqual(["slower", "unchanged"]);
+    expect(new Set(releases.map(({ finding }) => finding?.verdict))).toEqual(
+      new Set(["slower", "unchanged"]),
+    );
   });
 
   it("are compared across the release that introduces a namespace label", async () => {

@@ -26,12 +26,17 @@ const ALIASES: readonly (readonly string[])[] = [
  */
 export function distinctSplits<Label extends Split>(labels: readonly Label[]): Label[] {
   const totalsOf = ({ valueCount, values }: Label): string =>
-    `${valueCount} ${values.map(({ total }) => total.toPrecision(9)).sort()}`;
-  const repeats = ALIASES.flatMap((names) => {
-    const present = names.flatMap((name) =>
-      labels.filter((each) => each.name === name && each.valueCount > 1),
-    );
-    return [...Map.groupBy(present, totalsOf).values()].flatMap((same) => same.slice(1));
-  });
-  return labels.filter((label) => !repeats.includes(label));
+    `${valueCount} ${values
+      .map(({ total }) => total.toPrecision(9))
+      .sort()
+      .join()}`;
+  const repeats = new Set(
+    ALIASES.flatMap((names) => {
+      const present = names.flatMap((name) =>
+        labels.filter((each) => each.name === name && each.valueCount > 1),
+      );
+      return [...Map.groupBy(present, totalsOf).values()].flatMap((same) => same.slice(1));
+    }),
+  );
+  return labels.filter((label) => !repeats.has(label));
 }

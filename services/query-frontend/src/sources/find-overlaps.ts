@@ -160,7 +160,9 @@ function joinCovers(a: Cover, b: Cover): Cover {
 }
 
 function recordersOf(usages: readonly LabeledUsage[]): Recorder[] {
-  const groups = Map.groupBy(usages, ({ labels }) => JSON.stringify(Object.entries(labels).sort()));
+  const groups = Map.groupBy(usages, ({ labels }) =>
+    JSON.stringify(OVERLAP_GROUPS.preferred.map((name) => labels[name])),
+  );
   return Array.from(groups.values(), (parts) => {
     const { labels, intervalMs } = parts[0]!;
     return {

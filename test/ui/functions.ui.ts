@@ -130,7 +130,7 @@ for (const size of ["wide", "medium", "phone"] as const)
   browserTest(`the top functions of all services (${size}) lead to their service`, async (ui) => {
     const page = await ui.open("", { size, theme: size === "medium" ? "dark" : "light" });
     await choose(page, "Functions");
-    expect(await page.innerText("h1")).toMatch(/[\d.]+ cores on average$/u);
+    expect(await page.innerText("h1")).toMatch(/[\d.]+ cores on average over the whole range$/u);
     expect(await page.innerText(".amounts-note")).toContain("price-per-core-hour");
     expect(await problemsOf(page)).toEqual([]);
     await saveScreenshot(page, `functions-${size}`);

@@ -2,7 +2,7 @@
 // profiler has changed how one of them ends.
 const assert = require("node:assert");
 const { fork, spawnSync } = require("node:child_process");
-const { once } = require("node:events");
+const events = require("node:events");
 const { runInThisContext } = require("node:vm");
 const { parentPort, Worker, workerData } = require("node:worker_threads");
 
@@ -23,17 +23,19 @@ const roles = {
     assert.equal(run("exits").status, 3);
     assert.equal(run("killsItself").signal, "SIGTERM");
     const child = fork(__filename, ["isKilled"]);
-    await once(child, "message");
+    await events.once(child, "message");
     child.kill();
-    assert.deepEqual(await once(child, "exit"), [null, "SIGTERM"]);
+    assert.deepEqual(await events.once(child, "exit"), [null, "SIGTERM"]);
     for (const [role, end] of Object.entries({ isTerminated: "terminate", isLeftBehind: "unref" })) {
       const worker = new Worker(__filename, { workerData: role });
-      await once(worker, "message");
+      await events.once(worker, "message");
       await worker[end]();
     }
     // The first generated line comes from line 40.
     const map = btoa(JSON.stringify({ version: 3, sources: ["app.ts"], names: [], mappings: "AAuCA" }));
-    const code = `(function compiled(work) { work(); })\n//# source${"MappingURL"}=data:application/json;base64,${map}`;
+    // Tools would take the comment for this file's own, if it appeared in one piece.
+    const comment = ["//# source", "MappingURL"].join("");
+    const code = `(function compiled(work) { work(); })\n${comment}=data:application/json;base64,${map}`;
     roles.compiled = runInThisContext(code, { filename: "/shop/app.js" });
     roles.compiled(work);
   },
@@ -57,12 +59,12 @@ const roles = {
   isTerminated() {
     work();
     stay();
-    parentPort.postMessage("ready");
+    parentPort.postMessage("ready", []);
   },
   isLeftBehind() {
     work();
     stay();
-    parentPort.postMessage("ready");
+    parentPort.postMessage("ready", []);
   },
   hidesWork() {
     run("isHidden", { env: {} });

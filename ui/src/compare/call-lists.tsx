@@ -26,7 +26,7 @@ export function CallLists({ result }: { readonly result: Comparison }): VNode {
       <CallList title="Takes less" rows={rows.filter(({ change }) => change < 0)} />
       <p class="list-note">
         Each row is one part of the change, in percent of A’s total, with its likely range. Gray rows may be
-        noise.
+        noise. The headline counts only clear changes, so the graph’s total can differ from it.
       </p>
     </div>
   );

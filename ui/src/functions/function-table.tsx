@@ -3,6 +3,7 @@ import type { ServiceAmount } from "@hearth/proto/hearth/v1";
 import type { Json } from "@hearth/wording/json";
 import { formatShare } from "@hearth/wording/numbers";
 import { typeParam, type ProfileType } from "@hearth/wording/profile-types";
+import { shortServiceName } from "@hearth/wording/names";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
@@ -43,9 +44,13 @@ export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
                   <a class="cut" title={name} href={linkToFunction(name, services[0])}>
                     <OwnerSwatch owner={owner as Owner} packageName={parsed.package} />
                     <b>{parsed.short}</b>{" "}
-                    <span class="quiet hide-phone">{parsed.file || parsed.package}</span>
+                    <span class="quiet hide-phone">
+                      {name.endsWith("!0x…")
+                        ? "all code without symbols; open it to get names"
+                        : parsed.file || parsed.package}
+                    </span>
                     <small class="quiet cut only-phone">
-                      {services[0]?.serviceName}
+                      {shortServiceName(services[0]?.serviceName ?? "")}
                       {serviceCount > 1 && ` and ${serviceCount - 1} more`}
                     </small>
                   </a>
@@ -66,7 +71,7 @@ export function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
                         title={format(service.amount ?? 0)}
                         href={linkToFunction(name, service)}
                       >
-                        {service.serviceName}
+                        {shortServiceName(service.serviceName ?? "")}
                       </a>
                     </>
                   ))}

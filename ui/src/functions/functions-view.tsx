@@ -136,5 +136,5 @@ function headlineOf({
   const amount = amountFormat(unit, type)(totalAmount);
   const cost =
     totalMonthlyCost === undefined ? "" : `, or ${formatMoney(totalMonthlyCost, currency)} a month`;
-  return `All services: ${amount}${unit === "cores" ? "" : ` of ${typeNoun(type)}`} on average${cost}`;
+  return `All services: ${amount}${unit === "cores" ? "" : ` of ${typeNoun(type)}`} on average over the whole range${cost}`;
 }

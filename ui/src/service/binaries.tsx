@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { may } from "../api/config.ts";
-import { serverUrl } from "../api/http.ts";
+import { chosenTenant, serverUrl } from "../api/http.ts";
 import { uploadDebugFile, type BinaryList } from "./debug-file-upload.ts";
 
 interface BinariesProps {
@@ -28,13 +28,16 @@ export function Binaries({ list: { binaries = [], totalCount = 0 }, load, droppe
   return (
     <>
       <p>
-        The profiler sent only addresses for these binaries. They get functions and lines, in earlier profiles
-        too, from the unstripped binary or its debug file.
+        The profiler sent only addresses for these binaries, which appear as <code>BINARY!0x…</code>. They get
+        functions and lines, in earlier profiles too, from the unstripped binary or its debug file.
       </p>
       <p>
         For the packages of a Linux distribution, the server can fetch these files itself. For Debian, start
-        it with <code>-symbolizer.debuginfod-url=https://debuginfod.debian.net</code>. Or upload the files of
-        the package that ends in <code>-dbgsym</code> or <code>-debuginfo</code>.
+        it with{" "}
+        <code style={{ display: "inline-block" }}>
+          -symbolizer.debuginfod-url=https://debuginfod.debian.net
+        </code>
+        . Or upload the files of the package that ends in <code>-dbgsym</code> or <code>-debuginfo</code>.
       </p>
       {may("write") ? <Uploads load={load} dropped={dropped} /> : <p>Uploading needs the role “write”.</p>}
       <table class="plain binaries">
@@ -107,7 +110,10 @@ function Uploads({ load, dropped }: Omit<BinariesProps, "list">): VNode {
         hidden
         onChange={(event) => uploadChosen(event.currentTarget)}
       />
-      <code>hearth debuginfo upload --url {serverUrl()} FILE</code>
+      <code>
+        hearth debuginfo upload --url {serverUrl()} {chosenTenant.value && `--tenant ${chosenTenant.value} `}
+        FILE
+      </code>
       <div role="status">
         {Array.from(statuses, ([name, status]) => (
           <p key={name}>

@@ -1,5 +1,6 @@
 import { sidesOfEvent } from "@hearth/wording/events";
 import { formatFilters } from "@hearth/wording/filters";
+import { shortServiceName } from "@hearth/wording/names";
 import { CPU_TYPE_ID, profileType, typeParam } from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
 
@@ -59,7 +60,9 @@ function ContextBar({ service }: ServiceProps): VNode {
   const sides = event ? sidesOfEvent(event, range) : { a: q, b: q };
   return (
     <div class="context">
-      <h1 class="cut">{name}</h1>
+      <h1 class="cut" title={name}>
+        {shortServiceName(name)}
+      </h1>
       <span class="quiet hide-phone">{totals?.language}</span>
       <TypePicker
         value={selection.typeId}

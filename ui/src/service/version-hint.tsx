@@ -25,7 +25,15 @@ export function VersionHint({ language }: { readonly language: string }): VNode 
           </>
         )}
       </p>
-      <pre>{setting ?? "OTEL_RESOURCE_ATTRIBUTES=service.version=1.0.0"}</pre>
+      <pre>
+        {setting ?? (
+          <>
+            OTEL_RESOURCE_ATTRIBUTES=
+            <wbr />
+            service.version=1.0.0
+          </>
+        )}
+      </pre>
     </section>
   );
 }

@@ -53,7 +53,7 @@ export function describeServices(labelSets: readonly Readonly<Record<string, str
       const valuesOf = (name: string): string[] => [...new Set(sets.flatMap((labels) => labels[name] ?? []))];
       const description = [
         ...new Set(sets.map((labels) => languageOf((name) => labels[name]))),
-        shortServiceName(serviceName) !== serviceName && "unnamed program",
+        shortServiceName(serviceName) !== serviceName && "executable",
         ...new Set(NAMESPACE_LABELS.flatMap(valuesOf)),
       ];
       return {

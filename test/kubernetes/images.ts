@@ -1,4 +1,4 @@
-import { cpSync, realpathSync } from "node:fs";
+import { cpSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { systemClock } from "@hearth/runtime";
@@ -28,11 +28,19 @@ export async function provideImages(): Promise<Images> {
   };
 }
 
+/**
+ * Returns a stand-in for the eBPF profiler's image. It is built from the same Go modules, and can
+ * also receive OTLP.
+ */
+export async function provideCollectorImage(): Promise<string> {
+  return process.env["COLLECTOR_IMAGE"] ?? (await buildPrepared("hearth-test-collector", compileCollector));
+}
+
 /** Returns the Helm values that select `image`, which must have the form `repository:tag`. */
-export function imageValues(image: string): Record<string, string> {
+export function imageValues(image: string, section = "pyroscope"): Record<string, string> {
   const [, repository, tag] = /^(.+):([^:/]+)$/u.exec(image) ?? [];
   if (!repository || !tag) throw new Error(`an image must be named repository:tag: got=${image}`);
-  return { "pyroscope.image.repository": repository, "pyroscope.image.tag": tag };
+  return { [`${section}.image.repository`]: repository, [`${section}.image.tag`]: tag };
 }
 
 async function build(name: string, folder: string): Promise<string> {
@@ -62,4 +70,11 @@ function copyTools(folder: string): void {
   cpSync(join(import.meta.dirname, "tools"), folder, { recursive: true });
   // `npm run tools` installs a link, which the option `dereference` mistakes for a folder.
   cpSync(realpathSync(s3Server), join(folder, "versitygw"));
+}
+
+async function compileCollector(folder: string): Promise<void> {
+  const sources = join(ROOT, "test", "clients", "programs", "otlp", "collector");
+  const build = ["go", "-C", sources, "build", "-buildvcs=false", "-o", join(folder, "collector")];
+  await runProgram("env", ["GOOS=linux", "CGO_ENABLED=0", ...build]);
+  writeFileSync(join(folder, "Dockerfile"), 'FROM scratch\nCOPY collector /\nENTRYPOINT ["/collector"]\n');
 }

@@ -20,7 +20,7 @@ interface PodObject {
 
 /**
  * A temporary namespace in the cluster that `KUBECONFIG` points to. The test changes nothing
- * outside this namespace, except for a temporary ClusterRole in the scenario `scraping`.
+ * outside this namespace, except for temporary ClusterRoles in `scraping` and `ebpf`.
  */
 export class Namespace {
   readonly name = `hearth-test-${systemClock.nowMs().toString(36)}`;
@@ -80,11 +80,14 @@ export class Namespace {
   }
 
   /**
-   * Lists the pods of the given component, or of all components if none is given. Terminating pods
-   * are reported as not ready.
+   * Lists the pods of the given component, or all that run Hearth if none is given. Terminating
+   * pods are reported as not ready.
    */
   async pods(component?: string): Promise<Pod[]> {
-    const selector = `app.kubernetes.io/component${component === undefined ? "" : `=${component}`}`;
+    const selector =
+      component === undefined
+        ? "app.kubernetes.io/component,app.kubernetes.io/component!=ebpf"
+        : `app.kubernetes.io/component=${component}`;
     return (await this.list<PodObject>("pods", selector)).map(({ metadata, status }) => ({
       name: metadata.name,
       uid: metadata.uid,

@@ -4,8 +4,8 @@
  *
  *   npm run suite -- kubernetes [--only SCENARIO]... [--keep]
  *
- * The scenarios are single-binary, microservices, authentication, corrections, mode-switch and
- * scraping. With `--keep`, a failed run leaves its namespace in place for inspection.
+ * The scenarios are single-binary, microservices, authentication, corrections, mode-switch,
+ * scraping and ebpf. With `--keep`, a failed run leaves its namespace in place for inspection.
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
@@ -18,6 +18,7 @@ import { testAuthentication } from "./authentication.ts";
 import { checkClients, checkOverrides } from "./clients.ts";
 import { testCorrections } from "./corrections.ts";
 import { deleteLeader, evictTwo, killProcess, restoreBackup } from "./disruptions.ts";
+import { testEbpf } from "./ebpf.ts";
 import { imageValues, provideImages, type Images } from "./images.ts";
 import { testModeSwitch } from "./mode-switch.ts";
 import { Namespace } from "./namespace.ts";
@@ -41,6 +42,7 @@ const SCENARIOS: Readonly<Record<string, (release: Release, images: Images) => P
   corrections: testCorrections,
   "mode-switch": testModeSwitch,
   scraping: testScraping,
+  ebpf: testEbpf,
 };
 
 const { values: options } = parseArgs({

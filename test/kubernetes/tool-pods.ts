@@ -12,7 +12,7 @@ export const S3_SECRET_KEY = "only-for-this-test";
 const S3_PORT = 7070;
 
 export interface Proxy extends Disposable {
-  /** The local URL that is port-forwarded to the proxy. */
+  /** The local URL that is port-forwarded to the pod. */
   readonly url: string;
 }
 
@@ -51,8 +51,12 @@ export async function startProxy(
   const env = { CONFIG: haproxyConfig({ bind: `:${PROXY_PORT}`, servers }) };
   const script = 'echo "$CONFIG" >/tmp/haproxy.cfg && exec haproxy -f /tmp/haproxy.cfg';
   await startTool(namespace, { name: "proxy", image, port: PROXY_PORT, script, env });
+  return forwardPort(namespace, "proxy", PROXY_PORT);
+}
 
-  const args = ["--namespace", namespace.name, "port-forward", "proxy", `:${PROXY_PORT}`];
+/** Forwards a free local port to the port of a pod. */
+export async function forwardPort(namespace: Namespace, pod: string, port: number): Promise<Proxy> {
+  const args = ["--namespace", namespace.name, "port-forward", pod, `:${port}`];
   const forwarder = spawn("kubectl", args, { stdio: ["ignore", "pipe", "inherit"] });
   const [output] = await Promise.race([once(forwarder.stdout, "data"), once(forwarder, "exit")]);
   const address = /127\.0\.0\.1:\d+/u.exec(String(output))?.[0];

@@ -1,4 +1,4 @@
-import type { SourcePreference } from "./sources/source-preference.ts";
+import type { SourcePreference } from "./source-preference.ts";
 
 /**
  * The response header that carries query warnings. For gRPC calls, the warnings are also sent in

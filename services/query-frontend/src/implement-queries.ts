@@ -15,7 +15,7 @@ import { onlyReads } from "@hearth/server";
 import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { unusedFields } from "./request/unused-fields.ts";
-import { SourcePreference } from "./sources/source-preference.ts";
+import { SourcePreference } from "./source-preference.ts";
 
 /** The function that answers a method. */
 export type Query<Method extends Pick<DescMethod, "input" | "output">, Frontend = QueryFrontend> = (

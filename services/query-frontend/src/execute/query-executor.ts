@@ -36,7 +36,8 @@ import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } fr
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { Matcher } from "../request/selectors.ts";
 import type { QueryRange } from "../request/time-range.ts";
-import { fetchOverlaps, type OverlapDeps } from "../sources/fetch-overlaps.ts";
+import { fetchOverlaps, type OverlapDeps } from "./fetch-overlaps.ts";
+import { hideOverlaps } from "./hide-overlaps.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
@@ -340,7 +341,7 @@ export class QueryExecutor {
           return responses.flatMap(({ reports }) => reports);
         },
       });
-      blocks = await this.#inTurns(sources.hide(blocks, tenant, overlaps), signal);
+      blocks = await this.#inTurns(hideOverlaps(blocks, { tenant, overlaps }, sources), signal);
     }
     return blocks;
   }

@@ -9,7 +9,7 @@ import type { FindingEntry, StoredFindings, TenantAcceptances } from "@hearth/te
 import { AnswerWarnings } from "../answer-warnings.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
-import { SourcePreference } from "../sources/source-preference.ts";
+import { SourcePreference } from "../source-preference.ts";
 import { runCheck } from "./run-check.ts";
 
 /** Calls with the same scope can use each other's results. */

@@ -8,7 +8,7 @@ import { writtenAnswer } from "@hearth/rpc";
 import { type Encoding, throwIfAborted } from "@hearth/runtime";
 
 import { fetchUsage } from "../queries/usage/usage-query.ts";
-import { SourcePreference } from "../sources/source-preference.ts";
+import { SourcePreference } from "../source-preference.ts";
 import { CheckSession } from "./check-session.ts";
 import { type ChangesRequest, planReview } from "./review-task.ts";
 import type { QueryCall } from "../query-frontend.ts";

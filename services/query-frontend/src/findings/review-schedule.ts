@@ -14,7 +14,7 @@ import { fetchSeries, type LabelScope } from "../queries/labels/label-queries.ts
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { type Matcher, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import type { QueryRange } from "../request/time-range.ts";
-import { fetchOverlaps } from "../sources/fetch-overlaps.ts";
+import { fetchOverlaps } from "../execute/fetch-overlaps.ts";
 
 export interface ReviewNote {
   readonly reviewedMs: number;

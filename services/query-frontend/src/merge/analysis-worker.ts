@@ -3,7 +3,7 @@ import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { largestFunctions, overviewOf } from "../queries/functions/answer/function-data.ts";
 import { decodeUsage } from "../queries/usage/answer/decode-usage.ts";
-import { findOverlaps } from "../sources/find-overlaps.ts";
+import { findOverlaps } from "../execute/find-overlaps.ts";
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
 import { finishCheck, hashVersions, review } from "../findings/answer/findings-answers.ts";

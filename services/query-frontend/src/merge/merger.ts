@@ -17,7 +17,7 @@ import type { PartialResults } from "../execute/partial-results.ts";
 import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { largestFunctions, Overview, overviewOf } from "../queries/functions/answer/function-data.ts";
-import type { Overlap } from "../sources/find-overlaps.ts";
+import type { Overlap } from "../execute/find-overlaps.ts";
 import { analysisParts, type AnalysisTask, functionParts } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { CheckTask, EncodedRecord, Review, ReviewTask } from "../findings/answer/findings-task.ts";

@@ -4,8 +4,7 @@ import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Report } from "@hearth/proto/hearth/query/v1";
 
 import type { QueryContext } from "../answer-warnings.ts";
-import { TIME_SERIES_SECTIONS } from "../execute/planned-blocks.ts";
-import type { Merger } from "../merge/merger.ts";
+import { TIME_SERIES_SECTIONS } from "./planned-blocks.ts";
 import { type Matcher, PROFILE_TYPE_LABEL } from "../request/selectors.ts";
 import type { QueryRange } from "../request/time-range.ts";
 import { type Overlap, OVERLAP_GROUPS } from "./find-overlaps.ts";
@@ -17,7 +16,12 @@ interface Selection {
 }
 
 export interface OverlapDeps {
-  readonly merger: Pick<Merger, "overlaps">;
+  readonly merger: {
+    overlaps(
+      reports: Record<keyof typeof OVERLAP_GROUPS, Uint8Array[]>,
+      call: QueryContext & Pick<Selection, "tenants">,
+    ): Promise<Overlap[]>;
+  };
   readonly read: (
     scope: Selection & { readonly sections: readonly SectionKind[] },
     query: { case: "usage"; value: { startMs: number; stepMs: number; stepCount: 1; groupBy: string[] } },

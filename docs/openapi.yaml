@@ -6019,6 +6019,10 @@ components:
           description: Costs are set only if the operator has set a price for the unit.
         currency:
           type: string
+        omitsEbpf:
+          type: boolean
+          description: True if eBPF profiles were left out because an SDK or the scraper recorded the same
+            program.
     hearth.v1.ListUnsymbolizedBinariesRequest:
       type: object
       properties:

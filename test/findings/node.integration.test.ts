@@ -147,6 +147,10 @@ describe("the programs of a node", () => {
 
     it("count once, and say so", async () => {
       expect(await coresOf(tenant)).toEqual({ cores: 1, omitsEbpf: true });
+      expect(await call(tenant, "ListTopFunctions", RANGE)).toMatchObject({
+        totalAmount: expect.closeTo(1),
+        omitsEbpf: true,
+      });
       expect(await changes(tenant)).toMatchObject({
         services: [{ serviceName: service, level: 1e9 }],
         replacedEbpf: [{ serviceName: "web", preferredService: service }],

@@ -6,6 +6,7 @@ import {
   typeNoun,
   typeParam,
 } from "@hearth/wording/profile-types";
+import { OMITTED_EBPF } from "@hearth/wording/sources";
 import type { VNode } from "preact";
 
 import { setParams, useAddress } from "../address/router.ts";
@@ -109,7 +110,7 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
     <>
       <p class="amounts-note quiet">
         Amounts are summed over all instances, and averaged over the whole time range, including times without
-        profiles.{" "}
+        profiles. {top.omitsEbpf && `${OMITTED_EBPF} `}
         {priceFlag && (
           <>
             To see what each function costs per month, set <code>{priceFlag}</code> on the server.

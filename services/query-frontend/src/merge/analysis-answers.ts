@@ -72,7 +72,10 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
       );
       return [
         method.listTopFunctions.output,
-        reportTopFunctions(byType, decodeUsage(task.usage).groups, task.options),
+        {
+          ...reportTopFunctions(byType, decodeUsage(task.usage).groups, task.options),
+          omitsEbpf: task.omitsEbpf,
+        },
       ];
     }
     case "label-totals": {

@@ -31,6 +31,7 @@ export type AnalysisTask =
       readonly byType: ReadonlyMap<string, FunctionData>;
       readonly usage: UsageParts;
       readonly prefixes: readonly string[];
+      readonly omitsEbpf: boolean;
       readonly options: TopFunctionsOptions;
     }
   | {

@@ -73,6 +73,7 @@ export async function fetchTopFunctionsTask(
     byType,
     usage,
     prefixes,
+    omitsEbpf: Boolean(call.sources?.replaced.size),
     options: { ...listed, profileTypeId, rangeMs, prices },
   };
 }

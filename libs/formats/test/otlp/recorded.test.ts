@@ -146,8 +146,8 @@ it("an export of the eBPF profiler has one series per process, type and thread n
     `events:events:count:: ${shop} [0x1234;handle=3]`,
     `off_cpu:off_cpu:nanoseconds:: ${shop} [0x1234;handle;schedule=3000]`,
     `${CPU} ${shop} [0x1234;handle;schedule=150000000]`,
-    `${CPU} {route=/pay service_name=pay thread.name=pay} [0x1234=150000000@0102030405060708]`,
     `${CPU} {process.executable.name=sshd process.executable.path=/bin/sshd service_name=unknown_service:sshd thread.name=sshd} [0x1234=150000000]`,
+    `${CPU} {route=/pay service_name=pay thread.name=pay} [0x1234=150000000@0102030405060708]`,
     `${CPU} {service_name=unknown_service thread.name=kswapd0} [schedule=150000000]`,
   ]);
 });

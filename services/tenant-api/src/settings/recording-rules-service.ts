@@ -1,8 +1,8 @@
 import type { ServiceImpl } from "@connectrpc/connect";
-import { FailedPreconditionError, NotFoundError } from "@hearth/errors";
-import { briefQuote } from "@hearth/labels";
+import { FailedPreconditionError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
+import { briefQuote, withoutDots } from "@hearth/labels";
 import type { RecordingRulesService } from "@hearth/proto/settings/v1";
-import { singleTenant } from "@hearth/rpc";
+import { acceptsOption, singleTenant } from "@hearth/rpc";
 import type { Random } from "@hearth/runtime";
 import {
   parseRule,
@@ -38,6 +38,7 @@ export function recordingRulesService(deps: RecordingRulesDeps): ServiceImpl<typ
     async upsertRecordingRule(request, context) {
       const tenant = singleTenant(context);
       const rule = parseRule({ ...request, id: request.id || randomId(deps.random) });
+      if (!acceptsOption(context.requestHeader, "allow-utf8-labelnames")) refuseDots(rule);
       refuseStatic(tenant, rule.id);
       const maxRules = deps.maxRulesOf(tenant);
       const rules = await store.update(tenant, (old) => withRule(old, rule, maxRules), context.signal);
@@ -63,4 +64,14 @@ function randomId(random: Random): string {
     random.fill(new Uint8Array(ID_LENGTH)),
     (byte) => ID_LETTERS[byte % ID_LETTERS.length],
   ).join("");
+}
+
+/** Pyroscope refuses dots in these names, and a client that hasn't opted in may rely on that. */
+function refuseDots({ groupBy, externalLabels }: RecordingRule): void {
+  const name = [...groupBy, ...externalLabels.map((label) => label.name)].find((each) => each.includes("."));
+  if (name === undefined) return;
+  throw new InvalidArgumentError(
+    `label name ${briefQuote(name)} has a dot; write ${briefQuote(withoutDots(name))}, which also finds that label, ` +
+      "or add allow-utf8-labelnames=true to the header Accept",
+  );
 }

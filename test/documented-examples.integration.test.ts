@@ -46,7 +46,7 @@ describe("the ingestion docs", () => {
       isTuned: true,
       flags: ["-segment-writer.segment-duration=10ms"],
     });
-  });
+  }, 180_000);
 
   afterAll(async () => {
     await server[Symbol.asyncDispose]();

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { freePorts } from "@hearth/testing";
+import { buildPprof, freePorts } from "@hearth/testing";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { ServerProcess } from "../support/server-process.ts";
@@ -56,11 +56,21 @@ describe("a server", () => {
         ROUTES_FOLDER: folder.path,
       },
     });
-    const upload = await send(operationOf("POST /ingest"), {
-      headers: TENANT,
-      body: "main;work 7\nmain 2\n",
-    });
-    if (!upload.ok) throw new Error(`the upload failed: ${await upload.text()}`);
+    const uploads = [
+      await send(operationOf("POST /ingest"), { headers: TENANT, body: "main;work 7\nmain 2\n" }),
+      // The route for PGO refuses profiles without start lines.
+      await fetch(`${server.url}/ingest?name=checkout&format=pprof`, {
+        method: "POST",
+        headers: TENANT,
+        body: buildPprof({
+          sampleTypes: [["cpu", "nanoseconds"]],
+          periodType: ["cpu", "nanoseconds"],
+          samples: [{ stack: [{ name: "work", startLine: 3 }, "main"], values: [7] }],
+        }),
+      }),
+    ];
+    for (const upload of uploads)
+      if (!upload.ok) throw new Error(`the upload failed: ${await upload.text()}`);
   }, 180_000);
 
   afterAll(async () => {

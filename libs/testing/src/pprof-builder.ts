@@ -37,7 +37,13 @@ export interface SampleSketch {
  */
 export type FrameSketch =
   | string
-  | { readonly name: string; readonly file?: string; readonly line?: number; readonly address?: number };
+  | {
+      readonly name: string;
+      readonly file?: string;
+      readonly line?: number;
+      readonly startLine?: number;
+      readonly address?: number;
+    };
 
 /** Encodes a profile (`google.v1.Profile`). Symbols are numbered in order of first use. */
 export function buildPprof(sketch: PprofSketch): Uint8Array {
@@ -119,10 +125,15 @@ class PprofBuilder {
     );
   }
 
-  #writeFunction(id: number, { name, file = "" }: Exclude<FrameSketch, string>): void {
+  #writeFunction(id: number, { name, file = "", startLine = 0 }: Exclude<FrameSketch, string>): void {
     const nameIndex = this.#string(name);
     this.#out.message(5, (message) =>
-      message.number(1, id).nonZero(2, nameIndex).nonZero(3, nameIndex).nonZero(4, this.#string(file)),
+      message
+        .number(1, id)
+        .nonZero(2, nameIndex)
+        .nonZero(3, nameIndex)
+        .nonZero(4, this.#string(file))
+        .nonZero(5, startLine),
     );
   }
 

@@ -12,7 +12,7 @@ import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from 
 import type { ApiClient } from "@hearth/reports";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
-import { CLIENT_ACCEPT } from "@hearth/wording/sources";
+import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
 import { UsageError } from "../command.ts";
 import { accessAdvice, hasInvalidSelector, readRefusal, RefusedError } from "./refusal.ts";
 

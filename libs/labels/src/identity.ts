@@ -72,11 +72,9 @@ export const EBPF = { name: "profiler", value: "ebpf" } as const;
 export const PROGRAM_LABELS: readonly string[] = [...NAMESPACE_LABELS, ...CONTAINER_LABELS, EBPF.name];
 
 /** Service meshes and operators inject containers with these names. */
-const SIDECARS: ReadonlySet<string> = new Set(
-  `istio-proxy istio-init istio-validation linkerd-proxy linkerd-init envoy envoy-sidecar kuma-sidecar
-  consul-dataplane daprd queue-proxy cloud-sql-proxy cloudsql-proxy vault-agent vault-agent-init
-  oauth2-proxy kube-rbac-proxy config-reloader otc-container jaeger-agent fluent-bit`.split(/\s+/u),
-);
+const SIDECARS = `istio-proxy istio-init istio-validation linkerd-proxy linkerd-init envoy envoy-sidecar
+  kuma-sidecar consul-dataplane daprd queue-proxy cloud-sql-proxy cloudsql-proxy vault-agent
+  vault-agent-init oauth2-proxy kube-rbac-proxy config-reloader otc-container jaeger-agent fluent-bit`;
 const SHORT_DIGEST_LENGTH = 12;
 
 /** Returns the value of the first of `names` that is set, or an empty string. */
@@ -102,7 +100,7 @@ export interface PodContainer {
 export function isSidecar({ name, workload, mainContainer }: PodContainer): boolean {
   if (mainContainer) return name !== mainContainer;
   // In a workload such as `envoy-gateway`, the proxy is the application.
-  return SIDECARS.has(name) && !workload.includes(name);
+  return SIDECARS.split(/\s+/u).includes(name) && !workload.includes(name);
 }
 
 export interface ContainerRelease {

@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { Server, type ApiClient, type Site } from "@hearth/reports";
 import { createMcpServer } from "@hearth/reports/mcp";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
-import { CLIENT_ACCEPT } from "@hearth/wording/sources";
+import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
 import { createMcpHandler } from "@modelcontextprotocol/server";
 
 export interface AnswerDeps extends Pick<SmallServiceDeps, "publicApi" | "clock" | "logger"> {

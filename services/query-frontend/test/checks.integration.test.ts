@@ -126,10 +126,10 @@ describe("a check that read incomplete data", () => {
     const test = setUp(1);
     const fault = { lasts: true };
     const { executor } = test.frontend;
-    const plan = executor.plan.bind(executor);
-    jest.spyOn(executor, "plan").mockImplementation((scope, call) => {
+    const withPlans = executor.withPlans.bind(executor);
+    jest.spyOn(executor, "withPlans").mockImplementation((scopes, call, work) => {
       if (fault.lasts) call.warnings.add("a block is unreadable");
-      return plan(scope, call);
+      return withPlans(scopes, call, work);
     });
     test.check.mockImplementation(async (task) => {
       const record = finishCheck(task);

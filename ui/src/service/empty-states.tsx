@@ -3,11 +3,9 @@ import type { VNode } from "preact";
 
 import { linkWith, setParams, useAddress } from "../address/router.ts";
 import { FilterError } from "../controls/on-demand-filter-menu.ts";
-import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState } from "../controls/pane.tsx";
+import { SilentService } from "./silent-service.tsx";
 import type { ServiceProps, Totals } from "./use-service.ts";
-
-const SilentService = onDemand(async () => (await import("./silent-service.tsx")).SilentService);
 
 export function InvalidFilters(): VNode {
   return (

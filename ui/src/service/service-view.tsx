@@ -3,6 +3,7 @@ import { formatFilters } from "@hearth/wording/filters";
 import { shortServiceName } from "@hearth/wording/names";
 import { CPU_TYPE_ID, profileType, typeParam } from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
+import { useLayoutEffect } from "preact/hooks";
 
 import { linkTo, setParams, useAddress } from "../address/router.ts";
 import { FilterChips } from "../controls/filter-chips.tsx";
@@ -22,21 +23,24 @@ import { findId, labelFilters, SPAN_LABELS } from "../selection/sample-ids.ts";
 import { describeSelection } from "../selection/selection.ts";
 import { stackFilterParams } from "../selection/stack-filters.ts";
 import { useTypeFallback } from "../address/use-type-fallback.ts";
-import { ChangeNotice } from "./change-notice.tsx";
 import { ChartPane } from "./chart-pane.tsx";
-import { InvalidFilters, NoProfiles } from "./empty-states.tsx";
 import { LabelList } from "./label-list.tsx";
 import { versionsOf } from "./labels.ts";
 import { RejectedProfiles } from "./rejected-profiles.tsx";
 import { useService, type ServiceProps } from "./use-service.ts";
 import "./service.css";
 
+const ChangeNotice = onDemand(async () => (await import("./change-notice.tsx")).ChangeNotice);
+const InvalidFilters = onDemand(async () => (await import("./empty-states.tsx")).InvalidFilters);
+const NoProfiles = onDemand(async () => (await import("./empty-states.tsx")).NoProfiles);
 const MissingSymbols = onDemand(async () => (await import("./missing-symbols.tsx")).MissingSymbols);
 const SourceNote = onDemand(async () => (await import("./source-note.tsx")).SourceNote);
 const ReleaseList = onDemand(async () => (await import("./release-list.tsx")).ReleaseList);
 
 export function ServiceView(): VNode {
   const service = useService();
+  // The notices are loaded beside the totals, so that their placeholder never shifts the graph.
+  useLayoutEffect(ChangeNotice.preload, []);
   const { data: totals, isLoading } = service.rangeTotals;
   // A filter that matches only other kinds of profiles must not switch the view away from CPU time.
   const wanted = useAddress().get("type", service.filters.length > 0 ? CPU_TYPE_ID : "");
@@ -120,7 +124,7 @@ function Content({ service }: ServiceProps): VNode {
     <div class="service">
       <div class="fill">
         <ChartPane service={service} />
-        <ChangeNotice service={service} />
+        {rangeTotals.data && <ChangeNotice service={service} />}
         <ProfilePanel
           source={serverSource(selection)}
           format={type.formatTotal}

@@ -2,21 +2,40 @@ import { shortServiceName } from "@hearth/wording/names";
 import { plural } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
-import { onDemand } from "../controls/on-demand.tsx";
+import type { LoadedOverview } from "./fetch-overview.ts";
+import { NamingAdvice } from "./naming-advice.tsx";
 import type { ServiceInfo, ServiceRow } from "./overview.ts";
+import { ReplacedEbpf } from "./replaced-ebpf.tsx";
 import { serviceLink } from "./service-link.ts";
 
-const NamingAdvice = onDemand(async () => (await import("./naming-advice.tsx")).NamingAdvice);
+interface NotesProps {
+  readonly overview: LoadedOverview;
+  /** The rows on screen, and the matching services that have none. */
+  readonly rows: readonly ServiceRow[];
+  readonly others: readonly ServiceInfo[];
+}
 
-interface NoteProps {
-  readonly services: readonly ServiceInfo[];
+/** Says what the table lacks, and what would make it more useful. */
+export function ServiceNotes({ overview: { type, replacedEbpf }, rows, others }: NotesProps): VNode {
+  const unnamed = [...rows, ...others].find(({ serviceName }) => serviceName.startsWith("unknown_service"));
+  return (
+    <>
+      <OtherServices services={others} typeName={type.name} />
+      {replacedEbpf.length > 0 && <ReplacedEbpf replaced={replacedEbpf} />}
+      <UnversionedServices rows={rows} />
+      {unnamed && <NamingAdvice name={unnamed.serviceName} />}
+    </>
+  );
 }
 
 /** Names the services that are missing from the table because they lack its profile type. */
-export function OtherServices({
+function OtherServices({
   services,
   typeName,
-}: NoteProps & { readonly typeName: string }): VNode | null {
+}: {
+  readonly services: readonly ServiceInfo[];
+  readonly typeName: string;
+}): VNode | null {
   if (services.length === 0) return null;
   return (
     <p class="services-note">
@@ -35,7 +54,7 @@ export function OtherServices({
 }
 
 /** Points to the hint on a service's page, which shows the setting for its language. */
-export function UnversionedServices({ rows }: { readonly rows: readonly ServiceRow[] }): VNode | null {
+function UnversionedServices({ rows }: { readonly rows: readonly ServiceRow[] }): VNode | null {
   const [first, ...rest] = rows.filter(({ versionLabel, level }) => versionLabel === "" && level > 0);
   if (!first) return null;
   return (
@@ -49,9 +68,4 @@ export function UnversionedServices({ rows }: { readonly rows: readonly ServiceR
       .
     </p>
   );
-}
-
-export function UnnamedServiceHint({ services }: NoteProps): VNode | null {
-  const unnamed = services.find(({ serviceName }) => serviceName.startsWith("unknown_service"));
-  return unnamed ? <NamingAdvice name={unnamed.serviceName} /> : null;
 }

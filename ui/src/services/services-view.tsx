@@ -22,7 +22,6 @@ import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.t
 import { fetchOverview, type LoadedOverview } from "./fetch-overview.ts";
 import { matchesSearch, sortRows, withFindings } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
-import { OtherServices, UnnamedServiceHint, UnversionedServices } from "./service-notes.tsx";
 import { ServiceTable } from "./service-table.tsx";
 import { ServicesExport } from "./services-export.tsx";
 import { ShareBar } from "./share-bar.tsx";
@@ -37,7 +36,7 @@ const REFRESHES_PER_RANGE = 90;
 const MIN_REFRESH_MS = 10_000;
 
 const FirstProfile = onDemand(async () => (await import("../onboarding/first-profile.tsx")).FirstProfile);
-const ReplacedEbpf = onDemand(async () => (await import("./replaced-ebpf.tsx")).ReplacedEbpf);
+const ServiceNotes = onDemand(async () => (await import("./service-notes.tsx")).ServiceNotes);
 
 export function ServicesView(): VNode {
   return useProfileStats()?.hasProfiles === false ? <FirstProfile /> : <ServiceList />;
@@ -118,10 +117,7 @@ function Services({ overview, findings, status }: ServicesProps): VNode {
           <RangeSuggestions />
         </EmptyState>
       )}
-      <OtherServices services={others} typeName={type.name} />
-      {overview.replacedEbpf.length > 0 && <ReplacedEbpf replaced={overview.replacedEbpf} />}
-      <UnversionedServices rows={rows} />
-      <UnnamedServiceHint services={matches} />
+      <ServiceNotes overview={overview} rows={rows} others={others} />
     </>
   );
 }

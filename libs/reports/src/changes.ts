@@ -183,9 +183,10 @@ function causeTable({ causes }: Finding): Block {
 }
 
 /** If both sides ran together, their load only reflects how many instances each had. */
-function loadNote({ totalChange }: TypedEvent, { loadChange, isSideBySide }: Finding): Block {
+function loadNote({ totalChange, finding }: TypedEvent, { loadChange, isSideBySide }: Finding): Block {
+  const owner = finding?.program ? "That program" : "The service";
   const rest = isSideBySide
     ? ". The versions ran side by side"
     : `, and its load by ${formatEstimate(loadChange)}`;
-  return paragraph(`The service’s total changed by ${formatEstimate(totalChange)}${rest}.`, "quiet");
+  return paragraph(`${owner}’s total changed by ${formatEstimate(totalChange)}${rest}.`, "quiet");
 }

@@ -1,4 +1,4 @@
-/** What is stored for each kind of answer: recordings, levels, deltas and compressed bodies. */
+/** These tests check what we store for recordings, levels, deltas and compressed bodies. */
 import {
   brotliCompressSync,
   deflateRawSync,

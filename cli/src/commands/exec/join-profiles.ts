@@ -9,7 +9,7 @@ interface JoinedNode extends Pick<CpuNode, "id" | "callFrame"> {
 interface Wait {
   readonly name: string;
   readonly file: string;
-  /** What the process may use meanwhile that is not the program's work. */
+  /** The process may use this many cores meanwhile, which don't count as the program's work. */
   readonly cores: number;
 }
 

@@ -13,7 +13,7 @@ export interface ScrapeTask extends Download {
   readonly maxSizeBytes: number;
   /** The start of the slot, in whole Unix milliseconds. It becomes the time of the profile. */
   readonly timeMs: number;
-  /** What the values mean. See `Answer`. */
+  /** Tells how the values must be read; see `Answer`. */
   readonly answer: Recording | "totals" | "deltas";
   readonly previous: TimedBaseline | undefined;
 }

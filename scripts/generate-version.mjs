@@ -10,8 +10,8 @@ const COPIES = {
   Dockerfile: /(?<=^ARG VERSION=).+/gmu,
   "deploy/helm/hearth/Chart.yaml": /(?<=^(?:version|appVersion): ).+/gmu,
   "deploy/README.md": /(?<=hearth:)\d\S+/gu,
-  "docs/install.md": /(?<=hearth:)\d\S+|(?<=hearth-(?:chart-)?)\d\S+(?=\.tgz)/gu,
-  "docs/operate.md": /(?<=hearth:|tag: )\d+\.\d+\.\S+/gu,
+  "docs/getting-started/install.md": /(?<=hearth:)\d\S+|(?<=hearth-(?:chart-)?)\d\S+(?=\.tgz)/gu,
+  "docs/operations/kubernetes.md": /(?<=hearth:|tag: )\d+\.\d+\.\S+/gu,
 };
 
 const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));

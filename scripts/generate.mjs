@@ -12,7 +12,7 @@ const GENERATORS = {
     isRoutine: true,
   },
   settings: {
-    about: "Generates deploy/settings.md from the schemas of the settings.",
+    about: "Generates docs/reference/settings.md from the schemas of the settings.",
     files: ["scripts/generate-settings.mjs"],
     isRoutine: true,
   },
@@ -22,7 +22,7 @@ const GENERATORS = {
     isRoutine: true,
   },
   openapi: {
-    about: "Generates docs/openapi.yaml from proto/ and scripts/openapi/.",
+    about: "Generates docs/reference/openapi.yaml from proto/ and scripts/openapi/.",
     files: ["scripts/openapi/generate.ts"],
     isRoutine: true,
   },
@@ -37,7 +37,7 @@ const GENERATORS = {
     files: ["scripts/generate-chart.mjs", "test/chart/update.ts"],
   },
   roles: {
-    about: "Generates docs/roles.md from the routes of a running server.",
+    about: "Generates docs/reference/roles.md from the routes of a running server.",
     files: ["test/access/roles-page.ts"],
   },
   font: { about: "Generates the UI's font.", files: ["scripts/generate-font.mjs"] },

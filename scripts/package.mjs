@@ -4,7 +4,7 @@
  *
  *   npm run package -- [--out FOLDER]
  *
- * The default folder is release/. docs/releasing.md describes a release.
+ * The default folder is release/. docs/internals/releasing.md describes a release.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -26,8 +26,7 @@ const COPIED = [
   "README.md",
   "SECURITY.md",
   "ui/LICENSE.*",
-  "docs/*.md",
-  "deploy/settings.md",
+  "docs/**/*.md",
 ];
 
 const { values } = parseArgs({ options: { out: { type: "string", default: join(ROOT, "release") } } });

@@ -146,7 +146,7 @@ describe("a real Alertmanager", () => {
   );
 
   it("accepts the example in the docs", async () => {
-    const page = readFileSync(join(import.meta.dirname, "..", "docs", "regression-alerts.md"), "utf8");
+    const page = readFileSync(join(import.meta.dirname, "..", "docs", "guides", "finding-alerts.md"), "utf8");
     const path = join(folder.path, "example.yaml");
     writeFileSync(path, /```yaml\n(.*?)```/su.exec(page)?.[1] ?? "");
     expect(await runProgram("amtool", ["check-config", path])).toContain("2 receivers");

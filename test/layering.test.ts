@@ -26,25 +26,25 @@ describe("the repository", () => {
 
 describe("the documentation", () => {
   const read = (path: string): string => readFileSync(join(root, path), "utf8");
-  const architecture = read("docs/architecture.md");
+  const architecture = read("docs/internals/architecture.md");
 
   it.each(["base", "data", "process", "shared"] as const)("lists the libraries of the layer %s", (layer) => {
     const row = architecture.split("\n").find((line) => line.startsWith(`| ${layer} `));
     expect(row?.match(/(?<=`)[\w-]+(?=`)/gu)).toEqual(LAYERS[layer]);
   });
 
-  it("names every service in docs/architecture.md", () => {
+  it("names every service in docs/internals/architecture.md", () => {
     const services = packages.filter(({ kind }) => kind === "service").map(({ folder }) => folder);
     expect(services.filter((folder) => !architecture.includes(`\`${folder}\``))).toEqual([]);
   });
 
-  it("names the entry file of every worker thread in docs/threads.md", () => {
+  it("names the entry file of every worker thread in docs/internals/threads.md", () => {
     const entries = packages
       .filter(({ kind }) => kind !== "lib")
       .flatMap(({ files }) => files)
       .filter(({ path, isTest }) => !isTest && /\b(?:workerTask|serveCalls)\(/u.test(read(path)))
       .map(({ path }) => path);
-    const listed = read("docs/threads.md").match(/(?<=`)services\/\S+\.ts(?=`)/gu);
+    const listed = read("docs/internals/threads.md").match(/(?<=`)services\/\S+\.ts(?=`)/gu);
     expect(listed?.sort()).toEqual(entries.sort());
   });
 });

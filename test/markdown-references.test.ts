@@ -3,15 +3,29 @@ import { join } from "node:path";
 
 import { expect, it } from "@jest/globals";
 
-import { brokenReferences } from "./support/markdown-references.ts";
+import { brokenReferences, missingPages } from "./support/markdown-references.ts";
 import { REPOSITORY_ROOT, repositoryFiles } from "./support/repository-files.ts";
 
+const SOURCE = /\.(?:tsx?|mjs|proto|ya?ml|json|tpl|txt|sh|alloy)$/u;
+const read = (path: string) => readFileSync(join(REPOSITORY_ROOT, path), "utf8");
+const files = repositoryFiles();
+const ours = new Map(files.map((path) => [path, path.endsWith(".md") ? read(path) : undefined]));
+
 it("the links, anchors and paths in our Markdown files exist", () => {
-  const files = repositoryFiles().map(
-    (path) =>
-      [path, path.endsWith(".md") ? readFileSync(join(REPOSITORY_ROOT, path), "utf8") : undefined] as const,
-  );
-  expect(brokenReferences(new Map(files))).toEqual([]);
+  expect(brokenReferences(ours)).toEqual([]);
+});
+
+it("the pages that errors, alerts, the UI and comments refer to exist", () => {
+  const sources = files.filter((path) => SOURCE.test(path) && !path.startsWith("test/"));
+  const missing = sources.flatMap((path) => missingPages(read(path), ours).map((page) => `${path}: ${page}`));
+  expect(missing).toEqual([]);
+});
+
+it.each([
+  { source: "see docs/a.md and docs/a.md#size.", missing: [] },
+  { source: "(docs/b/a.md) docs/a.md#gone", missing: ["docs/b/a.md", "docs/a.md#gone"] },
+])("finds $missing missing in $source", ({ source, missing }) => {
+  expect(missingPages(source, new Map([["docs/a.md", "# Size"]]))).toEqual(missing);
 });
 
 it.each([

@@ -27,7 +27,7 @@ const PUBLIC_SUBPATHS = new Set([
 
 /**
  * Any upgrade may move or change these paths. Each is imported by one file, and the test next to
- * that file says what we expect of it. docs/decisions/libraries.md gives the reasons.
+ * that file says what we expect of it. docs/internals/decisions/libraries.md gives the reasons.
  */
 const PRIVATE_IMPORTS = [
   "libs/block/src/codec/parquet-page-header.ts imports hyparquet/src/column.js",

@@ -8,7 +8,7 @@ import { runHearth } from "./rebuild/rebuild-command.ts";
 const read = (path: string): string => readFileSync(join(import.meta.dirname, "..", path), "utf8");
 const { version } = JSON.parse(read("package.json")) as { version: string };
 
-describe("the version in package.json (see docs/releasing.md)", () => {
+describe("the version in package.json (see docs/internals/releasing.md)", () => {
   it.each([
     { path: "package-lock.json", pattern: /"name": "hearth",\s+"version": "(.+)"/gu },
     { path: "Dockerfile", pattern: /^ARG VERSION=(.+)/gmu },

@@ -1,6 +1,6 @@
 /**
  * Runs a simulated load through the production code for placement, flushing, compaction planning,
- * indexing and query planning. docs/scale.md explains the model.
+ * indexing and query planning. docs/internals/scale.md explains the model.
  *
  *   npm run bench -- scale [--writers 1000] [--segment-mib 64]
  */

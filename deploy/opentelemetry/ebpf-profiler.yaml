@@ -1,4 +1,4 @@
-# Profiles every program on a Linux host; see docs/ebpf.md. Run it as root:
+# Profiles every program on a Linux host; see docs/guides/ebpf.md. Run it as root:
 #
 #   HEARTH_URL=http://hearth:4040 HOSTNAME=$(hostname) otelcol-ebpf-profiler \
 #     --config ebpf-profiler.yaml --feature-gates=+service.profilesSupport

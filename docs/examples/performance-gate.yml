@@ -1,4 +1,4 @@
-# A GitHub workflow that fails a pull request if a Go benchmark gets slower. See docs/cli-check.md.
+# A GitHub workflow that fails a pull request if a Go benchmark gets slower. See docs/guides/performance-gate.md.
 name: Performance
 on: pull_request
 permissions:

@@ -11,7 +11,7 @@ export interface Dashboard {
 }
 
 export interface Panel {
-  /** The runbooks in docs/alerts.md refer to panels by their titles. */
+  /** The runbooks in docs/operations/runbooks.md refer to panels by their titles. */
   readonly title: string;
   /** The description has three parts: what is shown, what is normal, and what to do otherwise. */
   readonly shows: string;

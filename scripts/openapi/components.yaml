@@ -28,7 +28,7 @@ responses:
         schema: { $ref: "#/components/schemas/Error" }
   Forbidden:
     description: >-
-      The caller lacks the role that docs/roles.md lists, in this tenant or at all. Changes from a
+      The caller lacks the role that docs/reference/roles.md lists, in this tenant or at all. Changes from a
       page of another site are refused too.
     content: *refusal
   Error:

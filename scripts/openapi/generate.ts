@@ -1,6 +1,6 @@
 /**
- * Generates docs/openapi.yaml from the public RPC services of proto/ and the two YAML files in this
- * folder. With `--check`, it writes nothing and fails if the file is stale.
+ * Generates docs/reference/openapi.yaml from the public RPC services of proto/ and the two YAML
+ * files in this folder. With `--check`, it writes nothing and fails if the file is stale.
  *
  * The maintained generators for Connect are Go programs, which npm cannot install.
  */
@@ -23,7 +23,7 @@ interface PlainRoutes {
 }
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const TARGET = join(ROOT, "docs", "openapi.yaml");
+const TARGET = join(ROOT, "docs", "reference", "openapi.yaml");
 const HEADING = "# Generated from proto/ and scripts/openapi/ by `npm run generate`. Do not edit.\n";
 
 const wanted =
@@ -31,7 +31,7 @@ const wanted =
 if (!process.argv.includes("--check")) {
   writeFileSync(TARGET, wanted);
 } else if (readFileSync(TARGET, "utf8") !== wanted) {
-  process.stderr.write("docs/openapi.yaml is stale: run npm run generate\n");
+  process.stderr.write("docs/reference/openapi.yaml is stale: run npm run generate\n");
   process.exitCode = 1;
 }
 

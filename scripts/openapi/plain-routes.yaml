@@ -1,4 +1,4 @@
-# The hand-written part of docs/openapi.yaml, which describes the routes that are not RPCs. A schema
+# The hand-written part of docs/reference/openapi.yaml, which describes the routes that are not RPCs. A schema
 # may refer to components.yaml, or to any message of proto/ by its full name. A path in this file
 # replaces the generated description of an RPC. test/openapi compares the result with a real server.
 openapi: 3.1.0
@@ -21,7 +21,7 @@ info:
     If the answer to a query may be incomplete, or a part of the query was ignored, the response
     header `X-Hearth-Warning` says so.
 
-    With `-auth.file`, a request needs a token with the role that docs/roles.md lists. Otherwise, it
+    With `-auth.file`, a request needs a token with the role that docs/reference/roles.md lists. Otherwise, it
     gets the status 401 or 403.
 servers:
   - url: http://localhost:4040
@@ -32,7 +32,7 @@ tags:
   - { name: Queries, description: Queries for scripts and older clients. }
   - { name: Probes, description: Checks for load balancers and Kubernetes. }
   - name: Assistants
-    description: The tools for coding assistants. See docs/mcp.md.
+    description: The tools for coding assistants. See docs/guides/mcp.md.
   - name: Sign-in
     description: Sessions for browsers, on every port. Without `-auth.file`, these routes answer 404.
   - name: Operators
@@ -46,7 +46,7 @@ paths:
       operationId: ingest
       tags: [Ingestion]
       summary: Upload a profile
-      description: The file may be gzipped. docs/ingest.md describes the formats.
+      description: The file may be gzipped. docs/reference/ingest-api.md describes the formats.
       parameters:
         - $ref: "#/components/parameters/Tenant"
         - name: name

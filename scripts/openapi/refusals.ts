@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 export type Paths = Readonly<Record<string, Readonly<Record<string, { readonly responses: object }>>>>;
 
-const ROLES_PAGE = join(import.meta.dirname, "..", "..", "docs", "roles.md");
+const ROLES_PAGE = join(import.meta.dirname, "..", "..", "docs", "reference", "roles.md");
 
 const REFUSALS = {
   401: { $ref: "#/components/responses/Unauthenticated" },

@@ -1,4 +1,4 @@
-/** Renders docs/roles.md. Run as a program, it updates that page. */
+/** Renders docs/reference/roles.md. Run as a program, it updates that page. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -7,12 +7,12 @@ import { ROLES } from "@hearth/tenancy";
 
 import { declaredRoutes, startGuardedServer } from "./guarded-server.ts";
 
-export const ROLES_PAGE = join(import.meta.dirname, "..", "..", "docs", "roles.md");
+export const ROLES_PAGE = join(import.meta.dirname, "..", "..", "docs", "reference", "roles.md");
 
 const INTRODUCTION = `# The role of every route
 
 With \`-auth.file\`, a request needs the role that is listed here, on the client port and on the admin
-port. [operate-access.md](operate-access.md#roles) explains the roles. \`/ready?verbose\` needs
+port. [Access](../operations/access.md#roles) explains the roles. \`/ready?verbose\` needs
 \`monitor\`. A running server lists its own routes at \`/api/v1/status/routes\`.
 
 \`npm run generate -- roles\` writes this page from the declarations that the server enforces.

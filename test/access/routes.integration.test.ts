@@ -87,7 +87,7 @@ function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<
 }
 
 describe("the declarations", () => {
-  it("are those in docs/roles.md; run `npm run generate -- roles`", () => {
+  it("are those in docs/reference/roles.md; run `npm run generate -- roles`", () => {
     expect(readFileSync(ROLES_PAGE, "utf8")).toBe(rolesPage(routes.client));
   });
 
@@ -108,7 +108,7 @@ describe("the declarations", () => {
 });
 
 it(
-  "docs/openapi.yaml describes every refusal, and each route that needs a role has both",
+  "docs/reference/openapi.yaml describes every refusal, and each route that needs a role has both",
   async () => {
     const open = new Set(
       routes.client

@@ -302,7 +302,7 @@ it("renders the values on the migration page, and the server accepts their setti
     const path = join(folder.path, "values.yaml");
     writeFileSync(
       path,
-      /^```yaml\n(.*?)^```/msu.exec(readFileSync(join(DEPLOY, "../docs/migrate.md"), "utf8"))![1]!,
+      /^```yaml\n(.*?)^```/msu.exec(readFileSync(join(DEPLOY, "../docs/guides/migrate.md"), "utf8"))![1]!,
     );
     expect(settingsOfWorkloads(parseManifests(await render("--values", path)))).toHaveLength(6);
   } finally {

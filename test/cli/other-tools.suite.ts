@@ -57,7 +57,7 @@ describe("go build -pgo", () => {
 });
 
 describe("DuckDB", () => {
-  const manual = readFileSync(join(import.meta.dirname, "..", "..", "docs", "cli-sql.md"), "utf8");
+  const manual = readFileSync(join(import.meta.dirname, "..", "..", "docs", "guides", "sql.md"), "utf8");
   const [views, ...queries] = Array.from(manual.matchAll(/```sql\n(.*?)```/gsu), ([, sql]) => sql!);
   const file = (name: string): string => join(import.meta.dirname, "..", "profiles", "files", `${name}.gz`);
 

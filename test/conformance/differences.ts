@@ -9,7 +9,7 @@ export interface Difference {
 
 /**
  * All deliberate differences from Pyroscope's recorded responses, keyed by `<case>/<step id>`. Each
- * is explained for users in `docs/differences.md`.
+ * is explained for users in `docs/reference/differences.md`.
  */
 export const differences: Readonly<Record<string, Difference>> = {
   "errors-push/type-with-dash": {

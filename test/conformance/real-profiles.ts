@@ -158,7 +158,8 @@ function comparePprof(file: string, facts: Facts, all: ReadonlyMap<string, Stack
 }
 
 /**
- * Removes Go type arguments, negative values and empty stacks, as docs/differences.md describes.
+ * Removes Go type arguments, negative values and empty stacks, as docs/reference/differences.md
+ * describes.
  */
 function asStored(decoded: ReadonlyMap<string, number[]>): Map<string, number[]> {
   const rows = new Map<string, number[]>();

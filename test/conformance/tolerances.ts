@@ -1,6 +1,6 @@
 /*
  * Some responses differ from the recorded ones in a known way, but are too large to be listed in
- * `differences.ts`. `docs/differences.md` describes each of these differences.
+ * `differences.ts`. `docs/reference/differences.md` describes each of these differences.
  */
 
 /** Takes two normalized responses, and returns the parts of them that must still be equal. */

@@ -24,8 +24,8 @@ interface Credentials {
 }
 
 /**
- * Follows docs/operate-cluster.md under load: it turns authentication on, and then replaces a token
- * and the shared secret. The load counts every 401 as a lost request.
+ * Follows docs/operations/cluster.md under load: it turns authentication on, and then replaces a
+ * token and the shared secret. The load counts every 401 as a lost request.
  */
 export async function testAuthentication(release: Release, images: Images): Promise<void> {
   const { namespace } = release;

@@ -67,7 +67,7 @@ export async function rebuildBesideServer(release: Release, pod: string): Promis
 
 /**
  * Deletes all the metastore's volumes, and then restores a backup by following the "Restore"
- * procedure in docs/operate.md.
+ * procedure in docs/operations/kubernetes.md.
  */
 export async function restoreBackup(release: Release): Promise<void> {
   const { namespace } = release;

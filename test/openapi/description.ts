@@ -28,7 +28,7 @@ interface Description {
   readonly components: Readonly<Record<string, Readonly<Record<string, object>>>>;
 }
 
-const text = readFileSync(join(import.meta.dirname, "..", "..", "docs", "openapi.yaml"), "utf8");
+const text = readFileSync(join(import.meta.dirname, "..", "..", "docs", "reference", "openapi.yaml"), "utf8");
 
 /**
  * The description, changed in two ways: a schema refers to another one by its bare name, and an
@@ -77,6 +77,7 @@ function resolved<T extends object>(value: T): T {
   if (!("$ref" in value)) return value;
   const [kind = "", name = ""] = String(value.$ref).split("/").slice(-2);
   const target = description.components[kind]?.[name];
-  if (!target) throw new Error(`docs/openapi.yaml refers to a missing component: ${String(value.$ref)}`);
+  if (!target)
+    throw new Error(`docs/reference/openapi.yaml refers to a missing component: ${String(value.$ref)}`);
   return target as T;
 }

@@ -1,4 +1,7 @@
-/** Compares docs/openapi.yaml with a real server. `npm run generate` keeps the file current. */
+/**
+ * Compares docs/reference/openapi.yaml with a real server. `npm run generate` keeps the file
+ * current.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,6 +1,6 @@
 /**
  * Injects long-lasting storage faults, and checks that Hearth handles each fault as described in
- * docs/operate-storage.md. A fault stays active until the affected service has stopped retrying.
+ * docs/operations/storage.md. A fault stays active until the affected service has stopped retrying.
  */
 import { expect, it } from "@jest/globals";
 import type { S3Fault } from "@hearth/testing";

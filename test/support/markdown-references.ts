@@ -11,6 +11,18 @@ const NEW_FILE = /\b(?:create|new\s+file,)\s+`[^`]+`/giu;
 const PLAIN_PATH = /^[\w.-]+(?:\/[\w.-]+)*\/?$/u;
 const PLACEHOLDER = /(?:^|\/)(?:NAME|OLD|NEW)\b/u;
 const SOURCE_FILE = /\w\.(?:tsx?|mjs|proto|md)$/u;
+const PAGE_OF_MANUAL = /(?<![\w-])docs\/[\w/-]+\.md(?:#[\w-]+)?/gu;
+
+/**
+ * Lists the pages and sections of the manual that code or a message names, and that don't exist.
+ */
+export function missingPages(source: string, repository: Repository): string[] {
+  return (source.match(PAGE_OF_MANUAL) ?? []).filter((reference) => {
+    const [page, anchor] = reference.split("#");
+    const markdown = repository.get(page!);
+    return markdown === undefined || (anchor !== undefined && !anchorsOf(markdown).includes(anchor));
+  });
+}
 
 /** Lists the links, anchors and paths in backticks that lead nowhere, as `page: reference`. */
 export function brokenReferences(repository: Repository): string[] {

@@ -16,7 +16,7 @@ export const run = defineCommand<ServerFlags>({
   options: serverOptions("read"),
   examples: ["mcp --url https://profiles.example.com"],
   notes: [
-    "The server offers the same tools at /mcp, but without files. docs/mcp.md has the settings for common editors.",
+    "The server offers the same tools at /mcp, but without files. docs/guides/mcp.md has the settings for common editors.",
   ],
   async run(_, flags, context) {
     const { host, pathOf, terminal } = context;

@@ -51,7 +51,7 @@ async function checkStorage(
     { bucket: bucketLocation(settings), isUsable, steps },
     isUsable
       ? "Hearth can use this bucket."
-      : "Hearth needs all four operations; see docs/operate-storage.md.",
+      : "Hearth needs all four operations; see docs/operations/storage.md.",
   );
   return isUsable ? EXIT.success : EXIT.failure;
 }

@@ -1,4 +1,4 @@
-# Alerting rules for Prometheus; each one links to its runbook in docs/alerts.md. To make the links
+# Alerting rules for Prometheus; each one links to its runbook in docs/operations/runbooks.md. To make the links
 # clickable, replace that path with the address at which your team reads the page.
 #
 # They cover every job with "hearth" in its name, and expect all nodes of a metastore in one job.
@@ -14,14 +14,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
-          runbook_url: docs/alerts.md#hearthpoddown
+          runbook_url: docs/operations/runbooks.md#hearthpoddown
       - alert: HearthPodRestarting
         expr: |
           changes(process_start_time_seconds{job=~".*hearth.*"}[1h]) >= 3
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has restarted {{ $value }} times within an hour."
-          runbook_url: docs/alerts.md#hearthpodrestarting
+          runbook_url: docs/operations/runbooks.md#hearthpodrestarting
       - alert: HearthPushesFailing
         expr: |
           sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(ingest|pusherservice_push|v1development.*)", status_code=~"5.."}[5m]))
@@ -30,7 +30,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the pushes fail."
-          runbook_url: docs/alerts.md#hearthpushesfailing
+          runbook_url: docs/operations/runbooks.md#hearthpushesfailing
       - alert: HearthPushesSlow
         expr: |
           histogram_quantile(0.99, sum by (namespace, job, le) (rate(pyroscope_request_duration_seconds_bucket{job=~".*hearth.*", route=~".*(ingest|pusherservice_push|v1development.*)"}[5m]))) > 2.5
@@ -38,7 +38,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "One push in a hundred takes more than {{ $value | humanizeDuration }}."
-          runbook_url: docs/alerts.md#hearthpushesslow
+          runbook_url: docs/operations/runbooks.md#hearthpushesslow
       - alert: HearthQueriesFailing
         expr: |
           sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(querierservice_.*|render.*)", status_code=~"5.."}[5m]))
@@ -47,14 +47,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the queries fail."
-          runbook_url: docs/alerts.md#hearthqueriesfailing
+          runbook_url: docs/operations/runbooks.md#hearthqueriesfailing
       - alert: HearthQueriesIncomplete
         expr: |
           sum by (namespace, job) (rate(pyroscope_query_frontend_incomplete_queries_total{job=~".*hearth.*"}[5m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Queries omit data because blocks are missing or damaged."
-          runbook_url: docs/alerts.md#hearthqueriesincomplete
+          runbook_url: docs/operations/runbooks.md#hearthqueriesincomplete
       - alert: HearthWritersOverloaded
         expr: |
           sum by (namespace, job) (rate(pyroscope_segment_writer_refused_pushes_total{job=~".*hearth.*"}[5m])) > 0
@@ -62,7 +62,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Segment writers refuse pushes because too much data waits for the bucket."
-          runbook_url: docs/alerts.md#hearthwritersoverloaded
+          runbook_url: docs/operations/runbooks.md#hearthwritersoverloaded
       - alert: HearthBackendsOverloaded
         expr: |
           sum by (namespace, job) (rate(pyroscope_query_backend_refused_reads_total{job=~".*hearth.*"}[5m])) > 0
@@ -70,7 +70,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Query backends refuse reads because too many are running."
-          runbook_url: docs/alerts.md#hearthbackendsoverloaded
+          runbook_url: docs/operations/runbooks.md#hearthbackendsoverloaded
       - alert: HearthThreadsStuck
         expr: |
           max by (namespace, job, instance, role) (pyroscope_thread_stall_seconds{job=~".*hearth.*"}) > 300
@@ -79,7 +79,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.role }} threads of {{ $labels.instance }} are stuck, or have to be replaced again and again."
-          runbook_url: docs/alerts.md#hearththreadsstuck
+          runbook_url: docs/operations/runbooks.md#hearththreadsstuck
       - alert: HearthTenantThrottled
         expr: |
           sum by (namespace, job, tenant, reason) (rate(pyroscope_discarded_bytes_total{job=~".*hearth.*", reason=~"rate_limited|ingest_limit_reached"}[5m])) > 0
@@ -87,7 +87,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Profiles of the tenant {{ $labels.tenant }} are refused as {{ $labels.reason }}."
-          runbook_url: docs/alerts.md#hearthtenantthrottled
+          runbook_url: docs/operations/runbooks.md#hearthtenantthrottled
       - alert: HearthOverridesInvalid
         expr: |
           min by (namespace, job) (pyroscope_runtime_config_last_reload_successful{job=~".*hearth.*"}) == 0
@@ -95,7 +95,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The limits per tenant cannot be loaded."
-          runbook_url: docs/alerts.md#hearthoverridesinvalid
+          runbook_url: docs/operations/runbooks.md#hearthoverridesinvalid
       - alert: HearthPushesRefused
         expr: |
           sum by (namespace, job, reason) (rate(pyroscope_auth_refusals_total{job=~".*hearth.*", role="write"}[5m])) > 0
@@ -103,7 +103,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Pushes are refused as {{ $labels.reason }}."
-          runbook_url: docs/alerts.md#hearthpushesrefused
+          runbook_url: docs/operations/runbooks.md#hearthpushesrefused
       - alert: HearthTokenExpiring
         expr: |
           min by (namespace, job, token) (pyroscope_auth_token_expiry_timestamp_seconds{job=~".*hearth.*"}) - time() < 14 * 86400
@@ -111,7 +111,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The token {{ $labels.token }} expires within 14 days, or has expired."
-          runbook_url: docs/alerts.md#hearthtokenexpiring
+          runbook_url: docs/operations/runbooks.md#hearthtokenexpiring
       - alert: HearthAuthFileInvalid
         expr: |
           min by (namespace, job, file) (pyroscope_auth_last_reload_successful{job=~".*hearth.*"}) == 0
@@ -119,7 +119,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The file with the {{ $labels.file }} cannot be loaded, so changes to it have no effect."
-          runbook_url: docs/alerts.md#hearthauthfileinvalid
+          runbook_url: docs/operations/runbooks.md#hearthauthfileinvalid
       - alert: HearthInternalTokenRefused
         expr: |
           sum by (namespace, job) (rate(pyroscope_auth_internal_refusals_total{job=~".*hearth.*", direction="outgoing"}[2m])) > 0
@@ -127,7 +127,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Hearth's processes refuse each other's calls, because their shared secrets differ."
-          runbook_url: docs/alerts.md#hearthinternaltokenrefused
+          runbook_url: docs/operations/runbooks.md#hearthinternaltokenrefused
       - alert: HearthCertificateExpiring
         expr: |
           min by (namespace, job, certificate) (pyroscope_tls_certificate_expiry_timestamp_seconds{job=~".*hearth.*"}) - time() < 7 * 86400
@@ -135,7 +135,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.certificate }} certificate expires within 7 days, or has expired."
-          runbook_url: docs/alerts.md#hearthcertificateexpiring
+          runbook_url: docs/operations/runbooks.md#hearthcertificateexpiring
       - alert: HearthCertificateInvalid
         expr: |
           min by (namespace, job) (pyroscope_tls_last_reload_successful{job=~".*hearth.*"}) == 0
@@ -143,7 +143,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The files for TLS cannot be loaded, so the previous certificate stays in use."
-          runbook_url: docs/alerts.md#hearthcertificateinvalid
+          runbook_url: docs/operations/runbooks.md#hearthcertificateinvalid
       - alert: HearthBucketFailing
         expr: |
           sum by (namespace, job, operation) (rate(objstore_bucket_operation_failures_total{job=~".*hearth.*"}[5m]))
@@ -152,7 +152,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the {{ $labels.operation }} operations on the bucket fail."
-          runbook_url: docs/alerts.md#hearthbucketfailing
+          runbook_url: docs/operations/runbooks.md#hearthbucketfailing
       - alert: HearthBucketNotOwned
         expr: |
           max by (namespace, job) (pyroscope_metastore_bucket_owned{job=~".*hearth.*"}) == 0
@@ -160,7 +160,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The metastore does not own its bucket, and refuses queries."
-          runbook_url: docs/alerts.md#hearthbucketnotowned
+          runbook_url: docs/operations/runbooks.md#hearthbucketnotowned
       - alert: HearthDeadLetters
         expr: |
           sum by (namespace, job) (rate(pyroscope_segment_writer_store_metadata_dlq{job=~".*hearth.*"}[5m])) > 0
@@ -168,7 +168,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Segment writers cannot register their segments with the metastore."
-          runbook_url: docs/alerts.md#hearthdeadletters
+          runbook_url: docs/operations/runbooks.md#hearthdeadletters
       - alert: HearthMetastoreNoLeader
         expr: |
           count by (namespace, job) (max_over_time(pyroscope_metastore_raft_state{job=~".*hearth.*"}[1h]))
@@ -177,7 +177,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The metastore has no leader."
-          runbook_url: docs/alerts.md#hearthmetastorenoleader
+          runbook_url: docs/operations/runbooks.md#hearthmetastorenoleader
       - alert: HearthMetastoreGroupShrunk
         expr: |
           max by (namespace, job) (pyroscope_metastore_raft_voters{job=~".*hearth.*"} and ignoring (state) pyroscope_metastore_raft_state{job=~".*hearth.*", state="Leader"})
@@ -189,7 +189,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The metastore has {{ $value }} voters, which is fewer than it had or than there are nodes."
-          runbook_url: docs/alerts.md#hearthmetastoregroupshrunk
+          runbook_url: docs/operations/runbooks.md#hearthmetastoregroupshrunk
       - alert: HearthMetastoreNodeBehind
         expr: |
           max by (namespace, job, peer) (pyroscope_metastore_raft_peer_match_index{job=~".*hearth.*"})
@@ -198,7 +198,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The metastore node {{ $labels.peer }} is more than five minutes behind its leader."
-          runbook_url: docs/alerts.md#hearthmetastorenodebehind
+          runbook_url: docs/operations/runbooks.md#hearthmetastorenodebehind
       - alert: HearthMetastoreAlarm
         expr: |
           pyroscope_metastore_raft_alarms_total{job=~".*hearth.*"} > 0
@@ -206,14 +206,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The metastore node {{ $labels.instance }} reports {{ $labels.kind }}."
-          runbook_url: docs/alerts.md#hearthmetastorealarm
+          runbook_url: docs/operations/runbooks.md#hearthmetastorealarm
       - alert: HearthMetastoreDiskSlow
         expr: |
           increase(pyroscope_metastore_raft_log_store_write_timeouts_total{job=~".*hearth.*"}[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "The metastore node {{ $labels.instance }} needed over ten seconds to write its log."
-          runbook_url: docs/alerts.md#hearthmetastorediskslow
+          runbook_url: docs/operations/runbooks.md#hearthmetastorediskslow
       - alert: HearthBackupFailing
         expr: |
           pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} > 0
@@ -221,7 +221,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A snapshot of the index could not be copied to the bucket."
-          runbook_url: docs/alerts.md#hearthbackupfailing
+          runbook_url: docs/operations/runbooks.md#hearthbackupfailing
       - alert: HearthBackupOld
         expr: |
           time() - max by (namespace, job) (pyroscope_metastore_backup_last_success_timestamp_seconds{job=~".*hearth.*"}) > 3 * 3600
@@ -230,7 +230,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The index has not been backed up for over three hours."
-          runbook_url: docs/alerts.md#hearthbackupold
+          runbook_url: docs/operations/runbooks.md#hearthbackupold
       - alert: HearthCompactionBehind
         expr: |
           max by (namespace, job) (pyroscope_metastore_compaction_oldest_waiting_seconds{job=~".*hearth.*", level="0"}) > 300
@@ -239,7 +239,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Segments wait too long for compaction, or a job keeps failing."
-          runbook_url: docs/alerts.md#hearthcompactionbehind
+          runbook_url: docs/operations/runbooks.md#hearthcompactionbehind
       - alert: HearthBlocksQuarantined
         expr: |
           max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{job=~".*hearth.*"}) > 0
@@ -247,7 +247,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} blocks are missing or damaged, and cannot be compacted."
-          runbook_url: docs/alerts.md#hearthblocksquarantined
+          runbook_url: docs/operations/runbooks.md#hearthblocksquarantined
       - alert: HearthRecordingRulesBehind
         expr: |
           min by (namespace, job) (pyroscope_ruler_lag_seconds{job=~".*hearth.*"}) > 600
@@ -255,11 +255,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Samples of recording rules are {{ $value | humanizeDuration }} overdue."
-          runbook_url: docs/alerts.md#hearthrecordingrulesbehind
+          runbook_url: docs/operations/runbooks.md#hearthrecordingrulesbehind
       - alert: HearthRecordedSamplesLost
         expr: |
           sum by (namespace, job, reason) (increase(pyroscope_ruler_missed_windows_total{job=~".*hearth.*", reason!="invalid"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Windows of recording rules were given up as {{ $labels.reason }}."
-          runbook_url: docs/alerts.md#hearthrecordedsampleslost
+          runbook_url: docs/operations/runbooks.md#hearthrecordedsampleslost

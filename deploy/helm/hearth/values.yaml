@@ -91,7 +91,7 @@ pyroscope:
   extraLabels: {}
   # Annotations for pods.
   podAnnotations: {}
-  # Resources of the single binary. The measurements behind all defaults are in docs/operate.md.
+  # Resources of the single binary. The measurements behind all defaults are in docs/operations/kubernetes.md.
   resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 2Gi } }
   # The Service for clients.
   service:
@@ -289,7 +289,7 @@ architecture:
     # Ignored, because there is only one storage architecture.
     migration: {}
 
-# Scrapers fetch profiles from Go programs; see docs/scraping.md. `alloy.enabled: false` turns them off. `pyroscope.components.scraper` overrides further values of their pods.
+# Scrapers fetch profiles from Go programs; see docs/guides/scraping.md. `alloy.enabled: false` turns them off. `pyroscope.components.scraper` overrides further values of their pods.
 scraper:
   # Number of scrapers, which divide the targets among them. You can change it at any time.
   replicaCount: 1
@@ -320,7 +320,7 @@ scraper:
     # Creates the roles and binds them to the account.
     create: true
 
-# OpenTelemetry's eBPF profiler, which records the CPU time of every program on every node; see docs/ebpf.md.
+# OpenTelemetry's eBPF profiler, which records the CPU time of every program on every node; see docs/guides/ebpf.md.
 ebpf:
   # Runs the profiler as a DaemonSet. Its pods are privileged, and need Linux 5.10 or later.
   enabled: false
@@ -378,7 +378,7 @@ ebpf:
     # Creates the role and binds it to the account.
     create: true
 
-# Tokens, roles and sign-in; see docs/operate.md. The chart creates no Secrets, and pods reload them without a restart.
+# Tokens, roles and sign-in; see docs/operations/kubernetes.md. The chart creates no Secrets, and pods reload them without a restart.
 auth:
   # Secret with the token file that `hearth token new` writes. Setting it turns authentication on.
   existingSecret: ""
@@ -490,7 +490,7 @@ networkPolicy:
   # Peers that query frontends may reach to send the samples of recording rules. They matter only if `egress` has rules.
   remoteWriteReceivers: []
 
-# Alerts about slower releases and leaks; see docs/regression-alerts.md. Put credentials, such as HEARTH_ALERTS_BEARER_TOKEN, into `pyroscope.extraCustomEnvVars`.
+# Alerts about slower releases and leaks; see docs/guides/finding-alerts.md. Put credentials, such as HEARTH_ALERTS_BEARER_TOKEN, into `pyroscope.extraCustomEnvVars`.
 alerts:
   # Alertmanagers that get the alerts, such as `[http://alertmanager-operated.monitoring:9093]`.
   # @schema {items: {type: string}}
@@ -501,7 +501,7 @@ alerts:
   # @schema {additionalProperties: {type: string}}
   labels: {}
 
-# Recording rules, which the query frontends or the single binary evaluate; see docs/recording-rules.md. Put credentials, such as HEARTH_RULER_BEARER_TOKEN, into `pyroscope.extraCustomEnvVars`.
+# Recording rules, which the query frontends or the single binary evaluate; see docs/guides/recording-rules.md. Put credentials, such as HEARTH_RULER_BEARER_TOKEN, into `pyroscope.extraCustomEnvVars`.
 ruler:
   # Evaluates the rules. Static rules go into `pyroscope.structuredConfig.limits.recording_rules`, or into `pyroscope.tenantOverrides`.
   enabled: false
@@ -546,16 +546,16 @@ serviceMonitor:
   # TLS settings of scrapes, such as `{serverName: profiles.example.com}`. They are required with `tls`.
   tlsConfig: {}
 
-# A PrometheusRule with the alerts in alerts.yaml, which docs/alerts.md explains.
+# A PrometheusRule with the alerts in alerts.yaml, which docs/operations/runbooks.md explains.
 prometheusRule:
   # Creates the PrometheusRule.
   enabled: false
   # Labels by which Prometheus selects it.
   labels: {}
-  # Where your team reads docs/alerts.md, such as its address in your copy of the repository. Each alert links to its section.
-  runbookUrl: docs/alerts.md
+  # Where your team reads docs/operations/runbooks.md, such as its address in your copy of the repository. Each alert links to its section.
+  runbookUrl: docs/operations/runbooks.md
 
-# ConfigMaps with the Grafana dashboards, which docs/dashboards.md explains. They need the ServiceMonitor, or another way to scrape the pods.
+# ConfigMaps with the Grafana dashboards, which docs/operations/monitoring.md explains. They need the ServiceMonitor, or another way to scrape the pods.
 dashboards:
   # Creates the ConfigMaps. If several releases share a Grafana, enable this in only one of them.
   enabled: false

@@ -2,7 +2,7 @@ import type { Labels } from "@hearth/labels";
 
 /**
  * The metadata of a block. The metadata is stored at the end of the block itself, and the metastore
- * keeps a copy in its index. See `docs/block-format.md`.
+ * keeps a copy in its index. See `docs/internals/block-format.md`.
  */
 export interface BlockMeta {
   /** The version of the block format in which this block was written. */

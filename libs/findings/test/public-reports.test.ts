@@ -1,6 +1,6 @@
 /*
  * Regressions from public reports that were recorded apart from the method's development.
- * docs/regressions.md has the reports, and the rates from before the method had seen them.
+ * docs/concepts/findings.md has the reports, and the rates from before the method had seen them.
  */
 import { expect, it } from "@jest/globals";
 

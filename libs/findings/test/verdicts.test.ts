@@ -23,7 +23,7 @@ it.each([undefined, { verdict: "newer" }, { verdict: "constructor" }])("%j is un
 });
 
 it.each([
-  { path: "docs/regressions.md", quote: "`" },
+  { path: "docs/concepts/findings.md", quote: "`" },
   { path: "proto/hearth/v1/findings.proto", quote: '"' },
 ])("$path explains every verdict", ({ path, quote }) => {
   const text = readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");

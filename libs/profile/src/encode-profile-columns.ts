@@ -12,7 +12,8 @@ import type { ProfileColumns, ProfileRows, RowColumns, SampleColumns } from "./p
  *   column, padding to 8 │ column, …
  *
  * Batches are sent between threads and processes, and segments store them as they are. A change to
- * this encoding therefore needs a new version of the block format (`docs/block-format.md`).
+ * this encoding therefore needs a new version of the block format
+ * (`docs/internals/block-format.md`).
  */
 
 /** The magic number at the start of the encoding. Its bytes spell "HPC1" in ASCII. */

@@ -65,8 +65,8 @@ export interface PeerStatus {
  * then calls {@link takeReady} to find out what to write, send and apply.
  *
  * The algorithm follows Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm"
- * (2014). Pre-vote, reads and leadership transfer follow Ongaro's thesis (2014). See docs/raft.md
- * for the places where our rules are stricter than theirs.
+ * (2014). Pre-vote, reads and leadership transfer follow Ongaro's thesis (2014). See
+ * docs/internals/raft.md for the places where our rules are stricter than theirs.
  */
 export class RaftCore {
   readonly #raft: RaftState;

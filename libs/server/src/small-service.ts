@@ -5,7 +5,7 @@ import type { Caller } from "@hearth/tenancy";
 
 /**
  * The dependencies of a small service, which works for tenants through the public APIs. One that
- * keeps state in the bucket also takes `TenantStoreDeps`. See docs/small-services.md.
+ * keeps state in the bucket also takes `TenantStoreDeps`. See docs/internals/small-services.md.
  */
 export interface SmallServiceDeps {
   /**

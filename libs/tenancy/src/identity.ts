@@ -1,4 +1,4 @@
-/** docs/operate-access.md says what each role allows. */
+/** docs/operations/access.md says what each role allows. */
 export const ROLES = ["write", "read", "edit", "delete", "monitor", "operate"] as const;
 export type Role = (typeof ROLES)[number];
 

@@ -17,7 +17,7 @@ const ROOM_FOR_ONE_MB = (1.9 * pushedCpu("a").body.length) / 2 ** 20;
 
 type Setup = NonNullable<Parameters<typeof testBench>[0]>;
 
-/** Each gate lets only one profile pass. The order is that of docs/architecture.md. */
+/** Each gate lets only one profile pass. The order is that of docs/internals/architecture.md. */
 const GATES: (Setup & { refusal: string })[] = [
   { refusal: "too many profiles", settings: { maxProfilesPerPush: 1 } },
   { refusal: "ingestion_body_limit_mb", limits: { ingestionBodyLimitMb: ROOM_FOR_ONE_MB } },

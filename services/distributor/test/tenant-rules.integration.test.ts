@@ -1,6 +1,6 @@
 /**
  * Sends the same profiles by Push, `/ingest` and OTLP under each of a tenant's rules. The three
- * must have the same effect, unless a row says why they differ. docs/ingest-otlp.md lists these
+ * must have the same effect, unless a row says why they differ. docs/reference/otlp.md lists these
  * differences for users.
  */
 import { describe, expect, it } from "@jest/globals";

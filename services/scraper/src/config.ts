@@ -15,7 +15,7 @@ export const scrapeSettings = defineSettings(
     configFile: setting.string({
       flag: "scrape.config-file",
       default: "",
-      doc: "YAML file with scrape_configs, for discovery, relabeling, credentials and tenants; see docs/scraping.md. Changes apply within seconds.",
+      doc: "YAML file with scrape_configs, for discovery, relabeling, credentials and tenants; see docs/guides/scraping.md. Changes apply within seconds.",
     }),
     intervalMs: setting.durationMs({
       flag: "scrape.interval",

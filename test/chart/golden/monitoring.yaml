@@ -698,7 +698,7 @@ spec:
     rules:
     - alert: HearthPodDown
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpoddown
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthpoddown
         summary: Prometheus cannot scrape {{ $labels.instance }}.
       expr: |
         up{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} == 0
@@ -707,7 +707,7 @@ spec:
         severity: warning
     - alert: HearthPodRestarting
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpodrestarting
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthpodrestarting
         summary: '{{ $labels.instance }} has restarted {{ $value }} times within an
           hour.'
       expr: |
@@ -716,7 +716,7 @@ spec:
         severity: warning
     - alert: HearthPushesFailing
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpushesfailing
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthpushesfailing
         summary: '{{ $value | humanizePercentage }} of the pushes fail.'
       expr: |
         sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(ingest|pusherservice_push|v1development.*)", status_code=~"5.."}[5m]))
@@ -726,7 +726,7 @@ spec:
         severity: critical
     - alert: HearthPushesSlow
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpushesslow
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthpushesslow
         summary: One push in a hundred takes more than {{ $value | humanizeDuration
           }}.
       expr: |
@@ -736,7 +736,7 @@ spec:
         severity: warning
     - alert: HearthQueriesFailing
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthqueriesfailing
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthqueriesfailing
         summary: '{{ $value | humanizePercentage }} of the queries fail.'
       expr: |
         sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(querierservice_.*|render.*)", status_code=~"5.."}[5m]))
@@ -746,7 +746,7 @@ spec:
         severity: critical
     - alert: HearthQueriesIncomplete
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthqueriesincomplete
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthqueriesincomplete
         summary: Queries omit data because blocks are missing or damaged.
       expr: |
         sum by (namespace, job) (rate(pyroscope_query_frontend_incomplete_queries_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
@@ -754,7 +754,7 @@ spec:
         severity: warning
     - alert: HearthWritersOverloaded
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthwritersoverloaded
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthwritersoverloaded
         summary: Segment writers refuse pushes because too much data waits for the bucket.
       expr: |
         sum by (namespace, job) (rate(pyroscope_segment_writer_refused_pushes_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
@@ -763,7 +763,7 @@ spec:
         severity: warning
     - alert: HearthBackendsOverloaded
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbackendsoverloaded
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbackendsoverloaded
         summary: Query backends refuse reads because too many are running.
       expr: |
         sum by (namespace, job) (rate(pyroscope_query_backend_refused_reads_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
@@ -772,7 +772,7 @@ spec:
         severity: warning
     - alert: HearthThreadsStuck
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearththreadsstuck
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearththreadsstuck
         summary: The {{ $labels.role }} threads of {{ $labels.instance }} are stuck,
           or have to be replaced again and again.
       expr: |
@@ -783,7 +783,7 @@ spec:
         severity: warning
     - alert: HearthTenantThrottled
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthtenantthrottled
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthtenantthrottled
         summary: Profiles of the tenant {{ $labels.tenant }} are refused as {{ $labels.reason
           }}.
       expr: |
@@ -793,7 +793,7 @@ spec:
         severity: warning
     - alert: HearthOverridesInvalid
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthoverridesinvalid
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthoverridesinvalid
         summary: The limits per tenant cannot be loaded.
       expr: |
         min by (namespace, job) (pyroscope_runtime_config_last_reload_successful{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
@@ -802,7 +802,7 @@ spec:
         severity: warning
     - alert: HearthPushesRefused
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpushesrefused
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthpushesrefused
         summary: Pushes are refused as {{ $labels.reason }}.
       expr: |
         sum by (namespace, job, reason) (rate(pyroscope_auth_refusals_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", role="write"}[5m])) > 0
@@ -811,7 +811,7 @@ spec:
         severity: warning
     - alert: HearthTokenExpiring
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthtokenexpiring
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthtokenexpiring
         summary: The token {{ $labels.token }} expires within 14 days, or has expired.
       expr: |
         min by (namespace, job, token) (pyroscope_auth_token_expiry_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) - time() < 14 * 86400
@@ -820,7 +820,7 @@ spec:
         severity: warning
     - alert: HearthAuthFileInvalid
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthauthfileinvalid
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthauthfileinvalid
         summary: The file with the {{ $labels.file }} cannot be loaded, so changes to
           it have no effect.
       expr: |
@@ -830,7 +830,7 @@ spec:
         severity: warning
     - alert: HearthInternalTokenRefused
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthinternaltokenrefused
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthinternaltokenrefused
         summary: Hearth's processes refuse each other's calls, because their shared
           secrets differ.
       expr: |
@@ -840,7 +840,7 @@ spec:
         severity: warning
     - alert: HearthCertificateExpiring
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthcertificateexpiring
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthcertificateexpiring
         summary: The {{ $labels.certificate }} certificate expires within 7 days, or
           has expired.
       expr: |
@@ -850,7 +850,7 @@ spec:
         severity: warning
     - alert: HearthCertificateInvalid
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthcertificateinvalid
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthcertificateinvalid
         summary: The files for TLS cannot be loaded, so the previous certificate stays
           in use.
       expr: |
@@ -860,7 +860,7 @@ spec:
         severity: warning
     - alert: HearthBucketFailing
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbucketfailing
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbucketfailing
         summary: '{{ $value | humanizePercentage }} of the {{ $labels.operation }} operations
           on the bucket fail.'
       expr: |
@@ -871,7 +871,7 @@ spec:
         severity: critical
     - alert: HearthBucketNotOwned
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbucketnotowned
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbucketnotowned
         summary: The metastore does not own its bucket, and refuses queries.
       expr: |
         max by (namespace, job) (pyroscope_metastore_bucket_owned{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
@@ -880,7 +880,7 @@ spec:
         severity: critical
     - alert: HearthDeadLetters
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthdeadletters
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthdeadletters
         summary: Segment writers cannot register their segments with the metastore.
       expr: |
         sum by (namespace, job) (rate(pyroscope_segment_writer_store_metadata_dlq{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
@@ -889,7 +889,7 @@ spec:
         severity: warning
     - alert: HearthMetastoreNoLeader
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastorenoleader
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthmetastorenoleader
         summary: The metastore has no leader.
       expr: |
         count by (namespace, job) (max_over_time(pyroscope_metastore_raft_state{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[1h]))
@@ -899,7 +899,7 @@ spec:
         severity: critical
     - alert: HearthMetastoreGroupShrunk
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastoregroupshrunk
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthmetastoregroupshrunk
         summary: The metastore has {{ $value }} voters, which is fewer than it had or
           than there are nodes.
       expr: |
@@ -913,7 +913,7 @@ spec:
         severity: warning
     - alert: HearthMetastoreNodeBehind
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastorenodebehind
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthmetastorenodebehind
         summary: The metastore node {{ $labels.peer }} is more than five minutes behind
           its leader.
       expr: |
@@ -924,7 +924,7 @@ spec:
         severity: warning
     - alert: HearthMetastoreAlarm
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastorealarm
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthmetastorealarm
         summary: The metastore node {{ $labels.instance }} reports {{ $labels.kind }}.
       expr: |
         pyroscope_metastore_raft_alarms_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} > 0
@@ -933,7 +933,7 @@ spec:
         severity: critical
     - alert: HearthMetastoreDiskSlow
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastorediskslow
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthmetastorediskslow
         summary: The metastore node {{ $labels.instance }} needed over ten seconds to
           write its log.
       expr: |
@@ -942,7 +942,7 @@ spec:
         severity: warning
     - alert: HearthBackupFailing
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbackupfailing
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbackupfailing
         summary: A snapshot of the index could not be copied to the bucket.
       expr: |
         pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} > 0
@@ -951,7 +951,7 @@ spec:
         severity: warning
     - alert: HearthBackupOld
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbackupold
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbackupold
         summary: The index has not been backed up for over three hours.
       expr: |
         time() - max by (namespace, job) (pyroscope_metastore_backup_last_success_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 3 * 3600
@@ -961,7 +961,7 @@ spec:
         severity: warning
     - alert: HearthCompactionBehind
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthcompactionbehind
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthcompactionbehind
         summary: Segments wait too long for compaction, or a job keeps failing.
       expr: |
         max by (namespace, job) (pyroscope_metastore_compaction_oldest_waiting_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", level="0"}) > 300
@@ -971,7 +971,7 @@ spec:
         severity: warning
     - alert: HearthBlocksQuarantined
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthblocksquarantined
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthblocksquarantined
         summary: '{{ $value }} blocks are missing or damaged, and cannot be compacted.'
       expr: |
         max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 0
@@ -980,7 +980,7 @@ spec:
         severity: warning
     - alert: HearthRecordingRulesBehind
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthrecordingrulesbehind
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthrecordingrulesbehind
         summary: Samples of recording rules are {{ $value | humanizeDuration }} overdue.
       expr: |
         min by (namespace, job) (pyroscope_ruler_lag_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 600
@@ -989,7 +989,7 @@ spec:
         severity: warning
     - alert: HearthRecordedSamplesLost
       annotations:
-        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthrecordedsampleslost
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthrecordedsampleslost
         summary: Windows of recording rules were given up as {{ $labels.reason }}.
       expr: |
         sum by (namespace, job, reason) (increase(pyroscope_ruler_missed_windows_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", reason!="invalid"}[15m])) > 0

@@ -14,7 +14,7 @@ serviceMonitor:
   relabelings: [{ targetLabel: cluster, replacement: production }]
 prometheusRule:
   enabled: true
-  runbookUrl: https://git.example.com/hearth/docs/alerts.md
+  runbookUrl: https://git.example.com/hearth/docs/operations/runbooks.md
   labels: { release: prometheus }
 networkPolicy:
   clients: [{ namespaceSelector: { matchLabels: { profiling: allowed } } }]

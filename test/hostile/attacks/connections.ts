@@ -114,7 +114,7 @@ export const connectionAttacks: Attacks = {
 /**
  * Opens a connection for each opening, from many addresses, sends it, and reads no answer. The gaps
  * keep an attack to about a tenth of a processor, since the server doesn't limit the rate of
- * requests (see docs/limits.md).
+ * requests (see docs/reference/limits.md).
  */
 async function hold(client: Client, openings: readonly Buffer[], gapMs = 0): Promise<void> {
   const port = Number(new URL(client.options.url).port);

@@ -9,7 +9,7 @@ import { uploadFiles } from "./upload-files.ts";
 
 export const run = defineCommand<ServerFlags>({
   description:
-    "Uploads binaries and debug files, so that the addresses in their profiles get names (docs/ingest-debuginfo.md). Files that the server already has are skipped.",
+    "Uploads binaries and debug files, so that the addresses in their profiles get names (docs/guides/debug-files.md). Files that the server already has are skipped.",
   arguments: [new Argument("<paths...>", "ELF files, or folders to search for them")],
   options: serverOptions("write"),
   examples: ["debuginfo upload build/shop", "debuginfo upload /usr/lib/debug"],

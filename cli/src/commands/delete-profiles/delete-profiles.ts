@@ -13,7 +13,7 @@ import { runDelete } from "./run-delete.ts";
 
 export const run = defineCommand<DeleteFlags & ServerFlags & { serverPid?: string }>({
   description:
-    "Deletes profiles of a tenant. Queries no longer return them once the command has finished; their bytes are removed from the bucket some time later (docs/delete-profiles.md). This cannot be undone.",
+    "Deletes profiles of a tenant. Queries no longer return them once the command has finished; their bytes are removed from the bucket some time later (docs/operations/delete-profiles.md). This cannot be undone.",
   options: [
     new Option("--selector <selector>", "the series to delete; {} selects all"),
     new Option("--from <time>", "the start, in RFC 3339 or Unix milliseconds (default: the oldest profile)"),

@@ -1,4 +1,4 @@
-/** Writes a source as the three tables that docs/cli-sql.md describes. */
+/** Writes a source as the three tables that docs/guides/sql.md describes. */
 import { identifyFunctions, joinRuns, sourceFileOf, type LineTree, type Run } from "@hearth/analysis";
 import { selectorFor, ServerSource, withMatchers, type FileSource, type Source } from "@hearth/reports";
 import { equals, formatFilters } from "@hearth/wording/filters";

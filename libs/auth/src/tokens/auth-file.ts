@@ -1,4 +1,4 @@
-/** Reads the file of `-auth.file`. docs/operate-access.md describes it. */
+/** Reads the file of `-auth.file`. docs/operations/access.md describes it. */
 import { FailedPreconditionError } from "@hearth/errors";
 import { checkTenantId, CLUSTER_ROLES, DEFAULT_TENANT, type Grant, type Role, ROLES } from "@hearth/tenancy";
 import { type Document, isNode, LineCounter, parseDocument } from "yaml";

@@ -1,6 +1,7 @@
 /**
  * The summary of a day is a block without rows. Each of its datasets adds up the summaries of one
- * service in other blocks, which it covers and which stay in place. See docs/compaction.md.
+ * service in other blocks, which it covers and which stay in place. See
+ * docs/internals/compaction.md.
  */
 
 /** The level that marks a block as the summary of a day. It is above those of all tiers. */

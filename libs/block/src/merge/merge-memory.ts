@@ -7,7 +7,7 @@
  * then never has a higher prediction than its merge, and whoever wrote it can also rewrite it.
  *
  * The metastore cuts jobs by this prediction, so changing it requires a new state version.
- * docs/compaction.md has the measurements behind the numbers.
+ * docs/internals/compaction.md has the measurements behind the numbers.
  */
 import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import { isReadWhole } from "./source-reader.ts";

@@ -2,7 +2,8 @@
  * In production, more cost may mean more load, so only proportions say something about the code. In
  * a benchmark the work is known, and the total says something too. The two tests complement each
  * other: the total shows code that is uniformly slower, but it moves with the speed of the machine.
- * Proportions don't, so they show a smaller change in one function. docs/cli-check.md has more.
+ * Proportions don't, so they show a smaller change in one function. docs/guides/performance-gate.md
+ * has more.
  */
 import { mean, sum } from "@hearth/analysis/statistics";
 

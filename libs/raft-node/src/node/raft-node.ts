@@ -84,8 +84,8 @@ const MAX_READ_DISTANCE = 10_240;
 /**
  * One node of a Raft group. This class connects the Raft core to a disk and a network. The core
  * hands out its pending work as `Ready` objects, and the node performs that work in the order that
- * Raft requires for safety (see docs/raft.md, section 2). All methods return immediately and
- * deliver asynchronous results through callbacks.
+ * Raft requires for safety (see docs/internals/raft.md, section 2). All methods return immediately
+ * and deliver asynchronous results through callbacks.
  */
 export class RaftNode<Result> {
   readonly #deps: RaftNodeDeps<Result>;

@@ -409,7 +409,7 @@ function problemOf({ reason, detail }: { reason: RefusalReason; detail?: string 
 
 const REMEDY =
   "; stop this node, move the folders of -metastore.raft.dir away and start it again. If it has no peers, then run " +
-  `'${commandLine("rebuild-index")}' (docs/operate-metastore.md)`;
+  `'${commandLine("rebuild-index")}' (docs/operations/backup-and-recovery.md)`;
 
 function factsOf({ term, vote, witness }: HardState): Omit<HardState, "identity"> {
   return { term, vote, witness };

@@ -81,7 +81,7 @@ export type RecoveryPlan =
 /**
  * Decides whether a node can start from the files on its disk, and how to repair those files. The
  * rules are checked in order, and the first match wins; see the recovery table in
- * docs/metastore.md.
+ * docs/internals/metastore.md.
  */
 export function planRecovery(findings: RecoveryFindings): RecoveryPlan {
   const { hardState, log, snapshot } = findings;

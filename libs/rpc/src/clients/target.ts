@@ -35,7 +35,7 @@ export function describeTarget(target: Target): string {
 }
 
 /**
- * Parses a service address from the configuration. See docs/operate-cluster.md for the supported
+ * Parses a service address from the configuration. See docs/operations/cluster.md for the supported
  * formats.
  *
  * @throws {InvalidArgumentError} if the format is unknown.

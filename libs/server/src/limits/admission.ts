@@ -10,7 +10,7 @@ type Admit = (request: IncomingMessage, response: ServerResponse, tenant: string
 /**
  * Chains the gates between a request's headers and its handler. A request waits first for memory,
  * and then for its turn, so that freed memory cannot start a burst. Its body stays unread.
- * "Admission" in docs/architecture.md lists the gates before and after these.
+ * "Admission" in docs/internals/architecture.md lists the gates before and after these.
  *
  * @param memory - is undefined on an internal listener, whose requests only take turns.
  */

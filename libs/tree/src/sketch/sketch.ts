@@ -1,6 +1,6 @@
 /*
- * A sketch stands for a call tree that is too large to hold. docs/long-ranges.md explains how
- * rounds of sketches lead to the exact top of that tree.
+ * A sketch stands for a call tree that is too large to hold. docs/internals/long-ranges.md explains
+ * how rounds of sketches lead to the exact top of that tree.
  */
 import { type ExactColumn, WORD } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";

@@ -21,7 +21,7 @@ export interface TombstonesCapture {
 /**
  * Tracks the blocks that have left the index, so that their objects are removed, and a late
  * registration cannot bring them back. Once an object is removed, a watermark takes the place of
- * its tombstone. See docs/compaction.md.
+ * its tombstone. See docs/internals/compaction.md.
  */
 export class Tombstones {
   readonly watermarks = new Watermarks();

@@ -13,7 +13,7 @@ export interface BlockObject {
   readonly meta: BlockMeta;
 }
 
-/** The size of the trailer at the end of a block object. See `docs/block-format.md`. */
+/** The size of the trailer at the end of a block object. See `docs/internals/block-format.md`. */
 const TRAILER_SIZE_BYTES = 32;
 
 const { signal } = new AbortController();

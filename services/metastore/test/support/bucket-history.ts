@@ -102,7 +102,7 @@ export class BucketHistory {
 
   /**
    * Plans a job that merges the oldest blocks in a randomly chosen compaction queue, as described
-   * in docs/compaction.md.
+   * in docs/internals/compaction.md.
    */
   #planJob(): void {
     const taken = new Set(this.#jobs.flatMap(({ sources }) => sources.map(({ id }) => id)));

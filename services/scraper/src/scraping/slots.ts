@@ -1,7 +1,7 @@
 /*
  * Time is divided into slots of one interval, in each of which a target is scraped once. Slots
  * depend only on the wall clock and the target's address, so all replicas agree on them without
- * talking to each other. docs/scraping.md explains why a handover then counts nothing twice.
+ * talking to each other. docs/guides/scraping.md explains why a handover then counts nothing twice.
  */
 import { fingerprint } from "@hearth/labels";
 

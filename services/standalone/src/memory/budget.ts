@@ -1,7 +1,7 @@
 /**
  * Divides a process's memory and processors among its services. The budget only chooses the values
  * of settings that the operator has not given, so the services know nothing about it.
- * docs/memory.md has the results for some sizes.
+ * docs/internals/memory.md has the results for some sizes.
  */
 import { buildCatalog, targetsOf, type Target } from "@hearth/config";
 import { isScraping } from "@hearth/scraper/config";

@@ -1,4 +1,4 @@
-/** Connects small services with the public APIs. See docs/small-services.md. */
+/** Connects small services with the public APIs. See docs/internals/small-services.md. */
 import type { DescService } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 import { FailedPreconditionError, invariant } from "@hearth/errors";

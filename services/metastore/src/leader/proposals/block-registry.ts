@@ -26,7 +26,7 @@ export const OBJECT_GONE = "the object does not exist: it was compacted and remo
 /**
  * Before registering a block older than this, we check that its object still exists. Watermarks
  * don't cover the tombstones that were lost together with an index. A block's age is derived from
- * its ID. See docs/compaction.md.
+ * its ID. See docs/internals/compaction.md.
  */
 const TRUSTED_AGE_MS = 60 * 60 * 1_000;
 const LOOKUPS = 16;

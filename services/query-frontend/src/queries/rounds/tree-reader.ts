@@ -71,7 +71,10 @@ export function selectsIds({ spanIds, traceIds, profileIds }: TreeSelection["sel
   return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
 }
 
-/** Reads the trees of one selection, or of the sides of a comparison. See docs/long-ranges.md. */
+/**
+ * Reads the trees of one selection, or of the sides of a comparison. See docs/internals/long-
+ * ranges.md.
+ */
 export class TreeReader {
   /** The plan of each side, for other kinds of queries over the same blocks. */
   readonly plans: readonly PlanReader[];

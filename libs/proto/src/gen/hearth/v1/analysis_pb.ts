@@ -1407,7 +1407,7 @@ export const MeasuredPeriodSchema: GenMessage<MeasuredPeriod> = /*@__PURE__*/
 
 /**
  * Tells which code uses a resource, and how that has changed. Query frontends serve this API under
- * the limits of queries. See docs/api.md.
+ * the limits of queries. See docs/reference/query-api.md.
  *
  * Times are Unix milliseconds. A range includes its start and excludes its end. A change is a
  * fraction, so 0.46 means 46% more. A level is the value per second. For gauges, such as the live

@@ -238,7 +238,7 @@ export const DebugInfoStateSchema: GenEnum<DebugInfoState> = /*@__PURE__*/
 
 /**
  * Tells which native binaries appear in profiles without function names. Query frontends serve this
- * API to clients. See docs/ingest-debuginfo.md.
+ * API to clients. See docs/guides/debug-files.md.
  *
  * @generated from service hearth.v1.BinariesService
  */

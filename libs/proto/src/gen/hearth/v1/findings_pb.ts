@@ -14,7 +14,7 @@ export const file_hearth_v1_findings: GenFile = /*@__PURE__*/
 
 /**
  * The result of comparing two sets of profiles per function, with the load taken out. See
- * docs/regressions.md.
+ * docs/concepts/findings.md.
  *
  * @generated from message hearth.v1.Finding
  */

@@ -140,7 +140,7 @@ export const RuleStatusSchema: GenMessage<RuleStatus> = /*@__PURE__*/
 
 /**
  * Tells how the evaluation of recording rules is going. `settings.v1.RecordingRulesService` changes
- * the rules. Each request must specify exactly one tenant. See docs/recording-rules.md.
+ * the rules. Each request must specify exactly one tenant. See docs/guides/recording-rules.md.
  *
  * @generated from service hearth.v1.RulerService
  */

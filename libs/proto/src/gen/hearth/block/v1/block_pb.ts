@@ -18,7 +18,7 @@ export const file_hearth_block_v1_block: GenFile = /*@__PURE__*/
 /**
  * Describes a block, which is an object in the bucket that holds profiles from one shard. A level 0
  * block (a segment) may hold profiles from several tenants, while every other block belongs to
- * exactly one tenant. See `docs/block-format.md` for the binary layout.
+ * exactly one tenant. See `docs/internals/block-format.md` for the binary layout.
  *
  * @generated from message hearth.block.v1.BlockMeta
  */

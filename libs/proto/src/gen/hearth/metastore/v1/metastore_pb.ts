@@ -959,8 +959,8 @@ export type CompactionJob = Message<"hearth.metastore.v1.CompactionJob"> & {
   isRewrite: boolean;
 
   /**
-   * The level of the tier to produce (see `docs/compaction.md`), or 0 for a regular merge into the
-   * next level.
+   * The level of the tier to produce (see `docs/internals/compaction.md`), or 0 for a regular merge
+   * into the next level.
    *
    * @generated from field: uint32 output_level = 8;
    */

@@ -599,7 +599,8 @@ export const UsageQuerySchema: GenMessage<UsageQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 11);
 
 /**
- * Sums the samples by function, and reports a sketch of that tree. See docs/long-ranges.md.
+ * Sums the samples by function, and reports a sketch of that tree. See
+ * docs/internals/long-ranges.md.
  *
  * @generated from message hearth.query.v1.TreeQuery
  */

@@ -96,6 +96,12 @@ describe("the sides of a release", () => {
       "1: 37-97, 3: 100-160",
     ],
     ["the same time for a canary", canary(SLOW), 130, "1: 100-130, 2: 100-130"],
+    [
+      "none while a canary beside a young version is younger than ten minutes",
+      (minute, pod) => (minute < 95 ? undefined : canary(SLOW)(minute, pod)),
+      108,
+      "Too early to tell: 8 of 10 minutes.",
+    ],
     ["the same time for a withdrawn canary", canary(SLOW, 115), 300, "1: 100-115, 2: 100-115"],
     ["the same time for a slow rollout", rollout(15), 300, "1: 100-145, 2: 100-145"],
     ["before and after a quick rollout", rollout(4), 300, "1: 40-100, 2: 112-172"],

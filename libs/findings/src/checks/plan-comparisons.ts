@@ -77,8 +77,11 @@ export function planRelease(
   const overlapMs = recordedMs(history, [run.usage, baseline.usage], together);
   const isBrief = isReplaced && overlapMs < BRIEF_OVERLAP_MS && "a" in sequential;
   // A young heap says little when it is set against an old one at the same time.
-  if (history.isGauge || overlapMs < MIN_SIDE_MS || isBrief)
-    return "a" in sequential ? { ...topic, ...sequential } : sequential;
+  if (history.isGauge || overlapMs < MIN_SIDE_MS || isBrief) {
+    if ("a" in sequential) return { ...topic, ...sequential };
+    // Whichever way of comparing has enough profiles first will end the wait.
+    return { measuredMs: Math.max(sequential.measuredMs, history.isGauge ? 0 : overlapMs) };
+  }
   return {
     ...topic,
     a: sideOf(history, baseline.version, together),

@@ -32,7 +32,7 @@ const NAMES: readonly (readonly [RegExp, string])[] = [
   [/:wall$/u, "Wall time"],
   [/:alloc_(?:space|size|in_new_tlab_bytes)$/u, "Allocated bytes"],
   [/:alloc_(?:objects|samples|in_new_tlab_objects)$/u, "Allocated objects"],
-  [/:inuse_space$/u, "Live heap"],
+  [/:(?:inuse_space|live_bytes)$/u, "Live heap"],
   [/:(?:inuse_objects|live)$/u, "Live objects"],
   [/:goroutines?$/u, "Goroutines"],
   [/^mutex:delay$/u, "Lock wait time"],

@@ -3,7 +3,7 @@
  * heap. Such values are averaged, because their sum over time has no meaning.
  */
 export function isGauge(profileTypeId: string): boolean {
-  return /^[^:]*:(?:inuse[_-]\w+|live|goroutines?|goroutineleak|threadcreate|space|objects):/u.test(
+  return /^[^:]*:(?:inuse[_-]\w+|live|live_bytes|goroutines?|goroutineleak|threadcreate|space|objects):/u.test(
     profileTypeId,
   );
 }

@@ -66,6 +66,12 @@ describe("the CPU profile of a process", () => {
       want: { 'main: RegExp: "\\w+"': 10_000 },
     },
     {
+      name: "keeps the name of the regular expression that finds the names",
+      threads: [thread("main", 10, { 'RegExp: (.*?)(","lineNumber":|$)': 10 })],
+      cpuMs: 10,
+      want: { 'main: RegExp: (.*?)(","lineNumber":|$)': 10_000 },
+    },
+    {
       name: "adds up to the CPU time of the process",
       threads: [thread("main", 10, { f: 10 }), thread("query", 0, {})],
       cpuMs: 50,

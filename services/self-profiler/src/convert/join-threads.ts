@@ -59,9 +59,12 @@ function addCpuTime(
   return { ...cpuTime(1000), period: intervalMicros * 1000 };
 }
 
-/** V8 writes names into its CPU profiles as they are, even the backslashes of a `RegExp: …`. */
+/**
+ * V8 writes names into its CPU profiles as they are, even the backslashes of a `RegExp: …`. The
+ * expression below gets sampled too, so it asks for a digit, and thus cannot match its own text.
+ */
 function escapeNames(json: string): string {
-  return json.replaceAll(/"functionName":"(.*?)(","lineNumber":|$)/gsu, (all, name: string, end: string) =>
+  return json.replaceAll(/"functionName":"(.*?)(","lineNumber":(?=-?\d)|$)/gsu, (all, name: string, end: string) =>
     end ? `"functionName":${JSON.stringify(name)},"lineNumber":` : all,
   );
 }

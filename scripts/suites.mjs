@@ -89,6 +89,12 @@ export const SUITES = {
     tools: ["haproxy"],
     file: "test/cluster/run.ts",
   },
+  soak: {
+    about: "Runs the packaged cluster through a small production day of two hours, and looks for leaks.",
+    needs: "Linux, root, go, python3, a JDK, mvn, helm, haproxy, versitygw, Prometheus and gnuplot",
+    tools: ["helm", "haproxy", "versitygw", "prometheus", "gnuplot"],
+    file: "test/soak/run.ts",
+  },
   kubernetes: {
     about: "Installs, upgrades and disrupts the chart in a real cluster.",
     needs: "a cluster, kubectl, helm, versitygw and Docker or another image builder",

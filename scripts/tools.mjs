@@ -37,6 +37,7 @@ const TOOLS = {
   // Alertmanager reads its templates from a system folder, so unpacking the package is not enough.
   "prometheus-alertmanager": { sources: [apt("prometheus-alertmanager")] },
   debuginfod: { sources: [apt("debuginfod")] },
+  gnuplot: { sources: [apt("gnuplot-nox")] },
   haproxy: { sources: [apt("haproxy")] },
   radosgw: { sources: [apt("radosgw", "ceph-mon", "ceph-osd")] },
   versitygw: { version: "1.8.0", sources: [go("github.com/versity/versitygw/cmd/versitygw")] },
@@ -51,9 +52,9 @@ const COMMAND_TIMEOUT_MS = 600_000;
 const USAGE = `Usage: npm run tools -- SUITE...
 
 Installs the programs that the named suites need. It works on Debian and Ubuntu, and uses apt-get,
-go, npm and, if you have it, micromamba. Chromium, Alertmanager, debuginfod, haproxy and radosgw
-become system packages, which takes root or sudo. The others go to a folder that only the npm
-scripts search:
+go, npm and, if you have it, micromamba. Chromium, Alertmanager, debuginfod, gnuplot, haproxy and
+radosgw become system packages, which takes root or sudo. The others go to a folder that only the
+npm scripts search:
 ${TOOLS_BIN}
 
 ${Object.entries(SUITES)

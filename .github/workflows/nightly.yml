@@ -54,6 +54,23 @@ jobs:
       # The suite creates a cgroup, which only root may do.
       - run: sudo env "PATH=$PATH" npm run suite -- hostile
 
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: npm run tools -- soak
+      # This is the short form. It creates cgroups, which only root may do.
+      - run: sudo env "PATH=$PATH" npm run suite -- soak --minutes 24
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: soak
+          path: dist/soak
+
   kubernetes:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

@@ -1,10 +1,16 @@
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
 import { join } from "node:path";
 
 import { findProgram } from "../support/commands.ts";
 import { runCommands } from "./shell.ts";
 
+export const DEFAULT_CACHE_DIR = join(
+  process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
+  "hearth",
+  "clients",
+);
 const TIMEOUT_MS = 30 * 60_000;
 
 /** Describes how to install a profiler, together with the program that it will profile. */

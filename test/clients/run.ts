@@ -1,5 +1,4 @@
 import { readFileSync } from "node:fs";
-import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { setDefaultCACertificates } from "node:tls";
 import { parseArgs } from "node:util";
@@ -11,16 +10,11 @@ import { CA_PATH, TLS_FLAGS } from "../support/certificates.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { createToken, senderEnvironment } from "./access.ts";
+import { DEFAULT_CACHE_DIR } from "./installation.ts";
 import { selectSenders, SENDERS, type Sender } from "./senders.ts";
 import { lastLines } from "./shell.ts";
 import { isSuccess, summarize, type Outcome } from "./summary.ts";
 import { trySender } from "./trial.ts";
-
-const DEFAULT_CACHE_DIR = join(
-  process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
-  "hearth",
-  "clients",
-);
 
 const HELP = `Usage: npm run suite -- clients [--only NAME,...] [--no-tls] [--cache DIR]
 

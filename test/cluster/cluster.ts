@@ -13,6 +13,8 @@ export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
   readonly flags: readonly string[];
   /** The entry point of the build that the first processes run. Later ones run this clone. */
   readonly earlierBuild?: string;
+  /** Returns further options of one process. Its flags and variables are added to the others. */
+  readonly optionsOf?: (part: Part, index: number) => Omit<ServerOptions, "dir">;
 }
 
 /** The process counts for a small cluster that can survive the loss of any one process. */
@@ -139,13 +141,15 @@ export class Cluster implements AsyncDisposable {
       part === "metastore" && peers.length > 1
         ? [`-metastore.raft.server-id=${peers[index]}`, `-metastore.raft.bootstrap-peers=${peers.join()}`]
         : [];
+    const { flags = [], env, ...own } = this.#options.optionsOf?.(part, index) ?? {};
     const member = await ServerProcess.launch({
+      ...own,
       dir: join(this.#options.dir, `${part}-${index}`),
-      flags: [...goldenFlags, `-target=${part}`, ...addresses, ...raft, ...this.#options.flags],
+      flags: [...goldenFlags, `-target=${part}`, ...addresses, ...raft, ...this.#options.flags, ...flags],
       ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
       isTuned: this.#options.isTuned,
       build: this.#isStarted ? undefined : this.#options.earlierBuild,
-      env: { ...this.#names?.env },
+      env: { ...this.#names?.env, ...env },
     });
     members[index] = member;
     this.#history.set(member, `${part}-${index} at ${member.rpcAddress}`);

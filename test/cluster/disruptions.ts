@@ -62,8 +62,9 @@ const WORK: Partial<Record<Part, string>> = {
   "query-backend": "pyroscope_query_backend_read_duration_seconds_count",
 };
 
-export async function restartEach(cluster: Cluster, part: Part): Promise<void> {
-  for (const index of cluster.members(part).keys()) {
+/** Restarts the processes of a part one by one, beginning with the index `from`. */
+export async function restartEach(cluster: Cluster, part: Part, { from = 0 } = {}): Promise<void> {
+  for (let index = from; index < cluster.members(part).length; index++) {
     await cluster.restart(part, index, "SIGTERM");
     await systemClock.sleep(MIN_READY_MS);
   }

@@ -16,6 +16,9 @@ export interface LoadOptions {
   readonly agentCount?: number;
   /** How long an agent pauses after each push. Defaults to 100 ms. */
   readonly pauseMs?: number;
+  /** How long the one reader pauses after each check. Defaults to 300 ms. */
+  readonly queryPauseMs?: number;
+  readonly token?: string;
 }
 
 /**
@@ -69,10 +72,12 @@ export class SteadyLoad implements AsyncDisposable {
   #phase = "start";
   #isStopping = false;
 
-  static start({ url, queryUrl = url, agentCount = 6, pauseMs = 100 }: LoadOptions): SteadyLoad {
+  static start(options: LoadOptions): SteadyLoad {
+    const { url, queryUrl = url, agentCount = 6, pauseMs = 100, queryPauseMs = QUERY_PAUSE_MS } = options;
     const load = new SteadyLoad({ url, queryUrl });
+    load.token = options.token;
     for (let n = 0; n < agentCount; n++) load.#loops.push(load.#pushUntilStopped(pauseMs));
-    load.#loops.push(load.#queryUntilStopped());
+    load.#loops.push(load.#queryUntilStopped(queryPauseMs));
     return load;
   }
 
@@ -135,10 +140,10 @@ export class SteadyLoad implements AsyncDisposable {
     return service;
   }
 
-  async #queryUntilStopped(): Promise<void> {
+  async #queryUntilStopped(pauseMs: number): Promise<void> {
     for (let turn = 0; !this.#isStopping; turn++) {
       await this.#check(this.#services[turn % this.#services.length]!);
-      await systemClock.sleep(QUERY_PAUSE_MS);
+      await systemClock.sleep(pauseMs);
     }
   }
 

@@ -20,21 +20,32 @@ export interface Series {
   readonly values: readonly number[];
 }
 
-/** A real Prometheus, which scrapes a fixed list of targets. */
+export interface PrometheusOptions {
+  /** The port to listen on. By default, it is a free one. */
+  readonly port?: number;
+  readonly ruleFiles?: readonly string[];
+}
+
+/** A real Prometheus, which scrapes a fixed list of targets, and accepts remote writes. */
 export class Prometheus implements AsyncDisposable {
   readonly #url: string;
   readonly #stop: () => Promise<unknown>;
 
-  static async start(dir: string, targets: readonly Target[]): Promise<Prometheus> {
+  static async start(
+    dir: string,
+    targets: readonly Target[],
+    { port, ruleFiles = [] }: PrometheusOptions = {},
+  ): Promise<Prometheus> {
     const program = findProgram("prometheus");
     if (program === undefined) throw new Error("prometheus is missing; run npm run tools -- dashboards");
     const path = join(dir, "prometheus.json");
-    writeFileSync(path, JSON.stringify(configOf(targets)));
-    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    writeFileSync(path, JSON.stringify({ ...configOf(targets), rule_files: ruleFiles }));
+    const address = `127.0.0.1:${port ?? (await freePorts(1))[0]}`;
     const flags = [
       `--config.file=${path}`,
       `--storage.tsdb.path=${join(dir, "prometheus")}`,
       `--web.listen-address=${address}`,
+      "--web.enable-remote-write-receiver",
       "--log.level=error",
     ];
     const child = spawn(program, flags, { stdio: ["ignore", "ignore", "inherit"] });
@@ -74,6 +85,15 @@ export class Prometheus implements AsyncDisposable {
       labels: metric,
       values: values.map(([, value]) => Number(value)),
     }));
+  }
+
+  /** Returns the samples that are stored for a metric with one series. */
+  async samples(metric: string, sinceUnixMs: number): Promise<{ timeMs: number; value: number }[]> {
+    const query = `${metric}[${Math.ceil((Date.now() - sinceUnixMs) / 1000)}s]`;
+    const { result } = (await this.#get("query", { query })) as { result: { values: [number, string][] }[] };
+    return result.flatMap(({ values }) =>
+      values.map(([time, value]) => ({ timeMs: time * 1000, value: Number(value) })),
+    );
   }
 
   async labelValues(selector: string, label: string): Promise<string[]> {

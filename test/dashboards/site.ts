@@ -160,7 +160,7 @@ async function serve(opened: AsyncDisposableStack, listener: RequestListener): P
 }
 
 /** The Prometheus Operator names a job after its Service, and the chart has one for each part. */
-function podTarget(url: string, part: Part, index: number): Target {
+export function podTarget(url: string, part: Part, index: number): Target {
   const job = `hearth-${part}`;
   return { url, labels: { namespace: NAMESPACE, job, service: job, pod: `${job}-${index}` } };
 }

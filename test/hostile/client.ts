@@ -16,6 +16,8 @@ export interface Answer {
   /** The HTTP status, or the error code if there was no complete answer. */
   readonly status: number | string;
   readonly text: string;
+  /** What the server says if the answer is incomplete. */
+  readonly warning?: string | undefined;
 }
 
 export interface ClientOptions {
@@ -89,7 +91,8 @@ export class Client {
         let text = "";
         response.setEncoding("utf8").on("error", fail);
         response.on("data", (part: string) => (text += text.length < KEPT_BYTES ? part : ""));
-        response.on("end", () => resolve({ status: response.statusCode!, text }));
+        const warning = response.headersDistinct["x-hearth-warning"]?.[0];
+        response.on("end", () => resolve({ status: response.statusCode!, text, warning }));
       });
       sent.end(isJson ? JSON.stringify(body) : body);
     });

@@ -18,6 +18,7 @@ import { parseArgs } from "node:util";
 import { authFileText } from "@hearth/auth/testing";
 import { systemClock } from "@hearth/runtime";
 
+import { createMemoryCgroup, type MemoryCgroup } from "../support/cgroup.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { type Attacks, HOSTILE_TENANTS, type Rounds } from "./attacks/attack.ts";
@@ -25,7 +26,6 @@ import { backgroundAttacks, MAX_TARGETS } from "./attacks/background.ts";
 import { connectionAttacks } from "./attacks/connections.ts";
 import { pushAttacks } from "./attacks/pushes.ts";
 import { queryAttacks } from "./attacks/queries.ts";
-import { createMemoryCgroup, type MemoryCgroup } from "./cgroup.ts";
 import { Client } from "./client.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { GOOD_TENANT, GoodTenant } from "./good-tenant.ts";
@@ -56,7 +56,7 @@ async function main(): Promise<number> {
   }
   await using resources = new AsyncDisposableStack();
   const folder = resources.adopt(temporaryFolder("hostile"), (each) => each.remove());
-  const cgroup = resources.use(createMemoryCgroup(LIMIT_BYTES));
+  const cgroup = resources.use(createMemoryCgroup("hostile", LIMIT_BYTES));
   const cluster = resources.use(new FakeCluster());
   await cluster.listen();
   const server = await startServer(folder.path, cgroup, cluster);

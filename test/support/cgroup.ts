@@ -27,14 +27,14 @@ export interface MemoryCgroup extends Disposable {
  *
  * @throws unless this process runs as root on Linux.
  */
-export function createMemoryCgroup(limitBytes: number): MemoryCgroup {
+export function createMemoryCgroup(name: string, limitBytes: number): MemoryCgroup {
   const ownV1 = /^\d+:memory:(.*)$/mu.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
   const files = ownV1 === undefined ? FILES.v2 : FILES.v1;
   // In version 2, a cgroup with processes cannot limit its children, so ours cannot be the parent.
   const parent = ownV1 === undefined ? ROOT : join(ROOT, "memory", ownV1);
-  const path = join(parent, `hearth-hostile-${process.pid}`);
-  const read = (name: string): string =>
-    existsSync(join(path, name)) ? readFileSync(join(path, name), "utf8") : "";
+  const path = join(parent, `hearth-${name}-${process.pid}`);
+  const read = (file: string): string =>
+    existsSync(join(path, file)) ? readFileSync(join(path, file), "utf8") : "";
   mkdirSync(path);
   writeFileSync(join(path, files.limit), String(limitBytes));
   if (read(files.swap) !== "") writeFileSync(join(path, files.swap), "0");

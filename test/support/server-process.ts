@@ -50,6 +50,8 @@ export interface ServerOptions {
   readonly isTuned?: boolean | undefined;
   /** The entry point of another build, to run instead of the usual one. */
   readonly build?: string | undefined;
+  /** Gets the whole log of the process. {@link ServerProcess.logs} keeps only its end. */
+  readonly onLog?: (text: string) => void;
 }
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -134,6 +136,7 @@ export class ServerProcess implements AsyncDisposable {
         this.#logs = (this.#logs + text).slice(-KEPT_LOG_CHARACTERS);
       });
     }
+    if (options.onLog) this.#child.stderr?.on("data", options.onLog);
   }
 
   /** The most recent output of the process, from both stdout and stderr. */

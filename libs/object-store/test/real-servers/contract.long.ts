@@ -10,7 +10,7 @@ describe.each(SERVERS)("$name", (server) => {
   let testCount = 0;
 
   beforeAll(async () => {
-    port = await startServer(server, resources);
+    ({ port } = await startServer(server, resources));
   }, 300_000);
   afterAll(() => resources.disposeAsync());
 

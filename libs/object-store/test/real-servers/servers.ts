@@ -89,11 +89,19 @@ export const SERVERS: readonly RealServer[] = [
   },
 ];
 
-/**
- * Starts a server with an empty bucket and returns its port. The server is stopped when `resources`
- * is disposed.
- */
-export async function startServer(server: RealServer, resources: AsyncDisposableStack): Promise<number> {
+export interface RunningServer {
+  readonly port: number;
+  /** The server's working directory. */
+  readonly dir: string;
+  /** Sends a signal to all of its processes. */
+  signal(name: NodeJS.Signals): void;
+}
+
+/** Starts a server with an empty bucket. It is stopped when `resources` is disposed. */
+export async function startServer(
+  server: RealServer,
+  resources: AsyncDisposableStack,
+): Promise<RunningServer> {
   const cwd = await mkdtemp(join(tmpdir(), "hearth-store-"));
   resources.defer(() => rm(cwd, { recursive: true, maxRetries: 3 }));
   const port = await freePort();
@@ -104,7 +112,8 @@ export async function startServer(server: RealServer, resources: AsyncDisposable
     stdio: ["ignore", "ignore", "pipe"],
   });
   const isRunning = (): boolean => child.exitCode === null;
-  resources.defer(() => void (isRunning() && process.kill(-child.pid!, "SIGKILL")));
+  const kill = (name: NodeJS.Signals): void => void (isRunning() && process.kill(-child.pid!, name));
+  resources.defer(() => kill("SIGKILL"));
   let output = "";
   child.stderr.on("data", (text: Buffer) => (output += text.toString()));
   const policy = { attempts: 400, minBackoffMs: 100, maxBackoffMs: 1_000, isRetryable: isRunning };
@@ -120,7 +129,7 @@ export async function startServer(server: RealServer, resources: AsyncDisposable
       cause: error,
     });
   }
-  return port;
+  return { port, dir: cwd, signal: kill };
 }
 
 async function freePort(): Promise<number> {

@@ -1,0 +1,188 @@
+/** What users do during the day. Each activity checks its own results. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+
+import { systemClock } from "@hearth/runtime";
+
+import { SERVICE } from "../../bench/aging/aged-columns.ts";
+import { questionsAbout } from "../../bench/aging/questions.ts";
+import type { Deletion } from "../deletion/deletion-client.ts";
+import { CPU, cpuProfile, ingestPath, QUERIER, selectorOf } from "../hostile/client.ts";
+import { fileWithSymbols, nativeProfile } from "../hostile/debug-files.ts";
+import { ALLOC_SPACE } from "../scraping/allocator.ts";
+import { AgingLoad } from "./aging-load.ts";
+import type { Caller } from "./caller.ts";
+import { type Day, MINUTE_MS, type Span } from "./day.ts";
+import { type Program, runReleases } from "./programs.ts";
+import { RETENTION_HOURS, type Tenant } from "./settings.ts";
+import type { Site } from "./site.ts";
+
+const DAY_MS = 86_400_000;
+const REFRESH_MS = 15_000;
+const DELETION = "hearth.deletion.v1.ProfileDeletionService";
+const DEBUG_INFO = "debuginfo.v1alpha1.DebuginfoService";
+
+export interface World {
+  readonly site: Site;
+  readonly day: Day;
+  readonly callers: Readonly<Record<Tenant, Caller>>;
+  readonly programs: readonly Program[];
+  readonly signal: AbortSignal;
+}
+
+/** Runs until the day ends, and returns a sentence for the report. It throws if a check fails. */
+export type Activity = (world: World) => Promise<string>;
+
+export const ACTIVITIES: Readonly<Record<string, Activity>> = {
+  "A busy service": busyService,
+  Dashboards: dashboards,
+  "The summary of a finished day": (world) => finishedDay(world, "archive"),
+  "Five-minute sums of a finished day": (world) => finishedDay(world, "trends"),
+  "Real SDKs": realSdks,
+  Scraping: scraping,
+  "Debug files": debugFiles,
+  Deletions: deletions,
+};
+
+/** Twenty cores with ever new stacks and six releases, a recording rule on them, and retention. */
+async function busyService({ site, day, callers: { shop } }: World): Promise<string> {
+  const load = new AgingLoad(shop, day, { pods: 20, ageMs: 0 });
+  const metricName = "profiles_recorded_shop_nanoseconds";
+  const matchers = [`{__profile_type__="${CPU}", service_name="${SERVICE}"}`];
+  await shop.call("settings.v1.RecordingRulesService/UpsertRecordingRule", { metricName, matchers });
+  const keptMs = (RETENTION_HOURS - 1) * day.hourMs;
+  await Promise.all([
+    load.pushUntil(day.endMs),
+    day.every(MINUTE_MS / 2, () => load.checkSum(systemClock.nowMs() - keptMs)),
+  ]);
+
+  const expired = await shop.flameGraph(SERVICE, { startMs: day.startMs, endMs: day.timeOf(12) });
+  assert.equal(expired.total, 0, "retention has not removed the first half of the day");
+  const samples = await site.prometheus.samples(metricName, day.startMs);
+  const lastMs = samples.at(-1)?.timeMs ?? 0;
+  assert.ok(lastMs > day.endMs - 4 * MINUTE_MS, "the recording rule has stopped");
+  const expected = Array.from({ length: (lastMs - day.startMs) / MINUTE_MS }, (_, minute) => ({
+    timeMs: day.startMs + (minute + 1) * MINUTE_MS,
+    value: load.nanosPerMinute,
+  }));
+  assert.deepEqual(samples, expected);
+  return `${load.pushedCount} profiles had exact sums in flame graphs, and in ${samples.length} samples of a recording rule. Retention removed the old ones.`;
+}
+
+async function dashboards({ day, callers: { shop, apps } }: World): Promise<string> {
+  const panels = ["flame", "series", "region", "analyze", "top", "compare", "pprof", "history"];
+  let count = 0;
+  await day.every(REFRESH_MS, async (round) => {
+    const { startMs: start, endMs: end } = lastHours(day, 1);
+    const questions = questionsAbout(start, end);
+    // Two panels refresh every time, and the expensive ones take turns.
+    const names = [...panels.slice(0, 2), panels[2 + (round % (panels.length - 2))]!];
+    const answers = await Promise.all([
+      ...names.map((name) => shop.call(...questions[name]!)),
+      apps.call(`${QUERIER}/Series`, { start, end, labelNames: ["service_name", "__profile_type__"] }),
+    ]);
+    count += answers.length;
+  });
+  return `${count} queries were answered.`;
+}
+
+/** Fills a day that is over until noon, and leaves the afternoon to compaction. */
+async function finishedDay({ site, day, callers }: World, tenant: "archive" | "trends"): Promise<string> {
+  const earlyMs = (Math.floor(day.startMs / DAY_MS) - 2) * DAY_MS + 60 * MINUTE_MS;
+  const load = new AgingLoad(callers[tenant], day, { pods: 5, ageMs: day.startMs - earlyMs });
+  await load.pushUntil(day.timeOf(12));
+  await day.until(day.endMs);
+  const level = tenant === "archive" ? 7 : 5;
+  const report = await fetch(`${site.cluster.members("metastore")[0]!.url}/compaction`, {
+    headers: { accept: "application/json" },
+  });
+  const { levels } = (await report.json()) as { levels: { level?: number; blockCount?: number }[] };
+  assert.ok(
+    levels.some((each) => each.level === level && each.blockCount),
+    `no block has the level ${level}: ${JSON.stringify(levels)}`,
+  );
+  await load.checkSum();
+  return `${load.pushedCount} profiles have their exact sum.`;
+}
+
+async function realSdks({ site, day, callers: { apps }, programs, signal }: World): Promise<string> {
+  const found = new Set<string>();
+  const noteFindings = async (): Promise<void> => {
+    const { findings = [] } = await apps.json<{
+      findings?: { serviceName: string; finding?: { verdict?: string } }[];
+    }>("hearth.v1.AnalysisService/ListFindings", {});
+    for (const { serviceName, finding } of findings)
+      if (finding?.verdict === "slower") found.add(serviceName);
+  };
+  await Promise.all([
+    ...programs.map((program) => runReleases(program, day, site.url, signal)),
+    day.every(MINUTE_MS / 2, noteFindings),
+  ]);
+  for (const { service, sender } of programs) {
+    const { total } = await apps.flameGraph(service, lastHours(day, 2), sender.expectations[0]!.profileType);
+    assert.ok(total > 0, `${service} has no recent profiles`);
+  }
+  assert.ok(found.size > 0, "the background checks found no slow release");
+  return `${programs.length} programs pushed three versions each. The slow one was found in ${[...found].sort().join(", ")}.`;
+}
+
+async function scraping({ day, callers: { apps } }: World): Promise<string> {
+  await day.until(day.endMs);
+  const { names } = await apps.flameGraph("scraped", lastHours(day, 2), ALLOC_SPACE);
+  assert.ok(names.includes("main.steadily"), "the target has no recent profiles");
+  return "The target was still scraped at the end.";
+}
+
+/** Each hour has a new build, whose file must name its frames. The previous file is deleted. */
+async function debugFiles({ day, callers: { apps } }: World): Promise<string> {
+  const buildIds: string[] = [];
+  await day.every(day.hourMs, async (round) => {
+    const gnuBuildId = randomBytes(20).toString("hex");
+    const functions = Array.from({ length: 20_000 }, (_, index) => `build${round}_function${index}`);
+    const file = { gnuBuildId, name: "native", type: "TYPE_EXECUTABLE_NO_TEXT" };
+    await apps.call(`${DEBUG_INFO}/ShouldInitiateUpload`, { file });
+    await apps.call(`${DEBUG_INFO}/Upload/${gnuBuildId}`, fileWithSymbols(functions));
+    await apps.call(`${DEBUG_INFO}/UploadFinished`, { gnuBuildId });
+    await apps.call(ingestPath("native"), nativeProfile(gnuBuildId));
+    const giveUpMs = systemClock.nowMs() + 5 * MINUTE_MS;
+    while (!(await apps.flameGraph("native", lastHours(day, 5))).names.includes(functions[0]!)) {
+      assert.ok(systemClock.nowMs() < giveUpMs, `build ${round} got no names`);
+      await day.until(systemClock.nowMs() + REFRESH_MS / 3);
+    }
+    if (round > 0) await apps.call(`${DEBUG_INFO}/DeleteDebuginfo`, { gnuBuildId: buildIds.at(-1) });
+    buildIds.push(gnuBuildId);
+  });
+  return `${buildIds.length} uploaded files named their frames.`;
+}
+
+/** The deleted services share their blocks with the busy one, so these have to be rewritten. */
+async function deletions({ day, callers: { shop } }: World): Promise<string> {
+  const list = async (): Promise<readonly Deletion[]> =>
+    (await shop.json<{ deletions?: Deletion[] }>(`${DELETION}/ListDeletions`, {})).deletions ?? [];
+  for (let hour = 1; hour < 19; hour += 2) {
+    const service = `mistake-${hour}`;
+    await day.until(day.timeOf(hour));
+    await shop.call(ingestPath(service), cpuProfile([{ stack: ["secret", "main"], values: [1] }]));
+    await day.until(systemClock.nowMs() + day.hourMs);
+    assert.ok((await shop.flameGraph(service, day)).total > 0, `${service} has no profile to delete`);
+    const requestId = randomBytes(16).toString("base64");
+    await shop.call(`${DELETION}/DeleteProfiles`, {
+      selector: selectorOf(service),
+      reason: "soak",
+      requestId,
+    });
+    assert.equal((await shop.flameGraph(service, day)).total, 0, `${service} is still visible`);
+  }
+  await day.until(day.endMs);
+  const all = await list();
+  assert.deepEqual(
+    all.filter(({ state }) => !/DONE|ENDED/u.test(state)),
+    [],
+  );
+  return `${all.length} deletions took effect at once, and their data is gone.`;
+}
+
+function lastHours(day: Day, count: number): Span {
+  const endMs = systemClock.nowMs();
+  return { startMs: Math.round(endMs - count * day.hourMs), endMs };
+}

@@ -1,0 +1,57 @@
+import { systemClock } from "@hearth/runtime";
+
+export const MINUTE_MS = 60_000;
+
+/** A span of the run, in Unix milliseconds. */
+export interface Span {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/**
+ * The run, seen as a day of 24 short "hours". Whatever takes hours in production, such as releases,
+ * the upper levels of compaction and retention, is scaled to them. Pushes, scrapes, timeouts and
+ * faults keep their real pace.
+ */
+export class Day implements Span {
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly hourMs: number;
+  readonly #interruption: AbortSignal;
+
+  /** @param interruption - makes all waits throw, so that the run can clean up. */
+  constructor(minutes: number, interruption: AbortSignal) {
+    // Recording rules sum whole minutes, so the first one must be complete too.
+    this.startMs = Math.floor(systemClock.nowMs() / MINUTE_MS) * MINUTE_MS;
+    this.endMs = this.startMs + minutes * MINUTE_MS;
+    this.hourMs = hourMsOf(minutes);
+    this.#interruption = interruption;
+  }
+
+  timeOf(hour: number): number {
+    return Math.round(this.startMs + hour * this.hourMs);
+  }
+
+  until(unixMs: number): Promise<void> {
+    return systemClock.sleep(Math.max(0, unixMs - systemClock.nowMs()), this.#interruption);
+  }
+
+  /** Starts a round at each interval until the day ends. A slow round delays the next one. */
+  async every(intervalMs: number, work: (round: number) => Promise<unknown>): Promise<void> {
+    for (let round = 0, atMs = systemClock.nowMs(); atMs < this.endMs; round++) {
+      await this.until(atMs);
+      await work(round);
+      atMs = Math.max(atMs + intervalMs, systemClock.nowMs());
+    }
+  }
+
+  /** Formats a moment as minutes and seconds since the start. */
+  clockOf(unixMs: number): string {
+    const seconds = Math.max(0, Math.round((unixMs - this.startMs) / 1000));
+    return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
+  }
+}
+
+export function hourMsOf(minutes: number): number {
+  return (minutes * MINUTE_MS) / 24;
+}

@@ -1,0 +1,51 @@
+import { describe, expect, it } from "@jest/globals";
+
+import { Day, MINUTE_MS } from "./day.ts";
+import { type InjectedFault, planFaults, unexplained } from "./faults.ts";
+import { levelOf } from "./levels.ts";
+import { errorsIn } from "./logs.ts";
+
+describe("a line of memory", () => {
+  it.each([
+    { name: "is constant", at: () => 200, isLevel: true },
+    {
+      name: "fills a cache and stops",
+      at: (minute: number) => 100 + 5 * Math.min(minute, 40),
+      isLevel: true,
+    },
+    { name: "has a peak at the end", at: (minute: number) => (minute > 115 ? 500 : 200), isLevel: true },
+    { name: "gains 1 MiB a minute", at: (minute: number) => 150 + minute, isLevel: false },
+    { name: "ends early", at: () => 200, minutes: 90, isLevel: false },
+  ])("that $name is level: $isLevel", ({ at, minutes = 120, isLevel }) => {
+    const points = Array.from({ length: minutes }, (_, minute) => ({ timeMs: minute, value: at(minute) }));
+    const line = { measure: "memory", name: "metastore", points } as const;
+    expect(levelOf(line, { startMs: 0, endMs: 120 }).isLevel).toBe(isLevel);
+  });
+});
+
+describe("a fault from second 100 to 110", () => {
+  it.each([
+    { kind: "kill", second: 105, line: { level: "error" }, isExplained: true },
+    { kind: "outage", second: 125, line: { level: "error" }, isExplained: true },
+    { kind: "kill", second: 99, line: { level: "error" }, isExplained: false },
+    { kind: "kill", second: 140, line: { level: "error" }, isExplained: false },
+    { kind: "kill", second: 140, line: { level: "warn" }, isExplained: true },
+    { kind: "restart", second: 105, line: { level: "error" }, isExplained: false },
+    { kind: "kill", second: 105, line: { level: "warn", error: "TypeError: x" }, isExplained: false },
+    { kind: "kill", second: 105, line: "(node:1) MaxListenersExceededWarning", isExplained: false },
+  ] as const)("$kind explains $line at $second: $isExplained", ({ kind, second, line, isExplained }) => {
+    const fault: InjectedFault = { name: "a fault", kind, startMs: 100_000, endMs: 110_000 };
+    const text =
+      typeof line === "string" ? line : JSON.stringify({ ts: new Date(second * 1000), msg: "m", ...line });
+    expect(unexplained(errorsIn(`${text}\n`, "metastore-0"), [fault])).toHaveLength(isExplained ? 0 : 1);
+  });
+});
+
+it.each([24, 120, 600])("a day of %d minutes has a fault every few minutes, and a calm end", (minutes) => {
+  const day = new Day(minutes, new AbortController().signal);
+  const times = planFaults(day).map(({ atMs }) => atMs);
+  const gaps = times.slice(1).map((atMs, index) => (atMs - times[index]!) / MINUTE_MS);
+  expect(Math.min(...gaps)).toBeGreaterThan(1);
+  expect(Math.max(...gaps)).toBeLessThan(5);
+  expect(day.endMs - times.at(-1)!).toBeGreaterThan(5 * MINUTE_MS);
+});

@@ -66,8 +66,8 @@ export async function rebuildBesideServer(release: Release, pod: string): Promis
 }
 
 /**
- * Deletes all the metastore's volumes, and then restores a backup by following the "Restore"
- * procedure in docs/operations/kubernetes.md.
+ * Deletes all the metastore's volumes, and then restores a backup by following the procedure in
+ * docs/operations/backup-and-recovery.md.
  */
 export async function restoreBackup(release: Release): Promise<void> {
   const { namespace } = release;

@@ -91,7 +91,7 @@ pyroscope:
   extraLabels: {}
   # Annotations for pods.
   podAnnotations: {}
-  # Resources of the single binary. The measurements behind all defaults are in docs/operations/kubernetes.md.
+  # Resources of the single binary. The measurements behind all defaults are in docs/operations/sizing.md.
   resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 2Gi } }
   # The Service for clients.
   service:

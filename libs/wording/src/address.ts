@@ -3,7 +3,7 @@ export type View = "services" | "service" | "functions" | "compare" | "file" | "
 /** URL parameters to write. An empty or undefined value removes the parameter. */
 export type Params = Readonly<Record<string, string | number | undefined>>;
 
-/** The state of the UI, as read from the URL. docs/guides/ui.md lists the parameters. */
+/** The state of the UI, as read from the URL. docs/reference/ui-controls.md has its parameters. */
 export interface Address {
   readonly view: View;
   readonly params: Readonly<Record<string, string>>;

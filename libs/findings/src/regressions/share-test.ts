@@ -2,7 +2,7 @@
  * Totals cannot separate load from code, but proportions can: more load leaves the proportion
  * between two pieces of code as it was. This test asks whether one piece of code has changed its
  * share against a reference. Shares are compared as angles, 2·asin(√q), because the noise of an
- * angle hardly depends on the size of the share. docs/concepts/findings.md has the formulas.
+ * angle hardly depends on the size of the share. docs/internals/finding-method.md has the formulas.
  */
 import { sum } from "@hearth/analysis/statistics";
 

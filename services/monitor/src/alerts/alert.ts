@@ -76,7 +76,7 @@ export function comparePage({ externalUrl }: Settings): string {
   return urlBelow(externalUrl, "compare?").href;
 }
 
-/** The parameters are those of the UI; see docs/guides/ui.md. */
+/** The parameters are those of the UI; see docs/reference/ui-controls.md. */
 function compareLink(
   tenant: string,
   { serviceName, profileTypeId }: ServiceFinding,

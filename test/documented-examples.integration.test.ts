@@ -14,12 +14,13 @@ import { ServerProcess } from "./support/server-process.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 
 const DOCS = join(import.meta.dirname, "..", "docs");
-/** `ingest-api.md` comes last, because it ends by exhausting the rate limit. */
+/** `ingest-cases.md` comes last, because it ends by exhausting the rate limit. */
 const PAGES = [
   "reference/arrivals.md",
   "reference/otlp.md",
-  "guides/debug-files.md",
+  "reference/debug-info-api.md",
   "reference/ingest-api.md",
+  "../test/ingest-cases.md",
 ];
 const SEPARATOR = "--- end of output ---";
 const TIMEOUT_MS = 120_000;
@@ -77,7 +78,7 @@ describe("the ingestion docs", () => {
   );
 
   it("list every JFR event next to its profile name", () => {
-    const lines = readFileSync(join(DOCS, "reference/ingest-api.md"), "utf8").split("\n");
+    const lines = readFileSync(join(DOCS, "reference/jfr.md"), "utf8").split("\n");
     const missing = [...FIXED_RULES].filter(
       ([event, { kind }]) =>
         !lines.some((line) => line.includes(`\`${event}\``) && line.includes(`\`${kind.name}\``)),

@@ -5,7 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { clientSettings } from "../../cli/src/commands/token/client-settings.ts";
 import { judge, type Expectation } from "./expectation.ts";
-import { javaSnippet } from "./readme-snippet.ts";
+import { javaSnippet } from "./java-snippet.ts";
 import { selectSenders } from "./senders.ts";
 import { isSuccess, summarize, type Outcome } from "./summary.ts";
 
@@ -83,11 +83,11 @@ describe("senders", () => {
     expect(options.filter((option) => !source.includes(option))).toEqual([]);
   });
 
-  it("include the README's Java snippet, redirected to the test's server", () => {
+  it("include the manual's Java snippet, redirected to the test's server", () => {
     const commands = [expect.stringMatching(/=\$SERVER_URL.*-jar app\.jar$/su)];
-    expect(selectSenders(["java-readme"])).toMatchObject([{ commands }]);
-    const elsewhere = "<summary>Java</summary>\n```sh\nmvn\n\nA=my-service B=http://other java\n```";
-    expect(() => javaSnippet(elsewhere)).toThrow("the Java section of README.md");
+    expect(selectSenders(["java-manual"])).toMatchObject([{ commands }]);
+    const elsewhere = "### Java\n```sh\nmvn\n\nA=my-service B=http://other java\n```";
+    expect(() => javaSnippet(elsewhere)).toThrow("the Java section of send-profiles.md");
   });
 });
 

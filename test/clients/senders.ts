@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { exampleCommands } from "./example-commands.ts";
 import type { Expectation } from "./expectation.ts";
 import type { Installation } from "./installation.ts";
-import { javaSnippet } from "./readme-snippet.ts";
+import { javaSnippet } from "./java-snippet.ts";
 
 export interface RunnableSender {
   /** The name for `--only`, which by default is also the name of the profiled service. */
@@ -32,13 +32,13 @@ const EXAMPLE_LABELS = { version: "1.1.0" };
 const EXAMPLE_ORDERS = 100;
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const README = javaSnippet(readFileSync(join(ROOT, "README.md"), "utf8"));
+const JAVA_SNIPPET = javaSnippet(readFileSync(join(ROOT, "docs/getting-started/send-profiles.md"), "utf8"));
 
 const JAVA_AGENT: Installation = {
   name: "java-agent",
   sourceDir: programDir("java"),
   tools: ["java", "javac", "jar", "mvn"],
-  download: ["rm -f agent.jar", README.download],
+  download: ["rm -f agent.jar", JAVA_SNIPPET.download],
   build: ["javac Main.java", "jar cfe app.jar Main Main.class"],
 };
 const ASYNC_PROFILER: Installation = {
@@ -133,16 +133,16 @@ export const SENDERS: readonly Sender[] = [
   example("python", ["python3"], orderCpu(/;main;handle_order$/u, { countsWaiting: true })),
   example("java", ["java", "javac", "mvn"], orderCpu(/;Shop\.main;.*;Shop\.handleOrder$/u)),
   {
-    name: "java-readme",
+    name: "java-manual",
     installation: JAVA_AGENT,
-    commands: [README.run],
+    commands: [JAVA_SNIPPET.run],
     env: FREQUENT_UPLOADS,
-    expectations: [JAVA_CPU],
+    expectations: [{ ...JAVA_CPU, labels: { ...STATIC_LABELS, version: "1.0.0" } }],
   },
   {
     name: "java-jfr",
     installation: JAVA_AGENT,
-    commands: [README.run],
+    commands: [JAVA_SNIPPET.run],
     env: { ...FREQUENT_UPLOADS, PYROSCOPE_PROFILER_ALLOC: "512k", PYROSCOPE_PROFILER_LOCK: "10ms" },
     expectations: [JAVA_CPU, JAVA_ALLOCATION, JAVA_CONTENTION],
   },
@@ -150,7 +150,7 @@ export const SENDERS: readonly Sender[] = [
     name: "java-otlp",
     installation: JAVA_AGENT,
     // In OTLP mode, the agent sends no service name or labels, so we put them into the URL.
-    commands: [README.run.replace("$SERVER_URL", '"$SERVER_URL?name=$SERVICE{region=eu}"')],
+    commands: [JAVA_SNIPPET.run.replace("$SERVER_URL", '"$SERVER_URL?name=$SERVICE{region=eu}"')],
     env: { ...FREQUENT_UPLOADS, PYROSCOPE_FORMAT: "otlp" },
     expectations: [JAVA_CPU],
   },

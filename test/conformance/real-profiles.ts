@@ -157,10 +157,7 @@ function comparePprof(file: string, facts: Facts, all: ReadonlyMap<string, Stack
   ];
 }
 
-/**
- * Removes Go type arguments, negative values and empty stacks, as docs/reference/differences.md
- * describes.
- */
+/** Removes Go type arguments, negative values and empty stacks, as the server does. */
 function asStored(decoded: ReadonlyMap<string, number[]>): Map<string, number[]> {
   const rows = new Map<string, number[]>();
   for (const [stack, values] of decoded) {

@@ -1,7 +1,8 @@
 /*
  * Time is divided into slots of one interval, in each of which a target is scraped once. Slots
  * depend only on the wall clock and the target's address, so all replicas agree on them without
- * talking to each other. docs/guides/scraping.md explains why a handover then counts nothing twice.
+ * talking to each other. A profile covers one slot and has its start as its time. If two replicas
+ * scrape the same slot during a handover, both push it with the same `slot:` ID, so it counts once.
  */
 import { fingerprint } from "@hearth/labels";
 

@@ -1,6 +1,6 @@
 /*
  * Maps events to profile types. Events that measure the same thing in different ways get different
- * types, so that they are never added up. docs/reference/ingest-api.md lists the result.
+ * types, so that they are never added up. docs/reference/jfr.md lists the result.
  */
 import type { ProfileKind, ValueType } from "../../parsed/parsed-profile.ts";
 import type { Settings } from "./settings.ts";

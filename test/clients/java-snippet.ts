@@ -1,10 +1,10 @@
 /**
- * Extracts the Java snippet from the project's README. The snippet's first paragraph downloads the
- * agent, and the second starts a program. Only the server's address and the service name are
- * replaced.
+ * Extracts the Java snippet from the manual's page on sending profiles. The snippet's first
+ * paragraph downloads the agent, and the second starts a program. Only the server's address and the
+ * service name are replaced.
  */
-export function javaSnippet(readme: string): { download: string; run: string } {
-  const code = /<summary>Java\b.*\s+```sh\n([^`]+)\n```/u.exec(readme)?.[1];
+export function javaSnippet(page: string): { download: string; run: string } {
+  const code = /^### Java\s+```sh\n([^`]+)\n```/mu.exec(page)?.[1];
   const [download, run, ...rest] = code?.split("\n\n") ?? [];
   if (
     !download ||
@@ -13,7 +13,7 @@ export function javaSnippet(readme: string): { download: string; run: string } {
     rest.length > 0
   ) {
     throw new Error(
-      "the Java section of README.md must start with an sh block of two paragraphs: " +
+      "the Java section of send-profiles.md must start with an sh block of two paragraphs: " +
         "the download, and a command that sends profiles of my-service to http://localhost:4040",
     );
   }

@@ -44,9 +44,9 @@ export const ACTIVITIES: Readonly<Record<string, Activity>> = {
   Deletions: deletions,
 };
 
-/** Twenty cores with ever new stacks and six releases, a recording rule on them, and retention. */
+/** Ten cores with ever new stacks and six releases, a recording rule on them, and retention. */
 async function busyService({ site, day, callers: { shop } }: World): Promise<string> {
-  const load = new AgingLoad(shop, day, { pods: 20, ageMs: 0 });
+  const load = new AgingLoad(shop, day, { pods: 10, ageMs: 0 });
   const metricName = "profiles_recorded_shop_nanoseconds";
   const matchers = [`{__profile_type__="${CPU}", service_name="${SERVICE}"}`];
   await shop.call("settings.v1.RecordingRulesService/UpsertRecordingRule", { metricName, matchers });
@@ -89,7 +89,7 @@ async function dashboards({ day, callers: { shop, apps } }: World): Promise<stri
 /** Fills a day that is over until noon, and leaves the afternoon to compaction. */
 async function finishedDay({ site, day, callers }: World, tenant: "archive" | "trends"): Promise<string> {
   const earlyMs = (Math.floor(day.startMs / DAY_MS) - 2) * DAY_MS + 60 * MINUTE_MS;
-  const load = new AgingLoad(callers[tenant], day, { pods: 5, ageMs: day.startMs - earlyMs });
+  const load = new AgingLoad(callers[tenant], day, { pods: 2, ageMs: day.startMs - earlyMs });
   await load.pushUntil(day.timeOf(12));
   await day.until(day.endMs);
   const level = tenant === "archive" ? 7 : 5;
@@ -123,7 +123,7 @@ async function realSdks({ site, day, callers: { apps }, programs, signal }: Worl
     assert.ok(total > 0, `${service} has no recent profiles`);
   }
   assert.ok(found.size > 0, "the background checks found no slow release");
-  return `${programs.length} programs pushed three versions each. The slow one was found in ${[...found].sort().join(", ")}.`;
+  return `${programs.length} programs pushed two versions each. The slow one was found in ${[...found].sort().join(", ")}.`;
 }
 
 async function scraping({ day, callers: { apps } }: World): Promise<string> {

@@ -30,7 +30,9 @@ export class Caller {
     const giveUpMs = systemClock.nowMs() + GIVE_UP_MS;
     for (;;) {
       const { status, text, warning } = await this.#client.call(path, body);
-      if (status === 200 && warning === undefined) return text;
+      // Frames without names are normal while a debug file is being indexed.
+      const isComplete = warning === undefined || warning.startsWith("some native frames show addresses");
+      if (status === 200 && isComplete) return text;
       const message = `${path.split("?")[0]} got ${status}: ${warning ?? text.slice(0, 300)}`;
       const isInvalid = typeof status === "number" && status >= 400 && status < 500 && status !== 429;
       if (isInvalid || systemClock.nowMs() > giveUpMs) throw new Error(message);

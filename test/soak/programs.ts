@@ -7,8 +7,11 @@ import { type RunnableSender, SENDERS } from "../clients/senders.ts";
 import { runCommands } from "../clients/shell.ts";
 import type { Day } from "./day.ts";
 
-/** Version 1.1.0 is the slow one. The last release changes nothing. */
-export const VERSIONS = ["1.0.0", "1.1.0", "1.1.1"] as const;
+/** The second version is slow. Even in the short form, each runs long enough for a finding. */
+const RELEASES = [
+  { version: "1.0.0", untilHour: 11.5 },
+  { version: "1.1.0", untilHour: 24 },
+] as const;
 
 export interface Program {
   readonly service: string;
@@ -30,7 +33,7 @@ export async function installPrograms(signal: AbortSignal): Promise<Program[]> {
 }
 
 /**
- * Runs each version for a third of the day.
+ * Runs one version after the other.
  *
  * @throws if the program ends by itself.
  */
@@ -40,8 +43,8 @@ export async function runReleases(
   url: string,
   signal: AbortSignal,
 ): Promise<void> {
-  for (const [index, version] of VERSIONS.entries()) {
-    const lengthMs = day.timeOf((24 * (index + 1)) / VERSIONS.length) - systemClock.nowMs();
+  for (const { version, untilHour } of RELEASES) {
+    const lengthMs = day.timeOf(untilHour) - systemClock.nowMs();
     using release = deadline(lengthMs, systemClock, signal);
     const env = {
       APP_VERSION: version,

@@ -186,7 +186,7 @@ async function checkAlerts({ site: { prometheus }, day }: World): Promise<string
 async function readOwnProfiles({ site: { url, installation }, day }: World): Promise<Record<string, string>> {
   const profiles: Record<string, string> = {};
   for (const part of PARTS) {
-    const args = ["top", `{service_name="hearth", target=~".*${part}.*"}`, `--from=${day.timeOf(19)}`];
+    const args = ["top", `{service_name="hearth", target=~".*${part}.*"}`, `--from=${5 * day.hourMs}ms`];
     profiles[part] = await installation
       .run(installation.program, [...args, `--url=${url}`], { HEARTH_TOKEN: testToken("hearth") })
       .catch((error: Error) => error.message);

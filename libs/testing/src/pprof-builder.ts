@@ -53,6 +53,8 @@ export function buildPprof(sketch: PprofSketch): Uint8Array {
 class PprofBuilder {
   readonly #sketch: PprofSketch;
   readonly #strings = new Map<string, number>([["", 0]]);
+  /** Large profiles reuse their frames, so this spares most of the work of comparing them. */
+  readonly #sketches = new Map<FrameSketch, number>();
   readonly #locations = new Map<string, number>();
   readonly #locationFrames: Exclude<FrameSketch, string>[] = [];
   readonly #functions = new Map<string, number>();
@@ -138,6 +140,10 @@ class PprofBuilder {
   }
 
   #location(sketch: FrameSketch): number {
+    return idOf(this.#sketches, sketch, () => this.#equalLocation(sketch));
+  }
+
+  #equalLocation(sketch: FrameSketch): number {
     const frame = typeof sketch === "string" ? { name: sketch } : sketch;
     const key = JSON.stringify([frame.name, frame.file, frame.line, frame.address]);
     return idOf(this.#locations, key, () => this.#locationFrames.push(frame));
@@ -160,7 +166,7 @@ class PprofBuilder {
 /**
  * Returns the ID stored for `key`. If the key is new, calls `add` to allocate an ID and stores it.
  */
-function idOf(ids: Map<string, number>, key: string, add: () => number): number {
+function idOf<Key>(ids: Map<Key, number>, key: Key, add: () => number): number {
   const known = ids.get(key);
   if (known !== undefined) return known;
   const id = add();

@@ -64,8 +64,9 @@ function addCpuTime(
  * expression below gets sampled too, so it asks for a digit, and thus cannot match its own text.
  */
 function escapeNames(json: string): string {
-  return json.replaceAll(/"functionName":"(.*?)(","lineNumber":(?=-?\d)|$)/gsu, (all, name: string, end: string) =>
-    end ? `"functionName":${JSON.stringify(name)},"lineNumber":` : all,
+  return json.replaceAll(
+    /"functionName":"(.*?)(","lineNumber":(?=-?\d)|$)/gsu,
+    (all, name: string, end: string) => (end ? `"functionName":${JSON.stringify(name)},"lineNumber":` : all),
   );
 }
 

@@ -16,6 +16,11 @@ const GENERATORS = {
     files: ["scripts/generate-settings.mjs"],
     isRoutine: true,
   },
+  metrics: {
+    about: "Generates docs/reference/metrics.md from the declarations of the metrics.",
+    files: ["test/metrics/metrics-page.ts"],
+    isRoutine: true,
+  },
   version: {
     about: "Copies the version from package.json to the chart, the Dockerfile and the docs.",
     files: ["scripts/generate-version.mjs"],

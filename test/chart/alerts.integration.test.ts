@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "@jest/globals";
 
 import { dashboards, queries, selectorsOf, shortTitle } from "../dashboards/dashboard-files.ts";
+import { declaredMetrics } from "../metrics/declared-metrics.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { rules } from "./alert-rules.ts";
@@ -46,7 +47,7 @@ it.each(dashboards)("the panels of $title fill the grid without overlapping", ({
 });
 
 it(
-  "the server exports every metric that the alerts and dashboards use",
+  "the server exports every metric that the alerts and dashboards use, and none that the reference lacks",
   async () => {
     const overrides = join(folder.path, "overrides.yaml");
     writeFileSync(overrides, "overrides: {}");
@@ -72,6 +73,10 @@ it(
     );
     // Hearth does not export `up`, because Prometheus generates that metric itself.
     expect([...used].filter((name) => !exported.has(name))).toEqual(["up"]);
+
+    const documented = new Set(declaredMetrics().map(({ name, type }) => `# TYPE ${name} ${type}`));
+    const own = page.match(/^# TYPE (?!process_|nodejs_).+/gmu)!;
+    expect(own.filter((line) => !documented.has(line))).toEqual([]);
   },
   START_TIMEOUT_MS,
 );

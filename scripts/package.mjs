@@ -27,6 +27,7 @@ const COPIED = [
   "SECURITY.md",
   "ui/LICENSE.*",
   "docs/**/*.md",
+  "docs/images/*",
 ];
 
 const { values } = parseArgs({ options: { out: { type: "string", default: join(ROOT, "release") } } });

@@ -23,6 +23,7 @@ const PUBLIC_SUBPATHS = new Set([
   "@modelcontextprotocol/server/stdio",
   "ajv/dist/2020.js",
   "preact/hooks",
+  "vitepress/theme-without-fonts",
 ]);
 
 /**

@@ -25,3 +25,15 @@ jobs:
           name: screenshots
           path: test/ui/screenshots
           if-no-files-found: ignore
+
+  site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm run site

@@ -1,5 +1,7 @@
 import { posix } from "node:path";
 
+import { slugOf } from "../../site/anchors.ts";
+
 /** The paths of all files in a repository, with the text of those that are Markdown. */
 export type Repository = ReadonlyMap<string, string | undefined>;
 
@@ -65,10 +67,7 @@ function isBrokenPath(text: string, page: string, paths: Set<string>): boolean {
 /** Derives anchors from headings as GitHub does, which numbers the repetitions of a heading. */
 function anchorsOf(markdown: string): string[] {
   const slugs = [...withoutCodeBlocks(markdown).matchAll(/^#+ (.+)/gmu)].map(([, heading]) =>
-    heading!
-      .toLowerCase()
-      .replaceAll(/\]\([^)]*\)|[^\p{L}\p{N}_ -]/gu, "")
-      .replaceAll(" ", "-"),
+    slugOf(heading!),
   );
   return slugs.map((slug, index) => {
     const earlier = slugs.slice(0, index).filter((other) => other === slug).length;

@@ -1,0 +1,83 @@
+// The settings of VitePress. `npm run site` first writes the pages to .cache/pages.
+import { readFileSync } from "node:fs";
+import { posix } from "node:path";
+
+import { slugOf } from "../anchors.ts";
+import { sectionsOf } from "../contents.ts";
+import { pageOf } from "../pages.ts";
+
+const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
+const { version, description } = JSON.parse(read("package.json"));
+
+const sidebar = sectionsOf(read("docs/README.md")).map(({ title, pages }, index) => ({
+  text: title,
+  collapsed: index > 0,
+  items: pages.map((page) => ({ text: page.title, link: linkOf(page.path) })),
+}));
+
+/** Of the pages outside the manual, only these are for users and operators. */
+const SEARCHED_OUTSIDE = /^repository\/(?:CHANGELOG|SECURITY|(?:deploy|examples)\/(?:.*\/)?index)\.md$/u;
+
+/** The HTML that our Markdown uses. Anything else in angle brackets is meant as text. */
+const KNOWN_HTML = /^\s*<(?:!--|\/?(?:a|br|code|details|img|kbd|summary)\b)/u;
+
+export default {
+  title: "Hearth",
+  description,
+  srcDir: ".cache/pages",
+  cacheDir: ".cache/vite",
+  outDir: "dist",
+  // One file with the navigation replaces a copy in every page.
+  metaChunk: true,
+  ignoreDeadLinks: "localhostLinks",
+  transformHead: ({ siteData }) => [["link", { rel: "icon", href: `${siteData.base}mark.svg` }]],
+  vite: { build: { chunkSizeWarningLimit: 2_000 } },
+  markdown: {
+    anchor: { slugify: slugOf },
+    // This extension would swallow a selector such as {env="prod"} at the end of a line.
+    attrs: { disable: true },
+    config: renderAsGitHub,
+  },
+  themeConfig: {
+    logo: "/mark.svg",
+    siteTitle: `Hearth ${version}`,
+    nav: sidebar.map(({ text, items }) => ({
+      text,
+      link: items[0].link,
+      activeMatch: `^${posix.dirname(items[0].link)}/`,
+    })),
+    sidebar,
+    outline: [2, 3],
+    search: { provider: "local", options: { detailedView: true, _render: renderForSearch } },
+  },
+};
+
+function linkOf(path) {
+  const [file, anchor] = path.split("#");
+  const page = `/${pageOf(posix.join("docs", file))}`.replace(/index\.md$/u, "").replace(/\.md$/u, ".html");
+  return anchor === undefined ? page : `${page}#${anchor}`;
+}
+
+function renderForSearch(source, page, markdown) {
+  const isSearched = !page.relativePath.startsWith("repository/") || SEARCHED_OUTSIDE.test(page.relativePath);
+  const showsFile = source.includes(' download="');
+  return isSearched && !showsFile ? markdown.render(source, page) : "";
+}
+
+/** VitePress compiles each page as a Vue template, in which braces and tags have a meaning. */
+function renderAsGitHub(markdown) {
+  const { rules } = markdown.renderer;
+  for (const name of ["text", "code_inline"]) {
+    const render = rules[name];
+    rules[name] = (...args) => render(...args).replaceAll("{{", "&#123;&#123;");
+  }
+  for (const name of ["html_inline", "html_block"]) {
+    const render = rules[name];
+    rules[name] = (tokens, index, ...rest) => {
+      const { content } = tokens[index];
+      // The search reads the link that follows each heading, which has an entity as its text.
+      const isMarkup = KNOWN_HTML.test(content) || !content.includes("<");
+      return isMarkup ? render(tokens, index, ...rest) : markdown.utils.escapeHtml(content);
+    };
+  }
+}

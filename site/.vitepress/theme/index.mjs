@@ -1,0 +1,3 @@
+import "./hearth.css";
+
+export { default } from "vitepress/theme-without-fonts";

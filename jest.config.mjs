@@ -10,6 +10,8 @@ export default {
     "<rootDir>/ui/{src,test}/**/*.test.ts",
     "<rootDir>/test/**/*.test.ts",
   ],
+  // The built site has copies of files such as package.json, whose names would collide.
+  modulePathIgnorePatterns: ["<rootDir>/site/(dist|.cache)/"],
   extensionsToTreatAsEsm: [".ts"],
   testEnvironment: "<rootDir>/test/support/environment.mjs",
   resolver: "<rootDir>/test/support/resolver.cjs",

@@ -21,6 +21,9 @@ const SEARCHED_OUTSIDE = /^repository\/(?:CHANGELOG|SECURITY|(?:deploy|examples)
 /** The HTML that our Markdown uses. Anything else in angle brackets is meant as text. */
 const KNOWN_HTML = /^\s*<(?:!--|\/?(?:a|br|code|details|img|kbd|summary)\b)/u;
 
+/** This many characters of code fit on one line of a phone. */
+const MAX_UNBROKEN_CODE = 32;
+
 export default {
   title: "Hearth",
   description,
@@ -67,6 +70,11 @@ function renderForSearch(source, page, markdown) {
 /** VitePress compiles each page as a Vue template, in which braces and tags have a meaning. */
 function renderAsGitHub(markdown) {
   const { rules } = markdown.renderer;
+  const renderCode = rules.code_inline;
+  rules.code_inline = (tokens, index, ...rest) => {
+    if (tokens[index].content.length <= MAX_UNBROKEN_CODE) tokens[index].attrSet("class", "short");
+    return renderCode(tokens, index, ...rest);
+  };
   for (const name of ["text", "code_inline"]) {
     const render = rules[name];
     rules[name] = (...args) => render(...args).replaceAll("{{", "&#123;&#123;");

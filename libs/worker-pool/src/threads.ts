@@ -63,7 +63,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
   readonly #schedule: ThreadSchedule<Task>;
   readonly #urgentEntries = new Set<string>();
   readonly #threads = new Set<Thread>();
-  /** The threads without a task, and when each got idle. The last one is the warmest. */
+  /** The threads without a task, and when each got idle. */
   readonly #idle = new Map<Thread, number>();
   #isSweeping = false;
   /**
@@ -144,7 +144,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
     isUrgent: boolean,
   ): Promise<unknown> {
     if (!isUrgent) this.#schedule.suspects.throwIfPaused(call.owner, systemClock.monotonicMs());
-    const thread = [...this.#idle.keys()].at(-1) ?? this.#startThread();
+    const thread = this.#idleByAge().at(0) ?? this.#startThread();
     this.#idle.delete(thread);
     const end = (): void => void thread.end();
     if (endsWhenAborted) signal.addEventListener("abort", end, { once: true });
@@ -155,6 +155,14 @@ export class Threads implements TaskThreads, AsyncDisposable {
       if (this.#threads.has(thread)) this.#idle.set(thread, systemClock.monotonicMs());
       if (!this.#isSweeping) void this.#endIdleThreads();
     }
+  }
+
+  /**
+   * Lists the idle threads, the oldest first. That one has compiled the most code, so it gets the
+   * next task, and is ended last. Otherwise, every burst would replace it with a cold one.
+   */
+  #idleByAge(): Thread[] {
+    return [...this.#threads].filter((thread) => this.#idle.has(thread));
   }
 
   #startThread(): Thread {
@@ -173,7 +181,8 @@ export class Threads implements TaskThreads, AsyncDisposable {
   async #endIdleThreads(): Promise<void> {
     this.#isSweeping = true;
     while (this.#idle.size > 0) {
-      const [thread, sinceMs] = this.#idle.entries().next().value!;
+      const thread = this.#idleByAge().at(-1)!;
+      const sinceMs = this.#idle.get(thread)!;
       const timeoutMs = Math.min(
         this.#settings.idleTimeoutMs,
         this.count > this.maxThreads ? SPARE_IDLE_MS : Infinity,

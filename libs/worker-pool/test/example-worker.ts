@@ -1,11 +1,13 @@
 /** Example tasks used by the `WorkerPool` tests. */
 import { once } from "node:events";
-import type { MessagePort } from "node:worker_threads";
+import { type MessagePort, threadId } from "node:worker_threads";
 import { InvalidArgumentError, InvariantError, ResourceExhaustedError } from "@hearth/errors";
 
 import { transferring, workerTask } from "../src/index.ts";
 
 export const double = workerTask((value: number) => value * 2);
+
+export const whoRuns = workerTask(() => threadId);
 
 export const reverse = workerTask((input: { bytes: Uint8Array }) => {
   const bytes = new Uint8Array(input.bytes).reverse();

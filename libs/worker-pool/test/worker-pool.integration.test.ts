@@ -77,6 +77,21 @@ describe("WorkerPool", () => {
     expect(failureClassOf(await spinning)).toBe("too_large");
   });
 
+  it("returns to its oldest thread after a burst, even if a newer one finished last", async () => {
+    await using two = new Threads({ role: "test", maxThreads: 2, idleTimeoutMs: 600_000 });
+    const both = new WorkerPool<typeof tasks>({ entry, maxQueued: 2 }, two);
+    const oldest = await both.run("whoRuns", undefined, [], signal);
+    const burst = ["blue", "red"].map((owner) => {
+      const { port1, port2 } = new MessageChannel();
+      return { port1, result: both.run("receive", port2, [port2], signal, owner) };
+    });
+    for (const { port1, result } of burst) {
+      port1.postMessage("done");
+      await result;
+    }
+    expect([two.count, await both.run("whoRuns", undefined, [], signal)]).toEqual([2, oldest]);
+  });
+
   it("ends a thread that has been idle", async () => {
     using running = new RunningThreads();
     await using brief = new Threads({ role: "test", maxThreads: 1, idleTimeoutMs: 1 });

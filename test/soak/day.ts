@@ -22,7 +22,7 @@ export class Day implements Span {
   /** @param interruption - makes all waits throw, so that the run can clean up. */
   constructor(minutes: number, interruption: AbortSignal) {
     // Recording rules sum whole minutes, so the first one must be complete too.
-    this.startMs = Math.floor(systemClock.nowMs() / MINUTE_MS) * MINUTE_MS;
+    this.startMs = Math.ceil(systemClock.nowMs() / MINUTE_MS) * MINUTE_MS;
     this.endMs = this.startMs + minutes * MINUTE_MS;
     this.hourMs = hourMsOf(minutes);
     this.#interruption = interruption;
@@ -38,7 +38,7 @@ export class Day implements Span {
 
   /** Starts a round at each interval until the day ends. A slow round delays the next one. */
   async every(intervalMs: number, work: (round: number) => Promise<unknown>): Promise<void> {
-    for (let round = 0, atMs = systemClock.nowMs(); atMs < this.endMs; round++) {
+    for (let round = 0, atMs = this.startMs; atMs < this.endMs; round++) {
       await this.until(atMs);
       await work(round);
       atMs = Math.max(atMs + intervalMs, systemClock.nowMs());

@@ -13,6 +13,12 @@ const RELEASES = [
   { version: "1.1.0", untilHour: 24 },
 ] as const;
 
+/**
+ * On a small machine, the programs must not take the processors from the cluster. Each runs in a
+ * session of its own, and many kernels share time between sessions first.
+ */
+const LOW_PRIORITY = "renice -n 10 $$; echo 10 > /proc/self/autogroup || true";
+
 export interface Program {
   readonly service: string;
   readonly sender: RunnableSender;
@@ -53,8 +59,7 @@ export async function runReleases(
       PYROSCOPE_BASIC_AUTH_USER: "apps",
       PYROSCOPE_BASIC_AUTH_PASSWORD: testToken("apps"),
     };
-    // On a small machine, the programs must not take the processors from the cluster.
-    const commands = sender.commands.map((command) => `renice -n 10 $$ > /dev/null; ${command}`);
+    const commands = sender.commands.map((command) => `${LOW_PRIORITY}; ${command}`);
     const outcome = await runCommands(commands, { dir, env, timeoutMs: 2 * lengthMs }, release.signal).catch(
       (error: Error) => error.message,
     );

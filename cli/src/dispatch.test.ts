@@ -32,6 +32,11 @@ describe("dispatch", () => {
     { line: "misused", want: { exitCode: 2, stderr: "misused: wrong flag\n" } },
     { line: "refused", want: { exitCode: 3, stderr: "refused: not now\n" } },
     {
+      line: "refused --json",
+      want: { exitCode: 3, stdout: '{"error":{"message":"not now"}}\n', stderr: "refused: not now\n" },
+    },
+    { line: "refused -- node app.js --json", want: { exitCode: 3, stderr: "refused: not now\n" } },
+    {
       line: "broken",
       want: { exitCode: 3, stderr: expect.stringMatching(/^broken: TypeError: a bug\n +at /u) },
     },

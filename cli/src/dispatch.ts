@@ -1,6 +1,6 @@
 import { commandLine, programName } from "@hearth/config/command-line";
 import { closest, failureText } from "@hearth/errors";
-import { printable } from "@hearth/wording/printable";
+import { printable, printableJson } from "@hearth/wording/printable";
 import { COMMANDS, SERVER, type CommandRow, type CommandTable } from "./command-table.ts";
 import { EXIT, UsageError } from "./command.ts";
 import { ignoreOutputErrors } from "./ignore-output-errors.ts";
@@ -36,7 +36,9 @@ export async function dispatch(
     const { run } = await call.row.load();
     return await run({ name: call.name, argv: call.argv, host, commandsText });
   } catch (error) {
-    host.stderr.write(`${call.name}: ${failureText(error).split("\n").map(printable).join("\n")}\n`);
+    const message = failureText(error).split("\n").map(printable).join("\n");
+    host.stderr.write(`${call.name}: ${message}\n`);
+    if (asksForJson(call.argv)) host.stdout.write(`${printableJson({ error: { message } }, 0)}\n`);
     if (error instanceof UsageError) return EXIT.usage;
     // Comparing the name spares us from loading the reports.
     if (error instanceof Error && error.name === "NoDataError") return EXIT.tooLittleData;
@@ -65,6 +67,12 @@ function answerUnknown(words: readonly string[], table: CommandTable, host: Node
   const advice = guess === undefined ? `see ${programName()} --help` : `did you mean "${guess}"?`;
   host.stderr.write(`hearth: unknown command "${given}"; ${advice}\n`);
   return EXIT.usage;
+}
+
+/** The arguments may be invalid, so no parser can tell. Those after `--` are not ours. */
+function asksForJson(argv: readonly string[]): boolean {
+  const first = argv.find((argument) => ["--", "--json", "-json"].includes(argument));
+  return first !== undefined && first !== "--";
 }
 
 function namesNoCommand([first]: readonly string[]): boolean {

@@ -39,6 +39,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          # The upgrade in the cluster suite starts from the last release tag.
+          fetch-depth: 0
       - uses: ./.github/actions/setup
       - run: npm run tools -- ${{ matrix.suite }}
       - run: npm run suite -- ${{ matrix.suite }} ${{ matrix.options }}
@@ -78,6 +80,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          # The upgrade starts from the last release tag.
+          fetch-depth: 0
       - uses: ./.github/actions/setup
       - run: npm run tools -- kubernetes
       # The runner comes with Docker, kind and kubectl.

@@ -6,13 +6,14 @@
  *
  * The test replays the `core-*` golden cases, and then restarts, kills, freezes and scales the
  * processes under steady load. `--only` selects steps by name, `--tls` encrypts internal calls, and
- * `--logs` prints the output of the processes. The cluster starts from another build of this
- * commit, and is first upgraded under load. The exit code is 1 if any check fails.
+ * `--logs` prints the output of the processes. The cluster starts from the last release, if
+ * there is one, and is first upgraded under load. The exit code is 1 if any check fails.
  */
 import { parseArgs } from "node:util";
 
 import { S3TestServer } from "@hearth/testing";
 
+import { earlierSources } from "../support/last-release.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { Cluster, mutualTlsFlags, REDUNDANT_SIZES } from "./cluster.ts";
 import { replayCoreCases } from "./core-cases.ts";
@@ -38,7 +39,9 @@ async function run(dir: string): Promise<string[]> {
   const command = findHaproxy();
   if (command === undefined)
     return ["haproxy was not found; install it, for example with apt-get install haproxy"];
-  const earlierBuild = await buildEarlier();
+  using earlier = await earlierSources();
+  print(`the upgrade starts from ${earlier.name}`);
+  const earlierBuild = await buildEarlier(earlier.path);
   await using s3 = await S3TestServer.start();
   const flags = [...s3.flags, "-compaction-worker.start-delay=0s", ...(values.tls ? mutualTlsFlags : [])];
   await using cluster = await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, earlierBuild });

@@ -25,14 +25,11 @@ export const upgradeSteps: readonly Disruption[] = [
   { name: "change to the newest block format", isGraceful: true, run: waitForNewestFormat },
 ];
 
-/**
- * Builds the version to upgrade from, and returns its entry point. Until there is a release, that
- * is this commit, bundled as for a release.
- */
-export async function buildEarlier(): Promise<string> {
-  const root = join(import.meta.dirname, "..", "..");
-  await runProgram("node", [join(root, "deploy", "image", "bundle.mjs")]);
-  return join(root, "dist", "start.js");
+/** Bundles the sources of the version to upgrade from, and returns its entry point. */
+export async function buildEarlier(sources: string): Promise<string> {
+  await runProgram("node", [join(sources, "scripts", "ensure-installed.mjs")]);
+  await runProgram("node", [join(sources, "deploy", "image", "bundle.mjs")]);
+  return join(sources, "dist", "start.js");
 }
 
 function upgradeEach(part: Part): Disruption {

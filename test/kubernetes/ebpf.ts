@@ -6,7 +6,7 @@ import { systemClock, systemRandom } from "@hearth/runtime";
 
 import { TEST_CERTIFICATE } from "../cluster/cluster.ts";
 import { RECORDING_MS, replay, type ContainerIds } from "./ebpf-recording.ts";
-import { imageValues, provideCollectorImage, type Images } from "./images.ts";
+import { imageValues, type Images } from "./images.ts";
 import { eventually, type Namespace } from "./namespace.ts";
 import { say, step } from "./progress.ts";
 import type { Release } from "./release.ts";
@@ -56,7 +56,7 @@ export async function testEbpf(release: Release, images: Images): Promise<void> 
     const name = `hearth-ebpf.${namespace.name}`;
     await namespace.kubectl("delete", "clusterrole,clusterrolebinding", name, "--ignore-not-found");
   });
-  const collector = await step("provide the Collector", provideCollectorImage);
+  const collector = await step("provide the Collector", images.provideCollector);
   say(`COLLECTOR_IMAGE=${collector}`);
   const hearth = await addSecrets(namespace);
   const profiler = await step("install", async () => {

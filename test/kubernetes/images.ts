@@ -12,19 +12,22 @@ export interface Images {
   readonly current: string;
   readonly earlier: string;
   readonly tools: string;
+  /** Only one scenario needs this image, so it is built on demand. */
+  readonly provideCollector: () => Promise<string>;
 }
 
 /**
  * Returns the container images for the test, building any that are not specified by an environment
  * variable.
+ *
+ * @param earlierFolder - the sources of the version to upgrade from.
  */
-export async function provideImages(): Promise<Images> {
-  const { env } = process;
+export async function provideImages(env: NodeJS.ProcessEnv, earlierFolder: string): Promise<Images> {
   return {
-    tools: env["TOOLS_IMAGE"] ?? (await buildPrepared("hearth-test-tools", copyTools)),
-    current: env["HEARTH_IMAGE"] ?? (await build("hearth", ROOT)),
-    // Until there is a release to upgrade from, this is a second build of the same sources.
-    earlier: env["EARLIER_IMAGE"] ?? (await build("hearth-earlier", ROOT)),
+    tools: env["TOOLS_IMAGE"] ?? (await buildPrepared(env, "hearth-test-tools", copyTools)),
+    current: env["HEARTH_IMAGE"] ?? (await build(env, "hearth", ROOT)),
+    earlier: env["EARLIER_IMAGE"] ?? (await build(env, "hearth-earlier", earlierFolder)),
+    provideCollector: () => provideCollectorImage(env),
   };
 }
 
@@ -32,8 +35,8 @@ export async function provideImages(): Promise<Images> {
  * Returns a stand-in for the eBPF profiler's image. It is built from the same Go modules, and can
  * also receive OTLP.
  */
-export async function provideCollectorImage(): Promise<string> {
-  return process.env["COLLECTOR_IMAGE"] ?? (await buildPrepared("hearth-test-collector", compileCollector));
+async function provideCollectorImage(env: NodeJS.ProcessEnv): Promise<string> {
+  return env["COLLECTOR_IMAGE"] ?? (await buildPrepared(env, "hearth-test-collector", compileCollector));
 }
 
 /** Returns the Helm values that select `image`, which must have the form `repository:tag`. */
@@ -43,19 +46,23 @@ export function imageValues(image: string, section = "pyroscope"): Record<string
   return { [`${section}.image.repository`]: repository, [`${section}.image.tag`]: tag };
 }
 
-async function build(name: string, folder: string): Promise<string> {
+async function build(env: NodeJS.ProcessEnv, name: string, folder: string): Promise<string> {
   // Give every build a unique tag, because Kubernetes nodes cache images by tag.
   const image = `${name}:test-${systemClock.nowMs()}`;
-  const command = (process.env["IMAGE_BUILD"] ?? "docker build").replace(/ build$/u, " build --tag");
+  const command = (env["IMAGE_BUILD"] ?? "docker build").replace(/ build$/u, " build --tag");
   await runProgram("sh", ["-c", `${command} "$@"`, "sh", image, folder]);
   return image;
 }
 
-async function buildPrepared(name: string, prepare: (folder: string) => unknown): Promise<string> {
+async function buildPrepared(
+  env: NodeJS.ProcessEnv,
+  name: string,
+  prepare: (folder: string) => unknown,
+): Promise<string> {
   const folder = temporaryFolder("image");
   try {
     await prepare(folder.path);
-    return await build(name, folder.path);
+    return await build(env, name, folder.path);
   } finally {
     folder.remove();
   }

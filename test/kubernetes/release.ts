@@ -33,8 +33,8 @@ export class Release {
   }
 
   /** Calls {@link submit}, and then waits for the rollout to finish. */
-  async apply(changes: Readonly<Record<string, unknown>>): Promise<void> {
-    await this.submit(changes);
+  async apply(changes: Readonly<Record<string, unknown>>, chart = CHART): Promise<void> {
+    await this.submit(changes, chart);
     await this.settle();
   }
 
@@ -44,12 +44,12 @@ export class Release {
    * @param changes - the Helm values to change, keyed by dotted path as with `--set`. An earlier
    *   change is undone by `undefined`.
    */
-  async submit(changes: Readonly<Record<string, unknown>>): Promise<void> {
+  async submit(changes: Readonly<Record<string, unknown>>, chart = CHART): Promise<void> {
     const values = Object.entries({ ...this.#values, ...changes }).filter(([, value]) => value !== undefined);
     const flags = values.map(([path, value]) => `--set-json=${path}=${JSON.stringify(value)}`);
     await this.#helm(
       "upgrade",
-      CHART,
+      chart,
       "--install",
       "--values",
       join(import.meta.dirname, "values.yaml"),

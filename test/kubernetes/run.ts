@@ -8,12 +8,14 @@
  * scraping and ebpf. With `--keep`, a failed run leaves its namespace in place for inspection.
  */
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 
 import { systemClock } from "@hearth/runtime";
 
 import { describeLoad, judgeLoad } from "../cluster/load-report.ts";
 import { SteadyLoad } from "../cluster/steady-load.ts";
+import { earlierSources } from "../support/last-release.ts";
 import { testAuthentication } from "./authentication.ts";
 import { checkClients, checkOverrides } from "./clients.ts";
 import { testCorrections } from "./corrections.ts";
@@ -52,7 +54,9 @@ const chosen = options.only ?? Object.keys(SCENARIOS);
 for (const name of chosen)
   assert.ok(name in SCENARIOS, `--only must be one of: ${Object.keys(SCENARIOS).join(", ")}`);
 
-const images = await step("provide the images", provideImages);
+using earlier = await earlierSources();
+say(`the upgrade starts from ${earlier.name}`);
+const images = await step("provide the images", () => provideImages(process.env, earlier.path));
 say(`HEARTH_IMAGE=${images.current} EARLIER_IMAGE=${images.earlier} TOOLS_IMAGE=${images.tools}`);
 let failedCount = 0;
 for (const name of chosen) if (!(await passes(name))) failedCount++;
@@ -84,7 +88,8 @@ async function testMicroservices(release: Release): Promise<void> {
     "architecture.microservices.enabled": true,
     ...imageValues(images.earlier),
   };
-  await step("install the earlier image", () => release.apply(values));
+  const earlierChart = join(earlier.path, "deploy", "helm", "hearth");
+  await step("install the earlier chart and image", () => release.apply(values, earlierChart));
   await step("helm test", () => release.test());
   using proxy = await startProxy(namespace, images.tools, (component) => `hearth-${component}`);
 

@@ -9,6 +9,8 @@ import { ScrapeService, type ListScrapeTargetsResponse } from "@hearth/proto/hea
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { systemClock } from "@hearth/runtime";
 
+import { cleanEnvironment } from "../support/clean-environment.ts";
+
 export const BLOCK_BYTES = 4096;
 /** `main.steadily` allocates at most one block in this time. */
 export const STEADY_PERIOD_MS = 20;
@@ -21,7 +23,7 @@ export async function buildAllocator(folder: string, env: NodeJS.ProcessEnv = {}
   const path = join(folder, "allocator");
   await promisify(execFile)("go", ["build", "-buildvcs=false", "-o", path, "."], {
     cwd: join(import.meta.dirname, "program"),
-    env: { ...process.env, CGO_ENABLED: "0", ...env },
+    env: { ...cleanEnvironment(), CGO_ENABLED: "0", ...env },
   });
   return path;
 }

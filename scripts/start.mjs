@@ -25,10 +25,10 @@ const isInstalledByNpm = import.meta.url.includes("/node_modules/");
 // short-lived arrays of about 100 KB, so the arenas would tie up a quarter of the process's memory.
 // To make glibc return that memory to the system, we limit it to two arenas and have it mmap large
 // arrays individually. glibc only reads these settings at startup, so we re-execute the process
-// with `execve`, which keeps the process ID.
+// with `execve`, which keeps the process ID. macOS ignores the settings, but needs the flags below.
 const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "131072" };
 const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
-if (isServer && process.platform === "linux" && process.execve !== undefined && !isMallocSet) {
+if (isServer && process.platform !== "win32" && process.execve !== undefined && !isMallocSet) {
   // `npm start` and the image pass both flags, but npm's link to an installed command cannot.
   // Without the first, each thread keeps over 100 MB of garbage. The second spares the early
   // collections.

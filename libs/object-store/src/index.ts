@@ -1,4 +1,5 @@
 export { accessSteps, checkReadAccess } from "./access-check.ts";
+export { ignoresCase } from "./filesystem/bucket-folder.ts";
 export {
   FilesystemObjectStore,
   type FilesystemObjectStoreDeps,

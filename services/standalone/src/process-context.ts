@@ -8,6 +8,7 @@ import { hasPeers, type MetastoreService } from "@hearth/metastore";
 import {
   bucketLocation,
   checkAtStartup,
+  ignoresCase,
   InstrumentedObjectStore,
   objectStoreMetrics,
   openObjectStore,
@@ -209,14 +210,26 @@ export class ProcessContext {
       // The remaining parts can work without the bucket, and open it on demand.
       if (writes || this.runs("query-backend"))
         await checkAtStartup(store, writes ? "write" : "read", this, this.tasks.signal);
-    } else if (storage.s3BucketName || storage.gcsBucketName || storage.azureContainerName)
-      this.logger.warn("a bucket is configured, but profiles go to a local directory; set -storage.backend");
+    } else {
+      await this.#warnAboutLocalBucket();
+    }
     return new InstrumentedObjectStore(store, {
       bucket: storage.backend,
       logger: this.logger.child("storage"),
       metrics: objectStoreMetrics(this.registry),
       clock: this.clock,
     });
+  }
+
+  async #warnAboutLocalBucket(): Promise<void> {
+    const { storage, process: own } = this.settings;
+    if (storage.s3BucketName || storage.gcsBucketName || storage.azureContainerName)
+      this.logger.warn("a bucket is configured, but profiles go to a local directory; set -storage.backend");
+    if (own.multitenancyEnabled && (await ignoresCase(bucketLocation(storage)))) {
+      this.logger.warn(
+        "the file system of the bucket ignores case, so tenants whose names differ only in case are not kept apart; use lowercase names, or a case-sensitive volume",
+      );
+    }
   }
 
   /** Reads the files for authentication and TLS. Call this before any port or connection opens. */

@@ -60,6 +60,17 @@ export async function makeStaging(root: string): Promise<void> {
 }
 
 /**
+ * Returns whether the file system of a started bucket ignores the case of names, as that of macOS
+ * does by default. Keys that differ only in case are then the same object.
+ */
+export function ignoresCase(root: string): Promise<boolean> {
+  return access(join(root, STAGING_FOLDER.toUpperCase())).then(
+    () => true,
+    () => false,
+  );
+}
+
+/**
  * Matches the folder names in a segment's path: a shard number or `anonymous`. {@link
  * expectWritable} also checks files and symlinks with such a name, because they could stop us from
  * creating a segment's folder.

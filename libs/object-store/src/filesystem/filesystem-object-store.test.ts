@@ -18,6 +18,7 @@ import { FilesystemObjectStore } from "./filesystem-object-store.ts";
 import { stagedFileName } from "./staged-file.ts";
 
 const { signal } = new AbortController();
+const itOnLinux = process.platform === "linux" ? it : it.skip;
 
 describe("FilesystemObjectStore", () => {
   let dir: string;
@@ -123,7 +124,7 @@ describe("FilesystemObjectStore", () => {
     await expect(store.get("a/d", signal)).rejects.toThrow(ObjectNotFoundError);
   });
 
-  it("reports an unreadable object as damaged if the disk works otherwise", async () => {
+  itOnLinux("reports an unreadable object as damaged if the disk works otherwise", async () => {
     await store.put("a/b", Uint8Array.of(5), {}, signal);
     // Simulate a bad sector by linking to /proc/self/mem. Linux lets us open this file, but reading
     // its first page fails with EIO.

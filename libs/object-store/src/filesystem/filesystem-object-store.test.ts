@@ -18,7 +18,7 @@ import { FilesystemObjectStore } from "./filesystem-object-store.ts";
 import { stagedFileName } from "./staged-file.ts";
 
 const { signal } = new AbortController();
-const itOnLinux = process.platform === "linux" ? it : it.skip;
+const describeOnLinux = process.platform === "linux" ? describe : describe.skip;
 
 describe("FilesystemObjectStore", () => {
   let dir: string;
@@ -124,17 +124,19 @@ describe("FilesystemObjectStore", () => {
     await expect(store.get("a/d", signal)).rejects.toThrow(ObjectNotFoundError);
   });
 
-  itOnLinux("reports an unreadable object as damaged if the disk works otherwise", async () => {
-    await store.put("a/b", Uint8Array.of(5), {}, signal);
-    // Simulate a bad sector by linking to /proc/self/mem. Linux lets us open this file, but reading
-    // its first page fails with EIO.
-    await symlink("/proc/self/mem", join(dir, "a/bad"));
-    const read = (): Promise<unknown> => store.getRange("a/bad", { offset: 0, length: 1 }, signal);
-    await expect(read()).rejects.toThrow(DataLossError);
-    expect(await readdir(join(dir, ".staging"))).toEqual([]);
-    await rm(join(dir, ".staging"), { recursive: true });
-    await writeFile(join(dir, ".staging"), "a file in place of the folder, so that writes fail");
-    await expect(read()).rejects.toThrow(UnavailableError);
+  describeOnLinux("with a bad sector", () => {
+    it("reports an unreadable object as damaged if the disk works otherwise", async () => {
+      await store.put("a/b", Uint8Array.of(5), {}, signal);
+      // Simulate a bad sector by linking to /proc/self/mem. Linux lets us open this file, but
+      // reading its first page fails with EIO.
+      await symlink("/proc/self/mem", join(dir, "a/bad"));
+      const read = (): Promise<unknown> => store.getRange("a/bad", { offset: 0, length: 1 }, signal);
+      await expect(read()).rejects.toThrow(DataLossError);
+      expect(await readdir(join(dir, ".staging"))).toEqual([]);
+      await rm(join(dir, ".staging"), { recursive: true });
+      await writeFile(join(dir, ".staging"), "a file in place of the folder, so that writes fail");
+      await expect(read()).rejects.toThrow(UnavailableError);
+    });
   });
 
   it("reports no access while segments cannot be written, and ignores unrelated files", async () => {

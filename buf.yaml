@@ -4,3 +4,10 @@ modules:
 lint:
   use:
     - MINIMAL
+# test/compatibility checks these rules against every release.
+breaking:
+  use:
+    - PACKAGE
+  ignore:
+    # OpenTelemetry still changes its protocol for profiles, and we follow it.
+    - proto/opentelemetry

@@ -51,6 +51,10 @@ const GENERATORS = {
     needs: "Chromium",
     files: ["test/ui/doc-images.ts"],
   },
+  release: {
+    about: "Freezes the data and the interfaces of a new version, which later ones must keep.",
+    files: ["test/compatibility/freeze.ts"],
+  },
 };
 const ROUTINE = Object.keys(GENERATORS).filter((name) => GENERATORS[name].isRoutine);
 

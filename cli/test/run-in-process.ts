@@ -29,6 +29,7 @@ export async function runInProcess(argv: readonly string[], options: RunOptions 
     env,
     pid: 1,
     cwd: () => "/",
+    once: () => undefined,
   };
   const exitCode = await dispatch(argv, host as unknown as NodeJS.Process, table);
   return { exitCode, ...printed };

@@ -1,0 +1,92 @@
+/** If one of these tests fails, change the code. The files of a release are never made again. */
+import { globSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+
+import { describe, expect, it } from "@jest/globals";
+
+import { runHearth } from "../rebuild/rebuild-command.ts";
+import { waitUntil } from "../support/wait-until.ts";
+import { type Answered, ask } from "./answers.ts";
+import { type Outcome, runCommands } from "./commands.ts";
+import { clockAt, filesOf, frozenVersions, READ_UNIX_MS, serve, tokenOf, unpack } from "./frozen-release.ts";
+
+const TIMEOUT_MS = 180_000;
+/** Nobody answers a roll call here, so there is no need to wait for long. */
+const QUICK_TAKEOVER = "-metastore.takeover-wait=1s";
+
+describe.each(frozenVersions())("the data folder of %s", (version) => {
+  const files = filesOf(version);
+  const answers = JSON.parse(readFileSync(files.answers, "utf8")) as Answered[];
+
+  async function expectAnswers(url: string, dir: string): Promise<void> {
+    expect(await ask({ url, token: tokenOf(dir) }, answers)).toMatchObject(
+      answers.map((each) => ({ ...each })),
+    );
+  }
+
+  it(
+    "gives the same answers, and the commands keep their exit codes and the fields of their JSON",
+    async () => {
+      using folder = await unpack(version);
+      await using server = await serve(folder.path);
+      await expectAnswers(server.url, folder.path);
+
+      const frozen = JSON.parse(readFileSync(files.commands, "utf8")) as Outcome[];
+      const lines = frozen.map(({ line }) => line);
+      const outcomes = await runCommands(lines, folder.path, {
+        url: server.url,
+        token: tokenOf(folder.path),
+      });
+      const withoutNewFields = outcomes.map((outcome, index) => ({
+        ...outcome,
+        fields: outcome.fields.filter((field) => frozen[index]!.fields.includes(field)),
+      }));
+      expect(withoutNewFields).toEqual(frozen);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "gives the same answers after a restore of its backup, and after compaction",
+    async () => {
+      using folder = await unpack(version);
+      const inBucket = (pattern: string): string[] => globSync(pattern, { cwd: join(folder.path, "bucket") });
+      rmSync(join(folder.path, "metastore"), { recursive: true });
+      const [backup] = inBucket("metastore/snapshots/*/*.bin").sort();
+      const [letter] = inBucket("dlq/**/meta.pb");
+      const lastSegment = letter!.replace("dlq", "segments").replace("meta.pb", "block.bin");
+      await using server = await serve(folder.path, [
+        `-metastore.raft.snapshots-import-key=${backup}`,
+        QUICK_TAKEOVER,
+        "-compaction-worker.start-delay=0s",
+        "-compaction-worker.job-poll-interval=200ms",
+      ]);
+      await expectAnswers(server.url, folder.path);
+      await waitUntil(() => inBucket(lastSegment).length === 0, {
+        timeoutMs: 60_000,
+        what: () => `the last segment is merged\n${server.logs}`,
+      });
+      await expectAnswers(server.url, folder.path);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "gives the same answers after rebuild-index, from the bucket alone",
+    async () => {
+      using folder = await unpack(version);
+      rmSync(join(folder.path, "metastore"), { recursive: true });
+      const flags = [
+        `-storage.filesystem.dir=${join(folder.path, "bucket")}`,
+        `-metastore.raft.dir=${join(folder.path, "metastore", "raft")}`,
+        `-metastore.raft.snapshots-dir=${join(folder.path, "metastore", "snapshots")}`,
+        QUICK_TAKEOVER,
+      ];
+      const result = await runHearth(["rebuild-index", ...flags], clockAt(READ_UNIX_MS - 60_000));
+      expect(result).toMatchObject({ exitCode: 0 });
+      await using server = await serve(folder.path);
+      await expectAnswers(server.url, folder.path);
+    },
+    TIMEOUT_MS,
+  );
+});

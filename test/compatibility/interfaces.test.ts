@@ -1,0 +1,52 @@
+/** If one of these tests fails, read docs/reference/compatibility.md before you change a list. */
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { describe, expect, it } from "@jest/globals";
+
+import { COMMANDS } from "../../cli/src/command-table.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { runBuf } from "./buf.ts";
+import { LINES } from "./commands.ts";
+import { filesOf, frozenVersions, ROOT, VERSION } from "./frozen-release.ts";
+import { currentNames } from "./names.ts";
+
+/** `exec` prints as `record` does, `open` runs until it is stopped, and two print no result. */
+const NOT_FROZEN = ["open", "exec", "mcp", "complete"];
+
+it("the version in package.json has been frozen with npm run generate -- release", () => {
+  expect(frozenVersions()).toContain(VERSION);
+});
+
+it("the next release freezes the JSON of every command", () => {
+  const isRun = (name: string): boolean => LINES.some((line) => `${line} `.startsWith(`${name} `));
+  expect(Object.keys(COMMANDS).filter((name) => !isRun(name))).toEqual(NOT_FROZEN);
+});
+
+describe.each(frozenVersions())("since %s,", (version) => {
+  const files = filesOf(version);
+
+  it("no setting, chart value, metric, label, route or flag of a command has disappeared", async () => {
+    const current = new Set(await currentNames());
+    const frozen = readFileSync(files.names, "utf8").trimEnd().split("\n");
+    expect(frozen.filter((line) => !current.has(line))).toEqual([]);
+  }, 120_000);
+
+  it("no protobuf definition has changed in a breaking way", async () => {
+    await expect(runBuf("breaking", ROOT, "--against", files.protobuf)).resolves.toBeUndefined();
+  });
+});
+
+it("a removed protobuf field counts as breaking", async () => {
+  const folder = temporaryFolder("proto");
+  try {
+    for (const path of ["proto", "buf.yaml"])
+      cpSync(join(ROOT, path), join(folder.path, path), { recursive: true });
+    const path = join(folder.path, "proto", "hearth", "deletion", "v1", "deletion.proto");
+    writeFileSync(path, readFileSync(path, "utf8").replace("bool whole_tenant = 15;", ""));
+    const breaking = runBuf("breaking", folder.path, "--against", filesOf(VERSION).protobuf);
+    await expect(breaking).rejects.toThrow(/"whole_tenant" on message "Deletion" was deleted/u);
+  } finally {
+    folder.remove();
+  }
+});

@@ -41,7 +41,12 @@ function entriesOf(map, prefix) {
     // rather than to the key. Check both places.
     const comment = key.commentBefore ?? (index === 0 ? map.commentBefore : undefined) ?? "";
     // An empty line separates the file's header from the comment of the first key.
-    const lines = comment.trim().split("\n\n").at(-1).split("\n").map((line) => line.trim());
+    const lines = comment
+      .trim()
+      .split("\n\n")
+      .at(-1)
+      .split("\n")
+      .map((line) => line.trim());
     const description = lines.filter((line) => !line.startsWith(ANNOTATION)).join(" ");
     if (description === "") throw new Error(`values.yaml needs a comment above ${path}`);
     const annotation = lines.find((line) => line.startsWith(ANNOTATION));

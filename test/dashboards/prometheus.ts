@@ -24,6 +24,7 @@ export interface PrometheusOptions {
   /** The port to listen on. By default, it is a free one. */
   readonly port?: number;
   readonly ruleFiles?: readonly string[];
+  readonly scrapeSeconds?: number;
 }
 
 /** A real Prometheus, which scrapes a fixed list of targets, and accepts remote writes. */
@@ -34,12 +35,12 @@ export class Prometheus implements AsyncDisposable {
   static async start(
     dir: string,
     targets: readonly Target[],
-    { port, ruleFiles = [] }: PrometheusOptions = {},
+    { port, ruleFiles = [], scrapeSeconds = SCRAPE_SECONDS }: PrometheusOptions = {},
   ): Promise<Prometheus> {
     const program = findProgram("prometheus");
     if (program === undefined) throw new Error("prometheus is missing; run npm run tools -- dashboards");
     const path = join(dir, "prometheus.json");
-    writeFileSync(path, JSON.stringify({ ...configOf(targets), rule_files: ruleFiles }));
+    writeFileSync(path, JSON.stringify({ ...configOf(targets, scrapeSeconds), rule_files: ruleFiles }));
     const address = `127.0.0.1:${port ?? (await freePorts(1))[0]}`;
     const flags = [
       `--config.file=${path}`,
@@ -112,13 +113,13 @@ export class Prometheus implements AsyncDisposable {
   }
 }
 
-function configOf(targets: readonly Target[]): object {
+function configOf(targets: readonly Target[], scrapeSeconds: number): object {
   const staticConfigs = targets.map(({ url, labels }) => {
     const { host, protocol } = new URL(url);
     return { targets: [host], labels: { ...labels, __scheme__: protocol.replace(":", "") } };
   });
   return {
-    global: { scrape_interval: `${SCRAPE_SECONDS}s`, scrape_timeout: `${SCRAPE_SECONDS}s` },
+    global: { scrape_interval: `${scrapeSeconds}s`, scrape_timeout: `${scrapeSeconds}s` },
     scrape_configs: [
       { job_name: "all", tls_config: { insecure_skip_verify: true }, static_configs: staticConfigs },
     ],

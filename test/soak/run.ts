@@ -3,9 +3,9 @@
  *
  *   npm run suite -- soak [--minutes 120] [--out dist/soak]
  *
- * Fourteen processes run on a real S3 server, with tokens and memory limits, while users push, query
- * and delete, and faults strike. The short form is `--minutes 24`. The exit code is 1 if a check
- * fails. docs/internals/soak-test.md describes the day and the checks.
+ * Fourteen processes run on a real S3 server, with tokens and memory limits, while users push,
+ * query and delete, and faults strike. The short form is `--minutes 24`. The exit code is 1 if a
+ * check fails. docs/internals/soak-test.md describes the day and the checks.
  *
  * The suite needs Linux and root, to create cgroups, and the toolchains of examples/.
  */

@@ -73,7 +73,11 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
     cluster.members(part).map((member, index) => podTarget(member.url, part, index)),
   );
   const prometheus = opened.use(
-    await Prometheus.start(dir, targets, { port: prometheusPort, ruleFiles: [RULES_PATH] }),
+    await Prometheus.start(dir, targets, {
+      port: prometheusPort,
+      ruleFiles: [RULES_PATH],
+      scrapeSeconds: 15,
+    }),
   );
   return { url, installation, cluster, cgroups, prometheus, store, bucketDir: join(store.dir, BUCKET) };
 }

@@ -1,6 +1,7 @@
 import { systemClock } from "@hearth/runtime";
 
-const POLL_MS = 10;
+const MIN_POLL_MS = 10;
+const MAX_POLL_MS = 200;
 
 /**
  * Polls until `condition` returns true.
@@ -12,10 +13,12 @@ export async function waitUntil(
   condition: () => boolean | Promise<boolean>,
   options: { readonly timeoutMs: number; readonly what: () => string },
 ): Promise<void> {
-  const endMs = systemClock.monotonicMs() + options.timeoutMs;
+  const startMs = systemClock.monotonicMs();
   while (!(await condition())) {
-    if (systemClock.monotonicMs() > endMs)
+    const waitedMs = systemClock.monotonicMs() - startMs;
+    if (waitedMs > options.timeoutMs)
       throw new Error(`timed out after ${options.timeoutMs} ms, expected: ${options.what()}`);
-    await systemClock.sleep(POLL_MS);
+    // On a busy machine, eager polling takes the processor from what it waits for.
+    await systemClock.sleep(Math.min(Math.max(MIN_POLL_MS, waitedMs / 50), MAX_POLL_MS));
   }
 }

@@ -43,7 +43,7 @@ interface Answer {
  * Sends a `LabelNames` call and returns the raw response.
  *
  * @param hasLength - whether to send a `content-length` header. Without that header, the request
- *   does not qualify as a short call, and goes through Connect's Fastify plugin.
+ *   does not qualify as a short call, and is streamed.
  */
 function send(server: RunningServer, { headers, body }: RequestOptions, hasLength: boolean) {
   const bytes = Buffer.from(body);
@@ -125,7 +125,7 @@ describe("a short call", () => {
     },
     { name: "a refusal", headers: { ...JSON_TYPE, ...TENANT }, body: '{"matchers":["busy"]}', status: 429 },
     { name: "a defect", headers: { ...JSON_TYPE, ...TENANT }, body: '{"matchers":["defect"]}', status: 500 },
-  ])("gets the same response as through Connect's plugin: $name", async ({ status, ...request }) => {
+  ])("gets the same response as a streamed call: $name", async ({ status, ...request }) => {
     await using server = await startServer({ services });
     const short = await send(server, request, true);
     expect(short.status).toBe(status);

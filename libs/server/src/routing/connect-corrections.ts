@@ -43,8 +43,7 @@ const gunzipAsync = promisify(gunzip);
  * change the code to `invalid_argument`, and add the details that Connect's own errors lack. These
  * errors are raised before any interceptor runs, so we have to rewrite the response itself.
  *
- * Second, Connect's Fastify plugin writes the response even if the client has disconnected, and
- * prints a stack trace when the write fails. We drop the response in that case.
+ * Second, Connect writes the response even if the client has disconnected. We drop it in that case.
  */
 export function withConnectCorrections(handler: UniversalHandler): UniversalHandler {
   const corrected = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {

@@ -4,10 +4,10 @@ import {
   type ConnectRouterOptions,
   type HandlerContext,
   type ContextValues,
+  createConnectRouter,
   createContextValues,
   type Interceptor,
 } from "@connectrpc/connect";
-import { fastifyConnectPlugin } from "@connectrpc/connect-fastify";
 import type { Compression, UniversalHandler } from "@connectrpc/connect/protocol";
 import { rejection, shorten } from "@hearth/errors";
 import {
@@ -40,6 +40,7 @@ import { withConnectCorrections } from "./connect-corrections.ts";
 import { methodNotAllowed, sendText } from "./not-found.ts";
 import { noteTrailer } from "../observation/observed-requests.ts";
 import { answerShortCall, isShortCall } from "./short-calls.ts";
+import { answerStreamedCall } from "./streamed-calls.ts";
 import { withAnswerForm } from "./answer-form.ts";
 
 export interface RpcRoutesOptions {
@@ -119,14 +120,14 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
         void answerShortCall(handler, { request, reply, contextValues: contextOf(request) }, done);
       else if (!refuseInvalidHost(request, reply)) done();
     });
-    await app.register(fastifyConnectPlugin, {
-      ...routerOptions(options),
-      routes(router) {
-        mountRpcs(router, options);
-        for (const handler of router.handlers) handlers.set(app.prefix + handler.requestPath, handler);
-      },
-      contextValues: contextOf,
-    });
+    const router = createConnectRouter(routerOptions(options));
+    mountRpcs(router, options);
+    for (const handler of router.handlers) {
+      handlers.set(app.prefix + handler.requestPath, handler);
+      app.all(handler.requestPath, (request, reply) =>
+        answerStreamedCall(handler, { request, reply, contextValues: contextOf(request) }),
+      );
+    }
   };
 }
 
@@ -225,7 +226,7 @@ function refuseInvalidBase64(request: FastifyRequest, reply: FastifyReply): bool
   }
 }
 
-/** Connect's plugin would print an invalid host to the log, where it could pose as a log line. */
+/** Connect builds a URL from the host, and would report an invalid one as an internal error. */
 function refuseInvalidHost({ headers }: FastifyRequest, reply: FastifyReply): boolean {
   if (URL.canParse(`http://${authorityOf(headers)}`)) return false;
   sendText(reply, 400, "the header Host is missing or invalid");

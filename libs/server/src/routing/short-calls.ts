@@ -1,16 +1,12 @@
 import type { IncomingMessage } from "node:http";
 
-import type { ContextValues } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
-import type { FastifyReply, FastifyRequest } from "fastify";
 
 import { readBody } from "../limits/read-body.ts";
 import { clientSignal } from "./client-signal.ts";
+import type { Call } from "./streamed-calls.ts";
 
-/**
- * The maximum body size of a short call. Larger calls take the normal streaming path through
- * Connect's Fastify plugin.
- */
+/** The maximum body size of a short call. Larger calls are streamed. */
 const MAX_BYTES = 64 * 1024;
 const CONTENT_TYPES: ReadonlySet<string | undefined> = new Set([
   "application/json",
@@ -21,7 +17,7 @@ const CONTENT_TYPES: ReadonlySet<string | undefined> = new Set([
 /**
  * Returns whether a request is a "short call", meaning a small unary Connect call over HTTP/1.1.
  * Most queries qualify. Short calls use the normal Connect handler, but bypass the streams that
- * Connect's Fastify plugin sets up. For a cheap query that needs only the metastore, those streams
+ * its adapter for Node sets up. For a cheap query that needs only the metastore, those streams
  * can cost more than the query itself.
  */
 export function isShortCall({ headers, httpVersionMajor, method }: IncomingMessage): boolean {
@@ -34,12 +30,6 @@ export function isShortCall({ headers, httpVersionMajor, method }: IncomingMessa
   );
 }
 
-export interface ShortCall {
-  readonly request: FastifyRequest;
-  readonly reply: FastifyReply;
-  readonly contextValues: ContextValues;
-}
-
 /**
  * Handles a request for which {@link isShortCall} is true, bypassing the rest of Fastify's request
  * lifecycle.
@@ -48,7 +38,7 @@ export interface ShortCall {
  */
 export async function answerShortCall(
   handler: UniversalHandler,
-  call: ShortCall,
+  call: Call,
   fail: (error: Error) => void,
 ): Promise<void> {
   try {
@@ -60,7 +50,7 @@ export async function answerShortCall(
 
 async function answer(
   handler: UniversalHandler,
-  { request: { raw: request }, reply, contextValues }: ShortCall,
+  { request: { raw: request }, reply, contextValues }: Call,
 ): Promise<void> {
   const response = reply.raw;
   const gone = clientSignal(reply);

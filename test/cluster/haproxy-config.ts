@@ -37,6 +37,9 @@ export function haproxyConfig(options: HaproxyOptions): string {
     "  timeout server 60s",
     "  retries 2",
     "  option redispatch 1",
+    // Otherwise, a request that its client has given up stays open, and its retry looks like a
+    // twin.
+    "  option abortonclose",
     "frontend hearth",
     `  bind ${options.bind}`,
     ...routes.map(routingRule),

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 
+import { DAY_SUMMARY_LEVEL } from "@hearth/block";
 import { systemClock } from "@hearth/runtime";
 
 import { SERVICE } from "../../bench/aging/aged-columns.ts";
@@ -18,6 +19,7 @@ import { RETENTION_HOURS, type Tenant } from "./settings.ts";
 import type { Site } from "./site.ts";
 
 const DAY_MS = 86_400_000;
+const FIVE_MINUTES_LEVEL = 5;
 const REFRESH_MS = 15_000;
 const DELETION = "hearth.deletion.v1.ProfileDeletionService";
 const DEBUG_INFO = "debuginfo.v1alpha1.DebuginfoService";
@@ -36,8 +38,8 @@ export type Activity = (world: World) => Promise<string>;
 export const ACTIVITIES: Readonly<Record<string, Activity>> = {
   "A busy service": busyService,
   Dashboards: dashboards,
-  "The summary of a finished day": (world) => finishedDay(world, "archive"),
-  "Five-minute sums of a finished day": (world) => finishedDay(world, "trends"),
+  "The summary of a finished day": summaryOfDay,
+  "Five-minute sums of a finished day": sumsOfDay,
   "Real SDKs": realSdks,
   Scraping: scraping,
   "Debug files": debugFiles,
@@ -86,23 +88,43 @@ async function dashboards({ day, callers: { shop, apps } }: World): Promise<stri
   return `${count} queries were answered.`;
 }
 
-/** Fills a day that is over until noon, and leaves the afternoon to compaction. */
-async function finishedDay({ site, day, callers }: World, tenant: "archive" | "trends"): Promise<string> {
-  const earlyMs = (Math.floor(day.startMs / DAY_MS) - 2) * DAY_MS + 60 * MINUTE_MS;
-  const load = new AgingLoad(callers[tenant], day, { pods: 2, ageMs: day.startMs - earlyMs });
-  await load.pushUntil(day.timeOf(12));
+/**
+ * A summary needs three large blocks. The imports lie so far apart that each becomes a block of its
+ * own, and one is spare.
+ */
+async function summaryOfDay({ site, day, callers }: World): Promise<string> {
+  const load = new AgingLoad(callers.archive, day, { pods: 20, ageMs: ageOfFinishedDay(day) });
+  for (const hour of [0, 5, 10, 15]) {
+    await day.until(day.timeOf(hour));
+    await load.pushBatch(160);
+  }
   await day.until(day.endMs);
-  const level = tenant === "archive" ? 7 : 5;
-  const report = await fetch(`${site.cluster.members("metastore")[0]!.url}/compaction`, {
-    headers: { accept: "application/json" },
-  });
-  const { levels } = (await report.json()) as { levels: { level?: number; blockCount?: number }[] };
-  assert.ok(
-    levels.some((each) => each.level === level && each.blockCount),
-    `no block has the level ${level}: ${JSON.stringify(levels)}`,
-  );
+  await expectLevel(site, DAY_SUMMARY_LEVEL);
   await load.checkSum();
   return `${load.pushedCount} profiles have their exact sum.`;
+}
+
+/** Late profiles keep arriving until noon, so the day is summed again and again. */
+async function sumsOfDay({ site, day, callers }: World): Promise<string> {
+  const load = new AgingLoad(callers.trends, day, { pods: 2, ageMs: ageOfFinishedDay(day) });
+  await load.pushUntil(day.timeOf(12));
+  await day.until(day.endMs);
+  await expectLevel(site, FIVE_MINUTES_LEVEL);
+  await load.checkSum();
+  return `${load.pushedCount} profiles have their exact sum.`;
+}
+
+/** Returns the time since one o'clock on the real day before yesterday. */
+function ageOfFinishedDay({ startMs }: Day): number {
+  return (startMs % DAY_MS) + 2 * DAY_MS - 60 * MINUTE_MS;
+}
+
+async function expectLevel({ cluster }: Site, level: number): Promise<void> {
+  const url = `${cluster.members("metastore")[0]!.url}/compaction`;
+  const report = await fetch(url, { headers: { accept: "application/json" } });
+  const { levels } = (await report.json()) as { levels: { level?: number; blockCount?: number }[] };
+  const isThere = levels.some((each) => each.level === level && each.blockCount);
+  assert.ok(isThere, `no block has the level ${level}: ${JSON.stringify(levels)}`);
 }
 
 async function realSdks({ site, day, callers: { apps }, programs, signal }: World): Promise<string> {
@@ -176,7 +198,7 @@ async function deletions({ day, callers: { shop } }: World): Promise<string> {
   await day.until(day.endMs);
   const all = await list();
   assert.deepEqual(
-    all.filter(({ state }) => !/DONE|ENDED/u.test(state)),
+    all.filter(({ state }) => state !== "done" && state !== "ended"),
     [],
   );
   return `${all.length} deletions took effect at once, and their data is gone.`;

@@ -73,6 +73,15 @@ export class AgingLoad {
     if (failures.length > 0) throw failures[0];
   }
 
+  /** Pushes the next profiles as fast as a few connections allow, as an import would. */
+  async pushBatch(count: number): Promise<void> {
+    const end = this.pushedCount + count;
+    const pushInTurn = async (): Promise<void> => {
+      while (this.pushedCount < end) await this.#push(this.#service.headOf(this.pushedCount));
+    };
+    await Promise.all([pushInTurn(), pushInTurn(), pushInTurn()]);
+  }
+
   /**
    * Compares the flame graph of the profiles that must be visible by now with their known sum.
    *

@@ -18,7 +18,7 @@ import { parseArgs } from "node:util";
 import { testToken } from "@hearth/auth/testing";
 import { systemClock } from "@hearth/runtime";
 
-import { judgeLoad } from "../cluster/load-report.ts";
+import { describeLoad, judgeLoad } from "../cluster/load-report.ts";
 import { print } from "../cluster/print.ts";
 import { SteadyLoad } from "../cluster/steady-load.ts";
 import { TENANT as LEDGER_TENANT } from "../durability/client.ts";
@@ -146,7 +146,8 @@ async function injectFaults({ site, day }: World, injected: InjectedFault[]): Pr
   await day.until(day.endMs);
   const report = await load.finish();
   // A push waits for the end of an outage, so its duration says nothing here.
-  assert.deepEqual(judgeLoad(report, { p99Ms: Infinity, maxMs: Infinity }), []);
+  const problems = judgeLoad(report, { p99Ms: Infinity, maxMs: Infinity });
+  assert.ok(problems.length === 0, [...problems, describeLoad(report)].join("\n"));
   return `Through ${injected.length} faults, each of ${report.acknowledgedCount} acknowledged profiles was found exactly once.`;
 }
 

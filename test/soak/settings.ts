@@ -1,4 +1,4 @@
-/** The configuration of the cluster. Only periods of hours or days differ from the defaults. */
+/** The configuration of the cluster. It scales the periods that take hours by default. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -37,7 +37,8 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
   const retention = { retention_period: hours(RETENTION_HOURS) };
   const overrides = {
     shop: retention,
-    apps: retention,
+    // A finding needs ten minutes of each version.
+    apps: { retention_period: hours(RETENTION_HOURS, 30 * MINUTE_MS) },
     hearth: retention,
     trends: { compaction_downsample_5m_after: "12h" },
   };
@@ -62,6 +63,9 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
     `-metastore.index.cleanup-grace-period=${hours(0.25)}`,
     `-metastore.index.orphan-sweep-interval=${hours(1)}`,
     `-metastore.index.orphan-grace-period=${hours(2, 3 * MINUTE_MS)}`,
+    // Merged segments are removed sooner here, but outages are as long as ever. The uploads that a
+    // hanging bucket completes too late are therefore a much larger share of all objects.
+    "-metastore.index.orphan-max-share=0.7",
     `-query-frontend.change-check-interval=${hours(0.25, MINUTE_MS / 2)}`,
     "-ruler.enabled",
     `-ruler.remote-write-url=${prometheusUrl}/api/v1/write`,

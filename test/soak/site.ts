@@ -16,14 +16,14 @@ import { createMemoryCgroup, type MemoryCgroup } from "../support/cgroup.ts";
 import { stablePorts } from "../support/stable-ports.ts";
 import { writeSettings } from "./settings.ts";
 
-/** These are the chart's limits or half of them, because the load is that of a small team. */
+/** These are at most half of the chart's limits, because the load is that of a small team. */
 export const LIMITS_MIB: Readonly<Record<Part, number>> = {
   distributor: 512,
   "segment-writer": 512,
   metastore: 512,
   "compaction-worker": 1024,
   "query-frontend": 512,
-  "query-backend": 1024,
+  "query-backend": 512,
 };
 
 export type Site = Awaited<ReturnType<typeof startSite>>;

@@ -12,8 +12,8 @@ export const ROLES_PAGE = join(import.meta.dirname, "..", "..", "docs", "referen
 const INTRODUCTION = `# The role of every route
 
 With \`-auth.file\`, a request needs the role that is listed here, on the client port and on the admin
-port. [Access](../operations/access.md#roles) explains the roles. \`/ready?verbose\` needs
-\`monitor\`. A running server lists its own routes at \`/api/v1/status/routes\`.
+port. [Access](../operations/access.md#roles) explains the roles. \`/ready?verbose\` needs \`monitor\`.
+A running server lists its own routes at \`/api/v1/status/routes\`.
 
 \`npm run generate -- roles\` writes this page from the declarations that the server enforces.
 `;

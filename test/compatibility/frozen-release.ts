@@ -76,7 +76,7 @@ export function serve(dir: string, flags: readonly string[] = []): Promise<Serve
       `-auth.file=${join(dir, "auth.yaml")}`,
       // The findings must come from the bucket, and not from a new check.
       "-query-frontend.change-check-interval=0",
-      // What the commands print must not depend on how fast the machine is.
+      // The commands must print the same on a slow machine.
       "-query-frontend.check-time=50s",
       "-compaction-worker.start-delay=1h",
       ...flags,

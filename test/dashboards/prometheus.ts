@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { systemClock } from "@hearth/runtime";
 import { freePorts } from "@hearth/testing";
 
 import { findProgram } from "../support/commands.ts";
@@ -75,8 +76,8 @@ export class Prometheus implements AsyncDisposable {
   }
 
   /** Evaluates an expression now, and at every scrape interval back to `sinceUnixMs`. */
-  async query(query: string, sinceUnixMs = Date.now()): Promise<Series[]> {
-    const end = Math.floor(Date.now() / 1000);
+  async query(query: string, sinceUnixMs = systemClock.nowMs()): Promise<Series[]> {
+    const end = Math.floor(systemClock.nowMs() / 1000);
     const steps = Math.max(0, Math.floor((end - sinceUnixMs / 1000) / SCRAPE_SECONDS));
     const range = { start: `${end - steps * SCRAPE_SECONDS}`, end: `${end}`, step: `${SCRAPE_SECONDS}` };
     const { result } = (await this.#get("query_range", { query, ...range })) as {
@@ -90,7 +91,7 @@ export class Prometheus implements AsyncDisposable {
 
   /** Returns the samples that are stored for a metric with one series. */
   async samples(metric: string, sinceUnixMs: number): Promise<{ timeMs: number; value: number }[]> {
-    const query = `${metric}[${Math.ceil((Date.now() - sinceUnixMs) / 1000)}s]`;
+    const query = `${metric}[${Math.ceil((systemClock.nowMs() - sinceUnixMs) / 1000)}s]`;
     const { result } = (await this.#get("query", { query })) as { result: { values: [number, string][] }[] };
     return result.flatMap(({ values }) =>
       values.map(([time, value]) => ({ timeMs: time * 1000, value: Number(value) })),

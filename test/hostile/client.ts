@@ -16,7 +16,7 @@ export interface Answer {
   /** The HTTP status, or the error code if there was no complete answer. */
   readonly status: number | string;
   readonly text: string;
-  /** What the server says if the answer is incomplete. */
+  /** The server sends this if the answer is incomplete. */
   readonly warning?: string | undefined;
 }
 

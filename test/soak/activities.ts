@@ -1,4 +1,4 @@
-/** What users do during the day. Each activity checks its own results. */
+/** These activities imitate users during the day. Each checks its own results. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 

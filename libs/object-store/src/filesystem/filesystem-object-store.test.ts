@@ -18,6 +18,7 @@ import { FilesystemObjectStore } from "./filesystem-object-store.ts";
 import { stagedFileName } from "./staged-file.ts";
 
 const { signal } = new AbortController();
+// Only Linux has a file whose reads always fail.
 const describeOnLinux = process.platform === "linux" ? describe : describe.skip;
 
 describe("FilesystemObjectStore", () => {

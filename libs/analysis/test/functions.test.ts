@@ -73,6 +73,20 @@ describe("analyzeProfile", () => {
     });
   });
 
+  it("lists a stack without own code under the function that its thread runs", () => {
+    const stacks = {
+      "runtime.goexit;runtime.main;main.main": 5,
+      "runtime.goexit;runtime.gcBgMarkWorker;runtime.gcDrain": 3,
+      "runtime.goexit;runtime.bgsweep;runtime.sweepone": 2,
+    };
+    const { calls } = analyzeProfile(treeOf(stacks), { prefixes: ["main."] });
+    expect(calls.map(({ caller, callee }) => caller || callee)).toEqual([
+      "main.main",
+      "runtime.gcBgMarkWorker",
+      "runtime.bgsweep",
+    ]);
+  });
+
   it("handles stacks that are deeper than the JavaScript stack", () => {
     expect(analyzeProfile(treeOf({ [`${"a;".repeat(15_000)}a`]: 1 })).functions).toMatchObject([
       { total: 1 },

@@ -69,6 +69,19 @@ const NO_NAME = -1;
  */
 const MIN_OWN_SHARE = 0.05;
 
+/** All stacks of a runtime begin with these, so a stack is listed under the frame that follows. */
+const THREAD_STARTS: ReadonlySet<string> = new Set([
+  "runtime.goexit",
+  "_start",
+  "__libc_start_main",
+  "__libc_start_call_main",
+  "clone",
+  "clone3",
+  "__clone",
+  "__clone3",
+  "start_thread",
+]);
+
 /** @param parse - lets a caller with many trees remember the names that it has parsed. */
 export function indexFunctions(
   tree: WeightedCallTree,
@@ -132,6 +145,7 @@ export function callPairs(tree: WeightedCallTree, known: KnownOwners): CallPairs
     return pairs.push({ caller: names[caller] ?? "", callee: names[callee] ?? "", owner }) - 1;
   };
   const isOwn = owners.map((owner) => owner === "own");
+  const isStart = names.map((text) => THREAD_STARTS.has(text));
   const usesLeaves = known.usesLeaves ?? hasLittleOwnCode(tree, isOwn);
   const pairOf = new Uint32Array(parent.length);
   // Most lookups are for a function by itself, so these bypass the hash table.
@@ -142,7 +156,8 @@ export function callPairs(tree: WeightedCallTree, known: KnownOwners): CallPairs
       const caller = name[callers[node]!]!;
       if (pairOfCaller[caller] === -1) pairOfCaller[caller] = pair(caller, NO_NAME);
       pairOf[node] = pairOfCaller[caller]!;
-    } else if (above === 0 || (usesLeaves && callers[node] === 0)) pairOf[node] = pair(NO_NAME, name[node]!);
+    } else if (above === 0 || (callers[node] === 0 && (usesLeaves || isStart[name[above]!])))
+      pairOf[node] = pair(NO_NAME, name[node]!);
     else pairOf[node] = isOwn[name[above]!] ? pair(name[callers[above]!]!, name[node]!) : pairOf[above]!;
   }
   return { pairs, pairOf, usesLeaves };

@@ -20,5 +20,6 @@ it.each([
       (await new Readiness(checks, systemClock).evaluate(scope)).flatMap(({ reason }) => reason ?? []);
     expect(await reasonsFor("process")).toEqual(forProcess);
     expect(await reasonsFor("all")).toEqual(["no leader"]);
+    expect(new Set(checks.map(({ name }) => name)).size).toBe(checks.length);
   },
 );

@@ -12,7 +12,7 @@ export function metastoreReadinessChecks(
   return [
     // If other nodes are to blame, the process counts as ready, so that a rollout reaches them.
     {
-      name: "metastore",
+      name: "metastore node",
       covers: "process",
       check: () => (metastore.waitsForPeers ? undefined : metastore.readinessProblem()),
     },
@@ -22,7 +22,7 @@ export function metastoreReadinessChecks(
       check: async () => (await metastore.diskProblem({ tries: true }))?.report,
     },
     {
-      name: "metastore",
+      name: "metastore group",
       covers: "others",
       check() {
         if (metastore.isCutOffFromDisk) return "its disk failed; it restarts once the disk works again";

@@ -67,7 +67,7 @@ function report(
   if (outcome.type === "refused") {
     const { objectCount, unknownCount } = outcome;
     logger.error(
-      "many objects in the bucket are missing from the index, so no orphan was noted: if the index was lost, rebuild it",
+      "many objects in the bucket are missing from the index, so no orphan was noted: if the index was lost, rebuild it; if uploads timed out during an outage of the bucket, raise -metastore.index.orphan-max-share for two days",
       { objectCount, unknownCount, maxShare: orphanMaxShare, command: commandForThisServer("rebuild-index") },
     );
     return;

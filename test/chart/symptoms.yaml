@@ -12,6 +12,7 @@ healthy:
   pyroscope_metastore_backup_enabled{}: "1x30"
   pyroscope_metastore_backup_last_success_timestamp_seconds{}: "0+60x30"
   pyroscope_metastore_backup_last_success_timestamp_seconds{instance="b"}: "-11000+0x30"
+  pyroscope_metastore_backup_snapshots_total{status="error"}: "_x15 1x15"
   pyroscope_metastore_bucket_owned{}: "1x30"
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "30x30"
   pyroscope_metastore_compaction_quarantined_blocks{}: "0x30"
@@ -105,7 +106,7 @@ HearthMetastoreAlarm:
 HearthMetastoreDiskSlow:
   pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x20 1x9"
 HearthBackupFailing:
-  pyroscope_metastore_backup_snapshots_total{status="error"}: "_x20 1x10"
+  pyroscope_metastore_backup_snapshots_total{status="error"}: "_x15 1+1x15"
 HearthBackupOld:
   pyroscope_metastore_backup_last_success_timestamp_seconds{}: "-11000+0x30"
 HearthCompactionBehind:

@@ -217,10 +217,11 @@ groups:
       - alert: HearthBackupFailing
         expr: |
           pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} > 0
-          unless pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} == pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} offset 3h
+          unless pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} == pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} offset 5m
+        for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "A snapshot of the index could not be copied to the bucket."
+          summary: "Backups of the index have been failing for ten minutes."
           runbook_url: docs/operations/runbooks.md#hearthbackupfailing
       - alert: HearthBackupOld
         expr: |

@@ -943,10 +943,11 @@ spec:
     - alert: HearthBackupFailing
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbackupfailing
-        summary: A snapshot of the index could not be copied to the bucket.
+        summary: Backups of the index have been failing for ten minutes.
       expr: |
         pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} > 0
-        unless pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} == pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} offset 3h
+        unless pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} == pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} offset 5m
+      for: 10m
       labels:
         severity: warning
     - alert: HearthBackupOld

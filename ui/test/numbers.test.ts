@@ -5,6 +5,7 @@ import { compareNames, languageOf, summarizePrefixes } from "@hearth/wording/nam
 import {
   formatBytes,
   formatChange,
+  formatEstimate,
   formatCount,
   formatNumber,
   formatSigned,
@@ -14,7 +15,14 @@ import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/wording/profile-
 import { describeFactor, scalingOf } from "@hearth/wording/scaling";
 
 import { linePath } from "../src/chart/paths.ts";
-import { dropIncompleteSteps, limitSeries, limitVersions, spreadSparse, stack } from "../src/chart/series.ts";
+import {
+  blankPartialEnd,
+  dropIncompleteSteps,
+  limitSeries,
+  limitVersions,
+  spreadSparse,
+  stack,
+} from "../src/chart/series.ts";
 import { blend } from "../src/flame/colors.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
@@ -28,6 +36,9 @@ it.each([
   [formatCount(12), "12"],
   [formatChange(-0.456), "−46%"],
   [formatChange(Infinity), "new"],
+  [formatEstimate(9.99), "+999%"],
+  [formatEstimate(9.999), "+10×"],
+  [formatEstimate(2534.7), "+2,500×"],
   [CPU.formatLevel(2e9), "2.00 cores"],
   [profileType(HEAP_ID).formatLevel(7e7), "70.0 MB"],
   [profileType("memory:alloc_space:bytes::").formatLevel(7e7), "70.0 MB/s"],
@@ -90,6 +101,16 @@ describe("charts", () => {
   it("hides the incomplete step, unless it has the only profiles", () => {
     expect(dropIncompleteSteps({ grid, series: [], overall: [4, 4, 1] }, 29).grid.stepCount).toBe(2);
     expect(dropIncompleteSteps({ grid, series: [], overall: [NaN, NaN, 1] }, 29).grid.stepCount).toBe(3);
+  });
+
+  it.each([
+    ["blanks a low step in which the profiles end", [4, 4, 1, NaN], [4, 4, NaN, NaN]],
+    ["keeps a drop if the profiles go on", [4, 4, 1], [4, 4, 1]],
+    ["keeps a peak just before the end", [4, 4, 9, NaN], [4, 4, 9, NaN]],
+    ["keeps the only step with profiles", [NaN, NaN, 1, NaN], [NaN, NaN, 1, NaN]],
+  ])("%s", (_, levels, want) => {
+    const chart = blankPartialEnd({ grid, series: [{ name: "a", color: "", levels }], overall: levels });
+    expect([chart.overall, chart.series[0]!.levels]).toEqual([want, want]);
   });
 });
 

@@ -28,9 +28,11 @@ export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: numb
       time: `From ${period}`,
     };
   }
+  // Versions that run side by side may have done so before profiling began.
+  const since = finding?.isSideBySide ? "Seen since" : "Since";
   const time = event.isOver
     ? `From ${formatRange({ fromMs: timeMs, toMs: after.endMs }, nowMs)}, now over`
-    : `Since ${formatTime(timeMs, nowMs)}`;
+    : `${since} ${formatTime(timeMs, nowMs)}`;
   if (finding && (isCodeChange(finding) || finding.verdict === "uniform"))
     return { ...statementOf(finding), time };
   const headline = `${formatChange(totalChange)} ${typeNoun(type)} ${type.isGauge ? "per instance" : "in total"}`;

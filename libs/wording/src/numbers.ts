@@ -46,9 +46,14 @@ export function formatChange(change: number): string {
   return formatSigned(change, (size) => `${(size * 100).toFixed(size < 0.0995 ? 1 : 0)}%`);
 }
 
-/** Formats an estimated change in whole percent, as the server's verdicts do. */
+/**
+ * Formats an estimated change in whole percent, as the server's verdicts do. From 1,000% on, which
+ * is usual for lock waits, it is a multiple such as "+25×".
+ */
 export function formatEstimate(change: number): string {
-  return formatSigned(change, (size) => `${Math.round(size * 100)}%`);
+  return formatSigned(change, (size) =>
+    size < 9.995 ? `${Math.round(size * 100)}%` : `${groupDigits(Number(size.toPrecision(2)))}×`,
+  );
 }
 
 export function formatSigned(value: number, format: Format): string {

@@ -7,6 +7,7 @@ import { querier } from "../api/client.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";
 import { gridFor } from "./grid.ts";
 import {
+  blankPartialEnd,
   dropIncompleteSteps,
   limitSeries,
   limitVersions,
@@ -45,7 +46,8 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
   const series = limit(splitBy ? parts : [{ name, levels: overall }], overall, isGauge);
   // A profile is stamped with its start time but arrives one interval later, so the data for the
   // last `intervalMs` before now is still incomplete.
-  return dropIncompleteSteps({ grid, series, overall }, Math.min(selection.toMs, nowMs - intervalMs));
+  const chart = dropIncompleteSteps({ grid, series, overall }, Math.min(selection.toMs, nowMs - intervalMs));
+  return isGauge ? chart : blankPartialEnd(chart);
 }
 
 /**

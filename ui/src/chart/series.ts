@@ -124,6 +124,22 @@ export function dropIncompleteSteps(chart: ChartData, completeMs: number): Chart
   };
 }
 
+/**
+ * If the profiles end before the chart does, they fill only a part of their last step, so the cost
+ * would seem to have dropped. That step is blanked, unless it shows a rise all the same.
+ */
+export function blankPartialEnd(chart: ChartData): ChartData {
+  const { series, overall } = chart;
+  const last = overall.findLastIndex(Number.isFinite);
+  const falls = overall[last]! < overall[last - 1]!;
+  if (!falls || last === overall.length - 1) return chart;
+  return {
+    ...chart,
+    series: series.map((each) => ({ ...each, levels: each.levels.with(last, NaN) })),
+    overall: overall.with(last, NaN),
+  };
+}
+
 /** Puts each series on top of the previous one. Steps without any profile stay NaN. */
 export function stack({ series, overall }: ChartData): Layer[] {
   let top = overall.map((level): number => (Number.isNaN(level) ? NaN : 0));

@@ -17,7 +17,7 @@ export function CallLists({ result }: { readonly result: Comparison }): VNode {
     return (
       <div class="call-lists">
         <CallList title="Keeps growing" rows={rows} />
-        <p class="list-note">In percent of A’s total.</p>
+        <p class="list-note">Relative to A’s total.</p>
       </div>
     );
   return (
@@ -25,7 +25,7 @@ export function CallLists({ result }: { readonly result: Comparison }): VNode {
       <CallList title="Takes more" rows={rows.filter(({ change }) => change > 0)} />
       <CallList title="Takes less" rows={rows.filter(({ change }) => change < 0)} />
       <p class="list-note">
-        Each row is one part of the change, in percent of A’s total, with its likely range. Gray rows may be
+        Each row is one part of the change, relative to A’s total, with its likely range. Gray rows may be
         noise. The headline counts only clear changes, so the graph’s total can differ from it.
       </p>
     </div>
@@ -54,6 +54,12 @@ function CallList({ title, rows }: { readonly title: string; readonly rows: read
   );
 }
 
+/** Names the unit only once, if both ends have the same. */
+function formatInterval({ changeLow, changeHigh }: ChangedCall): string {
+  const [low, high] = [formatEstimate(changeLow), formatEstimate(changeHigh)];
+  return `${low.at(-1) === high.at(-1) ? low.slice(0, -1) : low} to ${high}`;
+}
+
 function CallRow({ row }: { readonly row: ChangedCall }): VNode {
   const { caller, callee, change, changeLow, changeHigh, isSignificant, line } = row;
   return (
@@ -65,11 +71,7 @@ function CallRow({ row }: { readonly row: ChangedCall }): VNode {
     >
       <span>
         <b class={change > 0 ? "more" : "less"}>{formatEstimate(change)} </b>
-        {changeLow < changeHigh && (
-          <small class="quiet">
-            {formatEstimate(changeLow).slice(0, -1)} to {formatEstimate(changeHigh)}{" "}
-          </small>
-        )}
+        {changeLow < changeHigh && <small class="quiet">{formatInterval(row)} </small>}
       </span>
       <CallName {...row} />
       {row.location && <small class="link cut">{row.location}</small>}

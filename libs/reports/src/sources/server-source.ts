@@ -147,12 +147,12 @@ export class ServerSource implements Source {
     }
   }
 
-  link(params: Params = {}): string {
+  link(params: Params = {}): string | undefined {
     const { service, filters } = splitSelector(this.selector);
     const common = { type: typeParam(this.type.id), from: this.range.fromMs, to: this.range.toMs };
-    return service === ""
-      ? this.server.link("functions", common)
-      : this.server.link("service", { service, q: filters, ...common, ...params });
+    if (service !== "") return this.server.link("service", { service, q: filters, ...common, ...params });
+    // The page of all services' functions cannot filter, so it would show other numbers.
+    return filters === "" ? this.server.link("functions", common) : undefined;
   }
 }
 

@@ -43,8 +43,8 @@ export interface ProgramFunction {
 
 export class AgingService {
   /** All stacks of the program, the most frequent first. Each is its parent plus a location. */
-  readonly parent = new Uint32Array(STACK_COUNT);
-  readonly location = new Uint32Array(STACK_COUNT);
+  readonly parent = agingProgram().parent;
+  readonly location = agingProgram().location;
   readonly samplesPerProfile: number;
   readonly #shape: ServiceShape;
   readonly #drawStack = rankDistribution(STACK_COUNT, { peak: 9.8, below: 3.1, above: 1.9 });
@@ -52,7 +52,6 @@ export class AgingService {
   constructor(shape: ServiceShape) {
     this.#shape = shape;
     this.samplesPerProfile = Math.round((shape.cores * INTERVAL_MS * 1e6) / PERIOD_NANOS);
-    this.#growProgram();
   }
 
   /** Profiles are numbered in order of time, and the pods take turns. */
@@ -71,22 +70,27 @@ export class AgingService {
     for (let i = 0; i < stacks.length; i++) stacks[i] = this.#drawStack(hash(number + 2, i));
     return stacks;
   }
+}
 
-  /**
-   * A line always calls the same functions, and the first three children of a stack call the same.
-   */
-  #growProgram(): void {
-    const { parent, location } = this;
-    const childCount = new Uint8Array(STACK_COUNT);
-    const drawCallee = rankDistribution(FUNCTION_COUNT, { peak: 7.2, below: 1.9, above: 1.2 });
-    for (let stack = 1; stack < STACK_COUNT; stack++) {
-      let caller = Math.floor(stack * Math.sqrt(hash(stack, 1)));
-      if (caller > 32) caller -= caller % 3;
-      const line = childCount[caller]!++;
-      parent[stack] = caller;
-      location[stack] = drawCallee(hash(location[caller]!, line < 3 ? 0 : line)) * LINES_PER_FUNCTION + line;
-    }
+let program: { readonly parent: Uint32Array; readonly location: Uint32Array } | undefined;
+
+/**
+ * Returns the stacks that all services share. The first call takes seconds. A line always calls the
+ * same functions, and the first three children of a stack call the same.
+ */
+export function agingProgram(): NonNullable<typeof program> {
+  if (program) return program;
+  const [parent, location] = [new Uint32Array(STACK_COUNT), new Uint32Array(STACK_COUNT)];
+  const childCount = new Uint8Array(STACK_COUNT);
+  const drawCallee = rankDistribution(FUNCTION_COUNT, { peak: 7.2, below: 1.9, above: 1.2 });
+  for (let stack = 1; stack < STACK_COUNT; stack++) {
+    let caller = Math.floor(stack * Math.sqrt(hash(stack, 1)));
+    if (caller > 32) caller -= caller % 3;
+    const line = childCount[caller]!++;
+    parent[stack] = caller;
+    location[stack] = drawCallee(hash(location[caller]!, line < 3 ? 0 : line)) * LINES_PER_FUNCTION + line;
   }
+  return (program = { parent, location });
 }
 
 /** Each release moves the lines of one file in 20, and renames one function in 500. */

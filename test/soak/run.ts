@@ -18,6 +18,7 @@ import { parseArgs } from "node:util";
 import { testToken } from "@hearth/auth/testing";
 import { systemClock } from "@hearth/runtime";
 
+import { agingProgram } from "../../bench/aging/aging-service.ts";
 import { describeLoad, judgeLoad } from "../cluster/load-report.ts";
 import { print } from "../cluster/print.ts";
 import { SteadyLoad } from "../cluster/steady-load.ts";
@@ -64,6 +65,8 @@ async function main(): Promise<number> {
   const folder = opened.adopt(temporaryFolder("soak"), (each) => each.remove());
   print("installing the release and the example programs");
   const programs = await installPrograms(signal);
+  // This process is also the cluster's DNS server, so it must not stall once the cluster runs.
+  agingProgram();
   const site = await startSite({ dir: folder.path, logsDir, hourMs: hourMsOf(minutes) }, opened);
   opened.defer(() => interruption.abort());
   print(`the cluster is at ${site.url}, and its logs are in ${logsDir}`);

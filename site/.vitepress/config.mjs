@@ -51,7 +51,14 @@ export default {
     })),
     sidebar,
     outline: [2, 3],
-    search: { provider: "local", options: { detailedView: true, _render: renderForSearch } },
+    search: {
+      provider: "local",
+      options: {
+        detailedView: true,
+        _render: renderForSearch,
+        miniSearch: { options: { processTerm }, searchOptions: { boostDocument } },
+      },
+    },
   },
 };
 
@@ -65,6 +72,22 @@ function renderForSearch(source, page, markdown) {
   const isSearched = !page.relativePath.startsWith("repository/") || SEARCHED_OUTSIDE.test(page.relativePath);
   const showsFile = source.includes(' download="');
   return isSearched && !showsFile ? markdown.render(source, page) : "";
+}
+
+// The next two functions are sent to the browser as text, so they can use nothing around them.
+
+/** Drops the small words of a question, and lets "arriving" find "arrives". */
+function processTerm(term) {
+  const word = term.toLowerCase();
+  if (/^(?:an?|and|are|can|do|does|for|how|i|in|is|it|my|not|of|on|the|to|what|why)$/u.test(word))
+    return null;
+  return word.length > 4 ? word.replace(/(?:ing|ed|es|e|s)$/u, "") : word;
+}
+
+/** Most readers want to do something, and few want to know how Hearth works inside. */
+function boostDocument(address) {
+  if (/\/(?:internals|repository)\//u.test(address)) return 0.2;
+  return address.includes("/reference/") ? 0.7 : 1;
 }
 
 /** VitePress compiles each page as a Vue template, in which braces and tags have a meaning. */

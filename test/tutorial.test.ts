@@ -12,9 +12,11 @@ const read = (path: string): string => readFileSync(join(REPOSITORY_ROOT, path),
 const page = read("docs/getting-started/tutorial.md");
 
 it("the tutorial's edits change the program, and every version serves a request", () => {
-  const versions = blocksOf("js");
-  for (const diff of blocksOf("diff"))
-    versions.push(versions.at(-1)!.replace(sideOf(diff, "-"), sideOf(diff, "+")));
+  const [program, ...edits] = blocksOf("js");
+  const versions = [
+    program!,
+    ...edits.map((edit) => program!.replace(/^function formatPrice[^]*?^\}/mu, edit)),
+  ];
 
   expect(new Set(versions).size).toBe(3);
   const [plain, slow, fixed] = versions.map(serveRequest);
@@ -32,12 +34,6 @@ function blocksOf(language: string): string[] {
     page.matchAll(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, "gmu")),
     ([, code]) => code!,
   );
-}
-
-/** Returns the text before a diff for "-", and the text after it for "+". */
-function sideOf(diff: string, sign: "-" | "+"): string {
-  const lines = diff.split("\n").filter((line) => line.startsWith(" ") || line.startsWith(sign));
-  return lines.map((line) => line.slice(1)).join("\n");
 }
 
 /** Runs the program without the SDK, and returns the response to its first request. */

@@ -23,6 +23,6 @@ export const run = defineCommand<SourceFlags & { limit: number }>({
         ? await reportChanges(sources.server, query)
         : await explainService(sources.server, { ...query, name });
     await context.terminal.show(report);
-    if (name !== undefined && report.lead) sources.suggestLines(name, report.lead);
+    if (name !== undefined && report.lead) sources.suggestLines(report.leadSource ?? name, report.lead);
   },
 });

@@ -138,7 +138,7 @@ describe("a release that is not slower", () => {
       name: "the same code",
       b: SHOP,
       verdict: "unchanged",
-      summary: /^No function clearly changed\. Less than \d%/u,
+      summary: /^No function clearly changed\. Noise can hide changes of up to \d%/u,
     },
     {
       name: "more load",

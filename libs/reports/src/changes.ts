@@ -35,7 +35,7 @@ import {
   type Report,
 } from "./report.ts";
 import { times, type Server } from "./server.ts";
-import { ServerSource, type Selection } from "./sources/server-source.ts";
+import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import { nameTypes } from "./sources/type-names.ts";
 import { callTable, withPositions } from "./top.ts";
 
@@ -111,14 +111,13 @@ export async function explainService(server: Server, selection: Selection): Prom
   const data = { ...source.facts, serviceName, events, releases, pendingChecks: fleet.pendingChecks };
   const regression = events.find(isCurrentRegression);
   if (regression) {
-    const params = {
-      service: serviceName,
-      type: typeParam(regression.profileTypeId),
-      ...sidesOfEvent(regression, range),
-    };
+    const sides = sidesOfEvent(regression, range);
+    const params = { service: serviceName, type: typeParam(regression.profileTypeId), ...sides };
     const isOfThisType = regression.profileTypeId === source.type.id;
     const lead = isOfThisType ? regression.finding?.causes[0]?.functionName : undefined;
-    return { blocks, link: server.link("compare", params), lead, data };
+    // The newest version may have other lines than the one that regressed.
+    const leadSource = withMatchers(serviceName, String(sides["b"] ?? ""));
+    return { blocks, link: server.link("compare", params), lead, leadSource, data };
   }
   const { total, callCount, calls: top } = await source.analyze({ maxRows: TOP_CALLS });
   const calls = await withPositions(source, top);
@@ -183,7 +182,12 @@ function causeTable({ causes }: Finding): Block {
 }
 
 /** If both sides ran together, their load only reflects how many instances each had. */
-function loadNote({ totalChange, finding }: TypedEvent, { loadChange, isSideBySide }: Finding): Block {
+function loadNote(
+  { totalChange, before, finding }: TypedEvent,
+  { loadChange, isSideBySide }: Finding,
+): Block {
+  // Without profiles from before the release, the change in total is unknown.
+  if (isSideBySide && before.level === 0) return paragraph("The versions ran side by side.", "quiet");
   const owner = finding?.program ? "That program" : "The service";
   const rest = isSideBySide
     ? ". The versions ran side by side"

@@ -1,4 +1,4 @@
-import type { Comparison, Finding } from "@hearth/findings";
+import type { Comparison, Finding, Release } from "@hearth/findings";
 import { changedCalls } from "@hearth/wording/changed-calls";
 import { sidesOfRelease } from "@hearth/wording/events";
 import { splitSelector } from "@hearth/wording/filters";
@@ -84,9 +84,7 @@ export async function sidesOfVersion(
   const { service: serviceName, filters } = splitSelector(selector);
   if (serviceName === "") throw new QuestionError("releases belong to a service, so name one");
   const { releases } = (await fetchFleet(server, { range, type: type.id, serviceName })).services[0]!;
-  const release =
-    releases.findLast((each) => each.version === version) ??
-    releases.findLast((each) => each.version.startsWith(version ?? ""));
+  const release = findRelease(releases, version);
   if (!release) {
     const hint =
       suggest(
@@ -106,6 +104,21 @@ export async function sidesOfVersion(
     },
   });
   return { a: sideOf("a"), b: sideOf("b") };
+}
+
+/**
+ * Returns the latest release with the given version, or with the only version that starts so.
+ *
+ * @throws {QuestionError} if several versions start so.
+ */
+export function findRelease(releases: readonly Release[], version: string | undefined): Release | undefined {
+  const exact = releases.findLast((each) => version === undefined || each.version === version);
+  if (exact || version === undefined) return exact;
+  const matches = releases.filter((each) => each.version.startsWith(version));
+  const versions = new Set(matches.map((each) => quote(each.version)));
+  if (versions.size > 1)
+    throw new QuestionError(`several releases start with ${quote(version)}: ${[...versions].join(", ")}`);
+  return matches.at(-1);
 }
 
 function describeTotals({ finding, totalChange, loadChange, sameWorkChange }: Comparison): string {

@@ -15,6 +15,8 @@ export interface Report<Data = object> {
   readonly link?: string | undefined;
   /** The function that deserves a closer look, if there is one. */
   readonly lead?: string | undefined;
+  /** The profiles in which to look at `lead`, if they are only a part of those that were named. */
+  readonly leadSource?: string;
   /** The answer as JSON, with full names and exact values. */
   readonly data: Data;
 }

@@ -79,8 +79,8 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
   // `tooEarly` has its own sentence. Any other new verdict fails to compile here.
   verdict satisfies "unchanged" | "too_early";
   return (
-    `No function clearly changed. Less than ${percent(finding.smallestVisibleChange)} in a small function, ` +
-    `or ${percent(finding.smallestVisibleChangeInLargest)} in the largest, would not show.`
+    `No function clearly changed. Noise can hide changes of up to ${percent(finding.smallestVisibleChange)} of the total ` +
+    `in a small function, and ${percent(finding.smallestVisibleChangeInLargest)} in the largest.`
   );
 }
 

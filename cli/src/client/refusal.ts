@@ -21,6 +21,9 @@ interface ErrorBody {
 
 const SELECTOR_FIELDS: ReadonlySet<string> = new Set(["labelSelector", "labelSelectors", "matchers"]);
 
+const WRONG_ADDRESS =
+  "; check --url: in a cluster, uploads of profiles go to a distributor, and all else to a query frontend";
+
 /** The server has refused a request, and would refuse it again. */
 export class RefusedError extends FailedPreconditionError {
   readonly refusal: Refusal;
@@ -33,7 +36,8 @@ export class RefusedError extends FailedPreconditionError {
 
 /** Reads an error response, which is a Connect error unless it comes from a proxy. */
 export function readRefusal(status: number, text: string): Refusal {
-  const foreign = { message: `HTTP status ${status}: ${shorten(text.trim())}` };
+  const advice = status === 404 ? WRONG_ADDRESS : "";
+  const foreign = { message: `HTTP status ${status}: ${shorten(text.trim())}${advice}` };
   try {
     const { message, code, details = [] } = JSON.parse(text) as ErrorBody;
     if (typeof message !== "string") return foreign;

@@ -4,11 +4,14 @@ import { ClusterService } from "@hearth/proto/hearth/v1";
 import { arrivalsProblem } from "@hearth/wording/arrivals";
 import { clusterProblem, isReady, stateOf, type Cluster } from "@hearth/wording/health";
 import { formatBytes, formatCount, formatNumber } from "@hearth/wording/numbers";
-import { formatDuration } from "@hearth/wording/times";
+import { describeRefusedSender } from "@hearth/wording/refused-pushes";
+import { formatAgo, formatDuration } from "@hearth/wording/times";
 
 import { fetchArrivals, summarizeArrivals } from "./arrivals.ts";
 import { paragraph, table, value, type Block, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
+
+const MAX_SENDERS = 10;
 
 export interface Status {
   /** The worst problem of the installation or of the tenant's pushes, or null. */
@@ -68,9 +71,15 @@ async function fetchCluster({ api, signal }: Server): Promise<Cluster> {
   };
 }
 
-function describeCluster(cluster: Cluster): Block[] {
+/** Lists the processes, the load, and the senders whose credentials were refused. */
+export function describeCluster(cluster: Cluster): Block[] {
   const { processes = [], notes = [], current = {} } = cluster;
   const problem = clusterProblem(cluster);
+  const noteOf = (each: (typeof processes)[number]): string => {
+    if (!each.problem) return processes.length > 1 ? (each.parts?.join(", ") ?? "") : "";
+    const first = processes.find((other) => other.problem === each.problem)!;
+    return first === each ? each.problem : `the same problem as ${first.name}`;
+  };
   const rows = processes.map((each) => ({
     cells: [
       value(each.name ?? ""),
@@ -78,7 +87,7 @@ function describeCluster(cluster: Cluster): Block[] {
       each.version ?? "",
       each.version ? formatDuration(Number(each.uptimeMs)) : "",
       each.version ? formatBytes(Number(each.memoryBytes)) : "",
-      each.problem || (processes.length > 1 ? (each.parts?.join(", ") ?? "") : ""),
+      noteOf(each),
     ],
     ...(!isReady(each) && { tone: "more" as const }),
   }));
@@ -93,7 +102,17 @@ function describeCluster(cluster: Cluster): Block[] {
       `Received: ${formatNumber(acceptedProfilesPerSecond)} profiles/s. Queried: ${formatNumber(readsPerSecond)} reads/s. ` +
         `Blocks: ${formatCount(blocks)}, and ${formatCount(waitingSegments)} segments wait for compaction.`,
     ),
+    ...describeRefusals(cluster),
   ];
+}
+
+function describeRefusals({ refused: { senders = [], nowMs } = {} }: Cluster): Block[] {
+  const rows = senders.slice(0, MAX_SENDERS).map((sender) => {
+    const { title, remedy, origin } = describeRefusedSender(sender);
+    const ago = formatAgo(Number(nowMs) - Number(sender.lastTimeMs));
+    return { cells: [formatCount(Number(sender.count)), ago, value(origin), `${title}. ${remedy}`] };
+  });
+  return rows.length > 0 ? [table("sender", [">Refused", "Last", "Sender", ""], rows, senders.length)] : [];
 }
 
 function refusal(error: unknown): DomainError {

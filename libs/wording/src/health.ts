@@ -32,10 +32,11 @@ export function clusterProblem({
   current = {},
   refused = {},
 }: Cluster): string | undefined {
-  // A missing or unreachable process is usually the reason why others are not ready.
+  // A process that is missing, unreachable or a metastore is usually why others are not ready.
   if (missingParts.length > 0) return `No ${missingParts[0]} is running`;
   const failing =
     processes.find(({ state }) => state === "PROCESS_STATE_UNREACHABLE") ??
+    processes.find((each) => !isReady(each) && each.parts?.includes("metastore")) ??
     processes.find((each) => !isReady(each));
   if (failing) return `${processes.length === 1 ? "The server" : failing.name} is ${stateOf(failing)}`;
   if (current.quarantinedBlocks || processes.some((each) => each.damagedBlockCount))

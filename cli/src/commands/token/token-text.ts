@@ -14,4 +14,5 @@ export function tokenFacts({ name, grant, sha256, expiresUnixMs }: TokenEntry, n
 }
 
 export const RELOAD_NOTE =
-  "Running servers notice the change within -auth.reload-period, by default 10 seconds.";
+  "Running servers notice the change within -auth.reload-period, by default 10 seconds.\n" +
+  "On Kubernetes, upload the Secret first, and allow two minutes.";

@@ -80,9 +80,9 @@ const LOST =
  * an error and health probes truncate the text.
  */
 const WAYS_OUT =
-  "this server answers no queries and removes nothing. Use a separate directory (-storage.filesystem.dir or -storage.prefix), join the owner's cluster " +
-  "(-metastore.raft.bootstrap-peers), or take over the bucket from an owner that is gone, as when this server's metastore directory was deleted: " +
-  `'${REBUILD}' restores the index.`;
+  "this server answers no queries and removes nothing. If its metastore directory was lost, restore a backup " +
+  `(docs/operations/backup-and-recovery.md), or else run '${REBUILD}'. If the owner still exists, use a separate directory ` +
+  "(-storage.filesystem.dir or -storage.prefix), or join the owner's cluster (-metastore.raft.bootstrap-peers).";
 
 function refuse(problem: string, facts: string): OwnershipPlan {
   return { type: "refuse", reason: `${problem}: ${WAYS_OUT} ${facts}` };

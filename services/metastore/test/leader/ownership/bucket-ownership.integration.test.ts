@@ -33,7 +33,7 @@ const objects = Array.from({ length: 5 }, (_, i) =>
 );
 const ids = objects.map(({ meta }) => meta.id);
 const { signal } = new AbortController();
-const NOT_OWNER = /Use a separate directory.* join the owner.* take over the bucket/u;
+const NOT_OWNER = /restore a backup.*rebuild-index.*use a separate directory.* join the owner/u;
 
 let folder: string;
 let bucket: MemoryObjectStore;

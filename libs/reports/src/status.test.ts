@@ -1,0 +1,31 @@
+import type { Cluster } from "@hearth/wording/health";
+import { describe, expect, it } from "@jest/globals";
+
+import { describeCluster } from "./status.ts";
+
+const textOf = (cluster: Cluster): string => JSON.stringify(describeCluster(cluster));
+
+describe("describeCluster", () => {
+  it("blames the metastore before those that need it, and gives each reason once", () => {
+    const state = "PROCESS_STATE_NOT_READY";
+    const text = textOf({
+      processes: [
+        { name: "writer", parts: ["segment-writer"], state, problem: "no metastore" },
+        { name: "node-0", parts: ["metastore"], state, problem: "no leader" },
+        { name: "node-1", parts: ["metastore"], state, problem: "no leader" },
+      ],
+    });
+    expect(text).toContain("node-0 is not ready.");
+    expect(text.match(/no leader|the same problem as node-0/gu)).toEqual([
+      "no leader",
+      "the same problem as node-0",
+    ]);
+  });
+
+  it("names the senders whose pushes are refused", () => {
+    const sender = { reason: "no_credentials", address: "10.0.0.7", count: "3", lastTimeMs: "1000" };
+    expect(textOf({ refused: { nowMs: "6000", senders: [sender] } })).toMatch(
+      /5.s ago.*10\.0\.0\.7.*No token/u,
+    );
+  });
+});

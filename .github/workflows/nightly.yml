@@ -66,7 +66,7 @@ jobs:
       - uses: ./.github/actions/setup
       - run: npm run tools -- soak
       # This is the short form. It creates cgroups, which only root may do.
-      - run: sudo env "PATH=$PATH" npm run suite -- soak --minutes 24
+      - run: sudo env "PATH=$PATH" npm run suite -- soak --minutes 30
       - uses: actions/upload-artifact@v4
         if: always()
         with:

@@ -171,10 +171,10 @@ export class Cluster implements AsyncDisposable {
 /**
  * Scrapes a process's `/metrics` page and sums the values on all lines that start with `prefix`.
  */
-export async function metricOf({ url }: ServerProcess, prefix: string): Promise<number> {
+export async function metricOf({ url }: ServerProcess, prefix: string, label = ""): Promise<number> {
   const lines = (await (await fetch(`${url}/metrics`)).text()).split("\n");
   const values = lines
-    .filter((line) => line.startsWith(prefix))
+    .filter((line) => line.startsWith(prefix) && line.includes(label))
     .map((line) => Number(line.split(" ").at(-1)));
   return values.reduce((sum, value) => sum + value, 0);
 }

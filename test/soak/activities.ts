@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 
 import { DAY_SUMMARY_LEVEL } from "@hearth/block";
+import type { ServiceChanges } from "@hearth/findings";
 import { systemClock } from "@hearth/runtime";
 
 import { SERVICE } from "../../bench/aging/aged-columns.ts";
@@ -144,8 +145,22 @@ async function realSdks({ site, day, callers: { apps }, programs, signal }: Worl
     const { total } = await apps.flameGraph(service, lastHours(day, 2), sender.expectations[0]!.profileType);
     assert.ok(total > 0, `${service} has no recent profiles`);
   }
-  assert.ok(found.size > 0, "the background checks found no slow release");
+  if (found.size === 0)
+    assert.fail(`the background checks found no slow release:\n${await verdictsOf(apps)}`);
   return `${programs.length} programs pushed two versions each. The slow one was found in ${[...found].sort().join(", ")}.`;
+}
+
+async function verdictsOf(caller: Caller): Promise<string> {
+  const { services = [] } = await caller.json<{ services?: Partial<ServiceChanges>[] }>(
+    "hearth.v1.AnalysisService/ListChanges",
+    {},
+  );
+  return services
+    .map(
+      ({ serviceName, releases }) =>
+        `- ${serviceName}: ${releases?.at(-1)?.finding?.summary ?? "no release"}`,
+    )
+    .join("\n");
 }
 
 async function scraping({ day, callers: { apps } }: World): Promise<string> {

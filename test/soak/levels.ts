@@ -50,16 +50,31 @@ export const MEASURES = {
     slack: 2,
     read: ofUntouched((process) => statusOf(process, "Threads")),
   },
-  objects: { title: "Objects in the bucket", share: 0.15, slack: 50, read: countObjects },
+  objects: {
+    title: "Objects in the bucket, without known orphans",
+    share: 0.15,
+    slack: 50,
+    read: countObjects,
+  },
   index: {
     title: "The index and the backlog (blocks)",
     share: 0.15,
     slack: 50,
-    read: ofLeader({
-      registered: "pyroscope_metastore_index_blocks",
-      "waiting for compaction": "pyroscope_metastore_compaction_global_queue_blocks_current",
-      "waiting for removal": "pyroscope_metastore_index_tombstones",
-    }),
+    async read(site) {
+      const metric = await leaderMetrics(site);
+      return {
+        registered: await metric("index_blocks"),
+        "to compact": await metric("compaction_global_queue_blocks_current"),
+        "to remove": await metric("index_tombstones", 'type="stored"'),
+      };
+    },
+  },
+  // Each outage leaves about 200, which stay for their grace period.
+  orphans: {
+    title: "Orphans in their grace period",
+    share: 0,
+    slack: 250,
+    read: async (site) => ({ orphans: await countOrphans(site) }),
   },
 } as const satisfies Record<string, Measure>;
 
@@ -115,14 +130,15 @@ function ofUntouched(read: (process: ServerProcess) => number | Promise<number>)
   };
 }
 
-function ofLeader(metrics: Readonly<Record<string, string>>): Measure["read"] {
-  return async (site) => {
-    const leader = site.cluster.members("metastore")[await leaderOf(site)];
-    const values: Record<string, number> = {};
-    for (const [name, metric] of Object.entries(metrics))
-      if (leader) values[name] = await metricOf(leader, metric);
-    return values;
-  };
+/** Returns a function that reads a metric of the metastore's leader. It throws if there is none. */
+async function leaderMetrics(site: Site): Promise<(name: string, label?: string) => Promise<number>> {
+  const leader = site.cluster.members("metastore")[await leaderOf(site)];
+  if (!leader) throw new Error("the metastore has no leader");
+  return (name, label) => metricOf(leader, `pyroscope_metastore_${name}`, label);
+}
+
+async function countOrphans(site: Site): Promise<number> {
+  return (await leaderMetrics(site))("index_orphan_candidates");
 }
 
 function statusOf({ pid }: ServerProcess, field: string): number {
@@ -130,9 +146,13 @@ function statusOf({ pid }: ServerProcess, field: string): number {
   return Number.parseInt(lines.find((line) => line.startsWith(`${field}:`))!.split(":")[1]!, 10);
 }
 
-/** The S3 server keeps each object as a file, so counting them also works during an outage. */
-async function countObjects({ bucketDir }: Site): Promise<Record<string, number>> {
-  const counts = { segments: 0, blocks: 0, other: 0 };
+/**
+ * The S3 server keeps each object as a file, so counting them also works during an outage. Known
+ * orphans have a line of their own, because they come and go with the outages.
+ */
+async function countObjects(site: Site): Promise<Record<string, number>> {
+  const { bucketDir } = site;
+  const counts = { segments: -(await countOrphans(site)), blocks: 0, other: 0 };
   for (const entry of await readdir(bucketDir, { recursive: true, withFileTypes: true })) {
     const folder = entry.parentPath.slice(bucketDir.length + 1).split("/")[0];
     if (entry.isFile()) counts[folder === "segments" || folder === "blocks" ? folder : "other"]++;

@@ -4,7 +4,7 @@
  *   npm run suite -- soak [--minutes 120] [--out dist/soak]
  *
  * Fourteen processes run on a real S3 server, with tokens and memory limits, while users push,
- * query and delete, and faults strike. The short form is `--minutes 24`. The exit code is 1 if a
+ * query and delete, and faults strike. The short form is `--minutes 30`. The exit code is 1 if a
  * check fails. docs/internals/soak-test.md describes the day and the checks.
  *
  * The suite needs Linux and root, to create cgroups, and the toolchains of examples/.
@@ -36,8 +36,8 @@ import { type Check, describeCheck, describeIncidents, writeReport } from "./rep
 import { TENANTS } from "./settings.ts";
 import { startSite } from "./site.ts";
 
-/** In a shorter day, the faults would overlap. */
-const MIN_MINUTES = 24;
+/** A finding needs ten minutes of each version, after the programs have been built and started. */
+const MIN_MINUTES = 30;
 const SAMPLE_COUNT = 240;
 
 const { values } = parseArgs({

@@ -46,7 +46,7 @@ export const SERVERS: readonly RealServer[] = [
     name: "versitygw",
     install: "go install github.com/versity/versitygw/cmd/versitygw@latest",
     command: (port) =>
-      `versitygw --quiet --port 127.0.0.1:${port} --access ${ACCOUNT} --secret ${SECRET} posix "$PWD"`,
+      `versitygw --quiet --keep-alive --port 127.0.0.1:${port} --access ${ACCOUNT} --secret ${SECRET} posix "$PWD"`,
   },
   {
     ...S3,

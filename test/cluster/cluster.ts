@@ -169,7 +169,8 @@ export class Cluster implements AsyncDisposable {
 }
 
 /**
- * Scrapes a process's `/metrics` page and sums the values on all lines that start with `prefix`.
+ * Scrapes a process's `/metrics` page and sums the values on all lines that start with `prefix`
+ * and contain `label`.
  */
 export async function metricOf({ url }: ServerProcess, prefix: string, label = ""): Promise<number> {
   const lines = (await (await fetch(`${url}/metrics`)).text()).split("\n");

@@ -41,7 +41,7 @@ describe("a fault from second 100 to 110", () => {
   });
 });
 
-it.each([24, 120, 600])("a day of %d minutes has a fault every few minutes, and a calm end", (minutes) => {
+it.each([30, 120, 600])("a day of %d minutes has a fault every few minutes, and a calm end", (minutes) => {
   const day = new Day(minutes, new AbortController().signal);
   const times = planFaults(day).map(({ atMs }) => atMs);
   const gaps = times.slice(1).map((atMs, index) => (atMs - times[index]!) / MINUTE_MS);

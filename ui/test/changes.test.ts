@@ -49,7 +49,7 @@ describe("events", () => {
     ["2.0 needs about 8% more CPU.|Since 12:00|Most of it is in `Sku`.", RELEASED],
     [
       "2.0 needs about 8% more CPU.|Seen since 12:00|Most of it is in `Sku`.",
-      { ...RELEASED, finding: { ...SLOWER, isSideBySide: true } },
+      { ...RELEASED, before: { ...STEP.before, level: 0 }, finding: { ...SLOWER, isSideBySide: true } },
     ],
     ["+46% CPU in total|From 12:00 to 14:00, now over|", { ...STEP, isOver: true }],
     ["+46% CPU in total|Since 12:00|", { ...STEP, coincidingRelease: RELEASE }],

@@ -142,7 +142,7 @@ async function compareOnServer({ a, b }: Sides<ServerSource>): Promise<Compariso
 }
 
 /** The UI compares only within a service. */
-function compareLink({ a, b }: Sides<ServerSource>): string {
+function compareLink({ a, b }: Sides<ServerSource>): string | undefined {
   const [older, newer] = [splitSelector(a.selector), splitSelector(b.selector)];
   if (older.service === "" || older.service !== newer.service) return b.link();
   return a.server.link("compare", {

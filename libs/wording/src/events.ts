@@ -28,8 +28,8 @@ export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: numb
       time: `From ${period}`,
     };
   }
-  // Versions that run side by side may have done so before profiling began.
-  const since = finding?.isSideBySide ? "Seen since" : "Since";
+  // Without earlier profiles, the versions may have run side by side before profiling began.
+  const since = finding?.isSideBySide && event.before.level === 0 ? "Seen since" : "Since";
   const time = event.isOver
     ? `From ${formatRange({ fromMs: timeMs, toMs: after.endMs }, nowMs)}, now over`
     : `${since} ${formatTime(timeMs, nowMs)}`;

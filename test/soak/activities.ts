@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 
 import { DAY_SUMMARY_LEVEL } from "@hearth/block";
-import type { ServiceChanges } from "@hearth/findings";
+import type { ServiceChanges, ServiceFinding } from "@hearth/findings";
 import { systemClock } from "@hearth/runtime";
 
 import { SERVICE } from "../../bench/aging/aged-columns.ts";
@@ -15,13 +15,16 @@ import { ALLOC_SPACE } from "../scraping/allocator.ts";
 import { AgingLoad } from "./aging-load.ts";
 import type { Caller } from "./caller.ts";
 import { type Day, MINUTE_MS, type Span } from "./day.ts";
-import { type Program, runReleases } from "./programs.ts";
+import { type Program, RELEASE_HOUR, runReleases } from "./programs.ts";
 import { RETENTION_HOURS, type Tenant } from "./settings.ts";
 import type { Site } from "./site.ts";
 
 const DAY_MS = 86_400_000;
 const FIVE_MINUTES_LEVEL = 5;
 const REFRESH_MS = 15_000;
+/** The monitor looks at a release after 10, 12 and 15 minutes, and other tenants may be ahead. */
+const FOUND_WITHIN_MS = 21 * MINUTE_MS;
+const ANALYSIS = "hearth.v1.AnalysisService";
 const DELETION = "hearth.deletion.v1.ProfileDeletionService";
 const DEBUG_INFO = "debuginfo.v1alpha1.DebuginfoService";
 
@@ -42,6 +45,7 @@ export const ACTIVITIES: Readonly<Record<string, Activity>> = {
   "The summary of a finished day": summaryOfDay,
   "Five-minute sums of a finished day": sumsOfDay,
   "Real SDKs": realSdks,
+  "A slow release": slowRelease,
   Scraping: scraping,
   "Debug files": debugFiles,
   Deletions: deletions,
@@ -129,30 +133,34 @@ async function expectLevel({ cluster }: Site, level: number): Promise<void> {
 }
 
 async function realSdks({ site, day, callers: { apps }, programs, signal }: World): Promise<string> {
-  const found = new Set<string>();
-  const noteFindings = async (): Promise<void> => {
-    const { findings = [] } = await apps.json<{
-      findings?: { serviceName: string; finding?: { verdict?: string } }[];
-    }>("hearth.v1.AnalysisService/ListFindings", {});
-    for (const { serviceName, finding } of findings)
-      if (finding?.verdict === "slower") found.add(serviceName);
-  };
-  await Promise.all([
-    ...programs.map((program) => runReleases(program, day, site.url, signal)),
-    day.every(MINUTE_MS / 2, noteFindings),
-  ]);
+  await Promise.all(programs.map((program) => runReleases(program, day, site.url, signal)));
   for (const { service, sender } of programs) {
     const { total } = await apps.flameGraph(service, lastHours(day, 2), sender.expectations[0]!.profileType);
     assert.ok(total > 0, `${service} has no recent profiles`);
   }
-  if (found.size === 0)
-    assert.fail(`the background checks found no slow release:\n${await verdictsOf(apps)}`);
-  return `${programs.length} programs pushed two versions each. The slow one was found in ${[...found].sort().join(", ")}.`;
+  return `${programs.length} programs pushed two versions each.`;
+}
+
+/** Only the monitor can find it, because listing the findings starts no check. */
+async function slowRelease({ day, callers: { apps } }: World): Promise<string> {
+  const releaseMs = day.timeOf(RELEASE_HOUR);
+  await day.until(releaseMs);
+  while (systemClock.nowMs() < releaseMs + FOUND_WITHIN_MS) {
+    const { findings = [] } = await apps.json<{ findings?: ServiceFinding[] }>(
+      `${ANALYSIS}/ListFindings`,
+      {},
+    );
+    const found = findings.find(({ finding, release }) => release && finding.verdict === "slower");
+    const minutes = Math.ceil((systemClock.nowMs() - releaseMs) / MINUTE_MS);
+    if (found) return `The background checks found that of ${found.serviceName} after ${minutes} minutes.`;
+    await day.until(systemClock.nowMs() + REFRESH_MS);
+  }
+  throw new Error(`The background checks found none. These are the verdicts:\n${await verdictsOf(apps)}`);
 }
 
 async function verdictsOf(caller: Caller): Promise<string> {
   const { services = [] } = await caller.json<{ services?: Partial<ServiceChanges>[] }>(
-    "hearth.v1.AnalysisService/ListChanges",
+    `${ANALYSIS}/ListChanges`,
     {},
   );
   return services

@@ -7,9 +7,11 @@ import { type RunnableSender, SENDERS } from "../clients/senders.ts";
 import { runCommands } from "../clients/shell.ts";
 import type { Day } from "./day.ts";
 
+export const RELEASE_HOUR = 11.5;
+
 /** The second version is slow. Even in the short form, each runs long enough for a finding. */
 const RELEASES = [
-  { version: "1.0.0", untilHour: 11.5 },
+  { version: "1.0.0", untilHour: RELEASE_HOUR },
   { version: "1.1.0", untilHour: 24 },
 ] as const;
 

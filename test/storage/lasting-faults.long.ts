@@ -45,10 +45,10 @@ it.concurrent.each(FAULTS)(
     await hearth.push();
     await expect(hearth.expectAllProfiles()).rejects.toThrow(/503.*object storage failed/u);
     fail("worker get");
-    await logs(worker, /returned.*on GetObject/u);
+    await logs(worker, /compaction failed.*on GetObject/u);
 
     fail("worker put");
-    await logs(worker, /returned.*on PutObject/u);
+    await logs(worker, /compaction failed.*on PutObject/u);
     await hearth.expectAllProfiles();
 
     fail("worker delete");

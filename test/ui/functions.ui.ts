@@ -99,6 +99,7 @@ browserTest("a filter from a frame's menu also applies to lines and to Compare",
   await choose(page, "Lines");
   await page.locator(".context").getByRole("link", { name: "Compare" }).click();
   await page.locator(".comparison").waitFor();
+  await settle(page);
   expect(await page.innerText(".context .chip")).toContain("stacks with");
   const filtered = requestsOf(page)
     .slice(sentCount)

@@ -88,6 +88,7 @@ browserTest("an empty server shows its first profile without a reload", async (u
 
   await pushOneCore(server.url, "unknown_service");
   await page.getByRole("heading", { name: "1 service uses" }).waitFor();
+  await settle(page);
   expect(await page.innerText("header")).toContain("Last 15 minutes");
   expect(await page.innerText("main")).toContain("OTEL_SERVICE_NAME");
   await saveScreenshot(page, "services-first-profile");

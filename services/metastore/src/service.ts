@@ -76,6 +76,8 @@ export class MetastoreService implements AsyncDisposable {
    * lagging behind.
    */
   #caughtUpSinceMs: number | undefined;
+  /** The last index in the log when the node opened it. */
+  #indexAtStart = Infinity;
   #services: readonly ServiceRegistration[] = [];
 
   constructor(settings: MetastoreSettings, deps: MetastoreServiceDeps) {
@@ -111,6 +113,7 @@ export class MetastoreService implements AsyncDisposable {
       this.#metrics.restoreSeconds.observe((clock.monotonicMs() - startMs) / 1000);
       const status = group.log.status();
       if (status.role === "corrupt" || status.role === "failed") return;
+      this.#indexAtStart = status.lastIndex;
       logger.info("metastore is open", { ...status, blockCount: this.#stateMachine.state.index.blockCount });
       await parts.catchUp.start(this.#stateMachine.state.lastStampMs, stop);
       this.#startLoops(group, parts);
@@ -182,7 +185,9 @@ export class MetastoreService implements AsyncDisposable {
     if (status.problem !== undefined) return status.problem;
     if (!hasPeers(this.#settings)) return this.#singleNodeProblem(status) ?? this.#ownership?.problem;
     const problem =
-      groupProblem(status, group.log.node?.status().leader, group.standing) ?? this.#ownership?.problem;
+      groupProblem(status, group.log.node?.status().leader, group.standing) ??
+      replayProblem(status, this.#indexAtStart) ??
+      this.#ownership?.problem;
     if (problem !== undefined) {
       this.#caughtUpSinceMs = undefined;
       // Anybody can cause a refusal, so it only explains a problem, and never is one by itself.
@@ -355,4 +360,14 @@ function groupProblem(status: LogStatus, leader: string | undefined, standing: S
   return lag > MAX_LAG_ENTRIES
     ? `the metastore is catching up with its leader: behind_entries=${lag}`
     : undefined;
+}
+
+/**
+ * A restarted node must apply its log again. If a rollout went on before that, the node might be
+ * made the leader, and would keep all writers waiting.
+ */
+function replayProblem({ appliedIndex, lastIndex }: LogStatus, indexAtStart: number): string | undefined {
+  // The leader may have discarded the end of the log.
+  const left = Math.min(indexAtStart, lastIndex) - appliedIndex;
+  return left > 0 ? `the metastore is applying its log after a restart: behind_entries=${left}` : undefined;
 }

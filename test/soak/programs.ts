@@ -1,6 +1,6 @@
 /** Runs the programs in `examples/`, which push their profiles with the real SDKs. */
 import { testToken } from "@hearth/auth/testing";
-import { deadline, systemClock } from "@hearth/runtime";
+import { childController, systemClock } from "@hearth/runtime";
 
 import { DEFAULT_CACHE_DIR, install } from "../clients/installation.ts";
 import { type RunnableSender, SENDERS } from "../clients/senders.ts";
@@ -52,8 +52,12 @@ export async function runReleases(
   signal: AbortSignal,
 ): Promise<void> {
   for (const { version, untilHour } of RELEASES) {
-    const lengthMs = day.timeOf(untilHour) - systemClock.nowMs();
-    using release = deadline(lengthMs, systemClock, signal);
+    const endMs = day.timeOf(untilHour);
+    const lengthMs = endMs - systemClock.nowMs();
+    using release = childController(signal);
+    // A `deadline` would come late on a busy machine, because it doesn't count stalls.
+    const stop = (): void => release.abort();
+    day.until(endMs).then(stop, stop);
     const env = {
       APP_VERSION: version,
       ORDERS: String(1e9),

@@ -13,6 +13,11 @@ export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
   readonly flags: readonly string[];
   /** The entry point of the build that the first processes run. Later ones run this clone. */
   readonly earlierBuild?: string;
+  /**
+   * Whether DNS lists a replacement only once it is ready, as the chart's services do. Metastore
+   * nodes are always listed.
+   */
+  readonly listsOnlyReady?: boolean;
   /** Returns further options of one process. Its flags and variables are added to the others. */
   readonly optionsOf?: (part: Part, index: number) => Omit<ServerOptions, "dir">;
 }
@@ -59,6 +64,7 @@ export class Cluster implements AsyncDisposable {
    * since stopped.
    */
   readonly #history = new Map<ServerProcess, string>();
+  readonly #unlisted = new Set<ServerProcess>();
   readonly #usedPorts = new Set<number>();
   readonly #raftPeers: string[] = [];
   #names: NameServer | undefined;
@@ -104,7 +110,10 @@ export class Cluster implements AsyncDisposable {
    * become ready.
    */
   async restart(part: Part, index: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    await (await this.replace(part, index, signal)).waitUntilReady();
+    const member = await this.replace(part, index, signal);
+    if (this.#options.listsOnlyReady && part !== "metastore") this.#unlisted.add(member);
+    await member.waitUntilReady();
+    this.#unlisted.delete(member);
   }
 
   /** Like {@link restart}, but for a replacement that may never become ready. */
@@ -121,7 +130,9 @@ export class Cluster implements AsyncDisposable {
   async #start(): Promise<void> {
     const { sizes } = this.#options;
     this.#names = await startNameServer((name) =>
-      (this.#members.get(name.split(".")[2] ?? "") ?? []).map(({ rpcAddress }) => portOf(rpcAddress)),
+      (this.#members.get(name.split(".")[2] ?? "") ?? [])
+        .filter((member) => !this.#unlisted.has(member))
+        .map(({ rpcAddress }) => portOf(rpcAddress)),
     );
     while (this.#raftPeers.length < (sizes.metastore ?? 1))
       this.#raftPeers.push(`127.0.0.1:${await this.#newPort()}`);

@@ -59,7 +59,9 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
   const optionsOf: ClusterOptions["optionsOf"] = (part, index) => ({
     program: installation.program,
     env: { PATH: installation.env["PATH"], NODE_COMPILE_CACHE: installation.path("cache") },
-    launcher: cgroups.get(`${part}-${index}`)!.launcher,
+    // Like a pod, a session gets its own share of the processors. Otherwise, worker threads would
+    // yield to every other process, and not just to their own main thread.
+    launcher: ["setsid", ...cgroups.get(`${part}-${index}`)!.launcher],
     flags: part === "query-frontend" ? ["-target=query-frontend,scraper"] : [],
     onLog: (text) => appendFileSync(join(logsDir, `${part}-${index}.log`), text),
   });
@@ -67,7 +69,9 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
     ...versitygw.flags(store.port, BUCKET),
     ...writeSettings(dir, { hourMs, prometheusUrl: `http://127.0.0.1:${prometheusPort}`, scraped }),
   ];
-  const cluster = opened.use(await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, optionsOf }));
+  const cluster = opened.use(
+    await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, optionsOf, listsOnlyReady: true }),
+  );
   const { url } = opened.use(await startHaproxy(cluster, { command: haproxy, dir }));
   const targets = PARTS.flatMap((part) =>
     cluster.members(part).map((member, index) => podTarget(member.url, part, index)),

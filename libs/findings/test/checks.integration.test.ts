@@ -81,7 +81,13 @@ describe("the sides of a release", () => {
       "none after a short history",
       phases([94, "1", USUAL], [100, "2", SLOW]),
       200,
-      "Too early to tell: 6 of 10 minutes.",
+      "Too early to tell: 6 of 10 minutes. The previous version has no more, so waiting will not help.",
+    ],
+    [
+      "none after a short history, while the release is even younger",
+      phases([94, "1", USUAL], [100, "2", SLOW]),
+      105,
+      "Too early to tell: 6 of 10 minutes. The previous version has no more, so waiting will not help.",
     ],
     [
       "bounded by the last release",

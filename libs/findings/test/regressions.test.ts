@@ -267,7 +267,7 @@ describe("a release that is not slower", () => {
   it("cannot be judged without data", () => {
     const sides = { ...simulate({ b: SHOP }, 0), b: [] };
     expect(compareCells(sides, { profileTypeId: CPU, totalChange: 0 }).verdict).toBe("unclear");
-    expect(tooEarly(270_000)).toMatchObject({
+    expect(tooEarly({ measuredMs: 270_000 })).toMatchObject({
       verdict: "too_early",
       summary: "Too early to tell: 4 of 10 minutes.",
     });

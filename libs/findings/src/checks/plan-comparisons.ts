@@ -1,4 +1,4 @@
-import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
+import { MIN_SIDE_MS, type TooEarly } from "../regressions/compare-cells.ts";
 import type { Rollout, Run } from "../changes/releases.ts";
 import type { ComparisonPlan } from "./check-book.ts";
 import { type Cut, lengthOf, type Side } from "./check.ts";
@@ -12,11 +12,6 @@ import {
   type TimeSpan,
   usageOf,
 } from "./service-history.ts";
-
-/** The shorter side has too few profiles. It covers `measuredMs`. */
-export interface TooEarly {
-  readonly measuredMs: number;
-}
 
 /** A change that came without a release. Its transition lies between the two sides. */
 export interface Step extends Omit<Cut, "isRise"> {
@@ -79,6 +74,12 @@ export function planRelease(
   // A young heap says little when it is set against an old one at the same time.
   if (history.isGauge || overlapMs < MIN_SIDE_MS || isBrief) {
     if ("a" in sequential) return { ...topic, ...sequential };
+    const baselineMs = recordedMs(history, [baseline.usage], {
+      start: earliestMs(history, baseline),
+      end: baseline.endMs,
+    });
+    if (!baseline.isCurrent && baselineMs < MIN_SIDE_MS)
+      return { measuredMs: baselineMs, hasPredecessorEnded: true };
     // Whichever way of comparing has enough profiles first will end the wait.
     return { measuredMs: Math.max(sequential.measuredMs, history.isGauge ? 0 : overlapMs) };
   }

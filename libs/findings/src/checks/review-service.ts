@@ -6,7 +6,7 @@
 import { isWaiting } from "@hearth/analysis";
 import { mean } from "@hearth/analysis/statistics";
 
-import { MIN_SIDE_MS, tooEarly } from "../regressions/compare-cells.ts";
+import { MIN_SIDE_MS, type TooEarly, tooEarly } from "../regressions/compare-cells.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
 import { MAX_ROLLOUT_MS, type Rollout, type Run } from "../changes/releases.ts";
 import { isCodeChange, isRegression } from "../verdicts.ts";
@@ -21,7 +21,7 @@ import {
 } from "./check.ts";
 import { type DriftOptions, type DriftReview, reviewDrift } from "./drift.ts";
 import { endOfRegression } from "./follow-regression.ts";
-import { planRelease, planStep, type Step, type TooEarly } from "./plan-comparisons.ts";
+import { planRelease, planStep, type Step } from "./plan-comparisons.ts";
 import { planScans, type ScanIntervals } from "./scans.ts";
 import {
   countIn,
@@ -154,7 +154,7 @@ function isSuperseded(
 }
 
 function judge(book: CheckBook, plan: ComparisonPlan | TooEarly): Pick<Suspect, "check" | "finding"> {
-  if ("measuredMs" in plan) return { finding: tooEarly(plan.measuredMs) };
+  if ("measuredMs" in plan) return { finding: tooEarly(plan) };
   const check = book.compare(plan);
   return { check, finding: check && findingOf(check) };
 }

@@ -27,6 +27,13 @@ export interface FindingOptions extends Omit<Subject, "isGauge"> {
   readonly prefixes?: readonly string[] | undefined;
 }
 
+/** The shorter side has too few profiles. It covers `measuredMs`. */
+export interface TooEarly {
+  readonly measuredMs: number;
+  /** Whether that side is a release's predecessor, which has stopped running. */
+  readonly hasPredecessorEnded?: boolean;
+}
+
 /** A release is judged only once each side has this much data. */
 export const MIN_SIDE_MS = 10 * 60_000;
 
@@ -61,10 +68,10 @@ export function compareCells(sides: ComparedCells, options: FindingOptions): Fin
   return findingOf(measure(attribution, sides, options.totalChange), sides, options);
 }
 
-/** @param measuredMs - the length of the shorter side. */
-export function tooEarly(measuredMs: number): Finding {
+export function tooEarly({ measuredMs, hasPredecessorEnded }: TooEarly): Finding {
   const minutes = Math.max(0, Math.floor(Math.min(measuredMs, MIN_SIDE_MS - 1) / 60_000));
-  const summary = `Too early to tell: ${minutes} of ${MIN_SIDE_MS / 60_000} minutes.`;
+  const outlook = hasPredecessorEnded ? " The previous version has no more, so waiting will not help." : "";
+  const summary = `Too early to tell: ${minutes} of ${MIN_SIDE_MS / 60_000} minutes.${outlook}`;
   return { ...NOTHING_MEASURED, verdict: "too_early", summary };
 }
 

@@ -63,7 +63,8 @@ describe("a process with known work", () => {
 
   it("covers a thread that starts during the recording", async () => {
     const late = await totals(await record("profile?seconds=4", "burn-in-new-thread"), "late", "ms");
-    expect(late["heavy"]! / late["total"]!).toBeGreaterThan(0.5);
+    // The thread's total also includes the time that it took to load its modules.
+    expect(late["heavy"]! / (late["heavy"]! + late["light"]!)).toBeGreaterThan(0.5);
   });
 
   it.each([

@@ -9,6 +9,8 @@ export interface RunningThread {
   readonly role: string;
   /** It is undefined while the thread is idle. */
   readonly work: ThreadWork | undefined;
+  /** Resolves when the thread starts to run, or exits. Until then, Node refuses to inspect it. */
+  readonly online: Promise<void>;
   /** Resolves if the thread dies or is ended for a fault. */
   readonly lost: Promise<ThreadLoss>;
   /** Resolves only when the thread can be interrupted, which a call of native code delays. */

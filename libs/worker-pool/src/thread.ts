@@ -64,6 +64,7 @@ interface Call extends PromiseWithResolvers<unknown>, Pick<CallOptions, "owner" 
 export class Thread implements RunningThread {
   readonly role: string;
   readonly worker: Worker;
+  readonly online: Promise<void>;
   readonly lost: Promise<ThreadLoss>;
   readonly #options: Pick<ThreadOptions, "patience" | "onEnd">;
   readonly #progress = new Progress();
@@ -78,6 +79,7 @@ export class Thread implements RunningThread {
     this.#options = options;
     this.#progress.beginLoad();
     this.worker = new Worker(entry, { name: role, workerData, transferList: [...transferList] });
+    this.online = new Promise((resolve) => this.worker.once("online", resolve).once("exit", () => resolve()));
     this.worker.on("message", (message: FromThread<unknown>) => this.#settle(message));
     this.worker.on("error", (error) => this.#failCalls(error));
     this.worker.once("exit", (code) => this.#failCalls(new Error(`worker thread exited: code=${code}`)));

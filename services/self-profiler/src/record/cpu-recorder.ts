@@ -60,9 +60,9 @@ function recordMain(): StopThread {
   });
 }
 
-function recordWorker({ worker, role }: RunningThread): StopThread {
+function recordWorker({ worker, role, online }: RunningThread): StopThread {
   const start = async () => ({ handle: await worker.startCpuProfile(), before: await worker.cpuUsage() });
-  const started = start().catch(() => undefined);
+  const started = online.then(start).catch(() => undefined);
   return async () => {
     const { handle, before } = (await started) ?? {};
     if (handle === undefined) return undefined;

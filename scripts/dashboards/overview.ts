@@ -136,7 +136,9 @@ export const overview: Dashboard = {
         action: 'The log line "lost a worker thread" names the tenant whose work was running.',
         unit: "perSecond",
         whenEmpty: "None",
-        queries: { "{{role}}: {{reason}}": rate(series("pyroscope_threads_lost_total"), "role, reason") },
+        queries: {
+          "{{role}}: {{reason}}": `${rate(series("pyroscope_threads_lost_total"), "role, reason")} > 0`,
+        },
       },
       {
         title: "Uptime",

@@ -153,6 +153,7 @@ export class Cluster implements AsyncDisposable {
         ? [`-metastore.raft.server-id=${peers[index]}`, `-metastore.raft.bootstrap-peers=${peers.join()}`]
         : [];
     const { flags = [], env, ...own } = this.#options.optionsOf?.(part, index) ?? {};
+    const nodeOptions = [this.#names?.env["NODE_OPTIONS"], env?.["NODE_OPTIONS"]].join(" ").trim();
     const member = await ServerProcess.launch({
       ...own,
       dir: join(this.#options.dir, `${part}-${index}`),
@@ -160,7 +161,7 @@ export class Cluster implements AsyncDisposable {
       ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
       isTuned: this.#options.isTuned,
       build: this.#isStarted ? undefined : this.#options.earlierBuild,
-      env: { ...this.#names?.env, ...env },
+      env: { ...env, NODE_OPTIONS: nodeOptions },
     });
     members[index] = member;
     this.#history.set(member, `${part}-${index} at ${member.rpcAddress}`);

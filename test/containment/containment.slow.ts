@@ -16,6 +16,7 @@ import { uploadDebugInfo } from "../support/native-binaries.ts";
 import { longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
+import { plantedFaults } from "./planted-faults.ts";
 
 const TIMEOUT_MS = 180_000;
 const FAULTS = [
@@ -45,10 +46,7 @@ beforeAll(async () => {
   scrapeFor([]);
   server = await ServerProcess.start({
     dir: folder.path,
-    env: {
-      NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, "plant-faults.cjs"))}`,
-      PLANTED_FAULTS: folder.path,
-    },
+    env: plantedFaults(folder.path),
     flags: [
       ...longPushTimeouts,
       "-auth.multitenancy-enabled",

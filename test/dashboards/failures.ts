@@ -40,6 +40,14 @@ export const FAILURES: readonly Failure[] = [
       ]),
   },
   {
+    name: "a single worker thread crashes",
+    shownBy: ["Overview / Lost threads / {{role}}: {{reason}}"],
+    start({ dir, pushUrl }) {
+      writeFileSync(join(dir, "ingest-red-crash"), "");
+      return push(pushUrl, { tenant: "red-crash" });
+    },
+  },
+  {
     name: "the receiver of recorded samples is down",
     shownBy: ["Read path / Lag of rules / {{process}}"],
     normalUpTo: 20,

@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { S3TestServer } from "@hearth/testing";
 
 import { Cluster, TEST_CERTIFICATE } from "../cluster/cluster.ts";
+import { plantedFaults } from "../containment/planted-faults.ts";
 import { TYPE } from "../deletion/deletion-client.ts";
 import { type Part, PARTS } from "../durability/parts.ts";
 import { ServerProcess } from "../support/server-process.ts";
@@ -56,7 +57,9 @@ export async function startSite(dir: string, opened: AsyncDisposableStack) {
     await ServerProcess.start({ dir: join(dir, "single"), flags: [...common, ...singleS3.flags] }),
   );
   const sizes = { distributor: 2, "segment-writer": 2, metastore: 3, "query-frontend": 2 };
-  const cluster = opened.use(await Cluster.start({ dir, sizes, flags }));
+  const cluster = opened.use(
+    await Cluster.start({ dir, sizes, flags, optionsOf: () => ({ env: plantedFaults(dir) }) }),
+  );
   const secured = opened.use(await startSecuredFrontend(dir, cluster, flags));
   const urlsOf = (part: Part): string[] => cluster.members(part).map(({ url }) => url);
 

@@ -4,6 +4,8 @@ import { type RunningThread, type RunningThreads, Watchdog } from "@hearth/worke
 
 import type { ProcessContext } from "./process-context.ts";
 
+const REASONS = ["stall", "memory", "crash"] as const;
+
 /**
  * Replaces the worker threads that make no progress, and reports every thread that is lost. Pools
  * recover by themselves, so none of this affects readiness.
@@ -31,6 +33,8 @@ export function startThreadWatch(
 
   async function reportLoss({ role, lost }: RunningThread): Promise<void> {
     roles.add(role);
+    // A rate misses the first loss unless the series already exists.
+    for (const reason of REASONS) metrics.losses.inc({ role, reason }, 0);
     const { cause, owner } = await lost;
     const reason = reasonOf(cause);
     metrics.losses.inc({ role, reason });
@@ -50,7 +54,7 @@ export function startThreadWatch(
   });
 }
 
-function reasonOf(cause: unknown): "stall" | "memory" | "crash" {
+function reasonOf(cause: unknown): (typeof REASONS)[number] {
   if (cause instanceof StalledError) return "stall";
   return cause instanceof MemoryLimitError ? "memory" : "crash";
 }

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { systemClock } from "@hearth/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { runProgram } from "../support/commands.ts";
@@ -96,7 +97,7 @@ describe("the server", () => {
   it("serves its profile to go tool pprof", async () => {
     await using server = await start("pprof");
     const main = totals(`${server.url}/debug/pprof/profile?seconds=3`, "main", "ms");
-    for (const endMs = Date.now() + 3_000; Date.now() < endMs;)
+    for (const endMs = systemClock.monotonicMs() + 3_000; systemClock.monotonicMs() < endMs;)
       await (await fetch(`${server.url}/metrics`)).text();
     expect((await main)["expose"]).toBeGreaterThan(0);
   });
@@ -144,7 +145,7 @@ async function labelValues({ url }: ServerProcess, name: string): Promise<string
   const response = await fetch(`${url}/querier.v1.QuerierService/LabelValues`, {
     method: "POST",
     headers: { "content-type": "application/json", "x-scope-orgid": "ops" },
-    body: JSON.stringify({ name, start: Date.now() - 600_000, end: Date.now() }),
+    body: JSON.stringify({ name, start: systemClock.nowMs() - 600_000, end: systemClock.nowMs() }),
   });
   return ((await response.json()) as { names?: string[] }).names ?? [];
 }

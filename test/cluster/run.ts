@@ -19,6 +19,7 @@ import { Cluster, mutualTlsFlags, REDUNDANT_SIZES } from "./cluster.ts";
 import { replayCoreCases } from "./core-cases.ts";
 import { disruptions } from "./disruptions.ts";
 import { findHaproxy, startHaproxy } from "./haproxy.ts";
+import { LIVE_MEMORY_ENV } from "./live-memory.ts";
 import { describeLoad, judgeLoad } from "./load-report.ts";
 import { print } from "./print.ts";
 import { trySlowBucket } from "./slow-bucket.ts";
@@ -44,7 +45,13 @@ async function run(dir: string): Promise<string[]> {
   const earlierBuild = await buildEarlier(earlier.path);
   await using s3 = await S3TestServer.start();
   const flags = [...s3.flags, "-compaction-worker.start-delay=0s", ...(values.tls ? mutualTlsFlags : [])];
-  await using cluster = await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, earlierBuild });
+  await using cluster = await Cluster.start({
+    dir,
+    sizes: REDUNDANT_SIZES,
+    flags,
+    earlierBuild,
+    optionsOf: () => ({ env: LIVE_MEMORY_ENV }),
+  });
   await using proxy = await startHaproxy(cluster, { command, dir });
   print("the cluster is ready");
   try {

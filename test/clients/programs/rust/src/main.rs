@@ -1,12 +1,21 @@
-use std::{env, error::Error, hint::black_box, time::Duration};
+use std::time::{Duration, UNIX_EPOCH};
+use std::{env, error::Error, hint::black_box, thread};
 
 use pyroscope::backend::pprof_backend;
 use pyroscope::pyroscope::PyroscopeAgentBuilder;
+
+/// The SDK uploads at each multiple of this time.
+const UPLOAD_INTERVAL_MS: u64 = 10_000;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let (url, service) = (env::var("SERVER_URL")?, env::var("SERVICE")?);
     let user = env::var("PYROSCOPE_BASIC_AUTH_USER")?;
     let token = env::var("PYROSCOPE_BASIC_AUTH_PASSWORD")?;
+    // The SDK drops samples while it prepares an upload, so the work must fit between two uploads.
+    let now_ms = UNIX_EPOCH.elapsed()?.as_millis() as u64;
+    thread::sleep(Duration::from_millis(
+        UPLOAD_INTERVAL_MS - now_ms % UPLOAD_INTERVAL_MS,
+    ));
     let backend = pprof_backend(Default::default(), Default::default());
     let agent = PyroscopeAgentBuilder::new(url, service, 100, "pyroscope-rs", "2", backend)
         .basic_auth(user, token)

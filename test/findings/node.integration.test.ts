@@ -129,6 +129,19 @@ describe("the programs of a node", () => {
     },
   );
 
+  it("have no change in total if nothing was profiled before they ran side by side", async () => {
+    const at: History["at"] = (_, pod) => ({ version: String(pod + 1), costs: pod === 0 ? USUAL : SLOW });
+    await push("together", "web", at, { podCount: 2 });
+    await using assistant = await connectAssistant(server.url, {
+      generation: "current",
+      transport: "http",
+      headers: { "x-scope-orgid": "together" },
+    });
+    const { text } = await assistant.call("explain_service", { service: "web" });
+    expect(text).toContain("The versions ran side by side.");
+    expect(text).not.toContain("total changed");
+  });
+
   describe.each([
     { name: "an SDK", tenant: "sdk", service: "web", type: "cpu", labels: { pod: "" } },
     { name: "the Node.js SDK", tenant: "nodejs", service: "web", type: "node", labels: {} },

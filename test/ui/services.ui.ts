@@ -11,6 +11,7 @@ import {
   sidewaysScrollers,
 } from "./harness/index.ts";
 import { choose, paramOf, press, pushOneCore } from "./page-actions.ts";
+import { pushSmallServices } from "./small-services.ts";
 
 browserTest("the changed service comes first, and its sentence opens the comparison", async (ui) => {
   const page = await ui.open("");
@@ -95,6 +96,14 @@ browserTest("an empty server shows its first profile without a reload", async (u
   await choose(page, "unknown_service");
   expect(await page.getAttribute(".chart-line", "d")).not.toBe("");
   await saveScreenshot(page, "service-first-profile");
+});
+
+browserTest("the bar labels a service that ran briefly with its mean over the whole period", async (ui) => {
+  const server = await ui.startServer();
+  await pushSmallServices(server.url, [{ name: "steady" }, { name: "brief", fromMinute: 15 }]);
+  const page = await ui.open("", { server });
+  expect(await page.innerText("main")).toContain("2 services use 1.25 cores");
+  expect(await page.locator(".share-bar small").allInnerTexts()).toEqual(["1.00", "0.25"]);
 });
 
 browserTest("500 services and a hostile name fit on the page", async (ui) => {

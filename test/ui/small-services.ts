@@ -18,6 +18,8 @@ export interface SmallService {
    */
   readonly versionAt?: (minute: number) => string;
   readonly isHeap?: boolean;
+  /** The first minute that has a profile. */
+  readonly fromMinute?: number;
 }
 
 export const STEADY: Costs = { parse: 20, price: 20, rank: 20, render: 20, validate: 10, log: 10 };
@@ -53,7 +55,11 @@ export async function pushSmallServices(url: string, services: readonly SmallSer
   const minutes = Array.from({ length: 60 }, (_, index) => index - 30);
   await pushProfiles(
     url,
-    services.flatMap((service) => minutes.map((minute) => profileOf(service, minute))),
+    services.flatMap((service) =>
+      minutes
+        .filter((minute) => minute >= (service.fromMinute ?? -30))
+        .map((minute) => profileOf(service, minute)),
+    ),
   );
 }
 

@@ -35,7 +35,9 @@ const PARSERS: Record<string, (name: string, file: string) => string | undefined
   functionIdentity(name, file) {
     const identity = functionIdentity(name, file);
     if (functionIdentity(identity, file) !== identity) return "the identity has another identity";
-    return grown([identity, sourceFileOf(name, file)], name.length + file.length);
+    // A bare `$$Lambda` gains the `_` that replaces the address in its other spellings.
+    const markCount = name.split("$$Lambda").length - 1;
+    return grown([identity, sourceFileOf(name, file)], name.length + file.length + markCount);
   },
   findOwners(name, file) {
     const tree = {

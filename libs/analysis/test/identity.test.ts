@@ -97,6 +97,11 @@ describe("functionIdentity", () => {
     );
   });
 
+  it.each([1, 7, 8, 9, 100])("does not change the identity of a name with %i suffixes again", (count) => {
+    const identity = functionIdentity(`run${"_[j]".repeat(count)}`, "");
+    expect(functionIdentity(identity, "")).toBe(identity);
+  });
+
   it("drops type arguments of any length", () => {
     const name = `slices.Sort[go.shape.struct { ${"a int; ".repeat(200)}}].func1`;
     expect(functionIdentity(name, "")).toBe("slices.Sort");

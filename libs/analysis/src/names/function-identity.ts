@@ -60,10 +60,11 @@ export function functionIdentity(name: string, file: string): string {
   let identity = name;
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const next = simplify(identity, source);
-    if (next === identity) break;
+    if (next === identity) return identity;
     identity = next;
   }
-  return identity;
+  // A half-simplified name would change again, so a filter by it would match nothing.
+  return name;
 }
 
 /**

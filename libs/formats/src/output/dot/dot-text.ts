@@ -158,13 +158,17 @@ function boxLines(frame: Frame): string[] {
  * function. A newline within a line becomes `\l`, which is Graphviz's left-aligned line break.
  */
 function quoted(...lines: string[]): string {
-  const escaped = lines.map((line) =>
-    line
-      .replaceAll(/["\\]/gu, "\\$&")
-      .replaceAll("\n", "\\l")
-      .replaceAll(/\p{Cc}/gu, "\uFFFD"),
-  );
-  return `"${escaped.join("\\n")}"`;
+  return `"${lines.map(escaped).join("\\n")}"`;
+}
+
+function escaped(line: string): string {
+  if (!/["\\\p{Cc}]/u.test(line)) return line;
+  // A fixed replacement is three times as fast as `$&` or a callback.
+  return line
+    .replaceAll(/\\/gu, "\\\\")
+    .replaceAll(/"/gu, '\\"')
+    .replaceAll(/\n/gu, "\\l")
+    .replaceAll(/\p{Cc}/gu, "\uFFFD");
 }
 
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];

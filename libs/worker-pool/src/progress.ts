@@ -10,7 +10,8 @@ const OWNER_LENGTH_WORD = 2;
  * Counts the loads of code that are under way. It is negative once the thread may be terminated.
  */
 const LOADS_WORD = 3;
-const WORD_COUNT = 4;
+const STEP_KIB_WORD = 4;
+const WORD_COUNT = 5;
 const SEALED = -(2 ** 30);
 /** This is more than a tenant's name can take, with any prefix that a pool adds to it. */
 const MAX_OWNER_BYTES = 512;
@@ -35,6 +36,11 @@ export class Progress {
   /** How much input the current work has received. */
   get inputBytes(): number {
     return Atomics.load(this.#words, INPUT_KIB_WORD) * 1024;
+  }
+
+  /** How much of that input belongs to the current step. */
+  get stepBytes(): number {
+    return Atomics.load(this.#words, STEP_KIB_WORD) * 1024;
   }
 
   /** The owner whose work began last. */
@@ -63,7 +69,9 @@ export class Progress {
   }
 
   step(inputBytes: number): void {
-    Atomics.add(this.#words, INPUT_KIB_WORD, Math.ceil(inputBytes / 1024));
+    const kib = Math.ceil(inputBytes / 1024);
+    Atomics.add(this.#words, INPUT_KIB_WORD, kib);
+    Atomics.store(this.#words, STEP_KIB_WORD, kib);
     Atomics.add(this.#words, STEPS_WORD, 1);
   }
 }

@@ -33,6 +33,8 @@ export interface ThreadWork {
   readonly steps: number;
   /** How much input the work has received. */
   readonly inputBytes: number;
+  /** How much of that input belongs to the current step. */
+  readonly stepBytes: number;
   /** How many times the watchdog's limit the current step may take. */
   readonly patience: number;
   /** Whether a caller of the work has given up. */

@@ -88,11 +88,12 @@ export class Thread implements RunningThread {
   }
 
   get work(): ThreadWork | undefined {
-    const { steps, owner, inputBytes } = this.#progress;
+    const { steps, owner, inputBytes, stepBytes } = this.#progress;
     if (this.#calls.size === 0 && !this.#hasEnded) return undefined;
     // Before its first step, a thread is loading our own code. After its end, it may be stuck in
     // native code. Ending it would help in neither case.
-    if (steps === 0 || this.#hasEnded) return { steps, inputBytes, patience: Infinity, isAbandoned: false };
+    if (steps === 0 || this.#hasEnded)
+      return { steps, inputBytes, stepBytes, patience: Infinity, isAbandoned: false };
     const signals = [...this.#calls.values()]
       .filter((call) => call.owner === owner)
       .map(({ signal }) => signal);
@@ -100,6 +101,7 @@ export class Thread implements RunningThread {
     return {
       steps,
       inputBytes,
+      stepBytes,
       patience: mayTakeLong ? (this.#options.patience ?? 1) + inputBytes / PATIENCE_BYTES : 1,
       isAbandoned: signals.some(({ aborted }) => aborted),
     };

@@ -12,7 +12,7 @@ function guarded(usedMib: number, threadsMib: readonly (number | undefined)[], w
   const threads = threadsMib.map((mib, index): GuardedThread => ({
     work,
     sizeBytes: async () => (mib === undefined ? new Promise<number>(() => {}) : mib * MIB),
-    end: async () => void events.push(`end ${index}`),
+    end: async (_, options) => void events.push(`end ${index}${options?.blamesOwner ? ", blamed" : ""}`),
   }));
   const memory = {
     usedBytes: () => usedMib * MIB,
@@ -28,7 +28,7 @@ it.each([
   { usedMib: 740, threadsMib: [500], isShort: false, events: [] },
   { usedMib: 760, threadsMib: [500], isShort: false, events: ["shed"] },
   { usedMib: 860, threadsMib: [500], isShort: true, events: ["shed"] },
-  { usedMib: 920, threadsMib: [100, 500, undefined], isShort: true, events: ["end 1", "shed"] },
+  { usedMib: 920, threadsMib: [100, 500, undefined], isShort: true, events: ["end 1, blamed", "shed"] },
   { usedMib: 920, threadsMib: [20, undefined], isShort: true, events: ["shed"] },
   { usedMib: 960, threadsMib: [20, undefined], isShort: true, events: ["end 1", "shed"] },
   { usedMib: 960, threadsMib: [20], isShort: true, events: ["end 0", "shed"] },
@@ -60,12 +60,12 @@ it.each([
   { rule: "no small work that advances", usedMib: 920, inputBytes: 0, stepsPerCheck: 1, endedAt: undefined },
   { rule: "any work when the end is near", usedMib: 970, inputBytes: 0, stepsPerCheck: 1, endedAt: 1 },
 ])("ends $rule", async ({ usedMib, inputBytes, stepsPerCheck, endedAt }) => {
-  const work = { steps: 1, inputBytes, patience: 1, isAbandoned: false };
+  const work = { steps: 1, inputBytes, stepBytes: 0, patience: 1, isAbandoned: false };
   const { events, checkAndWait } = guarded(usedMib, [500], work);
   const isEnded: boolean[] = [];
   for (let check = 0; check < 3; check++, work.steps += stepsPerCheck) {
     await checkAndWait(100);
-    isEnded.push(events.includes("end 0"));
+    isEnded.push(events.includes("end 0, blamed"));
   }
   expect(isEnded.indexOf(true) + 1 || undefined).toBe(endedAt);
 });
@@ -82,7 +82,23 @@ it.each([
   { busyMib: 60, want: "end 0" },
 ])("of a busy thread of $busyMib MiB and a smaller idle one, chooses: $want", async ({ busyMib, want }) => {
   const { threads, events, checkAndWait } = guarded(960, [busyMib, 20]);
-  threads[0] = { ...threads[0]!, work: { steps: 1, inputBytes: 0, patience: 1, isAbandoned: false } };
+  threads[0] = {
+    ...threads[0]!,
+    work: { steps: 1, inputBytes: 0, stepBytes: 0, patience: 1, isAbandoned: false },
+  };
   await checkAndWait(100);
   expect(events[0]).toBe(want);
+});
+
+it.each([
+  { rule: "ends and blames a thread that is lost in a large step", stepMib: 64, want: ["end 0, blamed"] },
+  { rule: "spares a silent thread whose step is small", stepMib: 1, want: ["end 1"] },
+])("$rule", async ({ stepMib, want }) => {
+  const work = { steps: 1, inputBytes: 200 * MIB, stepBytes: stepMib * MIB, patience: 1, isAbandoned: false };
+  const { threads, events, checkAndWait } = guarded(920, [20, 40]);
+  await checkAndWait(100);
+  threads[1] = { ...threads[1]!, sizeBytes: async () => 50 * MIB };
+  Object.assign(threads[0]!, { work, sizeBytes: () => new Promise(() => {}) });
+  await checkAndWait(100);
+  expect(events.filter((event) => event !== "shed")).toEqual(want);
 });

@@ -103,12 +103,11 @@ export class MemoryGuard {
 
   async #endLargestThread(): Promise<void> {
     const { clock, threads, onAction } = this.#deps;
-    const measuring = threads.all.map(async (thread) => this.#sizes.set(thread, await thread.sizeBytes()));
-    await Promise.race([Promise.all(measuring), clock.sleep(CHECK_MS)]);
+    const sizes = await this.#measureThreads();
     const isFinal = this.#usedBytes >= this.#limitBytes * FINAL_SHARE;
     // A thread that has never answered is busy in native code, or waits for a processor.
     const sizeOf = (thread: GuardedThread): number =>
-      this.#sizes.get(thread) ?? (isFinal ? MIN_ENDED_BYTES : 0);
+      Math.max(sizes.get(thread) ?? 0, isFinal && !this.#sizes.has(thread) ? MIN_ENDED_BYTES : 0);
     // Threads that are starting, or have been ended already, have endless patience.
     const started = threads.all.filter(({ work }) => work?.patience !== Infinity);
     const bySize = started.toSorted((a, b) => sizeOf(b) - sizeOf(a));
@@ -116,7 +115,7 @@ export class MemoryGuard {
     const isAnyLarge = sizeOf(bySize[0]) >= MIN_ENDED_BYTES;
     // Small threads all free about as much, and ending an idle one fails nobody's work.
     const chosen = (isAnyLarge ? undefined : bySize.find(({ work }) => work === undefined)) ?? bySize[0];
-    const sizeBytes = this.#sizes.get(chosen) ?? 0;
+    const sizeBytes = sizes.get(chosen) ?? 0;
     if (!isFinal && (!isAnyLarge || this.#spares(chosen))) return;
     onAction("end_thread");
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
@@ -125,6 +124,23 @@ export class MemoryGuard {
     });
     // Native code delays the exit, and the other threads must not grow unwatched meanwhile.
     await Promise.race([ended, clock.sleep(EXIT_MS)]);
+  }
+
+  /**
+   * Returns the size of each thread. One that is decompressing grows fastest of all, and cannot
+   * answer meanwhile. So a silent thread counts with its last size, plus the input of its step.
+   */
+  async #measureThreads(): Promise<Map<GuardedThread, number>> {
+    const { clock, threads } = this.#deps;
+    const silent = new Set(threads.all);
+    const measuring = threads.all.map(async (thread) => {
+      this.#sizes.set(thread, await thread.sizeBytes());
+      silent.delete(thread);
+    });
+    await Promise.race([Promise.all(measuring), clock.sleep(CHECK_MS)]);
+    const estimate = (thread: GuardedThread): number =>
+      (this.#sizes.get(thread) ?? 0) + (silent.has(thread) ? (thread.work?.stepBytes ?? 0) : 0);
+    return new Map(threads.all.map((thread) => [thread, estimate(thread)]));
   }
 
   /** Gives small work until the next check to finish its step. */

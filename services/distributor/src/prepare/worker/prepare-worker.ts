@@ -13,7 +13,7 @@ import { sumProfiles } from "./sum-profiles.ts";
 const arena = new Arena();
 
 export const profiles = workerTask((task: PrepareTask) => {
-  for (const { body } of task.inputs) reportProgress(estimateDecompressedBytes(body));
+  reportProgress(task.inputs.reduce((sum, { body }) => sum + estimateDecompressedBytes(body), 0));
   const outcomes = prepareProfiles(task, arena);
   releaseTransferred(task.inputs.map(({ body }) => body));
   const batches = outcomes.flatMap((outcome) => (outcome.type === "prepared" ? outcome.batches : []));

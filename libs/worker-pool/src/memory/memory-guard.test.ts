@@ -102,3 +102,12 @@ it.each([
   await checkAndWait(100);
   expect(events.filter((event) => event !== "shed")).toEqual(want);
 });
+
+it.each([
+  { usedMib: 920, want: ["end 2, blamed"] },
+  { usedMib: 960, want: ["end 2, blamed", "end 0"] },
+])("of two large threads and a small one at $usedMib MiB, chooses: $want", async ({ usedMib, want }) => {
+  const { events, checkAndWait } = guarded(usedMib, [60, 20, 90]);
+  await checkAndWait(100);
+  expect(events).toEqual([...want, "shed"]);
+});

@@ -14,7 +14,7 @@ const SHED_SHARE = 0.75;
 const SHORT_SHARE = 0.85;
 /** The share from which the largest thread is ended. */
 const CRITICAL_SHARE = 0.9;
-/** The share from which a thread is ended in any case. */
+/** The share from which all large threads are ended, or else a small one. */
 const FINAL_SHARE = 0.94;
 
 /** A thread can fill about 25 MB of new memory in this time. */
@@ -92,7 +92,7 @@ export class MemoryGuard {
     this.#usedBytes = memory.usedBytes();
     if (this.#usedBytes >= this.#limitBytes * SHORT_SHARE)
       this.#shortUntilMs = clock.monotonicMs() + SHORTAGE_MS;
-    if (this.#usedBytes >= this.#limitBytes * CRITICAL_SHARE) await this.#endLargestThread();
+    if (this.#usedBytes >= this.#limitBytes * CRITICAL_SHARE) await this.#endThreads();
     if (this.#usedBytes < this.#limitBytes * SHED_SHARE) return;
     const intervalMs = this.isShort ? SHORT_SHED_INTERVAL_MS : SHED_INTERVAL_MS;
     if (clock.monotonicMs() - this.#shedMs < intervalMs) return;
@@ -101,29 +101,36 @@ export class MemoryGuard {
     memory.shed();
   }
 
-  async #endLargestThread(): Promise<void> {
-    const { clock, threads, onAction } = this.#deps;
+  async #endThreads(): Promise<void> {
+    const { clock, onAction } = this.#deps;
     const sizes = await this.#measureThreads();
-    const isFinal = this.#usedBytes >= this.#limitBytes * FINAL_SHARE;
-    // A thread that has never answered is busy in native code, or waits for a processor.
-    const sizeOf = (thread: GuardedThread): number =>
-      Math.max(sizes.get(thread) ?? 0, isFinal && !this.#sizes.has(thread) ? MIN_ENDED_BYTES : 0);
-    // Threads that are starting, or have been ended already, have endless patience.
-    const started = threads.all.filter(({ work }) => work?.patience !== Infinity);
-    const bySize = started.toSorted((a, b) => sizeOf(b) - sizeOf(a));
-    if (bySize[0] === undefined) return;
-    const isAnyLarge = sizeOf(bySize[0]) >= MIN_ENDED_BYTES;
-    // Small threads all free about as much, and ending an idle one fails nobody's work.
-    const chosen = (isAnyLarge ? undefined : bySize.find(({ work }) => work === undefined)) ?? bySize[0];
-    const sizeBytes = sizes.get(chosen) ?? 0;
-    if (!isFinal && (!isAnyLarge || this.#spares(chosen))) return;
-    onAction("end_thread");
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
-    const ended = chosen.end(new MemoryLimitError(use, "too_large"), {
-      blamesOwner: sizeBytes >= MIN_BLAMED_BYTES,
+    const exits = this.#chooseThreads(sizes).map((thread) => {
+      onAction("end_thread");
+      const blamesOwner = sizes.get(thread)! >= MIN_BLAMED_BYTES;
+      return thread.end(new MemoryLimitError(use, "too_large"), { blamesOwner });
     });
-    // Native code delays the exit, and the other threads must not grow unwatched meanwhile.
-    await Promise.race([ended, clock.sleep(EXIT_MS)]);
+    // Native code delays an exit, and the other threads must not grow unwatched meanwhile.
+    if (exits.length > 0) await Promise.race([Promise.all(exits), clock.sleep(EXIT_MS)]);
+  }
+
+  #chooseThreads(sizes: ReadonlyMap<GuardedThread, number>): GuardedThread[] {
+    // Threads that are starting, or have been ended already, have endless patience.
+    const bySize = [...sizes.keys()]
+      .filter(({ work }) => work?.patience !== Infinity)
+      .sort((a, b) => sizes.get(b)! - sizes.get(a)!);
+    const large = bySize.filter((thread) => sizes.get(thread)! >= MIN_ENDED_BYTES);
+    if (this.#usedBytes < this.#limitBytes * FINAL_SHARE)
+      return large.slice(0, 1).filter((thread) => !this.#spares(thread));
+    // There is no time to end them in turn: each can take the rest of the memory by the next check.
+    if (large.length > 0) return large;
+    // A thread that has never answered may have any size. The others all free about as much, and
+    // ending an idle one fails nobody's work.
+    const chosen =
+      bySize.find((thread) => !this.#sizes.has(thread)) ??
+      bySize.find(({ work }) => work === undefined) ??
+      bySize[0];
+    return chosen === undefined ? [] : [chosen];
   }
 
   /**

@@ -1,3 +1,6 @@
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { connectAssistant } from "./cli/mcp-clients.ts";
 import { longPushTimeouts, ServerProcess } from "./support/server-process.ts";
@@ -59,6 +62,23 @@ it(
       body: JSON.stringify({ selector, dryRun: true }),
     });
     expect(await response.text()).toContain("limit=8192");
+  },
+  TIMEOUT_MS,
+);
+
+it(
+  "refuses an upload that has no room to be decompressed, before it costs a thread",
+  async () => {
+    const dir = join(folder.path, "generous");
+    await using generous = await ServerProcess.start({
+      dir,
+      flags: [...longPushTimeouts, "-memory-limit=1GiB", `-validation.max-recording-size-bytes=${2 ** 30}`],
+    });
+    // Only the trailer is large, so the test needs no memory, and decompressing would give a 400.
+    const body = gzipSync(randomBytes(2 ** 20));
+    body.writeUInt32LE(950 * 2 ** 20, body.length - 4);
+    const response = await fetch(`${generous.url}/ingest?name=shop&format=jfr`, { method: "POST", body });
+    expect(`${response.status} ${await response.text()}`).toMatch(/^429.*short of memory/su);
   },
   TIMEOUT_MS,
 );

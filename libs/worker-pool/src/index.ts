@@ -11,4 +11,5 @@ export { runPoolTask, type TaskCall, transferring, workerTask, type WorkerTask }
 export { lowerThreadPriority } from "./low-priority.ts";
 export { MemoryGuard } from "./memory/memory-guard.ts";
 export { processMemory, sizeThreadHeaps, type ThreadHeap } from "./memory/process-memory.ts";
+export { expectRoomFor, shareMemoryLimit } from "./memory/room.ts";
 export { bufferCollector, collectWhenIdle, onMemoryShort } from "./memory/thread-garbage.ts";

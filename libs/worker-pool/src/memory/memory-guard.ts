@@ -15,7 +15,7 @@ const SHORT_SHARE = 0.85;
 /** The share from which the largest thread is ended. */
 const CRITICAL_SHARE = 0.9;
 /** The share from which all large threads are ended, or else a small one. */
-const FINAL_SHARE = 0.94;
+export const FINAL_SHARE = 0.94;
 
 /** A thread can fill about 25 MB of new memory in this time. */
 const CHECK_MS = 25;

@@ -4,6 +4,7 @@ import {
   MemoryGuard,
   processMemory,
   type RunningThreads,
+  shareMemoryLimit,
   sizeThreadHeaps,
 } from "@hearth/worker-pool";
 import type { ProcessContext } from "../process-context.ts";
@@ -40,6 +41,7 @@ export function startMemoryWatch(
   logger.info("budget", { limitBytes, cpus: budget.cpus, ...values });
 
   sizeThreadHeaps(budget.threadHeap);
+  shareMemoryLimit(budget.memoryBytes);
   tasks.spawn("idle collection", (stop) => collectWhenIdle(clock, stop));
   if (limitBytes === 0) return undefined;
   const guard = new MemoryGuard(limitBytes, {

@@ -1,7 +1,7 @@
 /** Entry point of the worker threads that prepare pushed profiles. */
 import { Arena } from "@hearth/columns";
 import { releaseTransferred } from "@hearth/runtime";
-import { reportProgress, transferring, workerTask } from "@hearth/worker-pool";
+import { expectRoomFor, reportProgress, transferring, workerTask } from "@hearth/worker-pool";
 import { estimateDecompressedBytes } from "../estimate-size.ts";
 import { prepareExport, type ExportTask } from "../otlp/prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "../prepare-profiles.ts";
@@ -21,7 +21,7 @@ export const profiles = workerTask((task: PrepareTask) => {
 });
 
 export const recording = workerTask((task: RecordingTask) => {
-  reportProgress(estimateDecompressedBytes(task.body));
+  announceDecompression(task);
   const encoded = prepareRecording(task, arena);
   releaseTransferred([task.body]);
   const batches = encoded.profiles.flatMap(({ outcome }) =>
@@ -31,7 +31,7 @@ export const recording = workerTask((task: RecordingTask) => {
 });
 
 export const otlpExport = workerTask((task: ExportTask) => {
-  reportProgress(estimateDecompressedBytes(task.body));
+  announceDecompression(task);
   const encoded = prepareExport(task, arena);
   releaseTransferred([task.body]);
   return transferring(encoded, buffersOf(encoded.batches));
@@ -49,3 +49,11 @@ export const sum = workerTask((parts: readonly Uint8Array[]) => {
 
 /** Does nothing. Running this task forces a thread to start and to load this module. */
 export const load = workerTask(() => undefined);
+
+/** @throws {MemoryLimitError} if the process has no room for the decompressed body. */
+function announceDecompression({ body, maxSizeBytes }: ExportTask | RecordingTask): void {
+  const sizeBytes = estimateDecompressedBytes(body);
+  // An uncompressed body is in memory already, and decompression stops at the limit.
+  if (sizeBytes > body.length) expectRoomFor(Math.min(sizeBytes, maxSizeBytes || Infinity));
+  reportProgress(sizeBytes);
+}

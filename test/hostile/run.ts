@@ -64,6 +64,8 @@ async function main(): Promise<number> {
   // An interrupted run still reports, and removes its cgroup.
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void server.kill("SIGKILL"));
 
+  // Unlike the image, a clone builds the UI when it is first opened, in a process of about 100 MB.
+  await (await fetch(server.url)).text();
   const results = await besiege(server, cgroup, cluster);
   const { text, hasPassed } = report(results, values.verbose);
   if (values.verbose) say(server.logs.replaceAll(/^.* component=audit .*\n/gmu, ""));

@@ -74,7 +74,7 @@ it(
       dir,
       flags: [...longPushTimeouts, "-memory-limit=1GiB", `-validation.max-recording-size-bytes=${2 ** 30}`],
     });
-    // Only the trailer is large, so the test needs no memory, and decompressing would give a 400.
+    // Only the trailer is large, so the test needs no memory, and decompressing would give a 422.
     const body = gzipSync(randomBytes(2 ** 20));
     body.writeUInt32LE(950 * 2 ** 20, body.length - 4);
     const response = await fetch(`${generous.url}/ingest?name=shop&format=jfr`, { method: "POST", body });

@@ -5,8 +5,12 @@ import { type GuardedThread, MemoryGuard } from "./memory-guard.ts";
 
 const MIB = 2 ** 20;
 
-/** A process with a limit of 1,000 MiB. A thread without a size never answers. */
-function guarded(usedMib: number, threadsMib: readonly (number | undefined)[], work?: ThreadWork) {
+/** A process with a memory limit. A thread without a size never answers. */
+function guarded(
+  usedMib: number,
+  threadsMib: readonly (number | undefined)[],
+  { work, limitMib = 1000 }: { work?: ThreadWork; limitMib?: number } = {},
+) {
   const clock = new ManualClock();
   const events: string[] = [];
   const threads = threadsMib.map((mib, index): GuardedThread => ({
@@ -19,7 +23,12 @@ function guarded(usedMib: number, threadsMib: readonly (number | undefined)[], w
     tidy: () => {},
     shed: () => void events.push("shed"),
   };
-  const guard = new MemoryGuard(1000 * MIB, { clock, memory, threads: { all: threads }, onAction: () => {} });
+  const guard = new MemoryGuard(limitMib * MIB, {
+    clock,
+    memory,
+    threads: { all: threads },
+    onAction: () => {},
+  });
   const checkAndWait = (ms: number): Promise<unknown> => Promise.all([guard.check(), clock.advance(ms)]);
   return { guard, threads, events, checkAndWait };
 }
@@ -61,7 +70,7 @@ it.each([
   { rule: "any work when the end is near", usedMib: 970, inputBytes: 0, stepsPerCheck: 1, endedAt: 1 },
 ])("ends $rule", async ({ usedMib, inputBytes, stepsPerCheck, endedAt }) => {
   const work = { steps: 1, inputBytes, stepBytes: 0, patience: 1, isAbandoned: false };
-  const { events, checkAndWait } = guarded(usedMib, [500], work);
+  const { events, checkAndWait } = guarded(usedMib, [500], { work });
   const isEnded: boolean[] = [];
   for (let check = 0; check < 3; check++, work.steps += stepsPerCheck) {
     await checkAndWait(100);
@@ -104,10 +113,14 @@ it.each([
 });
 
 it.each([
-  { usedMib: 920, want: ["end 2, blamed"] },
-  { usedMib: 960, want: ["end 2, blamed", "end 0"] },
-])("of two large threads and a small one at $usedMib MiB, chooses: $want", async ({ usedMib, want }) => {
-  const { events, checkAndWait } = guarded(usedMib, [60, 20, 90]);
-  await checkAndWait(100);
-  expect(events).toEqual([...want, "shed"]);
-});
+  { usedMib: 920, limitMib: 1000, want: ["end 2, blamed"] },
+  { usedMib: 960, limitMib: 1000, want: ["end 2, blamed", "end 0"] },
+  { usedMib: 3840, limitMib: 4000, want: ["end 2, blamed"] },
+])(
+  "of two large threads and a small one at $usedMib of $limitMib MiB, chooses: $want",
+  async ({ usedMib, limitMib, want }) => {
+    const { events, checkAndWait } = guarded(usedMib, [60, 20, 90], { limitMib });
+    await checkAndWait(100);
+    expect(events).toEqual([...want, "shed"]);
+  },
+);

@@ -14,8 +14,10 @@ const SHED_SHARE = 0.75;
 const SHORT_SHARE = 0.85;
 /** The share from which the largest thread is ended. */
 const CRITICAL_SHARE = 0.9;
-/** The share from which all large threads are ended, or else a small one. */
+/** The share from which a thread is ended in any case. */
 export const FINAL_SHARE = 0.94;
+/** With less room left, there is no time to end large threads in turn, so all are ended at once. */
+const URGENT_ROOM_BYTES = 64 * 2 ** 20;
 
 /** A thread can fill about 25 MB of new memory in this time. */
 const CHECK_MS = 25;
@@ -122,8 +124,8 @@ export class MemoryGuard {
     const large = bySize.filter((thread) => sizes.get(thread)! >= MIN_ENDED_BYTES);
     if (this.#usedBytes < this.#limitBytes * FINAL_SHARE)
       return large.slice(0, 1).filter((thread) => !this.#spares(thread));
-    // There is no time to end them in turn: each can take the rest of the memory by the next check.
-    if (large.length > 0) return large;
+    const isUrgent = this.#limitBytes - this.#usedBytes < URGENT_ROOM_BYTES;
+    if (large.length > 0) return isUrgent ? large : large.slice(0, 1);
     // A thread that has never answered may have any size. The others all free about as much, and
     // ending an idle one fails nobody's work.
     const chosen =

@@ -11,7 +11,11 @@ const OWNER_LENGTH_WORD = 2;
  */
 const LOADS_WORD = 3;
 const STEP_KIB_WORD = 4;
-const WORD_COUNT = 5;
+/** Has the bit `IN_CALL` during a protected call, and `ENDING` once no other may begin. */
+const CALL_WORD = 5;
+const WORD_COUNT = 6;
+const IN_CALL = 1;
+const ENDING = 2;
 const SEALED = -(2 ** 30);
 /** This is more than a tenant's name can take, with any prefix that a pool adds to it. */
 const MAX_OWNER_BYTES = 512;
@@ -57,9 +61,24 @@ export class Progress {
     Atomics.sub(this.#words, LOADS_WORD, 1);
   }
 
-  /** Forbids further loads of code, unless one is under way. Returns whether they are forbidden. */
+  /** Notes that the thread starts a protected call. If it must not, it waits for its termination. */
+  beginCall(): void {
+    while (Atomics.compareExchange(this.#words, CALL_WORD, 0, IN_CALL) === ENDING)
+      Atomics.wait(this.#words, CALL_WORD, ENDING);
+  }
+
+  endCall(): void {
+    Atomics.and(this.#words, CALL_WORD, ~IN_CALL);
+  }
+
+  /**
+   * Forbids further loads of code unless one is under way, and then further protected calls.
+   *
+   * @returns whether both have ended, so that the thread may be terminated.
+   */
   seal(): boolean {
-    return Atomics.compareExchange(this.#words, LOADS_WORD, 0, SEALED) <= 0;
+    if (Atomics.compareExchange(this.#words, LOADS_WORD, 0, SEALED) > 0) return false;
+    return (Atomics.or(this.#words, CALL_WORD, ENDING) & IN_CALL) === 0;
   }
 
   begin(owner: string): void {
@@ -92,6 +111,16 @@ export async function whileLoading<T>(load: () => Promise<T>): Promise<T> {
     return await load();
   } finally {
     own?.endLoad();
+  }
+}
+
+/** Like {@link whileLoading}, for a synchronous call. Such calls must not be nested. */
+export function withoutTermination<T>(call: () => T): T {
+  own?.beginCall();
+  try {
+    return call();
+  } finally {
+    own?.endCall();
   }
 }
 

@@ -6,6 +6,7 @@ import { decodeFailure, encodeFailure } from "./failure.ts";
 import { lowerThreadPriority } from "./low-priority.ts";
 import { tendWorkerMemory } from "./memory/thread-garbage.ts";
 import { shareProgress } from "./progress.ts";
+import { protectZlib } from "./protect-zlib.ts";
 import { Transferring } from "./worker-task.ts";
 
 /**
@@ -26,6 +27,7 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
   invariant(parentPort, "serveCalls must run in a worker thread");
   lowerThreadPriority(WORKER_NICENESS);
   tendWorkerMemory();
+  protectZlib();
   const port = parentPort;
   const running = new Map<number, AbortController>();
 

@@ -142,7 +142,8 @@ export class Thread implements RunningThread {
     // Native code cannot be interrupted, so callers and the next thread don't wait for the exit.
     this.#failCalls(cause, blamesOwner);
     // V8 aborts the whole process if a thread is terminated while it evaluates modules with a
-    // top-level `await`. A thread that has exited has the ID -1.
+    // top-level `await`, and so does Node during a call of zlib. A thread that has exited has the
+    // ID -1.
     for (
       let ms = 0;
       ms < MAX_LOAD_MS && !this.#progress.seal() && this.worker.threadId !== -1;

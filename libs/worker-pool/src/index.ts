@@ -7,7 +7,14 @@ export { StatefulThreads, type StatefulThreadsOptions, type ThreadSetup } from "
 export { type TaskThreads, type ThreadCall, Threads, type ThreadsSettings } from "./threads.ts";
 export { Watchdog } from "./watchdog.ts";
 export { WorkerPool, type WorkerPoolSettings } from "./worker-pool.ts";
-export { runPoolTask, type TaskCall, transferring, workerTask, type WorkerTask } from "./worker-task.ts";
+export {
+  loaderOf,
+  runPoolTask,
+  type TaskCall,
+  transferring,
+  workerTask,
+  type WorkerTask,
+} from "./worker-task.ts";
 export { lowerThreadPriority } from "./low-priority.ts";
 export { MemoryGuard } from "./memory/memory-guard.ts";
 export { processMemory, sizeThreadHeaps, type ThreadHeap } from "./memory/process-memory.ts";

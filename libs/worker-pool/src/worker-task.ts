@@ -70,6 +70,14 @@ export async function runPoolTask({ entryPath, name, input, owner }: TaskCall): 
   return await tasks[name]!(input);
 }
 
+/**
+ * Returns a function that loads the code of a task, unless this thread has it already. A thread
+ * cannot be terminated while it loads, so it should do nothing else meanwhile.
+ */
+export function loaderOf({ entryPath }: TaskCall): (() => Promise<unknown>) | undefined {
+  return tasksByPath.has(entryPath) ? undefined : () => loadTasks(entryPath);
+}
+
 async function loadTasks(entryPath: string): Promise<Tasks> {
   try {
     const tasks = (await whileLoading(() => import(pathToFileURL(entryPath).href))) as Tasks;

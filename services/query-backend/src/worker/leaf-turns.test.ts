@@ -108,3 +108,21 @@ describe("LeafTurns", () => {
     expect(began).toEqual(["next"]);
   });
 });
+
+it("runs no leaf of the same tenant while a task loads its code", async () => {
+  const turns = new LeafTurns({ monotonicMs: () => 0 });
+  const { signal } = new AbortController();
+  const events: string[] = [];
+  const note = (event: string) => async () => void events.push(event);
+  const [loading, loaded] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const task = turns.runTask("red", note("task"), signal, async () => {
+    loading.resolve();
+    await loaded.promise;
+    events.push("load");
+  });
+  await loading.promise;
+  const leaf = turns.run("red", note("leaf"), signal);
+  loaded.resolve();
+  await Promise.all([task, leaf]);
+  expect(events).toEqual(["load", "leaf", "task"]);
+});

@@ -59,9 +59,18 @@ export class LeafTurns {
   /**
    * Like {@link run}, for work that never yields. The thread reads its messages before each task of
    * a tenant. Otherwise it would learn that another tenant is waiting only after the last of them.
+   *
+   * @param load - loads the task's code first, in a turn that no tenant's leaf can join. A leaf
+   *   would hold up the load, and could fill the memory while the thread cannot be terminated.
    */
-  runTask<T>(owner: string, task: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  runTask<T>(
+    owner: string,
+    task: () => Promise<T>,
+    signal: AbortSignal,
+    load?: () => Promise<unknown>,
+  ): Promise<T> {
     const run = async (): Promise<T> => {
+      if (load) await this.run("", load, signal);
       await nextRound();
       return this.run(owner, task, signal);
     };

@@ -11,6 +11,7 @@ import { OwnerSemaphore, ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
   bufferCollector,
+  loaderOf,
   onMemoryShort,
   reportProgress,
   runPoolTask,
@@ -63,7 +64,7 @@ serveCalls(async (call: WorkerCall, signal) => {
     case "leaf":
       return answerLeaf(call, signal).finally(() => caches.fit());
     case "task":
-      return leafTurns.runTask(call.task.owner, () => runPoolTask(call.task), signal);
+      return leafTurns.runTask(call.task.owner, () => runPoolTask(call.task), signal, loaderOf(call.task));
     case "sample":
       return sampleBlocks();
     case "sweep":

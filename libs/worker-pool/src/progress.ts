@@ -61,7 +61,7 @@ export class Progress {
     Atomics.sub(this.#words, LOADS_WORD, 1);
   }
 
-  /** Notes that the thread starts a protected call. If it must not, it waits for its termination. */
+  /** Notes that the thread starts a protected call. If it must not, it waits to be terminated. */
   beginCall(): void {
     while (Atomics.compareExchange(this.#words, CALL_WORD, 0, IN_CALL) === ENDING)
       Atomics.wait(this.#words, CALL_WORD, ENDING);

@@ -1,4 +1,4 @@
-/** An entry file whose only call compresses forever. It can be held inside of zlib's constructor. */
+/** An entry file whose only call compresses forever. It can be held in zlib's constructor. */
 import { workerData } from "node:worker_threads";
 import { zstdCompressSync } from "node:zlib";
 

@@ -2,6 +2,8 @@
  * A thread that is stuck cannot send messages. So each thread notes its progress in memory that it
  * shares with the main thread, where the watchdog reads it.
  */
+import { getHeapStatistics } from "node:v8";
+import { threadBytes } from "./memory/thread-garbage.ts";
 
 const STEPS_WORD = 0;
 const INPUT_KIB_WORD = 1;
@@ -13,7 +15,8 @@ const LOADS_WORD = 3;
 const STEP_KIB_WORD = 4;
 /** Has the bit `IN_CALL` during a protected call, and `ENDING` once no other may begin. */
 const CALL_WORD = 5;
-const WORD_COUNT = 6;
+const INHERITED_KIB_WORD = 6;
+const WORD_COUNT = 7;
 const IN_CALL = 1;
 const ENDING = 2;
 const SEALED = -(2 ** 30);
@@ -45,6 +48,11 @@ export class Progress {
   /** How much of that input belongs to the current step. */
   get stepBytes(): number {
     return Atomics.load(this.#words, STEP_KIB_WORD) * 1024;
+  }
+
+  /** The size of the thread when the current work began. */
+  get inheritedBytes(): number {
+    return Atomics.load(this.#words, INHERITED_KIB_WORD) * 1024;
   }
 
   /** The owner whose work began last. */
@@ -81,7 +89,8 @@ export class Progress {
     return (Atomics.or(this.#words, CALL_WORD, ENDING) & IN_CALL) === 0;
   }
 
-  begin(owner: string): void {
+  begin(owner: string, sizeBytes: number): void {
+    Atomics.store(this.#words, INHERITED_KIB_WORD, Math.ceil(sizeBytes / 1024));
     Atomics.store(this.#words, OWNER_LENGTH_WORD, this.#owner.write(owner));
     Atomics.store(this.#words, INPUT_KIB_WORD, 0);
     this.step(0);
@@ -126,7 +135,7 @@ export function withoutTermination<T>(call: () => T): T {
 
 /** Notes that this thread now works for `owner`, who is blamed if it stalls or dies. */
 export function beginWork(owner: string): void {
-  own?.begin(owner);
+  own?.begin(owner, threadBytes(getHeapStatistics()));
 }
 
 /**

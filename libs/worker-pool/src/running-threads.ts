@@ -35,6 +35,8 @@ export interface ThreadWork {
   readonly inputBytes: number;
   /** How much of that input belongs to the current step. */
   readonly stepBytes: number;
+  /** How large the thread was when the work began. Earlier work has left that behind. */
+  readonly inheritedBytes: number;
   /** How many times the watchdog's limit the current step may take. */
   readonly patience: number;
   /** Whether a caller of the work has given up. */

@@ -88,20 +88,18 @@ export class Thread implements RunningThread {
   }
 
   get work(): ThreadWork | undefined {
-    const { steps, owner, inputBytes, stepBytes } = this.#progress;
+    const { steps, owner, inputBytes, stepBytes, inheritedBytes } = this.#progress;
+    const measures = { steps, inputBytes, stepBytes, inheritedBytes };
     if (this.#calls.size === 0 && !this.#hasEnded) return undefined;
     // Before its first step, a thread is loading our own code. After its end, it may be stuck in
     // native code. Ending it would help in neither case.
-    if (steps === 0 || this.#hasEnded)
-      return { steps, inputBytes, stepBytes, patience: Infinity, isAbandoned: false };
+    if (steps === 0 || this.#hasEnded) return { ...measures, patience: Infinity, isAbandoned: false };
     const signals = [...this.#calls.values()]
       .filter((call) => call.owner === owner)
       .map(({ signal }) => signal);
     const mayTakeLong = signals.some(({ aborted }) => !aborted) && !this.#isShared;
     return {
-      steps,
-      inputBytes,
-      stepBytes,
+      ...measures,
       patience: mayTakeLong ? (this.#options.patience ?? 1) + inputBytes / PATIENCE_BYTES : 1,
       isAbandoned: signals.some(({ aborted }) => aborted),
     };

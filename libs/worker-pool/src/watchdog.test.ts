@@ -25,7 +25,14 @@ async function watch(behavior: Behavior): Promise<{ endedAt: number | undefined;
     get work() {
       return behavior.isIdle
         ? undefined
-        : { steps: Math.floor(elapsedMs() / stepMs), inputBytes: 0, stepBytes: 0, patience, isAbandoned };
+        : {
+            steps: Math.floor(elapsedMs() / stepMs),
+            inputBytes: 0,
+            stepBytes: 0,
+            inheritedBytes: 0,
+            patience,
+            isAbandoned,
+          };
     },
     cpuMs: async () => elapsedMs() * cpuShare,
     end: async () => void (endedAt ??= Math.floor(elapsedMs() / 1000)),

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { CanceledError, Code, MemoryLimitError, NotFoundError, StalledError } from "@hearth/errors";
 import { ManualClock } from "@hearth/testing";
 
-import { RunningThreads, StatefulThreads } from "../src/index.ts";
+import { MemoryGuard, RunningThreads, StatefulThreads } from "../src/index.ts";
 import { PAUSE_MS, SUSPECT_MS } from "../src/suspects.ts";
 import type { Command } from "./stateful-worker.ts";
 
@@ -110,6 +110,22 @@ describe("StatefulThreads", () => {
     await running.all[0]!.end(new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }), { blamesOwner: false });
     ports[1]?.postMessage("hello");
     expect([await waiting, threads.slots]).toEqual(["hello", [0]]);
+  });
+
+  it.each([
+    { filler: "red", isBlamed: false },
+    { filler: "blue", isBlamed: true },
+  ])("blames blue for a thread that $filler has filled: $isBlamed", async ({ filler, isBlamed }) => {
+    using running = new RunningThreads();
+    const memory = { usedBytes: () => 96, tidy: () => {}, shed: () => {} };
+    const guard = new MemoryGuard(100, { clock, memory, threads: running, onAction: () => {} });
+    const waiting = Promise.allSettled([call("receive")]);
+    await call("hoard", { owner: filler });
+    if (filler !== "blue") await call("threadId");
+    await guard.check();
+    ports[1]?.postMessage("hello");
+    expect(await waiting).toMatchObject([{ status: isBlamed ? "rejected" : "fulfilled" }]);
+    expect(threads.isIsolated("blue")).toBe(isBlamed);
   });
 
   it("gives work that has stalled a shared thread one more chance, with more time", async () => {

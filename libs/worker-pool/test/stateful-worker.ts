@@ -8,6 +8,7 @@ import { beginWork, serveCalls, transferring } from "../src/index.ts";
 const { port } = workerData as { port: MessagePort };
 const bytes = Uint8Array.of(1, 2, 3);
 const abortReasons: string[] = [];
+const hoard: Uint8Array[] = [];
 
 const commands = {
   threadId: () => threadId,
@@ -15,6 +16,7 @@ const commands = {
     signal.addEventListener("abort", () => abortReasons.push((signal.reason as Error).message));
     return (await once(port, "message", { signal }))[0];
   },
+  hoard: () => hoard.push(new Uint8Array(100 * 2 ** 20)),
   abortReasons: () => abortReasons.join(),
   transfer: () => transferring(bytes, [bytes.buffer]),
   bytesLeft: () => bytes.length,

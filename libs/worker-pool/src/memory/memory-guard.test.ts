@@ -5,6 +5,12 @@ import { type GuardedThread, MemoryGuard } from "./memory-guard.ts";
 
 const MIB = 2 ** 20;
 
+/** Returns large work that has begun in a thread of 30 MiB. */
+function working(overrides: Partial<ThreadWork> = {}) {
+  const sizes = { inputBytes: MIB, stepBytes: 0, inheritedBytes: 30 * MIB };
+  return { steps: 1, ...sizes, patience: 1, isAbandoned: false, ...overrides };
+}
+
 /** A process with a memory limit. A thread without a size never answers. */
 function guarded(
   usedMib: number,
@@ -43,7 +49,7 @@ it.each([
   { usedMib: 960, threadsMib: [20], isShort: true, events: ["end 0", "shed"] },
   { usedMib: 920, threadsMib: [20], isShort: true, events: ["shed"] },
 ])("at $usedMib MiB with threads of $threadsMib: $events", async ({ usedMib, threadsMib, ...want }) => {
-  const { guard, events, checkAndWait } = guarded(usedMib, threadsMib);
+  const { guard, events, checkAndWait } = guarded(usedMib, threadsMib, { work: working() });
   await checkAndWait(100);
   expect({ isShort: guard.isShort, events }).toEqual(want);
 });
@@ -69,7 +75,7 @@ it.each([
   { rule: "no small work that advances", usedMib: 920, inputBytes: 0, stepsPerCheck: 1, endedAt: undefined },
   { rule: "any work when the end is near", usedMib: 970, inputBytes: 0, stepsPerCheck: 1, endedAt: 1 },
 ])("ends $rule", async ({ usedMib, inputBytes, stepsPerCheck, endedAt }) => {
-  const work = { steps: 1, inputBytes, stepBytes: 0, patience: 1, isAbandoned: false };
+  const work = working({ inputBytes });
   const { events, checkAndWait } = guarded(usedMib, [500], { work });
   const isEnded: boolean[] = [];
   for (let check = 0; check < 3; check++, work.steps += stepsPerCheck) {
@@ -91,10 +97,7 @@ it.each([
   { busyMib: 60, want: "end 0" },
 ])("of a busy thread of $busyMib MiB and a smaller idle one, chooses: $want", async ({ busyMib, want }) => {
   const { threads, events, checkAndWait } = guarded(960, [busyMib, 20]);
-  threads[0] = {
-    ...threads[0]!,
-    work: { steps: 1, inputBytes: 0, stepBytes: 0, patience: 1, isAbandoned: false },
-  };
+  threads[0] = { ...threads[0]!, work: working({ inputBytes: 0 }) };
   await checkAndWait(100);
   expect(events[0]).toBe(want);
 });
@@ -103,10 +106,45 @@ it.each([
   { rule: "ends and blames a thread that is lost in a large step", stepMib: 64, want: ["end 0, blamed"] },
   { rule: "spares a silent thread whose step is small", stepMib: 1, want: ["end 1"] },
 ])("$rule", async ({ stepMib, want }) => {
-  const work = { steps: 1, inputBytes: 200 * MIB, stepBytes: stepMib * MIB, patience: 1, isAbandoned: false };
+  const work = working({ inputBytes: 200 * MIB, stepBytes: stepMib * MIB });
   const { threads, events, checkAndWait } = guarded(920, [20, 40]);
   await checkAndWait(100);
   threads[1] = { ...threads[1]!, sizeBytes: async () => 50 * MIB };
+  Object.assign(threads[0]!, { work, sizeBytes: () => new Promise(() => {}) });
+  await checkAndWait(100);
+  expect(events.filter((event) => event !== "shed")).toEqual(want);
+});
+
+it.each([
+  { rule: "blames no work for an idle thread", work: undefined, want: "end 0" },
+  {
+    rule: "blames no work for what it has inherited",
+    work: working({ inheritedBytes: 180 * MIB }),
+    want: "end 0",
+  },
+  {
+    rule: "blames work for what it has added",
+    work: working({ inheritedBytes: 160 * MIB }),
+    want: "end 0, blamed",
+  },
+])("$rule", async ({ work, want }) => {
+  const { events, checkAndWait } = guarded(920, [200], work && { work });
+  await checkAndWait(100);
+  expect(events[0]).toBe(want);
+});
+
+it.each([
+  {
+    rule: "trusts a silent thread's report about its current work",
+    inheritedMib: 30,
+    want: ["end 0, blamed"],
+  },
+  { rule: "ignores a silent thread's report about earlier work", inheritedMib: 35, want: [] },
+])("$rule", async ({ inheritedMib, want }) => {
+  // Small work is spared at the first check.
+  const { threads, events, checkAndWait } = guarded(920, [200], { work: working({ inputBytes: 0 }) });
+  await checkAndWait(100);
+  const work = working({ inheritedBytes: inheritedMib * MIB });
   Object.assign(threads[0]!, { work, sizeBytes: () => new Promise(() => {}) });
   await checkAndWait(100);
   expect(events.filter((event) => event !== "shed")).toEqual(want);
@@ -119,7 +157,7 @@ it.each([
 ])(
   "of two large threads and a small one at $usedMib of $limitMib MiB, chooses: $want",
   async ({ usedMib, limitMib, want }) => {
-    const { events, checkAndWait } = guarded(usedMib, [60, 20, 90], { limitMib });
+    const { events, checkAndWait } = guarded(usedMib, [60, 20, 90], { limitMib, work: working() });
     await checkAndWait(100);
     expect(events).toEqual([...want, "shed"]);
   },

@@ -5,7 +5,7 @@
  */
 import { MemoryLimitError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import type { RunningThread } from "../running-threads.ts";
+import type { RunningThread, ThreadWork } from "../running-threads.ts";
 import type { ProcessMemory } from "./process-memory.ts";
 
 /** The share of the limit from which threads drop their caches and collect their garbage. */
@@ -35,8 +35,11 @@ const SHORT_SHED_INTERVAL_MS = 2_000;
 const SHORTAGE_MS = 3_000;
 /** Ending a smaller thread would not help, since its successor needs nearly as much. */
 const MIN_ENDED_BYTES = 48 * 2 ** 20;
-/** A thread can reach this size with its cache and ordinary work, through nobody's fault. */
-const MIN_BLAMED_BYTES = 80 * 2 ** 20;
+/**
+ * Owners share threads, so work is blamed only if it has added this much itself. Other work runs
+ * again in a new thread, where it inherits nothing.
+ */
+const MIN_BLAMED_GROWTH_BYTES = 32 * 2 ** 20;
 /** Work with less input has probably only inherited the garbage of earlier work. */
 const SMALL_INPUT_BYTES = 512 * 1024;
 
@@ -51,11 +54,17 @@ export interface MemoryGuardDeps {
   readonly onAction: (action: GuardAction) => void;
 }
 
+interface ReportedSize {
+  readonly sizeBytes: number;
+  /** What the thread was doing then. */
+  readonly work: ThreadWork | undefined;
+}
+
 export class MemoryGuard {
   readonly #limitBytes: number;
   readonly #deps: MemoryGuardDeps;
   /** The last size that each thread has reported. A busy machine can delay its answer. */
-  readonly #sizes = new WeakMap<GuardedThread, number>();
+  readonly #sizes = new WeakMap<GuardedThread, ReportedSize>();
   /** The step of small work that the previous check has let go on. */
   #spared: { readonly thread: GuardedThread; readonly steps: number } | undefined;
   #usedBytes = 0;
@@ -109,7 +118,8 @@ export class MemoryGuard {
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
     const exits = this.#chooseThreads(sizes).map((thread) => {
       onAction("end_thread");
-      const blamesOwner = sizes.get(thread)! >= MIN_BLAMED_BYTES;
+      const growthBytes = sizes.get(thread)! - (thread.work?.inheritedBytes ?? Infinity);
+      const blamesOwner = growthBytes >= MIN_BLAMED_GROWTH_BYTES;
       return thread.end(new MemoryLimitError(use, "too_large"), { blamesOwner });
     });
     // Native code delays an exit, and the other threads must not grow unwatched meanwhile.
@@ -137,18 +147,25 @@ export class MemoryGuard {
 
   /**
    * Returns the size of each thread. One that is decompressing grows fastest of all, and cannot
-   * answer meanwhile. So a silent thread counts with its last size, plus the input of its step.
+   * answer meanwhile. So a silent thread counts with its latest size, plus the input of its step.
    */
   async #measureThreads(): Promise<Map<GuardedThread, number>> {
     const { clock, threads } = this.#deps;
     const silent = new Set(threads.all);
     const measuring = threads.all.map(async (thread) => {
-      this.#sizes.set(thread, await thread.sizeBytes());
+      const sizeBytes = await thread.sizeBytes();
+      this.#sizes.set(thread, { sizeBytes, work: thread.work });
       silent.delete(thread);
     });
     await Promise.race([Promise.all(measuring), clock.sleep(CHECK_MS)]);
-    const estimate = (thread: GuardedThread): number =>
-      (this.#sizes.get(thread) ?? 0) + (silent.has(thread) ? (thread.work?.stepBytes ?? 0) : 0);
+    const estimate = (thread: GuardedThread): number => {
+      const { work } = thread;
+      const reported = this.#sizes.get(thread);
+      if (!silent.has(thread) || work === undefined) return reported?.sizeBytes ?? 0;
+      // A report from before this work may be minutes old.
+      const isOfThisWork = reported?.work?.inheritedBytes === work.inheritedBytes;
+      return (isOfThisWork ? reported.sizeBytes : work.inheritedBytes) + work.stepBytes;
+    };
     return new Map(threads.all.map((thread) => [thread, estimate(thread)]));
   }
 

@@ -14,7 +14,9 @@ import (
 	_ "net/http/pprof"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -25,6 +27,8 @@ type block [4096]byte
 var (
 	last        atomic.Pointer[block]
 	steadyCount atomic.Int64
+	// Go charges a function for what the collector allocates on its stack, so the two take turns.
+	collector sync.Mutex
 )
 
 //go:noinline
@@ -42,14 +46,19 @@ func steadily() {
 func main() {
 	// The profile then has every allocation instead of a sample.
 	runtime.MemProfileRate = 1
+	debug.SetGCPercent(-1)
 	go func() {
 		for range time.Tick(20 * time.Millisecond) {
 			steadyCount.Add(1)
+			collector.Lock()
 			steadily()
+			collector.Unlock()
 		}
 	}()
 	http.HandleFunc("/allocate", func(_ http.ResponseWriter, r *http.Request) {
 		count, _ := strconv.Atoi(r.FormValue("count"))
+		collector.Lock()
+		defer collector.Unlock()
 		onRequest(count)
 	})
 	http.HandleFunc("/steady", func(w http.ResponseWriter, _ *http.Request) {
@@ -69,7 +78,9 @@ func main() {
 	log.Fatal(http.ListenAndServe(os.Args[1], http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// Go publishes allocations only after a garbage collection.
 		if r.URL.Path == "/debug/pprof/allocs" {
+			collector.Lock()
 			runtime.GC()
+			collector.Unlock()
 		}
 		http.DefaultServeMux.ServeHTTP(w, r)
 	})))

@@ -56,7 +56,7 @@ export interface MemoryGuardDeps {
 
 interface ReportedSize {
   readonly sizeBytes: number;
-  /** What the thread was doing then. */
+  /** The thread was doing this work when it reported its size. */
   readonly work: ThreadWork | undefined;
 }
 

@@ -5,7 +5,8 @@
  *   npm run suite -- gate [--pairs 50] [--planted 10] [--folder FOLDER]
  *
  * Runs that are already in the folder are reused. The exit code is 1 if more than one in 25 pairs
- * of identical code fails the check, or if more than one in ten planted regressions passes.
+ * of identical code fails the check, or if more than one in ten planted regressions is not called
+ * one. So the suite also fails on a machine whose speed halves from one run to the next.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
@@ -51,6 +52,7 @@ for (const language of ["go", "node"] as const) {
   for (const variant of ["same", "audit", "double"]) {
     const count = Number(variant === "same" ? values.pairs : values.planted);
     let wrongCount = 0;
+    let undecidedCount = 0;
     for (let number = 0; number < count; number++) {
       // Each run of identical code is compared with the next one.
       const a = recorded(language, variant === "same" ? variant : `before-${variant}`, number);
@@ -58,12 +60,12 @@ for (const language of ["go", "node"] as const) {
       const { exitCode, stdout } = await runInProcess(["check", a, b]);
       if (exitCode === (variant === "same" ? 0 : 1)) continue;
       wrongCount++;
+      if (exitCode === 4) undecidedCount++;
       process.stdout.write(`${a} ${b}\n${stdout}\n`);
     }
     if (wrongCount > count / (variant === "same" ? 25 : 10)) failedCount++;
-    process.stdout.write(
-      `${language}, ${variant}: ${wrongCount} of ${count} ${variant === "same" ? "false alarms" : "missed"}\n`,
-    );
+    const wrong = `${wrongCount} of ${count} ${variant === "same" ? "false alarms" : "missed"}`;
+    process.stdout.write(`${language}, ${variant}: ${wrong}, ${undecidedCount} of them as "Cannot tell"\n`);
   }
 }
 temporary.remove();

@@ -48,6 +48,16 @@ describe("check", () => {
     },
     { name: "a new function", files: { "b.folded": `${program()}main.main;main.audit 200\n` }, want: 1 },
     {
+      name: "a new function on a faster machine",
+      files: { "b.folded": `${program(0.8)}main.main;main.audit 160\n` },
+      want: 4,
+    },
+    {
+      name: "a new function that saves half of the work",
+      files: { "b.folded": `${program(0.4)}main.main;main.cache 100\n` },
+      want: 0,
+    },
+    {
       name: "a new function within the limit",
       files: { "b.folded": `${program()}main.main;main.audit 200\n` },
       line: "a.folded b.folded --max-increase 25%",

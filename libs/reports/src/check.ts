@@ -51,6 +51,13 @@ const MAX_UNEXPLAINED_RISE = 0.3;
 const MAX_CALLS = 10;
 
 const HEADLINES = { passed: "Passed.", regression: "Regression.", inconclusive: "Cannot tell." };
+const NOTES = {
+  slower: "slower",
+  faster: "faster",
+  noise: "may be noise",
+  unclear: "may be slower in a part",
+  unchanged: "",
+};
 
 interface Judged extends FixedWorkVerdict {
   readonly workload: Workload;
@@ -92,6 +99,7 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
   const invisible = Math.max(MAX_INVISIBLE_CHANGE, options.maxIncrease);
   if (judged.some((each) => each.workload.costs && each.smallestVisibleChange > invisible))
     gaps.push("The runs differ so much that even twice the cost might not show. Record more of them.");
+  gaps.push(...judged.filter((each) => each.verdict === "unclear").map(describeDoubt));
   const [worst] = judged;
   const verdict =
     worst?.verdict === "slower" ? "regression" : gaps.length > 0 || !worst ? "inconclusive" : "passed";
@@ -183,12 +191,21 @@ function explain(worst: Judged, source: Source, maxIncrease: number): Text {
   return `Nothing clearly needs more ${resource}; ${limit}.${blind}`;
 }
 
+function describeDoubt({ workload, comparison, change }: Judged): string {
+  const cause = comparison?.finding?.causes[0];
+  const name = cause ? quote(cause.functionName) : "A part of the code";
+  const where = workload.name === "" ? "" : ` in ${quote(workload.name)}`;
+  return (
+    `${name} seems to add about ${percent(change)}${where}, but the total has not risen. ` +
+    "Either the other code or the machine was faster in B. Record more runs."
+  );
+}
+
 function resultTable(judged: readonly Judged[], { type }: Source): Block {
-  const notes = { slower: "slower", faster: "faster", noise: "may be noise", unchanged: "" };
   const rows = judged.map(({ workload: { name, costs }, verdict, basis }) => {
     const { a, b } = meanCosts(costs!);
     const runs = `${costs!.a.length}, ${costs!.b.length}`;
-    const note = verdict === "slower" && basis === "functions" ? "slower in a part" : notes[verdict];
+    const note = verdict === "slower" && basis === "functions" ? "slower in a part" : NOTES[verdict];
     return {
       cells: [
         name && value(name),

@@ -29,9 +29,17 @@ describe("judgeFixedWork", () => {
       want: "unchanged",
     },
     { name: "a function that only seems to grow", a: [100], b: [80], grew: 0.5, want: "unchanged" },
+    { name: "a function that grew in a faster run", a: [100], b: [90], grew: 0.2, want: "unclear" },
+    {
+      name: "a function that grew in steadily faster runs",
+      a: steady(100),
+      b: steady(90),
+      grew: 0.2,
+      want: "unchanged",
+    },
   ])("calls $name $want", ({ a, b, grew, noise = OPTIONS.noise, want }) => {
     const finding = grew
-      ? { ...NOTHING_MEASURED, verdict: "slower" as const, summary: "", change: grew }
+      ? { ...NOTHING_MEASURED, verdict: "slower" as const, summary: "", change: grew, changeLow: grew / 2 }
       : undefined;
     expect(
       judgeFixedWork({ costs: { a, b }, samplingVariance: 0, finding }, { ...OPTIONS, noise }).verdict,

@@ -8,7 +8,7 @@
 import { mean, sum } from "@hearth/analysis/statistics";
 
 import { mapSides, type Sides } from "./cell-table.ts";
-import type { Estimate, Finding } from "./finding.ts";
+import { type Estimate, estimateOf, type Finding } from "./finding.ts";
 import { significantZ } from "./share-test.ts";
 
 export interface FixedWork {
@@ -30,8 +30,11 @@ export interface FixedWorkOptions {
 }
 
 export interface FixedWorkVerdict extends Estimate {
-  /** "noise" means that the cost rose by more than is accepted, but by no more than runs differ. */
-  readonly verdict: "slower" | "faster" | "noise" | "unchanged";
+  /**
+   * "noise" means that the cost rose by more than is accepted, but by no more than runs differ.
+   * "unclear" means that a function's share rose, and that the total is too noisy to tell why.
+   */
+  readonly verdict: "slower" | "faster" | "noise" | "unclear" | "unchanged";
   /** The test that the verdict and the estimate come from. */
   readonly basis: "total" | "functions";
   /** The smallest uniform slowdown that would have been found. Infinite if the work is unknown. */
@@ -48,11 +51,13 @@ export function judgeFixedWork(work: FixedWork, options: FixedWorkOptions): Fixe
   const { finding } = work;
   const total = testTotal(work, options);
   const hasRisen = finding?.verdict === "slower" || finding?.verdict === "mix";
-  // If one function gets much faster, all others seem to grow. The total tells the cases apart.
-  const isSlower = hasRisen && finding.change > options.maxIncrease && (!work.costs || total.change > 0);
-  if (!isSlower || total.verdict === "slower") return total;
-  const { change, changeLow, changeHigh } = finding;
-  return { ...total, verdict: "slower", basis: "functions", change, changeLow, changeHigh };
+  if (!hasRisen || finding.change <= options.maxIncrease || total.verdict === "slower") return total;
+  const byFunctions = { ...total, basis: "functions" as const, ...estimateOf(finding) };
+  if (!work.costs || total.change > 0) return { ...byFunctions, verdict: "slower" };
+  // A function also gains share if the others get faster. But a total that has not risen proves
+  // that only if a faster machine cannot explain it.
+  const isRefuted = total.changeHigh < Math.max(options.maxIncrease, finding.changeLow);
+  return isRefuted ? total : { ...byFunctions, verdict: "unclear" };
 }
 
 function testTotal(

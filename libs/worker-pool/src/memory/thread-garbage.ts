@@ -24,7 +24,7 @@ const MAX_IDLE_HEAP_BYTES = 96 * 2 ** 20;
 const SHED_REST_FACTOR = 15;
 
 let nextShedMs = -Infinity;
-const sheddings: (() => void)[] = [];
+const sheddings: (() => boolean)[] = [];
 let bytesAfterCollection = 0;
 let leastArrayBytes = 0;
 let gc: typeof collect | undefined;
@@ -41,8 +41,11 @@ export function tendWorkerMemory(): void {
   void collectWhenIdle(systemClock);
 }
 
-/** Registers a function that drops this thread's caches when the process is short of memory. */
-export function onMemoryShort(dropCaches: () => void): void {
+/**
+ * Registers a function that drops this thread's caches when the process is short of memory. It
+ * returns whether it has dropped anything.
+ */
+export function onMemoryShort(dropCaches: () => boolean): void {
   sheddings.push(dropCaches);
 }
 
@@ -96,10 +99,10 @@ export function bufferCollector(growthBytes: number): () => void {
 }
 
 function shed(): void {
-  for (const dropCaches of sheddings) dropCaches();
+  const hasDropped = sheddings.map((dropCaches) => dropCaches()).includes(true);
   if (systemClock.monotonicMs() < nextShedMs) return;
   const startMs = systemClock.monotonicMs();
-  collectIfGrown(sheddings.length > 0 ? 0 : SHORT_GROWTH_BYTES);
+  collectIfGrown(hasDropped ? 0 : SHORT_GROWTH_BYTES);
   const endMs = systemClock.monotonicMs();
   nextShedMs = endMs + SHED_REST_FACTOR * (endMs - startMs);
 }

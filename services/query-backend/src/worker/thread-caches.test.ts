@@ -68,6 +68,18 @@ describe("ThreadCaches", () => {
     ]);
   });
 
+  it("halves its caches in a lasting shortage only until they are small", () => {
+    const caches = new ThreadCaches(CacheBudget.create(100 * MB, 1), 0);
+    fill(caches, "a", 83);
+    const sheddings = Array.from({ length: 4 }, () => [caches.shed(), megabytesOf(caches)]);
+    expect(sheddings).toEqual([
+      [true, 41],
+      [true, 20],
+      [false, 20],
+      [false, 20],
+    ]);
+  });
+
   it("soon drops segments that no query uses anymore", () => {
     const caches = new ThreadCaches(CacheBudget.create(100 * MB, 1), 0);
     fill(caches, "segment", 2, { level: 0 });

@@ -1,6 +1,6 @@
 import type { Transferable } from "node:worker_threads";
-import { StalledError, UnavailableError } from "@hearth/errors";
-import { type Clock, untilAborted } from "@hearth/runtime";
+import { MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
+import { type Clock, OwnerSemaphore, untilAborted } from "@hearth/runtime";
 
 import { SUSPECT_MS, Suspects } from "./suspects.ts";
 import { Thread, ThreadLostError } from "./thread.ts";
@@ -49,10 +49,14 @@ export interface SlotCall {
   readonly owner: string;
 }
 
+type Outcome = { readonly output: unknown } | { readonly loss: ThreadLostError; readonly mayRepeat: boolean };
+
 /**
  * This ends the retries if threads keep dying and nobody is to blame, as when they cannot start.
  */
 const MAX_ATTEMPTS = 4;
+/** How many calls of an owner run at once in a slot that is working off a backlog. */
+const BACKLOG_CONCURRENCY = 4;
 /** A step that holds up no other owner may take this many times the watchdog's limit. */
 const PATIENCE = 4;
 
@@ -63,13 +67,18 @@ const PATIENCE = 4;
  *
  * Threads start lazily, on their first call. If a thread dies or stalls, the owner that it was
  * working for is moved to the isolated slot for a while, and the calls of all other owners run
- * again in a new thread. Calls are not queued, so the caller must limit their concurrency.
+ * again in a new thread. Calls are normally not queued, so the caller must limit their concurrency.
  */
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
   /** The running threads, keyed by slot. */
   readonly #threads = new Map<number, { thread: Thread; encode: ThreadSetup<Request>["encode"] }>();
   readonly #suspects = new Suspects();
+  /**
+   * The calls that run again after memory has run out, and later calls of the same owner and slot.
+   * All at once, they would fill each new thread before any of them has finished.
+   */
+  readonly #backlogs = new OwnerSemaphore({ perOwner: BACKLOG_CONCURRENCY, total: Infinity });
   readonly #blamedThreads = new WeakSet<Thread>();
   /** The number of unanswered calls in the isolated slot. */
   #isolatedCount = 0;
@@ -125,26 +134,37 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     await Promise.all(this.slots.map((slot) => this.end(slot)));
   }
 
-  async #attempt(request: Request, { owner, ...target }: SlotCall, signal: AbortSignal): Promise<unknown> {
-    const { isolatedSlot, messages } = this.#options;
+  async #attempt(request: Request, target: SlotCall, signal: AbortSignal): Promise<unknown> {
+    const backlog = `${target.slot} ${target.owner}`;
+    const send = () => this.#send(request, target, signal);
+    let hasLackedMemory = false;
     for (let attempt = 1; ; attempt++) {
-      if (this.#isClosed) throw new UnavailableError(messages.closed);
-      this.#suspects.throwIfPaused(owner, this.#options.clock.monotonicMs());
-      const slot = this.isIsolated(owner) ? isolatedSlot : target.slot;
-      const { thread, encode } = this.#threads.get(slot) ?? this.#start(slot);
-      if (slot === isolatedSlot) this.#isolatedCount++;
-      try {
-        return await thread.call(encode(request), { owner, signal });
-      } catch (error) {
-        if (!(error instanceof ThreadLostError)) throw error;
-        if (error.isBlamed) this.#isolate(owner, thread);
-        // Work that was only too slow to share a thread gets more time in the isolated one.
-        const mayMove = error.cause instanceof StalledError && error.wasShared && slot !== isolatedSlot;
-        const isRepeated = owner !== "" && (!error.isBlamed || mayMove) && attempt < MAX_ATTEMPTS;
-        if (!isRepeated || signal.aborted) throw error.forCaller(messages.died);
-      } finally {
-        if (slot === isolatedSlot) this.#isolatedCount--;
-      }
+      const isQueued: boolean = hasLackedMemory || this.#backlogs.has(backlog);
+      const outcome: Outcome = await (isQueued ? this.#backlogs.run(backlog, send, signal) : send());
+      if ("output" in outcome) return outcome.output;
+      if (!outcome.mayRepeat || attempt === MAX_ATTEMPTS || signal.aborted)
+        throw outcome.loss.forCaller(this.#options.messages.died);
+      hasLackedMemory = outcome.loss.cause instanceof MemoryLimitError;
+    }
+  }
+
+  async #send(request: Request, { owner, ...target }: SlotCall, signal: AbortSignal): Promise<Outcome> {
+    const { isolatedSlot, messages } = this.#options;
+    if (this.#isClosed) throw new UnavailableError(messages.closed);
+    this.#suspects.throwIfPaused(owner, this.#options.clock.monotonicMs());
+    const slot = this.isIsolated(owner) ? isolatedSlot : target.slot;
+    const { thread, encode } = this.#threads.get(slot) ?? this.#start(slot);
+    if (slot === isolatedSlot) this.#isolatedCount++;
+    try {
+      return { output: await thread.call(encode(request), { owner, signal }) };
+    } catch (loss) {
+      if (!(loss instanceof ThreadLostError)) throw loss;
+      if (loss.isBlamed) this.#isolate(owner, thread);
+      // Work that was only too slow to share a thread gets more time in the isolated one.
+      const mayMove = loss.cause instanceof StalledError && loss.wasShared && slot !== isolatedSlot;
+      return { loss, mayRepeat: owner !== "" && (!loss.isBlamed || mayMove) };
+    } finally {
+      if (slot === isolatedSlot) this.#isolatedCount--;
     }
   }
 

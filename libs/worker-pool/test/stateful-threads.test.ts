@@ -15,12 +15,15 @@ describe("StatefulThreads", () => {
   let threads: StatefulThreads<{ command: Command; owner: string }, unknown>;
   /** One message port for each started thread, through which the test talks to that thread. */
   let ports: MessagePort[];
+  /** The owner of each request that was sent to a thread. */
+  let senders: string[];
   let clock: ManualClock;
   const call = (command: Command, { owner = "blue", slot = 0, signal = never } = {}) =>
     threads.call({ command, owner }, { slot, owner }, signal);
 
   beforeEach(() => {
     ports = [];
+    senders = [];
     clock = new ManualClock();
     threads = new StatefulThreads({
       role: "test",
@@ -28,7 +31,14 @@ describe("StatefulThreads", () => {
       setUp() {
         const { port1, port2 } = new MessageChannel();
         ports.push(port1);
-        return { workerData: { port: port2 }, transferList: [port2], encode: (command) => command };
+        return {
+          workerData: { port: port2 },
+          transferList: [port2],
+          encode(request) {
+            senders.push(request.owner);
+            return request;
+          },
+        };
       },
       isolatedSlot: ISOLATED,
       clock,
@@ -110,6 +120,22 @@ describe("StatefulThreads", () => {
     await running.all[0]!.end(new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }), { blamesOwner: false });
     ports[1]?.postMessage("hello");
     expect([await waiting, threads.slots]).toEqual(["hello", [0]]);
+  });
+
+  it("works off a backlog a few calls at a time after memory has run out", async () => {
+    using running = new RunningThreads();
+    const abort = new AbortController();
+    const backlog = Promise.allSettled(
+      Array.from({ length: 10 }, () => call("receive", { signal: abort.signal })),
+    );
+    await call("threadId");
+    senders = [];
+    await running.all[0]!.end(new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }), { blamesOwner: false });
+    const later = call("threadId");
+    await call("threadId", { owner: "green" });
+    expect(senders).toEqual(["blue", "blue", "blue", "blue", "green"]);
+    abort.abort(new CanceledError("left"));
+    await Promise.all([backlog, later]);
   });
 
   it.each([

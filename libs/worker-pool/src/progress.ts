@@ -3,6 +3,7 @@
  * shares with the main thread, where the watchdog reads it.
  */
 import { getHeapStatistics } from "node:v8";
+import { GrowthByOwner } from "./memory/growth-by-owner.ts";
 import { threadBytes } from "./memory/thread-garbage.ts";
 
 const STEPS_WORD = 0;
@@ -16,7 +17,8 @@ const STEP_KIB_WORD = 4;
 /** Has the bit `IN_CALL` during a protected call, and `ENDING` once no other may begin. */
 const CALL_WORD = 5;
 const INHERITED_KIB_WORD = 6;
-const WORD_COUNT = 7;
+const EARLIER_GROWTH_KIB_WORD = 7;
+const WORD_COUNT = 8;
 const IN_CALL = 1;
 const ENDING = 2;
 const SEALED = -(2 ** 30);
@@ -28,6 +30,7 @@ export class Progress {
   readonly buffer: SharedArrayBuffer;
   readonly #words: Int32Array;
   readonly #owner: Buffer;
+  readonly #growth = new GrowthByOwner();
 
   constructor(buffer = new SharedArrayBuffer(4 * WORD_COUNT + MAX_OWNER_BYTES)) {
     this.buffer = buffer;
@@ -53,6 +56,11 @@ export class Progress {
   /** The size of the thread when the current work began. */
   get inheritedBytes(): number {
     return Atomics.load(this.#words, INHERITED_KIB_WORD) * 1024;
+  }
+
+  /** How much of that size earlier work of the same owner has added. */
+  get earlierGrowthBytes(): number {
+    return Atomics.load(this.#words, EARLIER_GROWTH_KIB_WORD) * 1024;
   }
 
   /** The owner whose work began last. */
@@ -90,6 +98,8 @@ export class Progress {
   }
 
   begin(owner: string, sizeBytes: number): void {
+    const earlierGrowthBytes = this.#growth.beginTurn(owner, sizeBytes);
+    Atomics.store(this.#words, EARLIER_GROWTH_KIB_WORD, Math.floor(earlierGrowthBytes / 1024));
     Atomics.store(this.#words, INHERITED_KIB_WORD, Math.ceil(sizeBytes / 1024));
     Atomics.store(this.#words, OWNER_LENGTH_WORD, this.#owner.write(owner));
     Atomics.store(this.#words, INPUT_KIB_WORD, 0);

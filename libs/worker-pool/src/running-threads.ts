@@ -37,6 +37,8 @@ export interface ThreadWork {
   readonly stepBytes: number;
   /** How large the thread was when the work began. Earlier work has left that behind. */
   readonly inheritedBytes: number;
+  /** How much of that is due to earlier work of the same owner. */
+  readonly earlierGrowthBytes: number;
   /** How many times the watchdog's limit the current step may take. */
   readonly patience: number;
   /** Whether a caller of the work has given up. */

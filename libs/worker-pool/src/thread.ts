@@ -88,8 +88,8 @@ export class Thread implements RunningThread {
   }
 
   get work(): ThreadWork | undefined {
-    const { steps, owner, inputBytes, stepBytes, inheritedBytes } = this.#progress;
-    const measures = { steps, inputBytes, stepBytes, inheritedBytes };
+    const { steps, owner, inputBytes, stepBytes, inheritedBytes, earlierGrowthBytes } = this.#progress;
+    const measures = { steps, inputBytes, stepBytes, inheritedBytes, earlierGrowthBytes };
     if (this.#calls.size === 0 && !this.#hasEnded) return undefined;
     // Before its first step, a thread is loading our own code. After its end, it may be stuck in
     // native code. Ending it would help in neither case.

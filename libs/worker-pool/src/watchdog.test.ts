@@ -30,6 +30,7 @@ async function watch(behavior: Behavior): Promise<{ endedAt: number | undefined;
             inputBytes: 0,
             stepBytes: 0,
             inheritedBytes: 0,
+            earlierGrowthBytes: 0,
             patience,
             isAbandoned,
           };

@@ -147,7 +147,8 @@ describe("StatefulThreads", () => {
     const guard = new MemoryGuard(100, { clock, memory, threads: running, onAction: () => {} });
     const waiting = Promise.allSettled([call("receive")]);
     await call("hoard", { owner: filler });
-    if (filler !== "blue") await call("threadId");
+    // Blue has the last turn, in which it adds nothing.
+    await call("threadId");
     await guard.check();
     ports[1]?.postMessage("hello");
     expect(await waiting).toMatchObject([{ status: isBlamed ? "rejected" : "fulfilled" }]);

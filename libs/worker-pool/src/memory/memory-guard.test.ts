@@ -7,7 +7,7 @@ const MIB = 2 ** 20;
 
 /** Returns large work that has begun in a thread of 30 MiB. */
 function working(overrides: Partial<ThreadWork> = {}) {
-  const sizes = { inputBytes: MIB, stepBytes: 0, inheritedBytes: 30 * MIB };
+  const sizes = { inputBytes: MIB, stepBytes: 0, inheritedBytes: 30 * MIB, earlierGrowthBytes: 0 };
   return { steps: 1, ...sizes, patience: 1, isAbandoned: false, ...overrides };
 }
 
@@ -121,6 +121,11 @@ it.each([
     rule: "blames no work for what it has inherited",
     work: working({ inheritedBytes: 180 * MIB }),
     want: "end 0",
+  },
+  {
+    rule: "blames work for what its owner has added in several turns",
+    work: working({ inheritedBytes: 180 * MIB, earlierGrowthBytes: 20 * MIB }),
+    want: "end 0, blamed",
   },
   {
     rule: "blames work for what it has added",

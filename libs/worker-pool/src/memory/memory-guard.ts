@@ -36,7 +36,7 @@ const SHORTAGE_MS = 3_000;
 /** Ending a smaller thread would not help, since its successor needs nearly as much. */
 const MIN_ENDED_BYTES = 48 * 2 ** 20;
 /**
- * Owners share threads, so work is blamed only if it has added this much itself. Other work runs
+ * Owners share threads, so work is blamed only if its owner has added this much. Other work runs
  * again in a new thread, where it inherits nothing.
  */
 const MIN_BLAMED_GROWTH_BYTES = 32 * 2 ** 20;
@@ -118,7 +118,8 @@ export class MemoryGuard {
     const use = { usedBytes: this.#usedBytes, limitBytes: this.#limitBytes };
     const exits = this.#chooseThreads(sizes).map((thread) => {
       onAction("end_thread");
-      const growthBytes = sizes.get(thread)! - (thread.work?.inheritedBytes ?? Infinity);
+      const { work } = thread;
+      const growthBytes = work ? work.earlierGrowthBytes + sizes.get(thread)! - work.inheritedBytes : 0;
       const blamesOwner = growthBytes >= MIN_BLAMED_GROWTH_BYTES;
       return thread.end(new MemoryLimitError(use, "too_large"), { blamesOwner });
     });

@@ -1,4 +1,4 @@
-import { ConnectError } from "@connectrpc/connect";
+import { Code, ConnectError } from "@connectrpc/connect";
 import { CanceledError, DomainError } from "@hearth/errors";
 
 import { fromConnectError } from "./error-mapping.ts";
@@ -16,7 +16,9 @@ export const CALL_IS_OVER = new CanceledError("the call is over");
  */
 export function abortReason(signal: AbortSignal): DomainError {
   const reason: unknown = signal.reason;
-  if (reason instanceof DomainError || reason instanceof ConnectError) return fromConnectError(reason);
+  if (reason instanceof DomainError) return reason;
+  // Connect calls it an internal error if a client resets its HTTP/2 stream, but it is not ours.
+  if (reason instanceof ConnectError && reason.code !== Code.Internal) return fromConnectError(reason);
   return new CanceledError("the call was canceled", { cause: reason });
 }
 

@@ -1,6 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { isUlid, ulidFrom, ulidTimeMs } from "./ulid.ts";
+import { systemClock } from "./clock.ts";
+import { seededRandom } from "./random.ts";
+import { isUlid, UlidFactory, ulidFrom, ulidTimeMs } from "./ulid.ts";
 
 describe("ulidFrom", () => {
   it.each([
@@ -22,4 +24,15 @@ describe("ulidFrom", () => {
       }),
     );
   });
+});
+
+it.each([
+  { name: "keep increasing if the clock goes back a little", backMs: 60_000, wantMs: 100_000 },
+  { name: "follow a clock that goes back by over a minute", backMs: 60_001, wantMs: 39_999 },
+])("IDs $name", ({ backMs, wantMs }) => {
+  let nowMs = 100_000;
+  const ulids = new UlidFactory({ clock: { ...systemClock, nowMs: () => nowMs }, random: seededRandom(1) });
+  ulids.next();
+  nowMs -= backMs;
+  expect(ulidTimeMs(ulids.next())).toBe(wantMs);
 });

@@ -4,6 +4,7 @@ import type { Random } from "./random.ts";
 /** Crockford's base 32, which omits I, L, O and U. */
 const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const ULID_PATTERN = /^[0-7][0-9A-HJKMNP-TV-Z]{25}$/;
+const MAX_AHEAD_MS = 60_000;
 
 /** Whether `text` is a ULID in canonical upper case. */
 export function isUlid(text: string): boolean {
@@ -36,7 +37,8 @@ export function ulidFrom(timeMs: number, bits: Uint8Array): string {
 
 /**
  * Generates ULIDs, which consist of a 48-bit timestamp in Unix milliseconds and 80 random bits. IDs
- * from the same factory are strictly increasing, even if the clock jumps back.
+ * from the same factory are strictly increasing, unless the clock goes back by more than a minute.
+ * They then follow the clock, because the time in an ID decides when its object counts as old.
  */
 export class UlidFactory {
   readonly #clock: Clock;
@@ -52,7 +54,7 @@ export class UlidFactory {
 
   next(): string {
     const nowMs = this.#clock.nowMs();
-    if (nowMs > this.#lastMs) {
+    if (nowMs > this.#lastMs || nowMs < this.#lastMs - MAX_AHEAD_MS) {
       this.#lastMs = nowMs;
       this.#random.fill(this.#digits);
       for (let i = 0; i < 16; i++) this.#digits[i]! &= 31;

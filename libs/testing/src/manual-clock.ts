@@ -11,7 +11,7 @@ interface Sleeper {
  */
 export class ManualClock implements Clock {
   #elapsedMs = 0;
-  readonly #startUnixMs: number;
+  #startUnixMs: number;
   readonly #sleepers = new Set<Sleeper>();
   readonly #sleepListeners = new Set<(ms: number) => void>();
   /** The duration of every sleep so far. */
@@ -98,6 +98,11 @@ export class ManualClock implements Clock {
   jump(ms: number): void {
     this.#elapsedMs += ms;
     for (const { wakesAtMs, wake } of this.#sleepers) if (wakesAtMs <= this.#elapsedMs) wake();
+  }
+
+  /** Sets the wall clock forward or back. The monotonic clock and pending sleeps do not notice. */
+  shiftWallClock(ms: number): void {
+    this.#startUnixMs += ms;
   }
 
   #next(untilMs: number): Sleeper | undefined {

@@ -69,6 +69,12 @@ const MAX_OVERRUNS = 3;
 const FIRST_PAUSE_MS = 5 * 60_000;
 const MAX_PAUSE_MS = 30 * 60_000;
 
+/**
+ * A position this far in the future stems from a wrong clock. Prometheus refuses such samples, so
+ * the rule can go back without contradicting any.
+ */
+const MAX_AHEAD_MS = 10 * 60_000;
+
 export interface Timing {
   readonly nowMs: number;
   readonly intervalMs: number;
@@ -128,7 +134,7 @@ export function oldestEndMs(timing: Timing): number {
 
 /**
  * Makes the progress list exactly the rules in `ids`, and gives up the windows that are too old. A
- * new rule starts with the newest window that is due.
+ * new rule starts with the newest window that is due, and so does one that is far in the future.
  *
  * @returns the new progress, which is `before` itself if nothing changes, and the number of windows
  *   that were given up.
@@ -138,8 +144,10 @@ export function reconcile(
   ids: readonly string[],
   timing: Timing,
 ): { progress: Progress; missedCount: number } {
-  const known = new Map(before.rules.map((rule) => [rule.id, rule]));
-  const firstMs = Math.max(dueEndMs(timing) - timing.intervalMs, before.retiredEndMs);
+  const latestMs = timing.nowMs + MAX_AHEAD_MS;
+  const known = new Map(before.rules.filter(({ endMs }) => endMs <= latestMs).map((rule) => [rule.id, rule]));
+  const retiredMs = before.retiredEndMs <= latestMs ? before.retiredEndMs : 0;
+  const firstMs = Math.max(dueEndMs(timing) - timing.intervalMs, retiredMs);
   let missedCount = 0;
   const rules = ids.map((id) => {
     const skip = skipOldWindows(
@@ -150,11 +158,9 @@ export function reconcile(
     missedCount += skip.missedCount;
     return skip.rule;
   });
-  const retiredEndMs = [...known.values()].reduce(
-    (most, { endMs }) => Math.max(most, endMs),
-    before.retiredEndMs,
-  );
-  const isSame = known.size === 0 && rules.every((rule, index) => rule === before.rules[index]);
+  const retiredEndMs = [...known.values()].reduce((most, { endMs }) => Math.max(most, endMs), retiredMs);
+  const isSame =
+    rules.length === before.rules.length && rules.every((rule, index) => rule === before.rules[index]);
   return { progress: isSame ? before : { ...before, rules, retiredEndMs }, missedCount };
 }
 

@@ -378,3 +378,15 @@ it("tenants without rules cost nothing, until they get a stored or a static rule
   for (const tenant of ["stored", "static"]) expect(minutesOf(cluster, tenant)).toContain(8);
   expect(cluster.calls.filter((call) => call.includes("none"))).toEqual([]);
 });
+
+it("records again once a clock that was a year ahead is corrected", async () => {
+  const yearMs = 365 * 24 * 60 * MINUTE_MS;
+  await using cluster = await clusterWithRule();
+  cluster.clock.shiftWallClock(yearMs);
+  cluster.start();
+  await cluster.runFor(2);
+  cluster.clock.shiftWallClock(-yearMs);
+  await cluster.runFor(6);
+  expect(minutesOf(cluster)).toEqual(expect.arrayContaining([3, 4, 5]));
+  expect(cluster.receiver.violations).toEqual([]);
+});

@@ -322,3 +322,17 @@ describe("a hostile target", () => {
     await expect(downloadFrom(handler, 1000)).rejects.toMatchObject({ problem });
   });
 });
+
+it.each([
+  { name: "waits for a clock that is set back a little", backSlots: 2, slotCount: 4 },
+  { name: "follows a clock that is set back far", backSlots: 1_000_000, slotCount: 5 },
+])("scraping $name", async ({ backSlots, slotCount }) => {
+  const world = new World();
+  world.start({ jobs: { current: jobsOf(SHOP) }, peers: () => [] });
+  await world.clock.advance(2 * INTERVAL_MS);
+  world.clock.shiftWallClock(-backSlots * INTERVAL_MS);
+  await world.clock.advance(INTERVAL_MS);
+  const earlierCount = world.fetched.length;
+  await world.clock.advance(5 * INTERVAL_MS);
+  expect(world.fetched.length - earlierCount).toBe(slotCount * ADDRESSES.length);
+});

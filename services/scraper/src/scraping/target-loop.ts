@@ -17,6 +17,8 @@ import type { Replicas } from "./replicas.ts";
 import type { Owner } from "./shares.ts";
 import { nextSlotMs, recordingSeconds } from "./slots.ts";
 
+const MAX_SETBACK_MS = 60_000;
+
 export interface LoopDeps {
   readonly job: JobConfig;
   readonly get: Get;
@@ -72,10 +74,16 @@ export class TargetLoop {
     const { clock, job, replicas, metrics } = this.#deps;
     const { address } = this.target;
     try {
-      // Slots only advance, even if the clock is set back, so none is scraped twice.
+      // Slots only advance, even if the clock is set back a little, so none is scraped twice.
       for (let slotMs = nextSlotMs(address, job.intervalMs, clock.nowMs()); ;) {
-        while (clock.nowMs() < slotMs) await clock.sleep(slotMs - clock.nowMs(), stop);
+        while (clock.nowMs() < slotMs && !this.#isFarAhead(slotMs))
+          await clock.sleep(slotMs - clock.nowMs(), stop);
         stop.throwIfAborted();
+        if (this.#isFarAhead(slotMs)) {
+          this.#keep(undefined);
+          slotMs = nextSlotMs(address, job.intervalMs, clock.nowMs());
+          continue;
+        }
         this.isOwned = replicas.owns(job.name, address);
         const currentMs = this.#openSlotMs();
         if (!this.isOwned || this.target.problem) {
@@ -89,6 +97,12 @@ export class TargetLoop {
     } finally {
       this.#keep(undefined);
     }
+  }
+
+  /** Returns whether the clock has been set back too far to wait for a slot. */
+  #isFarAhead(slotMs: number): boolean {
+    const { clock, job } = this.#deps;
+    return slotMs > clock.nowMs() + job.intervalMs + MAX_SETBACK_MS;
   }
 
   /** Returns the first slot in which a scrape can still begin, which is until its middle. */
@@ -179,7 +193,8 @@ export class TargetLoop {
       const { message, remedy } = problem;
       logger.warn("scrape failed", { job: job.name, instance, profile, problem: message, remedy });
     }
-    if (slotMs > (this.last?.slotMs ?? 0)) this.last = { slotMs, endMs: clock.nowMs(), problem };
+    if (!this.last || slotMs > this.last.slotMs || this.#isFarAhead(this.last.slotMs))
+      this.last = { slotMs, endMs: clock.nowMs(), problem };
   }
 }
 

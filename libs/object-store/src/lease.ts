@@ -1,5 +1,7 @@
 import { putIfAbsent, type ObjectStore } from "./object-store.ts";
 
+const MAX_AHEAD_MS = 3_600_000;
+
 /**
  * The right to do some work, among processes that meet only in the bucket. Each holder creates
  * the empty object `{prefix}{number}` with the next number, so only one of the processes that saw
@@ -28,6 +30,11 @@ export class Lease {
   /** Returns whether the latest holder took or renewed the lease after this time. */
   isRenewedAfter(unixMs: number): boolean {
     return (this.holders.at(-1)?.modifiedUnixMs ?? -Infinity) > unixMs;
+  }
+
+  /** Returns whether the lease still runs. One from far in the future had a wrong clock. */
+  isHeld(nowMs: number, durationMs: number): boolean {
+    return this.isRenewedAfter(nowMs - durationMs) && !this.isRenewedAfter(nowMs + MAX_AHEAD_MS);
   }
 
   /** Replaces the latest holder. Returns false if another process has done so since the listing. */

@@ -86,7 +86,8 @@ export class DebugInfoStore {
     const nowMs = this.#deps.clock.nowMs();
     const failureCount = pending?.failureCount ?? 0;
     const mayRetry = pending?.hasFailed === true && failureCount < MAX_QUICK_ATTEMPTS;
-    if (pending && !mayRetry && nowMs - pending.startedUnixMs < Math.min(staleMs, MAX_UPLOAD_MS))
+    // A claim from far in the future was made with a wrong clock, and is stale too.
+    if (pending && !mayRetry && Math.abs(nowMs - pending.startedUnixMs) < Math.min(staleMs, MAX_UPLOAD_MS))
       return "in_progress";
     const share = new QuotaShare(scope);
     await share.measure(signal);

@@ -150,7 +150,7 @@ export class IndexClaim {
       work = { content: candidate.content, candidate, isLast: candidates.length === 1 };
     }
     const lease = new Lease(bucket, `${debugInfoFolder(build)}${ATTEMPT}${work.content.uploadId}-`, entries);
-    if (lease.isRenewedAfter(rules.nowMs - rules.staleMs) || !(await lease.take(signal))) return "busy";
+    if (lease.isHeld(rules.nowMs, rules.staleMs) || !(await lease.take(signal))) return "busy";
     return new IndexClaim(bucket, build, work, lease);
   }
 

@@ -37,7 +37,9 @@ export class AdHocFiles {
   async put(tenant: string, { id }: AdHocFile, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     const bucket = await this.#deps.openObjectStore();
     await bucket.put(keyOf(tenant, id), bytes, {}, signal);
-    const surplus = (await this.#stored(tenant, signal)).slice(MAX_AD_HOC_FILES);
+    // If a clock was wrong, the new file may look like the oldest.
+    const others = (await this.#stored(tenant, signal)).filter((file) => file.id !== id);
+    const surplus = others.slice(MAX_AD_HOC_FILES - 1);
     // The next upload retries any removal that fails.
     await Promise.allSettled(surplus.map((old) => bucket.delete(keyOf(tenant, old.id), signal)));
   }

@@ -22,6 +22,8 @@ import { type TenantStoreDeps, VersionedDocument } from "./versioned-document.ts
 const DAY_MS = 24 * 3_600_000;
 const MAX_CHECK_AGE_MS = 7 * DAY_MS;
 const MAX_REGRESSION_AGE_MS = 30 * DAY_MS;
+/** An entry from further in the future had a wrong clock, and must not stand in for new checks. */
+const MAX_AHEAD_MS = 3_600_000;
 const MAX_BYTES = 3 * 2 ** 20;
 /** The size of an entry's field names, numbers and punctuation, rounded up. */
 const ENTRY_BYTES = 256;
@@ -68,7 +70,7 @@ export class StoredFindings {
     const entries = await this.#document.read(tenant, signal);
     return this.withoutDeleted(
       [tenant],
-      entries.filter((entry) => !isTooOld(entry, nowMs)),
+      entries.filter((entry) => !isTooOld(entry, nowMs) && entry.createdMs < nowMs + MAX_AHEAD_MS),
       signal,
     );
   }
@@ -89,24 +91,21 @@ export class StoredFindings {
 
   /**
    * Adds or replaces some entries, and removes others. If the entries exceed their limit in bytes,
-   * the checks of the oldest profiles go first.
+   * the checks of the oldest profiles go first. Old entries are left to {@link sweepFindings}, whose
+   * caller guards against a wrong clock.
    */
   async update(
     tenant: string,
     { put, remove }: { readonly put: readonly FindingEntry[]; readonly remove: readonly FindingEntry[] },
     signal: AbortSignal,
   ): Promise<void> {
-    const nowMs = this.#deps.clock.nowMs();
     const replaced = new Set([...put, ...remove].map(entryKey));
     // Parsing drops any other fields that the caller's entries have.
     const parsed = put.map((entry) => entrySchema.parse(entry));
     // The leader may already have swept the bucket for a deletion that came during the checks.
     const added = await this.withoutDeleted([tenant], parsed, signal);
     const change = (entries: readonly FindingEntry[]): FindingEntry[] =>
-      fitEntries([
-        ...added,
-        ...entries.filter((entry) => !replaced.has(entryKey(entry)) && !isTooOld(entry, nowMs)),
-      ]);
+      fitEntries([...added, ...entries.filter((entry) => !replaced.has(entryKey(entry)))]);
     await this.#document.update(tenant, change, signal);
   }
 }

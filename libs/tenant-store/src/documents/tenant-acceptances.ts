@@ -7,6 +7,8 @@ import { type TenantStoreDeps, VersionedDocument } from "./versioned-document.ts
  * end, a tenant that accepts a release now and then would one day reach the document's size limit.
  */
 const MAX_AGE_MS = 90 * 24 * 3_600_000;
+/** Up to this size, expired entries are only hidden, so that a wrong clock cannot remove any. */
+const ROOMY_BYTES = 2 ** 18;
 
 const entrySchema = z.object({
   serviceName: z.string(),
@@ -41,7 +43,9 @@ export class TenantAcceptances {
    */
   async accept(tenant: string, wanted: Omit<Entry, "acceptedMs">, signal: AbortSignal): Promise<Entry> {
     const entry = entrySchema.parse({ ...wanted, acceptedMs: Math.floor(this.#deps.clock.nowMs()) });
-    await this.#document.update(tenant, (old) => [entry, ...without(this.#current(old), entry)], signal);
+    const kept = (old: readonly Entry[]): readonly Entry[] =>
+      Buffer.byteLength(JSON.stringify(old)) > ROOMY_BYTES ? this.#current(old) : old;
+    await this.#document.update(tenant, (old) => [entry, ...without(kept(old), entry)], signal);
     return entry;
   }
 

@@ -35,13 +35,13 @@ export class TenantDeletions {
   readonly #deps: TenantDeletionsDeps;
   readonly #holders: Holder[] = [];
   /** The number of the last deletion that the holders were told about. */
-  #appliedNumber: number;
+  #appliedNumber = 0;
+  /** The earliest time that the clock has shown. It may have been ahead at the start. */
+  #startMs: number;
 
   constructor(deps: TenantDeletionsDeps) {
     this.#deps = deps;
-    // A deletion's number is never less than its time. Deletions from before the start of this
-    // process cannot affect its memory.
-    this.#appliedNumber = Math.max(0, Math.floor(deps.clock.nowMs()) - CLOCK_MARGIN_MS);
+    this.#startMs = deps.clock.nowMs();
   }
 
   /** Returns the time before which everything of the tenant is deleted, or 0. */
@@ -83,10 +83,12 @@ export class TenantDeletions {
    */
   async catchUp(signal: AbortSignal): Promise<void> {
     using limit = deadline(CATCH_UP_TIMEOUT_MS, this.#deps.clock, signal);
+    this.#startMs = Math.min(this.#startMs, this.#deps.clock.nowMs());
+    // A deletion's number is never less than its time. Deletions from before the start of this
+    // process cannot affect its memory.
+    const number = Math.max(this.#appliedNumber, Math.floor(this.#startMs) - CLOCK_MARGIN_MS);
     // The readiness check reports an unreachable metastore.
-    const deletions = await Array.fromAsync(this.after(this.#appliedNumber, [], limit.signal)).catch(
-      () => [],
-    );
+    const deletions = await Array.fromAsync(this.after(number, [], limit.signal)).catch(() => []);
     for (const deletion of deletions) {
       if (deletion.number <= this.#appliedNumber) continue;
       this.#appliedNumber = deletion.number;

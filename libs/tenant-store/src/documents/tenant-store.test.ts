@@ -16,12 +16,15 @@ import * as z from "zod";
 
 import { AdHocFiles, MAX_AD_HOC_FILES } from "./ad-hoc-files.ts";
 import { type FindingEntry, StoredFindings, sweepFindings } from "./stored-findings.ts";
+import { TenantAcceptances } from "./tenant-acceptances.ts";
 import { TenantDeletions } from "./tenant-deletions.ts";
 import { isDeletedObject } from "./tenant-objects.ts";
 import { TenantSettings } from "./tenant-settings.ts";
 import { KEPT_VERSIONS, VersionedDocument } from "./versioned-document.ts";
 
 const { signal } = new AbortController();
+
+const YEAR_MS = 365 * 24 * 3_600_000;
 
 function setUp() {
   const clock = new ManualClock();
@@ -184,7 +187,47 @@ describe("TenantSettings", () => {
   });
 });
 
+describe("TenantDeletions", () => {
+  it("reports each deletion once, although the clock was ahead at the start", async () => {
+    const { clock, deps, remove } = setUp();
+    const forget = jest.fn();
+    deps.tenantDeletions.register("settings", forget);
+    clock.shiftWallClock(-YEAR_MS);
+    await remove();
+    await deps.tenantDeletions.catchUp(signal);
+    await deps.tenantDeletions.catchUp(signal);
+    expect(forget).toHaveBeenCalledTimes(1);
+  });
+});
+
+describe("TenantAcceptances", () => {
+  it.each([
+    { name: "survive writes with a clock that is ahead", noteBytes: 1, want: ["3", "2", "1"] },
+    { name: "are removed after they expire if room is short", noteBytes: 400_000, want: ["3", "2"] },
+  ])("$name", async ({ noteBytes, want }) => {
+    const { clock, deps } = setUp();
+    const acceptances = new TenantAcceptances(deps);
+    const release = { serviceName: "shop", note: "x".repeat(noteBytes), acceptedBy: "" };
+    await acceptances.accept("a", { ...release, version: "1" }, signal);
+    clock.shiftWallClock(YEAR_MS);
+    for (const version of ["2", "3"]) await acceptances.accept("a", { ...release, version }, signal);
+    clock.shiftWallClock(-YEAR_MS);
+    expect((await acceptances.list("a", signal)).map(({ version }) => version)).toEqual(want);
+  });
+});
+
 describe("AdHocFiles", () => {
+  it("keeps a new file although all others are from the future", async () => {
+    const { clock, deps } = setUp();
+    const files = new AdHocFiles(deps);
+    for (let i = 0; i < MAX_AD_HOC_FILES; i++)
+      await files.put("a", files.plan("old"), Uint8Array.of(7), signal);
+    clock.shiftWallClock(-YEAR_MS);
+    const file = new AdHocFiles(deps).plan("new");
+    await files.put("a", file, Uint8Array.of(7), signal);
+    expect(await files.list("a", signal)).toContainEqual(file);
+  });
+
   it("keeps each tenant's newest files under safe names", async () => {
     const files = new AdHocFiles(setUp().deps);
     const planned = Array.from({ length: MAX_AD_HOC_FILES + 1 }, () => files.plan("../ä.pprof"));
@@ -257,6 +300,15 @@ describe("StoredFindings", () => {
     await clock.advance(23 * DAY_MS);
     await sweep();
     expect(await stored()).toBe("");
+  });
+
+  it("is as before once a clock that was ahead is corrected", async () => {
+    const { entry, put, names, clock } = setUpFindings();
+    await put(entry("regression", { isRegression: true }));
+    clock.shiftWallClock(YEAR_MS);
+    await put(entry("future"));
+    clock.shiftWallClock(-YEAR_MS);
+    expect(await names()).toEqual(["regression"]);
   });
 
   it("keeps regressions and the newest checks within its limit", async () => {

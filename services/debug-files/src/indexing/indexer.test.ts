@@ -16,6 +16,7 @@ import type { IndexTask } from "./index-worker.ts";
 import { DebugInfoIndexer, type IndexerDeps } from "./indexer.ts";
 
 const { signal } = new AbortController();
+const DAY_MS = 86_400_000;
 const SETTINGS = { memoryBytes: 1000, timeoutMs: 60_000, pollIntervalMs: 5_000 };
 const FULL: IndexOutcome = { state: "full", bytes: Uint8Array.of(1) };
 const NAMES: IndexOutcome = { ...FULL, state: "names" };
@@ -261,6 +262,24 @@ describe("DebugInfoIndexer", () => {
     await wait(150);
     expect(tasks.map(({ namesOnly }) => namesOnly)).toEqual(want);
     expect((await state()).state).not.toBe("indexing");
+  });
+
+  it("takes over from a worker that crashed while the clock was ahead", async () => {
+    const { bucket, clock, upload, start, wait, state } = setUp();
+    await upload();
+    await IndexClaim.take(bucket, shop, { nowMs: clock.nowMs(), staleMs: 0, memoryBytes: 0 }, signal);
+    clock.shiftWallClock(-DAY_MS);
+    await using _ = start();
+    await wait(10);
+    expect(await state()).toMatchObject({ state: "full" });
+  });
+
+  it("wants a file again whose upload was abandoned while the clock was ahead", async () => {
+    const { clock, store } = setUp();
+    const offer = { file: { name: "", goBuildId: "", otelFileId: "", type: 1 }, staleMs: 60_000 } as const;
+    await store.claim(shop, offer, signal);
+    clock.shiftWallClock(-DAY_MS);
+    expect(await store.claim(shop, offer, signal)).toBe("granted");
   });
 
   it("gives a file back when it stops", async () => {

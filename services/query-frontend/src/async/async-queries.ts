@@ -151,7 +151,7 @@ export class AsyncQueries implements AsyncDisposable {
   }
 
   #isRunning({ isFinished, lease }: StoredQuery): boolean {
-    return !isFinished && lease.isRenewedAfter(this.#deps.clock.nowMs() - LEASE_MS);
+    return !isFinished && lease.isHeld(this.#deps.clock.nowMs(), LEASE_MS);
   }
 
   /**

@@ -18,9 +18,14 @@ export function copiesToRemove(
   copies: readonly StoredCopy[],
   { retain, justStored }: { readonly retain: number; readonly justStored: string },
 ): string[] {
+  const storedMs = copies.find(({ key }) => key === justStored)?.modifiedUnixMs ?? Infinity;
+  const storedIndex = parseMetastoreSnapshotKey(justStored)?.index ?? 0;
   const others = copies.flatMap(({ key, modifiedUnixMs }) => {
     const place = parseMetastoreSnapshotKey(key);
-    return place && key !== justStored ? [{ key, modifiedUnixMs, ...place }] : [];
+    if (!place || key === justStored) return [];
+    // An earlier state with a later time had a wrong clock, and must not displace newer backups.
+    const isMisdated = modifiedUnixMs > storedMs && place.index < storedIndex;
+    return [{ key, modifiedUnixMs: isMisdated ? 0 : modifiedUnixMs, ...place }];
   });
   const newestFirst = others.toSorted(
     (a, b) => b.modifiedUnixMs - a.modifiedUnixMs || b.index - a.index || b.term - a.term,

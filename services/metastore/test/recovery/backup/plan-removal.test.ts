@@ -34,6 +34,12 @@ describe("copiesToRemove", () => {
       want: [key(5)],
     },
     {
+      name: "a copy from a clock that was ahead before any newer one",
+      copies: [copy(5, 1000), copy(7, 1), copy(9, 2)],
+      retain: 2,
+      want: [key(5)],
+    },
+    {
       name: "no other objects",
       copies: [{ key: `metastore/snapshots/${clusterId}/notes.txt`, modifiedUnixMs: 0 }, copy(9, 1)],
       retain: 1,

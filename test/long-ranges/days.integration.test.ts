@@ -160,7 +160,7 @@ describe("with summaries of days", () => {
   );
 
   it.each(["missing", "series", "summary", "names", "sums"])(
-    "a day with a fault is replaced by its blocks: %s",
+    "a day with a fault is reported, and replaced by its blocks: %s",
     async (fault) => {
       const layout = layoutWith();
       const world = openWorld(layout, () => CALM);
@@ -169,6 +169,7 @@ describe("with summaries of days", () => {
       if (section) bytes[section.offset]! ^= 1;
       else world.bucket.stored.delete(meta.id);
       await expectExactGraph(world, layout, CALM, ALL);
+      expect(world.unreadableSummaries).toEqual([meta.id]);
       expect({ opened: openedBlocks(world), requests: world.requests.length }).toEqual({
         opened: [0, 1, 2],
         requests: 1,

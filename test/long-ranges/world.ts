@@ -86,9 +86,11 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
       blockDeletions: blocks.map((_, block) => ({ block, deletions: [...now().deletions.keys()] })),
     });
   let isLarge = false;
+  const unreadableSummaries: string[] = [];
   test.backend.invoke = async (request, signal) => {
     const deps = backends[test.backend.requests.push(request) % backends.length]!;
     const answer = await executeLeaf(leafRequestFromWire(create(InvokeRequestSchema, request)), deps, signal);
+    unreadableSummaries.push(...(answer.unreadableSummaries ?? []));
     const reports = answer.reports.map((report) =>
       isLarge && report.type === "usage" ? enlarged(report) : report,
     );
@@ -111,6 +113,7 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
   return {
     querier: querierClient({ ...test, frontend }),
     analysis: clientOf(AnalysisService, { ...test, frontend }),
+    unreadableSummaries,
     requests: test.backend.requests,
     bucket: { stored, reads, days, blockIds: blocks.map(({ meta }) => meta.id) },
     /** Makes selections seem so large that only a sample of them is read for statistics. */

@@ -2,7 +2,7 @@ import { isDaySummary, isLog, type RangeReader } from "@hearth/block";
 import { DataLossError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
 import { accumulatorOf } from "./queries/accumulators.ts";
-import { chooseSummaries, type LeafDatasets } from "./leaf/choose-summaries.ts";
+import { chooseSummaries, type LeafDatasets, type SummaryOptions } from "./leaf/choose-summaries.ts";
 import { type ReadPlan, readRows } from "./leaf/dataset-reads.ts";
 import { DatasetResults } from "./leaf/dataset-results.ts";
 import { DatasetSource, partKey } from "./leaf/dataset-source.ts";
@@ -53,6 +53,8 @@ export interface LeafAnswer {
    * skipping them, the leaf fails instead.
    */
   readonly omissions: readonly Omission[];
+  /** The IDs of the blocks with a missing or damaged summary. */
+  readonly unreadableSummaries?: readonly string[];
 }
 
 /**
@@ -77,7 +79,7 @@ export async function executeLeaf(
   }
 }
 
-/** The message is the summary's key. */
+/** The message is the summary's key, which starts with the ID of its block. */
 class UnreadableSummary extends Error {}
 
 async function attempt(
@@ -96,7 +98,9 @@ async function attempt(
     unreadable.size < MAX_UNREADABLE_SUMMARIES,
   );
   const { sources, days, readers } = openBlocks(request, needs, deps);
-  const summaries = await findSummaries({ sources, days }, { request, needs, unreadable }, deps, signal);
+  const faultyBlocks = new Set(Array.from(unreadable, (key) => key.split("/")[0]!));
+  const search = { request, needs, unreadable, faultyBlocks };
+  const summaries = await findSummaries({ sources, days }, search, deps, signal);
   // Several queries would all need a result before we could skip the samples. Frontends send one.
   const reducer = accumulators.length === 1 ? accumulators[0]!.reducer : undefined;
   const results = reducer && new DatasetResults(reducer, request, deps.cache);
@@ -126,18 +130,19 @@ async function attempt(
     reports: accumulators.map((accumulator) => accumulator.report()),
     usage: { fetchedBytes, profileCount: sums.profileCount, sampleCount: sums.sampleCount },
     omissions: omissions.all,
+    unreadableSummaries: [...faultyBlocks],
   };
 }
 
 async function findSummaries(
   datasets: LeafDatasets,
-  { request, needs, unreadable }: Pick<ReadPlan, "request" | "needs"> & { unreadable: ReadonlySet<string> },
+  { request, needs, ...faults }: Pick<ReadPlan, "request" | "needs"> & Partial<SummaryOptions>,
   { readAhead: reads, turns, tables }: LeafDeps,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<DatasetSource, readonly SummarySource[]>> {
   if (!needs.summaryNodes) return new Map();
   const maxSummaryNodes = needs.summaryNodes === Infinity ? tables.limits.maxNodes : Infinity;
-  return chooseSummaries(datasets, request, { reads, turns, maxSummaryNodes, unreadable }, signal);
+  return chooseSummaries(datasets, request, { reads, turns, maxSummaryNodes, ...faults }, signal);
 }
 
 /** Reads the small summaries of a dataset, and returns a function that adds all of them. */

@@ -1,6 +1,6 @@
 import type { QueryLimits } from "@hearth/limits";
 import type { ServiceRegistration } from "@hearth/rpc";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { StoredFindings, TenantAcceptances, type TenantDeletions } from "@hearth/tenant-store";
 import type { TaskThreads, Threads } from "@hearth/worker-pool";
@@ -9,7 +9,8 @@ import type { FastifyInstance } from "fastify";
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
-import type { BackendClient, MetadataClient } from "./clients.ts";
+import { type RepairDeps, withRepairs } from "./damage/repairs.ts";
+import type { MetadataClient } from "./clients.ts";
 import { PartialResults } from "./execute/partial-results.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { type CheckingFrontend, CheckRunner } from "./findings/check-runner.ts";
@@ -19,10 +20,9 @@ import { QueryCounter } from "./query-counter.ts";
 import { queryServices } from "./query-services.ts";
 import { registerRenderRoutes } from "./http/routes.ts";
 
-export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
+export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
   readonly metadata: MetadataClient;
   readonly tenantDeletions: TenantDeletions;
-  readonly backend: BackendClient;
   /** The threads of a query backend in the same process, which then run the short merges. */
   readonly queryThreads?: TaskThreads | undefined;
   /** Whether the bucket is a folder. */
@@ -54,6 +54,7 @@ export class QueryFrontendService implements AsyncDisposable {
   readonly #asyncQueries: AsyncQueries | undefined;
   readonly #tenantDeletions: TenantDeletions;
   readonly #damagedBlocks: DamagedBlocks;
+  readonly #repairs: TaskGroup;
 
   constructor(settings: QueryFrontendSettings, deps: QueryFrontendServiceDeps) {
     this.#tenantDeletions = deps.tenantDeletions;
@@ -61,7 +62,9 @@ export class QueryFrontendService implements AsyncDisposable {
     const metrics = queryFrontendMetrics(deps.registry);
     deps.registry.onScrape(() => metrics.damagedBlocks.set(this.#damagedBlocks.list().length));
     const partialResults = new PartialResults(settings.maxPartialResultsBytes);
-    const measured = { ...deps, metrics, partialResults, damagedBlocks: this.#damagedBlocks };
+    this.#repairs = new TaskGroup((name, error) => deps.logger.warn("a repair failed", { name, error }));
+    const backend = withRepairs(deps, this.#repairs);
+    const measured = { ...deps, backend, metrics, partialResults, damagedBlocks: this.#damagedBlocks };
     this.#merger = new Merger(settings, measured);
     const blockCostBytes = deps.isBucketLocal ? LOCAL_BLOCK_COST_BYTES : BLOCK_COST_BYTES;
     const plan = { ...settings, blockCostBytes, timeoutMs: settings.queryTimeoutMs };
@@ -115,6 +118,7 @@ export class QueryFrontendService implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#asyncQueries?.[Symbol.asyncDispose]();
     await this.#frontend.checks[Symbol.asyncDispose]();
+    await this.#repairs.stop();
     await this.#merger[Symbol.asyncDispose]();
   }
 }

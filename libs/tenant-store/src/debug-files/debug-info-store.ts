@@ -9,7 +9,15 @@ import {
 } from "@hearth/object-store";
 import { deadline, mapAhead, UlidFactory, type Clock, type Random } from "@hearth/runtime";
 
-import { BuildFolder, candidateName, FINISHED, PENDING, USED, type UploadRecord } from "./build-folder.ts";
+import {
+  BuildFolder,
+  candidateName,
+  FINISHED,
+  INDEXED,
+  PENDING,
+  USED,
+  type UploadRecord,
+} from "./build-folder.ts";
 import { readIndexState, type IndexState } from "./index-state.ts";
 import { QuotaShare, type QuotaScope } from "./quota.ts";
 import { decline, mayReplace, refusalOf } from "./replacement.ts";
@@ -49,7 +57,7 @@ export class DebugInfoStore {
   readonly #deps: DebugInfoStoreDeps;
   readonly #ulids: UlidFactory;
   readonly #receiving = new Set<QuotaShare>();
-  /** Called when this process has finished an upload, so that a local indexer need not poll. */
+  /** Called when this process has asked for an index, so that a local indexer need not poll. */
   onUploaded: () => void = () => {};
 
   constructor(deps: DebugInfoStoreDeps) {
@@ -169,9 +177,7 @@ export class DebugInfoStore {
     await folder.write(stored ? candidateName(pending.content.uploadId) : FINISHED, finished, {
       replaces: false,
     });
-    const bucket = await this.#deps.openObjectStore();
-    await bucket.put(indexRequestKey(build, this.#ulids.next()), new Uint8Array(0), {}, signal);
-    this.onUploaded();
+    await this.#requestIndex(build, signal);
     await folder.remove([{ name: PENDING }]);
   }
 
@@ -183,6 +189,15 @@ export class DebugInfoStore {
     return (await this.#isDeleted(new BuildFolder(bucket, build, signal), build, signal))
       ? { state: "missing" }
       : found;
+  }
+
+  /** Has a file indexed again, unless the unreadable index has been replaced or deleted since. */
+  async giveUpIndex(build: BuildLocation, indexId: string, signal: AbortSignal): Promise<void> {
+    const folder = await this.#folder(build, signal);
+    const upload = await folder.read(FINISHED);
+    if (!upload || (await folder.indexed(upload))?.index?.id !== indexId) return;
+    await folder.remove([{ name: INDEXED }]);
+    await this.#requestIndex(build, signal);
   }
 
   /** Restarts the retention period of a file. Does nothing if the file does not exist. */
@@ -211,6 +226,12 @@ export class DebugInfoStore {
   async delete(build: BuildLocation, signal: AbortSignal): Promise<void> {
     const folder = await this.#folder(build, signal);
     await folder.remove(await folder.entries());
+  }
+
+  async #requestIndex(build: BuildLocation, signal: AbortSignal): Promise<void> {
+    const bucket = await this.#deps.openObjectStore();
+    await bucket.put(indexRequestKey(build, this.#ulids.next()), new Uint8Array(0), {}, signal);
+    this.onUploaded();
   }
 
   async #isDeleted(folder: BuildFolder, { tenant }: BuildLocation, signal: AbortSignal): Promise<boolean> {

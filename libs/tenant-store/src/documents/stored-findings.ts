@@ -91,8 +91,8 @@ export class StoredFindings {
 
   /**
    * Adds or replaces some entries, and removes others. If the entries exceed their limit in bytes,
-   * the checks of the oldest profiles go first. Old entries are left to {@link sweepFindings}, whose
-   * caller guards against a wrong clock.
+   * the checks of the oldest profiles go first. Old entries are left to {@link sweepFindings},
+   * whose caller guards against a wrong clock.
    */
   async update(
     tenant: string,

@@ -80,6 +80,20 @@ describe("DebugInfoIndexer", () => {
     expect(await listIndexRequests(bucket, signal)).toEqual([]);
   });
 
+  it("replaces an index that was given up, and ignores a late report about it", async () => {
+    const { store, tasks, upload, start, wait, names, state } = setUp();
+    await using _ = start();
+    await upload();
+    await wait(10);
+    const { index } = (await state()) as { index: { id: string } };
+    for (let report = 0; report < 2; report++) {
+      await store.giveUpIndex(shop, index.id, signal);
+      await wait(10);
+    }
+    expect([tasks.length, (await state()).state]).toEqual([2, "full"]);
+    expect((await names()).filter((name) => name === "ID.index")).toHaveLength(1);
+  });
+
   it("finds a file whose request was lost", async () => {
     const { bucket, upload, start, wait, state } = setUp();
     await upload();

@@ -35,6 +35,8 @@ export interface SummaryOptions {
   readonly maxSummaryNodes?: number | undefined;
   /** The keys of the summaries that have turned out to be damaged or missing. */
   readonly unreadable?: ReadonlySet<string>;
+  /** Receives the block IDs of the summaries of days that cannot be opened. */
+  readonly faultyBlocks?: Set<string>;
 }
 
 export interface LeafDatasets {
@@ -58,7 +60,8 @@ export async function chooseSummaries(
   const choice = new SummaryChoice(sources, request, options, signal);
   const isCandidate = (source: DatasetSource): boolean =>
     maySumUp(source.meta, request) && !choice.chosen.has(source);
-  await forEach(days.filter(isCandidate), options, signal, (day) => choice.findCovered(day));
+  const faulty = await forEach(days.filter(isCandidate), options, signal, (day) => choice.findCovered(day));
+  for (const day of faulty) options.faultyBlocks?.add(day.blockId);
   await forEach([...choice.covered.keys()], options, signal, (day) => choice.consider(day));
   await forEach(sources.filter(isCandidate), options, signal, (source) => choice.consider(source));
   return choice.chosen;
@@ -206,24 +209,27 @@ export function wholeTypes(index: SeriesIndex, series: Uint32Array): string[] | 
 /**
  * Runs `action` on a few sources at a time. If data is damaged or missing, the query falls back to
  * the rows, and reports the fault if it meets it there too. Any other failure ends the work.
+ * Returns the sources for which `action` met such a fault.
  */
 async function forEach(
   sources: readonly DatasetSource[],
   { reads, turns }: SummaryOptions,
   signal: AbortSignal,
   action: (source: DatasetSource) => Promise<void>,
-): Promise<void> {
+): Promise<DatasetSource[]> {
+  const faulty: DatasetSource[] = [];
   const rest = sources.toReversed();
   const takeTurns = async (): Promise<void> => {
     for (let source = rest.pop(); source; source = rest.pop()) {
       await turns.pass();
       throwIfAborted(signal);
       await action(source).catch((error: unknown) => {
-        if (error instanceof DataLossError || error instanceof NotFoundError) return;
+        if (error instanceof DataLossError || error instanceof NotFoundError) return faulty.push(source);
         rest.length = 0;
         throw error;
       });
     }
   };
   await Promise.all(Array.from({ length: Math.max(1, reads) }, takeTurns));
+  return faulty;
 }

@@ -78,7 +78,7 @@ const ALLOWED_OMISSIONS: Readonly<Record<AllowedOmissions, LeafRequest["omit"]>>
  * @throws {InvalidArgumentError} if a report exceeds `limit`.
  */
 export function leafResponseToWire(
-  { reports, usage, omissions }: LeafAnswer,
+  { reports, usage, omissions, unreadableSummaries = [] }: LeafAnswer,
   limit: ResponseLimit,
 ): InvokeResponse {
   // Reports with stacks are exempt, because they hold each name once and are truncated later.
@@ -96,6 +96,7 @@ export function leafResponseToWire(
       sampleCount: BigInt(usage.sampleCount),
     },
     omissions: [...omissions],
+    unreadableSummaries: [...unreadableSummaries],
   });
 }
 

@@ -1,4 +1,5 @@
 import { readIndexHeader, readIndexPage, type RangeSource, type SymbolIndex } from "@hearth/elf";
+import { Code, DomainError } from "@hearth/errors";
 import type { BucketReader, BuildLocation } from "@hearth/object-store";
 import type { Clock } from "@hearth/runtime";
 import {
@@ -53,17 +54,22 @@ export class IndexCatalog {
     return this.#recent(`${build.tenant}/${build.buildId}/${build.tenantDeletedMs}`, freshMs, load, signal);
   }
 
-  /** @param counts - is updated whenever a page is read. */
+  /** @param counts - is updated whenever a page is read, or turns out to be missing or damaged. */
   async open(
     location: BuildLocation & IndexLocation,
-    counts: { pages: number; loadedPages: number },
+    counts: { pages: number; loadedPages: number; unreadableIndexes: Record<string, string> },
     signal: AbortSignal,
   ): Promise<SymbolIndex> {
+    const noteFault = (error: unknown): never => {
+      if (error instanceof DomainError && (error.code === Code.NotFound || error.code === Code.DataLoss))
+        counts.unreadableIndexes[`${location.tenant}/${location.buildId}`] = location.id;
+      throw error;
+    };
     const cached = <T>(part: string, load: (stop: AbortSignal) => Promise<[T, number]>, stop: AbortSignal) =>
       this.#cache.get(
         `index/${location.tenant}/${location.id}/${part}`,
         async (own) => {
-          const [value, sizeBytes] = await load(own);
+          const [value, sizeBytes] = await load(own).catch(noteFault);
           return { value, sizeBytes, isBulk: true, level: LEVEL };
         },
         stop,

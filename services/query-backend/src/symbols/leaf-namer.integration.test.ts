@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { fixtureFile, indexOf } from "@hearth/elf/testing";
 import { UnavailableError } from "@hearth/errors";
+import { listObjects } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, UlidFactory } from "@hearth/runtime";
 import { DebugInfoStore, IndexClaim } from "@hearth/tenant-store/debug-files";
@@ -95,7 +96,7 @@ function setUp(blocks: readonly StoredBlock[]) {
       clock,
     );
     const { reports, requestCount } = await runQueries(blocks, { queries: [query] }, { ...caches, namer });
-    return { report: reports[0]!, requestCount, warnings: [...namer.warnings].join() };
+    return { report: reports[0]!, requestCount, usage: namer.usage, warnings: [...namer.warnings].join() };
   };
   const tree = async (query = TREE, maxLocations?: Readonly<Record<string, number>>) => {
     const { report, warnings } = await run(query, maxLocations);
@@ -165,6 +166,16 @@ it.each([
     stacks: ADDRESSES,
     warnings: expect.stringMatching(warning),
   });
+});
+
+it.each(["missing", "truncated", "damaged"])("reports an index that is %s", async (fault) => {
+  const { bucket, upload, run } = setUp([logSegment(ROWS, 1)]);
+  await upload("c-gcc-fixed");
+  const { key } = (await listObjects(bucket, "", signal)).find((each) => each.key.endsWith(".index"))!;
+  const bytes = Uint8Array.from(await bucket.get(key, signal));
+  if (fault === "missing") await bucket.delete(key, signal);
+  else await bucket.put(key, fault === "truncated" ? bytes.subarray(0, 20) : bytes.fill(0, -8), {}, signal);
+  expect((await run(TREE)).usage?.unreadableIndexes).toEqual({ "acme/ab12": key.slice(-32, -6) });
 });
 
 it("names nothing with the files of a deleted tenant, even if they are cached", async () => {

@@ -17,6 +17,7 @@ export function joinNamingUsage(parts: readonly (NamingUsage | undefined)[]): Na
   for (const part of parts.filter((each) => each !== undefined)) {
     sum ??= create(NamingUsageSchema);
     for (const field of COUNTS) sum[field] += part[field];
+    Object.assign(sum.unreadableIndexes, part.unreadableIndexes);
     for (const [build, indexId] of Object.entries(part.indexes)) noteIndex(sum, build, indexId);
   }
   return sum;

@@ -93,6 +93,7 @@ export function joinResponses(
       sampleCount: sumOf("sampleCount"),
     },
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
+    unreadableSummaries: parts.flatMap(({ response }) => response.unreadableSummaries),
     warnings: parts.flatMap(({ response }) => response.warnings),
     naming: joinNamingUsage(parts.map(({ response }) => response.naming)),
     runMs: Math.max(...parts.map(({ response }) => response.runMs)),

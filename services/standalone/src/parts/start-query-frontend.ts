@@ -1,4 +1,6 @@
+import { createClient } from "@connectrpc/connect";
 import { combineQueryLimits, type LimitsSource } from "@hearth/limits";
+import { CompactionAdminService } from "@hearth/proto/hearth/metastore/v1";
 import { QueryBackendService as QueryBackendRpc } from "@hearth/proto/hearth/query/v1";
 import type { QueryBackendService } from "@hearth/query-backend";
 import { QueryFrontendService } from "@hearth/query-frontend";
@@ -22,7 +24,9 @@ export async function startQueryFrontend(
   ownBackend: QueryBackendService | undefined,
 ): Promise<Part[]> {
   const { addresses, queryFrontend } = context.settings;
-  const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
+  const transport = await context.transportTo("metastore", addresses.metastore);
+  const metastore = metastoreClients(transport);
+  const admin = createClient(CompactionAdminService, transport);
   const pool = context.runs("query-backend") ? undefined : await context.openPool(addresses.queryBackend);
   const backend = queryBackendClient(pool ?? context.inProcess());
   const frontend = new QueryFrontendService(queryFrontend, {
@@ -39,6 +43,8 @@ export async function startQueryFrontend(
     queryThreads: ownBackend?.threads,
     isBucketLocal: context.settings.storage.backend === "filesystem",
     openBucket: () => context.openObjectStore(),
+    giveUpBlock: (id, signal) => admin.releaseBlocks({ blocks: [id], giveUp: true }, { signal }),
+    giveUpIndex: (build, id, signal) => context.debugInfo.giveUpIndex(build, id, signal),
     debugInfoState: (build, signal) => context.debugInfo.state(build, signal),
     tenantSetting: (tenant, name, signal) => context.tenantSettings.cachedValue(tenant, name, signal),
     limitsFor: (tenants) => combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))),

@@ -1,0 +1,44 @@
+import { create } from "@bufbuild/protobuf";
+import { isDaySummary } from "@hearth/block";
+import { InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
+import { TaskGroup } from "@hearth/runtime";
+import { noopLogger } from "@hearth/telemetry";
+import { ManualClock, settled } from "@hearth/testing";
+import { expect, it } from "@jest/globals";
+
+import { type RepairDeps, withRepairs } from "./repairs.ts";
+
+const BLOCKS = Array.from({ length: 16 }, (_, level) => ({ id: `level-${level}`, level }));
+const DAY = BLOCKS.find(isDaySummary)!;
+
+function setUp(unreadable: typeof BLOCKS, unreadableIndexes = {}) {
+  const clock = new ManualClock();
+  const givenUp: unknown[] = [];
+  const response = { unreadableSummaries: unreadable.map(({ id }) => id), naming: { unreadableIndexes } };
+  const deps: RepairDeps = {
+    backend: { invoke: async () => create(InvokeResponseSchema, response) },
+    giveUpBlock: async (id) => givenUp.push(id),
+    giveUpIndex: async (build, id) => void givenUp.push({ ...build, id }),
+    clock,
+    logger: noopLogger,
+  };
+  const tasks = new TaskGroup(() => {});
+  const backend = withRepairs(deps, tasks);
+  const blocks = [...unreadable, { ...DAY, id: "healthy" }];
+  return { clock, givenUp, query: () => backend.invoke({ blocks }, tasks.signal).then(settled) };
+}
+
+it("gives up unreadable derived data once, and never a block with profiles", async () => {
+  const { givenUp, query } = setUp(BLOCKS, { "acme/ab12": "index" });
+  await Promise.all([query(), query()]);
+  expect(givenUp).toEqual([DAY.id, { tenant: "acme", buildId: "ab12", id: "index" }]);
+});
+
+it("starts at most 16 repairs in ten minutes", async () => {
+  const { clock, givenUp, query } = setUp(Array.from({ length: 99 }, (_, i) => ({ ...DAY, id: `${i}` })));
+  await Promise.all([query(), query()]);
+  expect(givenUp).toHaveLength(16);
+  await clock.advance(600_000);
+  await query();
+  expect(givenUp).toHaveLength(32);
+});

@@ -6238,6 +6238,13 @@ components:
           type: integer
           minimum: 0
           description: The number of blocks that queries through this process could not read in the past hour.
+        timeMs:
+          type:
+            - string
+            - integer
+          format: int64
+          description: What the process's clock showed when it described itself, in Unix milliseconds. That
+            may have been half a minute ago.
     hearth.v1.ProcessState:
       type: string
       description: "- `PROCESS_STATE_UNREACHABLE`: The process does not respond. Only its name, parts and

@@ -14,6 +14,7 @@ import { oldestWaitingBlock } from "./metastore.ts";
 import { queryLatency } from "./read-path.ts";
 import { profilesByOutcome } from "./write-path.ts";
 
+const clockTime = series("pyroscope_clock_timestamp_seconds");
 const ARRIVALS = "pyroscope_distributor_arrivals_total";
 const QUERIES = "pyroscope_query_frontend_queries_total";
 const SERVER_ERRORS = 'status=~"Internal|Unknown|Unavailable|DeadlineExceeded|DataLoss|ResourceExhausted"';
@@ -147,6 +148,14 @@ export const overview: Dashboard = {
         action: "Find out why the process ended. If it ran out of memory, raise its limit.",
         unit: "seconds",
         queries: { "{{process}}": `time() - ${perProcess(series("process_start_time_seconds"))}` },
+      },
+      {
+        title: "Clock difference",
+        shows: "How far the clock of each process is ahead of that of Prometheus.",
+        normal: "It is within a few seconds of 0.",
+        action: "Follow the runbook of HearthClockWrong.",
+        unit: "seconds",
+        queries: { "{{process}}": perProcess(`${clockTime} - timestamp(${clockTime})`) },
       },
       {
         title: "Unreachable processes",

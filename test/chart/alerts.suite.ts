@@ -24,24 +24,35 @@ describe("promtool", () => {
     const tests = Object.entries(symptoms).map(([name, changes]) => ({
       name,
       interval: "1m",
-      input_series: Object.entries({ ...symptoms["healthy"], ...changes }).map(([series, values]) => ({
-        series: series.replace("{", '{job="hearth",'),
-        values,
-      })),
+      input_series: Object.entries({ ...(isLong(name) ? {} : symptoms["healthy"]), ...changes }).map(
+        ([series, values]) => ({
+          series: series.replace("{", '{job="hearth",'),
+          values,
+        }),
+      ),
       promql_expr_test: [
         {
           expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
-          eval_time: "30m",
+          eval_time: isLong(name) ? "1d" : "30m",
           exp_samples:
             outcomeOf(name) === "healthy" ? [] : [{ labels: `{alertname="${outcomeOf(name)}"}`, value: 1 }],
         },
       ],
     }));
     const path = join(folder.path, "tests.json");
-    writeFileSync(path, JSON.stringify({ rule_files: [RULES_PATH], tests }));
-    await runProgram("promtool", ["test", "rules", path]);
+    for (const [interval, some] of Map.groupBy(tests, ({ name }) => (isLong(name) ? "15m" : "1m"))) {
+      writeFileSync(
+        path,
+        JSON.stringify({ rule_files: [RULES_PATH], evaluation_interval: interval, tests: some }),
+      );
+      await runProgram("promtool", ["test", "rules", path]);
+    }
   }, 180_000);
 });
+
+function isLong(symptom: string): boolean {
+  return symptom.endsWith("after a day");
+}
 
 function outcomeOf(symptom: string): string {
   return symptom.split(",")[0]!;

@@ -1,5 +1,6 @@
 # Thirty minutes of a healthy cluster in promtool's notation, and the change that fires each alert.
 # A name may be followed by a comma and a description, to tell several cases apart.
+# A case whose name ends in "after a day" lasts that long, and has only its own series.
 healthy:
   objstore_bucket_operation_failures_total{}: "0+1x30"
   objstore_bucket_operations_total{}: "0+60x30"
@@ -8,6 +9,7 @@ healthy:
   pyroscope_auth_refusals_total{role="read"}: "0+60x30"
   pyroscope_auth_refusals_total{role="write"}: "0x24 9x5"
   pyroscope_auth_token_expiry_timestamp_seconds{token="a"}: "1300000x30"
+  pyroscope_clock_timestamp_seconds{}: "9+60x30"
   pyroscope_discarded_bytes_total{reason="rate_limited"}: "1x30"
   pyroscope_metastore_backup_enabled{}: "1x30"
   pyroscope_metastore_backup_last_success_timestamp_seconds{}: "0+60x30"
@@ -16,6 +18,7 @@ healthy:
   pyroscope_metastore_bucket_owned{}: "1x30"
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "30x30"
   pyroscope_metastore_compaction_quarantined_blocks{}: "0x30"
+  pyroscope_metastore_dlq_recovery_attempts_total{status="gone"}: "0+1x30"
   pyroscope_metastore_raft_commit_index{}: "0+60x30"
   pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x30"
   pyroscope_metastore_raft_peer_match_index{peer="b"}: "0 50+60x29"
@@ -48,10 +51,22 @@ healthy, while a node is replaced:
   pyroscope_metastore_raft_voters{}: "3x24 2x5"
 healthy, while another ruler does the work:
   pyroscope_ruler_lag_seconds{instance="b"}: "0+60x30"
+healthy, with slow cleanups and a former leader, after a day:
+  pyroscope_metastore_raft_state{state="Leader"}: "1x1440"
+  pyroscope_metastore_cleanup_held{instance="b",setting="clock"}: "1x1440"
+  pyroscope_metastore_deletion_blocks_current{}: "2000-1x1440"
+  pyroscope_metastore_index_orphan_sweeps_total{outcome="error"}: "1x300 2x359 3x780"
+  pyroscope_metastore_index_orphan_sweep_last_success_timestamp_seconds{}: "-3600+0x1020 61200x420"
+  pyroscope_metastore_index_orphans_left{instance="b",reason="old"}: "1x1440"
+  pyroscope_metastore_index_orphans_left{reason="unreadable"}: "0x1080 1x360"
 HearthPodDown:
   up{}: "0x30"
 HearthPodRestarting:
   process_start_time_seconds{}: "1x9 2x9 3x4 4x5"
+HearthClockWrong:
+  pyroscope_clock_timestamp_seconds{}: "300+60x30"
+HearthClockWrong, behind:
+  pyroscope_clock_timestamp_seconds{}: "-300+60x30"
 HearthPushesFailing:
   pyroscope_request_duration_seconds_count{route="push_v1_pusherservice_push",status_code="503"}: "0+2x30"
 HearthPushesSlow:
@@ -92,6 +107,8 @@ HearthBucketNotOwned:
   pyroscope_metastore_bucket_owned{}: "0x30"
 HearthDeadLetters:
   pyroscope_segment_writer_store_metadata_dlq{}: "0+60x30"
+HearthDeadLettersRefused:
+  pyroscope_metastore_dlq_recovery_attempts_total{status="refused"}: "_x20 1x10"
 HearthMetastoreNoLeader:
   pyroscope_metastore_raft_state{state="Leader"}: "1x25 stale"
 HearthMetastoreGroupShrunk, by nodes that were removed and stopped:
@@ -115,6 +132,16 @@ HearthCompactionBehind, a job stays set aside:
   pyroscope_metastore_compaction_scheduler_queue_jobs{status="set_aside"}: "1x30"
 HearthBlocksQuarantined:
   pyroscope_metastore_compaction_quarantined_blocks{}: "1x30"
+HearthCleanupHeld:
+  pyroscope_metastore_cleanup_held{setting="clock"}: "0x25 1x4"
+HearthDeletionStuck, after a day:
+  pyroscope_metastore_deletion_blocks_current{}: "0x1000 5x440"
+HearthOrphanSweepsFailing, after a day:
+  pyroscope_metastore_index_orphan_sweeps_total{outcome="refused"}: "_x300 1x359 2x359 3x359 4x60"
+  pyroscope_metastore_index_orphan_sweep_last_success_timestamp_seconds{}: "-3600+0x1440"
+HearthOrphansLeft, after a day:
+  pyroscope_metastore_raft_state{state="Leader"}: "1x1440"
+  pyroscope_metastore_index_orphans_left{reason="needed"}: "0x720 2x720"
 HearthRecordingRulesBehind:
   pyroscope_ruler_lag_seconds{}: "0+60x30"
 HearthRecordedSamplesLost:

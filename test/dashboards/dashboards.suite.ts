@@ -28,7 +28,17 @@ jest.setTimeout(2 * PATIENCE_MS);
 
 const allFailures = [...FAILURES, LOST_MAJORITY];
 const failureQueries = new Set(allFailures.flatMap(({ shownBy }) => shownBy));
-const normalQueries = queries.filter(({ name }) => !failureQueries.has(name));
+/** These show events that the suite does not cause, most of which take hours. */
+const RARE_PANELS = [
+  "Held cleanups",
+  "Blocks with deleted profiles",
+  "Orphan sweeps",
+  "Orphans left",
+  "Refused dead letters",
+];
+const normalQueries = queries.filter(
+  ({ name }) => !failureQueries.has(name) && !RARE_PANELS.includes(name.split(" / ")[1]!),
+);
 
 const INSTALLATIONS = [
   { name: "cluster", choices: { namespace: NAMESPACE }, nodeCount: 3, processCount: 12, lacks: [] },

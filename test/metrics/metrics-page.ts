@@ -10,7 +10,13 @@ const PAGE = "docs/reference/metrics.md";
 
 /** The sections of the page, each with the packages whose metrics it lists. */
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
-  "The process": ["libs/telemetry", "libs/limits", "services/standalone", "services/self-profiler"],
+  "The process": [
+    "libs/telemetry",
+    "services/console",
+    "libs/limits",
+    "services/standalone",
+    "services/self-profiler",
+  ],
   Requests: ["libs/rpc"],
   "Access and TLS": ["libs/auth", "libs/server"],
   "Object storage": ["libs/object-store"],

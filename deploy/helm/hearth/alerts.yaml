@@ -22,6 +22,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has restarted {{ $value }} times within an hour."
           runbook_url: docs/operations/runbooks.md#hearthpodrestarting
+      - alert: HearthClockWrong
+        expr: |
+          abs(pyroscope_clock_timestamp_seconds{job=~".*hearth.*"} - timestamp(pyroscope_clock_timestamp_seconds{job=~".*hearth.*"})) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from that of Prometheus by {{ $value | humanizeDuration }}."
+          runbook_url: docs/operations/runbooks.md#hearthclockwrong
       - alert: HearthPushesFailing
         expr: |
           sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(ingest|pusherservice_push|v1development.*)", status_code=~"5.."}[5m]))
@@ -169,6 +177,14 @@ groups:
         annotations:
           summary: "Segment writers cannot register their segments with the metastore."
           runbook_url: docs/operations/runbooks.md#hearthdeadletters
+      - alert: HearthDeadLettersRefused
+        expr: |
+          pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"refused|given_up"} > 0
+          unless pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"refused|given_up"} == pyroscope_metastore_dlq_recovery_attempts_total{job=~".*hearth.*", status=~"refused|given_up"} offset 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Acknowledged profiles are missing, because dead letters ended as {{ $labels.status }}."
+          runbook_url: docs/operations/runbooks.md#hearthdeadlettersrefused
       - alert: HearthMetastoreNoLeader
         expr: |
           count by (namespace, job) (max_over_time(pyroscope_metastore_raft_state{job=~".*hearth.*"}[1h]))
@@ -249,6 +265,40 @@ groups:
         annotations:
           summary: "{{ $value }} blocks are missing or damaged, and cannot be compacted."
           runbook_url: docs/operations/runbooks.md#hearthblocksquarantined
+      - alert: HearthCleanupHeld
+        expr: |
+          max by (namespace, job, setting) (pyroscope_metastore_cleanup_held{job=~".*hearth.*"} and on (namespace, job, instance) pyroscope_metastore_raft_state{job=~".*hearth.*", state="Leader"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A change of {{ $labels.setting }} will remove or coarsen data within a day, unless it is undone."
+          runbook_url: docs/operations/runbooks.md#hearthcleanupheld
+      - alert: HearthDeletionStuck
+        expr: |
+          max by (namespace, job) (pyroscope_metastore_deletion_blocks_current{job=~".*hearth.*"}) > 0
+          unless max by (namespace, job) (pyroscope_metastore_deletion_blocks_current{job=~".*hearth.*"}) < max by (namespace, job) (pyroscope_metastore_deletion_blocks_current{job=~".*hearth.*"} offset 1h)
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} blocks still contain deleted profiles, and their number has not fallen for six hours."
+          runbook_url: docs/operations/runbooks.md#hearthdeletionstuck
+      - alert: HearthOrphanSweepsFailing
+        expr: |
+          sum by (namespace, job) (increase(pyroscope_metastore_index_orphan_sweeps_total{job=~".*hearth.*", outcome!="complete"}[1d])) >= 2
+          and time() - max by (namespace, job) (max_over_time(pyroscope_metastore_index_orphan_sweep_last_success_timestamp_seconds{job=~".*hearth.*"}[1d])) > 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Every search for orphans has failed or been refused for a day."
+          runbook_url: docs/operations/runbooks.md#hearthorphansweepsfailing
+      - alert: HearthOrphansLeft
+        expr: |
+          max by (namespace, job, reason) (pyroscope_metastore_index_orphans_left{job=~".*hearth.*", reason!="unfinished"} and on (namespace, job, instance) pyroscope_metastore_raft_state{job=~".*hearth.*", state="Leader"}) > 0
+        for: 7h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} objects that the index does not know are left in the bucket as {{ $labels.reason }}."
+          runbook_url: docs/operations/runbooks.md#hearthorphansleft
       - alert: HearthRecordingRulesBehind
         expr: |
           min by (namespace, job) (pyroscope_ruler_lag_seconds{job=~".*hearth.*"}) > 600

@@ -6,6 +6,7 @@ import type {
 } from "@hearth/proto/hearth/v1";
 
 import type { Json } from "./json.ts";
+import { formatDuration } from "./times.ts";
 
 export type Cluster = Json<ListProcessesResponse> &
   Json<GetMetricHistoryResponse> & {
@@ -16,6 +17,8 @@ export type Cluster = Json<ListProcessesResponse> &
 const BACKLOG_SECONDS = 15 * 60;
 /** The slowest agents push once per minute. */
 const RECENT_REFUSAL_MS = 120_000;
+/** The readings of correct clocks differ too, because some come from the last heartbeat. */
+const MAX_CLOCK_GAP_MS = 60_000;
 
 export function isReady({ state }: Json<Process>): boolean {
   return state === "PROCESS_STATE_READY";
@@ -39,6 +42,11 @@ export function clusterProblem({
     processes.find((each) => !isReady(each) && each.parts?.includes("metastore")) ??
     processes.find((each) => !isReady(each));
   if (failing) return `${processes.length === 1 ? "The server" : failing.name} is ${stateOf(failing)}`;
+  const clocks = processes.filter(({ timeMs }) => Number(timeMs) > 0);
+  clocks.sort((a, b) => Number(a.timeMs) - Number(b.timeMs));
+  const gapMs = Number(clocks.at(-1)?.timeMs ?? 0) - Number(clocks[0]?.timeMs ?? 0);
+  if (gapMs > MAX_CLOCK_GAP_MS)
+    return `The clock of ${clocks.at(-1)?.name} is ${formatDuration(gapMs)} ahead of ${clocks[0]?.name}`;
   if (current.quarantinedBlocks || processes.some((each) => each.damagedBlockCount))
     return "Some blocks are damaged";
   if (current.rejectedReadsPerSecond) return "Query backends are overloaded";

@@ -714,6 +714,16 @@ spec:
         changes(process_start_time_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[1h]) >= 3
       labels:
         severity: warning
+    - alert: HearthClockWrong
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthclockwrong
+        summary: The clock of {{ $labels.instance }} differs from that of Prometheus
+          by {{ $value | humanizeDuration }}.
+      expr: |
+        abs(pyroscope_clock_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} - timestamp(pyroscope_clock_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"})) > 60
+      for: 5m
+      labels:
+        severity: warning
     - alert: HearthPushesFailing
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthpushesfailing
@@ -887,6 +897,16 @@ spec:
       for: 10m
       labels:
         severity: warning
+    - alert: HearthDeadLettersRefused
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthdeadlettersrefused
+        summary: Acknowledged profiles are missing, because dead letters ended as {{
+          $labels.status }}.
+      expr: |
+        pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"refused|given_up"} > 0
+        unless pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"refused|given_up"} == pyroscope_metastore_dlq_recovery_attempts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status=~"refused|given_up"} offset 1h
+      labels:
+        severity: warning
     - alert: HearthMetastoreNoLeader
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthmetastorenoleader
@@ -977,6 +997,47 @@ spec:
       expr: |
         max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 0
       for: 5m
+      labels:
+        severity: warning
+    - alert: HearthCleanupHeld
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthcleanupheld
+        summary: A change of {{ $labels.setting }} will remove or coarsen data within
+          a day, unless it is undone.
+      expr: |
+        max by (namespace, job, setting) (pyroscope_metastore_cleanup_held{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} and on (namespace, job, instance) pyroscope_metastore_raft_state{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", state="Leader"}) > 0
+      for: 2m
+      labels:
+        severity: warning
+    - alert: HearthDeletionStuck
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthdeletionstuck
+        summary: '{{ $value }} blocks still contain deleted profiles, and their number
+          has not fallen for six hours.'
+      expr: |
+        max by (namespace, job) (pyroscope_metastore_deletion_blocks_current{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 0
+        unless max by (namespace, job) (pyroscope_metastore_deletion_blocks_current{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) < max by (namespace, job) (pyroscope_metastore_deletion_blocks_current{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} offset 1h)
+      for: 6h
+      labels:
+        severity: warning
+    - alert: HearthOrphanSweepsFailing
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthorphansweepsfailing
+        summary: Every search for orphans has failed or been refused for a day.
+      expr: |
+        sum by (namespace, job) (increase(pyroscope_metastore_index_orphan_sweeps_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", outcome!="complete"}[1d])) >= 2
+        and time() - max by (namespace, job) (max_over_time(pyroscope_metastore_index_orphan_sweep_last_success_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[1d])) > 86400
+      for: 15m
+      labels:
+        severity: warning
+    - alert: HearthOrphansLeft
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthorphansleft
+        summary: '{{ $value }} objects that the index does not know are left in the
+          bucket as {{ $labels.reason }}.'
+      expr: |
+        max by (namespace, job, reason) (pyroscope_metastore_index_orphans_left{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", reason!="unfinished"} and on (namespace, job, instance) pyroscope_metastore_raft_state{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", state="Leader"}) > 0
+      for: 7h
       labels:
         severity: warning
     - alert: HearthRecordingRulesBehind

@@ -8,7 +8,7 @@ import { ProcessSchema, ProcessState, type Process } from "@hearth/proto/hearth/
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { type Clock, type Random, TaskGroup } from "@hearth/runtime";
 import type { Readiness, ReadinessScope } from "@hearth/server";
-import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import { gauge, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import { HeartbeatTable, sendHeartbeatsUntil, type Member, type Senders } from "./heartbeats.ts";
 import { MetricHistory, type Reading } from "./metric-history.ts";
 import { PARTS, type PartName } from "./process-list.ts";
@@ -53,6 +53,10 @@ export class ProcessStatus implements AsyncDisposable {
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
     this.#parts = PARTS.filter((part) => deps.runs(part));
     this.#id = deps.random.next().toString(36).slice(2);
+    const { time } = deps.registry.define({
+      time: gauge("clock_timestamp_seconds", "What the clock of this process showed during the scrape."),
+    });
+    deps.registry.onScrape(() => time.set(deps.clock.nowMs() / 1000));
   }
 
   get service(): ServiceRegistration {
@@ -113,6 +117,7 @@ export class ProcessStatus implements AsyncDisposable {
       memoryBytes: BigInt(process.memoryUsage.rss()),
       isMetastoreLeader: reading.leader > 0,
       damagedBlockCount: reading.damagedBlocks,
+      timeMs: BigInt(Math.floor(this.#deps.clock.nowMs())),
     });
   }
 }

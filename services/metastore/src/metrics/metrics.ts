@@ -200,6 +200,11 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "metastore_compaction_quarantined_blocks",
       "Blocks excluded from compaction because their objects are missing or damaged. Queries still read them.",
     ),
+    heldCleanups: gauge(
+      "metastore_cleanup_held",
+      "On the leader: cleanups that wait a day because their period was shortened or the clock has jumped ahead, by the setting, or clock.",
+      ["setting"],
+    ),
     expiredBlocks: counter(
       "metastore_index_expired_blocks_total",
       "Blocks removed from the index because all their data exceeded the retention period.",

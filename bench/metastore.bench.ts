@@ -146,7 +146,7 @@ async function startMetastore(dir: string): Promise<Running> {
 }
 
 /** Starts a Raft log without the rest of the metastore, using a no-op state machine. */
-async function startLog(dir: string): Promise<RaftReplicatedLog<number>> {
+export async function startLog(dir: string, trailingEntries = 0): Promise<RaftReplicatedLog<number>> {
   const log = new RaftReplicatedLog(
     {
       directory: await openDirectory(dir),
@@ -170,7 +170,7 @@ async function startLog(dir: string): Promise<RaftReplicatedLog<number>> {
       clusterName: "bench",
       nodeName: "node",
       initialPeers: ["node"],
-      trailingEntries: 0,
+      trailingEntries,
       retainedSnapshots: 1,
       snapshotCompression: "none",
       snapshotBytesPerSecond: Infinity,

@@ -18,6 +18,17 @@ export const PROGRAMS = {
     needs: "Linux",
     file: "bench/findings/run.ts",
   },
+  "index-memory": {
+    about: "Measures the metastore's index for months of a fleet.",
+    nodeFlags: ["--expose-gc"],
+    file: "bench/metastore-memory/fleet.ts",
+  },
+  "log-memory": {
+    about: "Shows whether the memory of the metastore's log levels off.",
+    needs: "Linux",
+    nodeFlags: ["--expose-gc", "--max-semi-space-size=8"],
+    file: "bench/metastore-memory/log.ts",
+  },
   otlp: {
     about: "Measures a large OTLP export.",
     needs: "Linux and a running server",

@@ -7,10 +7,13 @@
 import { parseArgs } from "node:util";
 
 import { defaultsOf } from "@hearth/config";
+import { atOnce } from "@hearth/runtime";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 
+import { Partition } from "../../services/metastore/src/block-index/partition.ts";
 import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { encodeState } from "../../services/metastore/src/state/snapshot-codec.ts";
+import { usedBytes } from "../used-bytes.ts";
 import { placeLoad } from "./place-load.ts";
 import { HOUR_MS, POLL, runShard, segmentDurationMs, type ShardHour, type ShardLoad } from "./run-shard.ts";
 import { addMerged, applyOneSecond, planFlameGraph, runPolls, timed } from "./whole-index.ts";
@@ -39,15 +42,6 @@ function show(name: string, ...figures: number[]): void {
 
 function rateOf(streams: readonly Stream[]): number {
   return sum(streams.map(({ profilesPerSecond }) => profilesPerSecond));
-}
-
-function usedBytes(): number {
-  // Run the garbage collector twice. The first run frees buffers in the background, and the second
-  // run waits for that to finish.
-  globalThis.gc!();
-  globalThis.gc!();
-  const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return heapUsed + arrayBuffers;
 }
 
 function showPlacement(): ShardLoad[] {
@@ -166,7 +160,11 @@ function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): vo
   const polls = runPolls(state, POLLS, nowMs + SECONDS * 1000);
   show("ms per finished job of segments: to apply / for the leader", polls.applyMs, polls.leaderMs);
   const [, partition] = state.index.partitions().at(-1)!;
-  show("rebuilding a partition: blocks / ms", partition.blockCount, timed(() => partition.vacuumed()).cpuMs);
+  show(
+    "rebuilding a partition: blocks / ms",
+    partition.blockCount,
+    timed(() => atOnce(partition.copyTo(new Partition(state.index.names)))).cpuMs,
+  );
 }
 
 function showQuery(state: MetastoreState, name: string, query: Parameters<typeof planFlameGraph>[1]): void {

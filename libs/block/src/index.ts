@@ -23,7 +23,7 @@ export {
   decodePayload,
   encodePayload,
 } from "./codec/dataset-payload.ts";
-export { fillTemplate, type LabelTemplate } from "./codec/label-template.ts";
+export { fillTemplate, type LabelTemplate, parseTemplate } from "./codec/label-template.ts";
 export {
   type OpaqueBlock,
   type OpaqueDataset,

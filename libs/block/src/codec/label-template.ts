@@ -48,7 +48,7 @@ export function parseTemplate(text: string): LabelTemplate {
 }
 
 /** Returns the label sets that a template stands for in the given service. */
-export function fillTemplate({ sets }: LabelTemplate, service: string): Labels[] {
+export function fillTemplate({ sets }: Pick<LabelTemplate, "sets">, service: string): Labels[] {
   return sets.map((set) =>
     set.map((label) => (typeof label === "string" ? { name: label, value: service } : label)),
   );

@@ -1,8 +1,9 @@
-import { isUlid, ulidTimeMs } from "@hearth/runtime";
+import { atOnce, isUlid, type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockMeta } from "@hearth/block";
 import type { BlockPlace, BlockSummary } from "./block-place.ts";
 import { countsOf, type NewBlock } from "./block-record.ts";
 import { Partition, type SearchRange } from "./partition.ts";
+import { SharedNames } from "./shared-names.ts";
 
 /**
  * The time span of a partition. Blocks are grouped into six-hour partitions by their creation time.
@@ -19,10 +20,13 @@ export interface TenantStats {
 }
 
 /**
- * The threshold for rebuilding a partition to reclaim memory. We rebuild once the number of removed
- * rows exceeds both this threshold and the number of live rows.
+ * A partition is rebuilt at once, without waiting for {@link BlockIndex.vacuum}, if the number of
+ * removed rows exceeds both this threshold and the number of live rows.
  */
 const VACUUM_ROWS = 1_024;
+
+/** This many partitions keep the lookup tables of their vocabularies. The last day has five. */
+const ACTIVE_PARTITIONS = 8;
 
 const ALL_TIME: SearchRange = { startMs: -Infinity, endMs: Infinity };
 
@@ -34,12 +38,15 @@ const ALL_TIME: SearchRange = { startMs: -Infinity, endMs: Infinity };
  * profiles that were pushed long after they were recorded.
  */
 export class BlockIndex {
+  readonly names = new SharedNames();
   /**
    * The partitions, keyed by partition number. A block's partition number is its creation time
    * divided by {@link PARTITION_MS}.
    */
   readonly #partitions = new Map<number, Partition>();
   #sortedNumbers: number[] = [];
+  /** The numbers of the partitions that were activated last, with the latest at the end. */
+  readonly #active = new Set<number>();
 
   /**
    * Adds a block that has already been validated.
@@ -48,7 +55,7 @@ export class BlockIndex {
    *   block is kept.
    */
   add(block: NewBlock, stampMs: number): boolean {
-    return this.#partitionFor(partitionNumber(block.id)).add(block, stampMs);
+    return this.activate(partitionNumber(block.id)).add(block, stampMs);
   }
 
   /** Removes a block from the index. Returns false if it was not registered. */
@@ -72,8 +79,8 @@ export class BlockIndex {
     const { partition, row } = found;
     const datasets: BlockSummary["datasets"][number][] = [];
     partition.forEachDataset(row, (kind, numbers) => {
-      const { tenant, service, labelSets } = partition.vocabulary.kind(kind);
-      datasets.push({ tenant, service, typeCount: labelSets.length, ...countsOf(numbers) });
+      const { tenant, service, list } = partition.vocabulary.kind(kind);
+      datasets.push({ tenant, service, typeCount: list.types.length, ...countsOf(numbers) });
     });
     const times = { minTimeMs: partition.minTimeOf(row), maxTimeMs: partition.maxTimeOf(row) };
     return { ...partition.place(row), ...times, datasets };
@@ -174,36 +181,67 @@ export class BlockIndex {
     return count;
   }
 
-  /** Memory used by the columns and records of all partitions. */
+  /** The memory of all partitions and their names, on the heap and in buffers. */
   get sizeBytes(): number {
-    let sum = 0;
+    let sum = this.names.sizeBytes;
     for (const partition of this.#partitions.values()) sum += partition.sizeBytes;
     return sum;
   }
 
-  /** Adds a partition that was read from a snapshot. */
-  restore(number: number, partition: Partition): void {
-    if (!this.#partitions.has(number))
-      this.#sortedNumbers = [...this.#sortedNumbers, number].toSorted(ascending);
+  /** Returns a partition for adding rows or counting its names. A missing one is created. */
+  activate(number: number): Partition {
+    this.#active.delete(number);
+    this.#active.add(number);
+    if (this.#active.size > ACTIVE_PARTITIONS) {
+      const [oldest = number] = this.#active;
+      this.#active.delete(oldest);
+      this.#partitions.get(oldest)?.vocabulary.dropLookups();
+    }
+    const known = this.#partitions.get(number);
+    if (known) return known;
+    const partition = new Partition(this.names);
+    this.#sortedNumbers = [...this.#sortedNumbers, number].toSorted(ascending);
     this.#partitions.set(number, partition);
+    return partition;
+  }
+
+  /**
+   * Frees the records of removed blocks, and the names that only they used. This does not change
+   * the replicated state, so each node does it in its own time, and may apply commands between steps.
+   */
+  *vacuum(): Stepwise<void> {
+    for (const number of this.#sortedNumbers) {
+      const partition = this.#partitions.get(number);
+      if (partition && partition.rowCount > partition.blockCount) yield* this.#rebuild(number, partition);
+    }
+  }
+
+  /** Replaces a partition with a copy of its blocks. Gives up if the partition changes meanwhile. */
+  *#rebuild(number: number, partition: Partition): Stepwise<void> {
+    const { rowCount, blockCount } = partition;
+    const fresh = new Partition(this.names);
+    for (const _ of partition.copyTo(fresh)) {
+      yield;
+      const isChanged = partition.rowCount !== rowCount || partition.blockCount !== blockCount;
+      if (isChanged || this.#partitions.get(number) !== partition) {
+        fresh.vocabulary.release();
+        return;
+      }
+    }
+    fresh.vocabulary.dropLookups();
+    partition.vocabulary.release();
+    this.#partitions.set(number, fresh);
   }
 
   #tidy(number: number, partition: Partition): void {
     const removedCount = partition.rowCount - partition.blockCount;
     if (partition.blockCount === 0) {
+      partition.vocabulary.release();
       this.#partitions.delete(number);
       this.#sortedNumbers = this.#sortedNumbers.filter((other) => other !== number);
     } else if (removedCount > VACUUM_ROWS && removedCount > partition.blockCount) {
-      this.#partitions.set(number, partition.vacuumed());
+      atOnce(this.#rebuild(number, partition));
     }
-  }
-
-  #partitionFor(number: number): Partition {
-    const known = this.#partitions.get(number);
-    if (known) return known;
-    const partition = new Partition();
-    this.restore(number, partition);
-    return partition;
   }
 }
 

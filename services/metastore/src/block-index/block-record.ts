@@ -9,7 +9,8 @@ import {
   type OpaqueBlock,
 } from "@hearth/block";
 import { ByteReader, type ByteWriter } from "@hearth/columns";
-import type { DatasetKind, Vocabulary } from "./vocabulary.ts";
+import type { DatasetKind, SharedKind } from "./shared-names.ts";
+import type { Vocabulary } from "./vocabulary.ts";
 
 /**
  * Encodes block metadata as compact records for the index. A record does not include the block's
@@ -50,8 +51,45 @@ export interface RecordHead {
   readonly datasetCount: number;
 }
 
+/** The fields of a {@link RecordHead} before the number of datasets. */
+const HEAD_FIELDS = ["number", "string", "number", "number", "number", "number", "string", "number"] as const;
+
+/** Reads the names in a record, which memory and snapshots refer to in different ways. */
+export interface NameReader {
+  kind(bytes: ByteReader): SharedKind;
+  /** Only needed if the record has numbers in place of its strings. */
+  string?(bytes: ByteReader): string;
+}
+
+export type KindWriter = (kind: SharedKind, out: ByteWriter) => void;
+
+/** Appends a copy of a record to `out`, in which the kinds are written by `writeKind`. */
+export function translateRecord(
+  record: Uint8Array,
+  names: NameReader,
+  writeKind: KindWriter,
+  out: ByteWriter,
+): void {
+  const bytes = new ByteReader(record);
+  const copyNumber = (): number => {
+    const number = bytes.integer();
+    out.integer(number);
+    return number;
+  };
+  for (const field of HEAD_FIELDS) {
+    if (field === "number") copyNumber();
+    else if (names.string) out.string(names.string(bytes));
+    else out.bytes(bytes.bytes(copyNumber()));
+  }
+  for (let left = copyNumber(); left > 0; left--) {
+    writeKind(names.kind(bytes), out);
+    out.bytes(bytes.bytes(copyNumber()));
+  }
+  if (!bytes.isAtEnd) copyNumber();
+}
+
 /**
- * Encodes a block as a record and appends it to `out`. Any new strings and dataset kinds are added
+ * Encodes a block as a record and appends it to `out`. Any new dataset kinds are added
  * to the vocabulary.
  *
  * @param scratch - a temporary buffer, whose contents are overwritten.
@@ -63,20 +101,18 @@ export function encodeRecord(
   scratch: ByteWriter,
 ): void {
   out.integer(block.formatVersion);
-  out.integer(vocabulary.stringNumber(block.tenant));
+  out.string(block.tenant);
   out.integer(block.shard);
   out.integer(block.level);
   out.integer(block.minTimeMs);
   out.integer(block.maxTimeMs - block.minTimeMs);
-  out.integer(vocabulary.stringNumber(block.createdBy));
+  out.string(block.createdBy);
   out.integer(block.sizeBytes);
   out.integer(block.datasets.length);
   for (const dataset of block.datasets) {
     scratch.clear();
     encodeDataset(dataset, block.minTimeMs, scratch);
-    out.integer(
-      "template" in dataset ? vocabulary.templateKindNumber(dataset) : vocabulary.kindNumber(dataset),
-    );
+    out.integer(vocabulary.kindNumber(vocabulary.names.kindOf(dataset)));
     out.integer(scratch.length);
     out.bytes(scratch.written());
   }
@@ -91,14 +127,14 @@ export function encodeRecord(
  *
  * @throws {DataLossError} when the record ends early.
  */
-export function decodeRecordHead(bytes: ByteReader, vocabulary: Vocabulary): RecordHead {
+export function decodeRecordHead(bytes: ByteReader): RecordHead {
   const formatVersion = bytes.integer();
-  const tenant = vocabulary.string(bytes.integer());
+  const tenant = bytes.string();
   const shard = bytes.integer();
   const level = bytes.integer();
   const minTimeMs = bytes.integer();
   const maxTimeMs = minTimeMs + bytes.integer();
-  const createdBy = vocabulary.string(bytes.integer());
+  const createdBy = bytes.string();
   const sizeBytes = bytes.integer();
   const datasetCount = bytes.integer();
   return { formatVersion, tenant, shard, level, minTimeMs, maxTimeMs, createdBy, sizeBytes, datasetCount };
@@ -118,7 +154,10 @@ export function visitDatasets(
   wants?: (kind: number) => boolean,
 ): void {
   const reader = new ByteReader(record);
-  for (let field = 0; field < 8; field++) reader.integer();
+  for (const field of HEAD_FIELDS) {
+    const number = reader.integer();
+    if (field === "string") reader.skip(number);
+  }
   const count = reader.integer();
   for (let position = 0; position < count; position++) {
     const kind = reader.integer();

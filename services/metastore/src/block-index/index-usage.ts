@@ -1,4 +1,6 @@
+import type { Stepwise } from "@hearth/runtime";
 import { type BlockIndex, PARTITION_MS } from "./block-index.ts";
+import type { TenantNames } from "./vocabulary.ts";
 
 /** Names count for a day, so that a nightly job is still known when it runs again. */
 const RECENT_MS = 24 * 60 * 60_000;
@@ -23,15 +25,20 @@ export interface IndexUsage {
 }
 
 /**
- * Measures a tenant's part of the index. Every partition repeats the names that are still in use,
- * so their sum would grow with the retention period, however small the fleet is.
+ * Measures a tenant's part of the index. Partitions share the names that stay in use, so we take
+ * the largest of the recent ones rather than their sum.
  */
-export function indexUsage(index: BlockIndex, question: UsageQuestion): IndexUsage {
+export function* indexUsage(index: BlockIndex, question: UsageQuestion): Stepwise<IndexUsage> {
   const { tenant, quotaBytes, names, nowMs } = question;
-  const recent = index
+  const partitions = index
     .partitions()
     .filter(([number]) => (number + 1) * PARTITION_MS > nowMs - RECENT_MS)
-    .flatMap(([, partition]) => partition.vocabulary.namesOf(tenant) ?? []);
+    .map(([number]) => index.activate(number));
+  const recent: Readonly<TenantNames>[] = [];
+  for (const { vocabulary } of partitions) {
+    const found = yield* vocabulary.namesOf(tenant);
+    if (found) recent.push(found);
+  }
   const usedBytes = Math.max(0, ...recent.map(({ sizeBytes }) => sizeBytes));
   const isFarBeyond = usedBytes >= OVERGROWN_FACTOR * quotaBytes;
   const states = names.map(({ serviceName, profileTypes }) => {

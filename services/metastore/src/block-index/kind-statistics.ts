@@ -16,6 +16,10 @@ const FIELDS = 3;
 export class KindStatistics {
   #numbers = new Float64Array(0);
 
+  get sizeBytes(): number {
+    return this.#numbers.byteLength;
+  }
+
   add(kind: number, { minTimeMs, maxTimeMs }: { minTimeMs: number; maxTimeMs: number }): void {
     const at = kind * FIELDS;
     const numbers = (this.#numbers = grown(this.#numbers, at + FIELDS));

@@ -1,12 +1,16 @@
 import { grown, ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockMeta } from "@hearth/block";
+import type { Stepwise } from "@hearth/runtime";
 import { placeOf, type BlockPlace } from "./block-place.ts";
 import {
   type DatasetVisitor,
   decodeDataset,
   decodeRecordHead,
   encodeRecord,
+  type KindWriter,
+  type NameReader,
   type NewBlock,
+  translateRecord,
   visitDatasets,
 } from "./block-record.ts";
 import { type KindPlace, KindStatistics } from "./kind-statistics.ts";
@@ -20,7 +24,8 @@ import {
   ulidWordsTimeMs,
   writeUlidWords,
 } from "../encoding/ulid-words.ts";
-import { Vocabulary, type DatasetKind, type VocabularyExtent } from "./vocabulary.ts";
+import type { DatasetKind, SharedNames } from "./shared-names.ts";
+import { Vocabulary } from "./vocabulary.ts";
 
 /** A half-open range of time in Unix milliseconds. */
 export interface SearchRange {
@@ -55,19 +60,24 @@ export interface TenantRows {
 
 /**
  * A point-in-time view of a partition. Rows and vocabulary entries are append-only, so they do not
- * need to be copied. We only record their counts and which rows were marked as removed.
+ * need to be copied. We only record the number of rows and which of them were marked as removed.
  */
 export interface PartitionCapture {
   readonly partition: Partition;
   readonly rowCount: number;
   /** One flag per row, set to 1 if the row had been removed when the capture was taken. */
   readonly isRemoved: Uint8Array;
-  readonly vocabulary: VocabularyExtent;
   /** The time of each tenant's most recent block registration, sorted by tenant. */
   readonly lastIngest: readonly (readonly [tenant: string, lastIngestMs: number])[];
 }
 
 const INITIAL_ROWS = 16;
+/** The measured memory of the objects of a partition, a tenant, a row list and a row in a list. */
+const BYTES = { partition: 3_500, tenant: 420, list: 290, listed: 6 } as const;
+
+/** Buffers that are only used within one call, so all partitions can share them. */
+const recordWriter = new ByteWriter(1024);
+const scratchWriter = new ByteWriter(1024);
 
 /**
  * The part of the index that holds the blocks created in one six-hour window.
@@ -97,20 +107,21 @@ export class Partition {
   #isRemoved = new Uint8Array(INITIAL_ROWS);
   #removedCount = 0;
   readonly #kinds = new KindStatistics();
-  readonly #tenantsByKind: (TenantRows | undefined)[] = [];
+  /** The memory of the tenants' row lists. */
+  #listBytes = 0;
 
   readonly #compareRows = (a: number, b: number): number => this.compareRows(a, b);
   readonly #soughtId = new Uint32Array(ULID_WORDS);
-  readonly #recordWriter = new ByteWriter(1024);
-  readonly #datasetWriter = new ByteWriter(1024);
+  readonly #ownNames: NameReader = { kind: (bytes) => this.vocabulary.kind(bytes.integer()) };
+  readonly #writeOwnKind: KindWriter = (kind, out) => out.integer(this.vocabulary.kindNumber(kind));
 
-  constructor(vocabulary = new Vocabulary()) {
-    this.vocabulary = vocabulary;
+  constructor(names: SharedNames) {
+    this.vocabulary = new Vocabulary(names);
   }
 
   /**
    * A digest that covers the partition's rows and the time at which each tenant last had a block
-   * registered. The vocabulary is not included, because it has its own digest.
+   * registered.
    */
   get digest(): HashWords {
     return this.#digest;
@@ -125,8 +136,15 @@ export class Partition {
     return this.#records.count - this.#removedCount;
   }
 
+  /** The memory of the partition, without the names that it shares with others. */
   get sizeBytes(): number {
     return (
+      BYTES.partition +
+      BYTES.tenant * this.tenants.size +
+      BYTES.listed * this.rowCount +
+      this.#listBytes +
+      this.vocabulary.sizeBytes +
+      this.#kinds.sizeBytes +
       this.#records.sizeBytes +
       this.#ids.byteLength +
       3 * this.#minTimes.byteLength +
@@ -142,9 +160,9 @@ export class Partition {
   add(block: NewBlock, stampMs: number): boolean {
     writeUlidWords(block.id, this.#soughtId, 0);
     if (this.#findRow(this.#soughtId) !== undefined) return false;
-    this.#recordWriter.clear();
-    encodeRecord(block, this.vocabulary, this.#recordWriter, this.#datasetWriter);
-    for (const tenant of this.#append(this.#soughtId, this.#recordWriter.written())) {
+    recordWriter.clear();
+    encodeRecord(block, this.vocabulary, recordWriter, scratchWriter);
+    for (const tenant of this.#append(this.#soughtId, recordWriter.written())) {
       if (stampMs > tenant.lastIngestMs) this.#setLastIngest(tenant, stampMs);
     }
     return true;
@@ -164,17 +182,16 @@ export class Partition {
   }
 
   /**
-   * Returns a copy of the partition without the removed rows. The copy shares this partition's
-   * vocabulary, but its rows are renumbered.
+   * Copies the blocks into an empty partition, which leaves out the removed rows and their names.
+   * The caller must stop if this partition changes between two steps.
    */
-  vacuumed(): Partition {
-    const fresh = new Partition(this.vocabulary);
+  *copyTo(fresh: Partition): Stepwise<void> {
     for (const row of this.rows()) {
       const id = this.#ids.subarray(row * ULID_WORDS, (row + 1) * ULID_WORDS);
-      fresh.#append(id, this.#records.record(row));
+      fresh.#appendForeign(id, this.#records.record(row), this.#ownNames);
+      yield;
     }
     for (const [tenant, { lastIngestMs }] of this.tenants) fresh.restoreLastIngest(tenant, lastIngestMs);
-    return fresh;
   }
 
   /** Yields the rows of all blocks, in order of registration. */
@@ -279,10 +296,7 @@ export class Partition {
     range: SearchRange,
     select: (kind: number, position: number) => DatasetKind | undefined,
   ): BlockMeta {
-    const { datasetCount: _, ...head } = decodeRecordHead(
-      new ByteReader(this.#records.record(row)),
-      this.vocabulary,
-    );
+    const { datasetCount: _, ...head } = decodeRecordHead(new ByteReader(this.#records.record(row)));
     const datasets: BlockMeta["datasets"][number][] = [];
     this.forEachDataset(row, (kindNumber, numbers, position) => {
       const kind = select(kindNumber, position);
@@ -306,21 +320,16 @@ export class Partition {
     const tenants = [...this.tenants].map(([tenant, rows]) => [tenant, rows.lastIngestMs] as const);
     const lastIngest = tenants.toSorted(([a], [b]) => (a < b ? -1 : 1));
     const isRemoved = this.#isRemoved.slice(0, this.rowCount);
-    return {
-      partition: this,
-      rowCount: this.rowCount,
-      isRemoved,
-      vocabulary: this.vocabulary.extent,
-      lastIngest,
-    };
+    return { partition: this, rowCount: this.rowCount, isRemoved, lastIngest };
   }
 
   /** Serializes a row's block ID and record in the format that {@link restoreRow} reads. */
-  encodeRow(row: number, out: ByteWriter): void {
+  encodeRow(row: number, writeKind: KindWriter, out: ByteWriter): void {
     for (let i = 0; i < ULID_WORDS; i++) out.uint32(this.#ids[row * ULID_WORDS + i]!);
-    const record = this.#records.record(row);
-    out.integer(record.length);
-    out.bytes(record);
+    recordWriter.clear();
+    translateRecord(this.#records.record(row), this.#ownNames, writeKind, recordWriter);
+    out.integer(recordWriter.length);
+    out.bytes(recordWriter.written());
   }
 
   /**
@@ -328,19 +337,19 @@ export class Partition {
    *
    * @throws {DataLossError} if the data is truncated or refers to an unknown vocabulary entry.
    */
-  restoreRow(bytes: ByteReader): number {
+  restoreRow(bytes: ByteReader, names: NameReader): number {
     for (let i = 0; i < ULID_WORDS; i++) this.#soughtId[i] = bytes.uint32();
-    this.#append(this.#soughtId, bytes.bytes(bytes.integer()));
+    this.#appendForeign(this.#soughtId, bytes.bytes(bytes.integer()), names);
     return this.rowCount - 1;
   }
 
   place(row: number): BlockPlace {
-    const head = decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary);
+    const head = decodeRecordHead(new ByteReader(this.#records.record(row)));
     return placeOf({ ...head, id: this.idOf(row) });
   }
 
   levelOf(row: number): number {
-    return decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary).level;
+    return decodeRecordHead(new ByteReader(this.#records.record(row))).level;
   }
 
   restoreLastIngest(tenant: string, lastIngestMs: number): void {
@@ -349,6 +358,12 @@ export class Partition {
 
   #now(): Pick<PartitionCapture, "rowCount" | "isRemoved"> {
     return { rowCount: this.rowCount, isRemoved: this.#isRemoved };
+  }
+
+  #appendForeign(id: Uint32Array, record: Uint8Array, names: NameReader): void {
+    recordWriter.clear();
+    translateRecord(record, names, this.#writeOwnKind, recordWriter);
+    this.#append(id, recordWriter.written());
   }
 
   #append(id: Uint32Array, record: Uint8Array): TenantRows[] {
@@ -367,7 +382,7 @@ export class Partition {
    */
   #indexRow(row: number): TenantRows[] {
     const bytes = new ByteReader(this.#records.record(row));
-    const head = decodeRecordHead(bytes, this.vocabulary);
+    const head = decodeRecordHead(bytes);
     this.#minTimes[row] = head.minTimeMs;
     this.#maxTimes[row] = head.maxTimeMs;
     this.minTimeMs = Math.min(this.minTimeMs, head.minTimeMs);
@@ -379,7 +394,7 @@ export class Partition {
       const times = this.datasetTimes(row, bytes);
       this.#kinds.add(kind, times);
       bytes.integer();
-      const rows = (this.#tenantsByKind[kind] ??= this.#rowsOf(this.vocabulary.kind(kind).tenant));
+      const rows = this.#rowsOf(this.vocabulary.kind(kind).tenant);
       rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
       rows.maxTimeMs = Math.max(rows.maxTimeMs, times.maxTimeMs);
       if (head.level === 0) rows.sizeBytes += bytes.integer();
@@ -395,6 +410,7 @@ export class Partition {
     rows.blockCount++;
     if (head.level > 0) rows.sizeBytes += head.sizeBytes;
     let list = rows.shards.get(head.shard);
+    this.#listBytes += BYTES.listed + (list ? 0 : BYTES.list);
     if (!list) rows.shards.set(head.shard, (list = new RowList()));
     list.insert(row, ulidWordsTimeMs(this.#ids, row * ULID_WORDS), this.#compareRows);
   }
@@ -404,7 +420,7 @@ export class Partition {
    * ranges. It only marks the affected tenants' ranges as stale.
    */
   #unlistRow(row: number): void {
-    const head = decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary);
+    const head = decodeRecordHead(new ByteReader(this.#records.record(row)));
     const tenants = new Set<TenantRows>();
     this.forEachDataset(row, (kind, numbers) => {
       this.#kinds.remove(kind);
@@ -420,6 +436,7 @@ export class Partition {
       if (head.level > 0) rows.sizeBytes -= head.sizeBytes;
       const list = rows.shards.get(head.shard);
       list?.remove(row, this.#compareRows);
+      this.#listBytes -= BYTES.listed + (list?.count === 0 ? BYTES.list : 0);
       if (list?.count === 0) rows.shards.delete(head.shard);
     }
   }
@@ -470,10 +487,13 @@ export class Partition {
     return this.#hash.begin(ELEMENT.lastIngest).words(nameHash).integer(lastIngestMs).end();
   }
 
+  /** Hashes the names of the kinds rather than their numbers, which differ between nodes. */
   #hashRow(id: Uint32Array, record: Uint8Array): HashWords {
     this.#hash.begin(ELEMENT.row);
     for (let i = 0; i < ULID_WORDS; i++) this.#hash.word(id[i]!);
-    return this.#hash.bytes(record).end();
+    scratchWriter.clear();
+    translateRecord(record, this.#ownNames, (kind) => this.#hash.words(kind), scratchWriter);
+    return this.#hash.bytes(scratchWriter.written()).end();
   }
 
   #findRow(id: Uint32Array): number | undefined {

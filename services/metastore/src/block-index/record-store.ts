@@ -1,11 +1,13 @@
 import { grown } from "@hearth/columns";
 /**
  * The minimum and maximum chunk size. Chunks start small, because a partition can hold anywhere
- * from ten blocks to a million. Each new chunk doubles the store's capacity, until chunks reach the
- * maximum size.
+ * from ten blocks to a million. Each new chunk adds a sixteenth to the store's capacity, so that
+ * little stays unused in the thousands of partitions that no longer grow.
  */
 const MIN_CHUNK_BYTES = 4 * 1024;
 const MAX_CHUNK_BYTES = 1024 * 1024;
+/** The measured memory of a typed array without its content. */
+const ARRAY_BYTES = 200;
 
 /**
  * An append-only store of binary records, numbered from 0.
@@ -31,7 +33,7 @@ export class RecordStore {
   }
 
   get sizeBytes(): number {
-    return this.#chunkBytes + this.#places.byteLength;
+    return this.#chunkBytes + ARRAY_BYTES * this.#chunks.length + this.#places.byteLength;
   }
 
   /** Appends a copy of `record` and returns its record number. */
@@ -57,8 +59,8 @@ export class RecordStore {
   #chunkFor(sizeBytes: number): Uint8Array {
     const last = this.#chunks.at(-1);
     if (last && this.#chunkUsed + sizeBytes <= last.length) return last;
-    const usual = Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, this.#chunkBytes));
-    const chunk = new Uint8Array(Math.max(sizeBytes, usual));
+    const usual = Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, this.#chunkBytes >>> 4));
+    const chunk = new Uint8Array(Math.max(sizeBytes, usual - (usual % sizeBytes)));
     this.#chunkBytes += chunk.length;
     this.#chunks.push(chunk);
     this.#chunkUsed = 0;

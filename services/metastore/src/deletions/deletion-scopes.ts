@@ -2,7 +2,7 @@ import { DAY_SUMMARY_LEVEL, INDEXED_LABELS } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { Labels } from "@hearth/labels";
 import type { Partition } from "../block-index/partition.ts";
-import type { DatasetKind, Vocabulary } from "../block-index/vocabulary.ts";
+import type { DatasetKind } from "../block-index/shared-names.ts";
 import type { Deletion } from "./deletion.ts";
 import type { DeletionTable } from "./deletion-table.ts";
 
@@ -94,11 +94,8 @@ export class DeletionScopes {
 /** Tells which of a fixed set of deletions affect each dataset kind. */
 export class KindScopes {
   readonly #byTenant: ReadonlyMap<string, readonly Deletion[]>;
-  /**
-   * The cached results of {@link ofKind}, keyed by vocabulary and then by kind number. We key on
-   * the vocabulary rather than the partition because a rebuilt partition keeps the same vocabulary.
-   */
-  readonly #decided = new WeakMap<Vocabulary, (readonly KindScope[] | undefined)[]>();
+  /** The cached results of {@link ofKind}. All partitions have the same object for a kind. */
+  readonly #decided = new WeakMap<DatasetKind, readonly KindScope[]>();
 
   constructor(deletions: Iterable<Deletion>) {
     const sorted = [...deletions].sort((a, b) => a.number - b.number);
@@ -111,9 +108,10 @@ export class KindScopes {
    */
   ofKind({ vocabulary }: Partition, kindNumber: number): readonly KindScope[] {
     if (this.#byTenant.size === 0) return NONE;
-    let kinds = this.#decided.get(vocabulary);
-    if (!kinds) this.#decided.set(vocabulary, (kinds = []));
-    return (kinds[kindNumber] ??= this.#decide(vocabulary.kind(kindNumber)));
+    const kind = vocabulary.kind(kindNumber);
+    let scopes = this.#decided.get(kind);
+    if (!scopes) this.#decided.set(kind, (scopes = this.#decide(kind)));
+    return scopes;
   }
 
   #decide(kind: DatasetKind): readonly KindScope[] {

@@ -1,7 +1,7 @@
 /**
  * An incrementally maintained digest of the metastore's state.
  *
- * Each element of the state, such as a block row, a string or a compaction job, has a hash,
+ * Each element of the state, such as a block row or a compaction job, has a hash,
  * and the digest is the sum of those hashes. Adding an element adds its hash, and removing the
  * element subtracts it. As a result, the cost of an update is proportional to the size of the
  * change, and the digest depends only on the current elements, not on their history.
@@ -132,8 +132,6 @@ export class DigestSum implements HashWords {
 export const ELEMENT = {
   stamp: 1,
   partition: 3,
-  string: 4,
-  labelSet: 5,
   kind: 6,
   lastIngest: 7,
   row: 8,

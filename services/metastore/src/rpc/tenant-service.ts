@@ -8,7 +8,7 @@ import {
   TenantService,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, Turns } from "@hearth/runtime";
 import type { DeletionRegistry } from "../leader/proposals/deletion-registry.ts";
 import { visibleStats } from "../deletions/visible-data.ts";
 import type { Reader } from "../state-reader.ts";
@@ -44,20 +44,17 @@ export function tenantService(deps: TenantServiceDeps): ServiceRegistration {
           tenants: index.tenants().filter((tenant) => visibleStats(index, deletions, tenant)),
         }),
       ),
-    getIndexUsage: (request, context) =>
-      deps.usageReader.read(context.signal, ({ index }) => {
-        const quotaBytes = Number(request.quotaBytes) || defaultIndexQuotaBytes();
-        const { usedBytes, states } = indexUsage(index, {
-          ...request,
-          quotaBytes,
-          nowMs: deps.clock.nowMs(),
-        });
-        return {
-          usedBytes: BigInt(usedBytes),
-          quotaBytes: request.quotaBytes || BigInt(quotaBytes),
-          states: states.map((state) => STATES[state]),
-        };
-      }),
+    async getIndexUsage(request, { signal }) {
+      const quotaBytes = Number(request.quotaBytes) || defaultIndexQuotaBytes();
+      const question = { ...request, quotaBytes, nowMs: deps.clock.nowMs() };
+      const counting = await deps.usageReader.read(signal, ({ index }) => indexUsage(index, question));
+      const { usedBytes, states } = await new Turns(deps.clock).finish(counting, signal);
+      return {
+        usedBytes: BigInt(usedBytes),
+        quotaBytes: request.quotaBytes || BigInt(quotaBytes),
+        states: states.map((state) => STATES[state]),
+      };
+    },
     getTenant: (request, context) =>
       deps.reader.read(context.signal, ({ index, deletions }) => {
         const stats = visibleStats(index, deletions, request.tenant);

@@ -9,7 +9,7 @@ import { datasetScope } from "../deletions/visible-data.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition, SearchRange } from "../block-index/partition.ts";
 import { findRows, type ShardRows } from "../block-index/found-rows.ts";
-import type { DatasetKind } from "../block-index/vocabulary.ts";
+import type { DatasetKind } from "../block-index/shared-names.ts";
 
 /** The memory that a query needs for a dataset's metadata, besides the name of its service. */
 const DATASET_BYTES = 1200;
@@ -81,12 +81,10 @@ function* matchBlocks(
   query: MetadataQuery,
 ): Stepwise<MatchingBlock[]> {
   const blocks: MatchingBlock[] = [];
-  const matchers = new Map<Partition, KindMatcher>();
+  const kinds = new KindMatcher(query);
   const { maxMemoryBytes = Infinity } = query;
   let totalBytes = 0;
   for (const { partition, shard, rows } of found) {
-    const kinds = matchers.get(partition) ?? new KindMatcher(partition, query);
-    matchers.set(partition, kinds);
     for (const row of rows) {
       yield;
       const { selection, hidden, deletions, memoryBytes, hasEbpf } = selectDatasets(
@@ -106,7 +104,7 @@ function* matchBlocks(
       }
       const read = (): BlockMeta =>
         partition.block(row, query, (kind, position) =>
-          hidden?.has(position) ? undefined : kinds.match(kind)?.kind,
+          hidden?.has(position) ? undefined : kinds.match(partition.vocabulary.kind(kind))?.kind,
         );
       blocks.push({ partition, row, shard, level, selection, deletions, memoryBytes, hasEbpf, read });
     }
@@ -136,13 +134,14 @@ export function queryLabels(
   scopes: DeletionScopes,
   query: MetadataQuery & { labelNames: readonly string[] },
 ): Stepwise<LabelAnswer> {
-  const partitions = index.partitionsOverlapping(query);
-  const found = partitions.flatMap((partition) => labelSetsInRange(partition, scopes, query));
-  return distinctLabels(found, query.labelNames);
+  const found: FoundKinds = { sure: new Set(), doubtful: new Map() };
+  for (const partition of index.partitionsOverlapping(query)) findKinds(partition, scopes, query, found);
+  return distinctLabels(found, new KindMatcher(query), query.labelNames);
 }
 
 function* distinctLabels(
-  found: readonly FoundLabels[],
+  found: FoundKinds,
+  matcher: KindMatcher,
   labelNames: readonly string[],
 ): Stepwise<LabelAnswer> {
   const names = labelNames.length > 0 ? new Set(labelNames) : undefined;
@@ -151,9 +150,12 @@ function* distinctLabels(
   const distinct = new Map<string, Labels>();
   const sure = new Set<string>();
   let sizeBytes = 0;
-  for (const { labelSets, isSure } of found) {
+  for (const kind of [...found.sure, ...found.doubtful.keys()]) {
     yield;
-    for (const labels of labelSets) {
+    const isSure = found.sure.has(kind);
+    const coveredSets = isSure ? undefined : found.doubtful.get(kind);
+    for (const [set, labels] of kind.labelSets.entries()) {
+      if (coveredSets?.[set] === 1 || !matcher.matches(labels)) continue;
       const kept = names ? labels.filter((label) => names.has(label.name)) : labels;
       if (kept.length === 0) continue;
       const key = labelKey(kept, numbers);
@@ -206,45 +208,37 @@ interface KindMatch {
  * matter how many blocks share it.
  */
 class KindMatcher {
-  readonly #partition: Partition;
   readonly #tenants: ReadonlySet<string>;
   readonly #predicates: readonly LabelPredicate[];
-  /**
-   * The cached match result for each dataset kind, indexed by the kind's number. An element is null
-   * if the kind does not match the query, and undefined if the kind has not been checked yet.
-   */
-  readonly #decided: (KindMatch | null | undefined)[] = [];
+  /** The result for each kind that has been checked. It is null if the kind does not match. */
+  readonly #decided = new Map<DatasetKind, KindMatch | null>();
 
-  constructor(partition: Partition, query: MetadataQuery) {
-    this.#partition = partition;
+  constructor(query: MetadataQuery) {
     this.#tenants = new Set(query.tenants);
     this.#predicates = query.predicates;
   }
 
-  readonly isMatch = (kindNumber: number): boolean => this.match(kindNumber) !== undefined;
-
-  match(kindNumber: number): KindMatch | undefined {
-    const known = this.#decided[kindNumber];
-    const decided = known === undefined ? (this.#decided[kindNumber] = this.#decide(kindNumber)) : known;
+  match(kind: DatasetKind): KindMatch | undefined {
+    let decided = this.#decided.get(kind);
+    if (decided === undefined)
+      this.#decided.set(kind, (decided = this.#tenants.has(kind.tenant) ? this.#decide(kind) : null));
     return decided ?? undefined;
   }
 
-  #decide(kindNumber: number): KindMatch | null {
-    const kind = this.#partition.vocabulary.kind(kindNumber);
-    if (!this.#tenants.has(kind.tenant)) return null;
-    const matching = [...kind.labelSets.keys()].filter((i) => this.#matches(kind.labelSets[i]!));
-    const labelSets = matching.map((i) => kind.labelSets[i]!);
-    const hasEbpf = labelSets.some((labels) => labelValue(labels, EBPF.name) === EBPF.value);
-    if (matching.length === kind.labelSets.length) return { kind, sets: undefined, narrowing: "", hasEbpf };
+  #decide({ tenant, service, labelSets: all }: DatasetKind): KindMatch | null {
+    const matching = [...all.keys()].filter((i) => this.matches(all[i]!));
+    const kind = { tenant, service, labelSets: matching.map((i) => all[i]!) };
+    const hasEbpf = kind.labelSets.some((labels) => labelValue(labels, EBPF.name) === EBPF.value);
+    if (matching.length === all.length) return { kind, sets: undefined, narrowing: "", hasEbpf };
     if (matching.length === 0) return null;
-    return { kind: { ...kind, labelSets }, sets: matching, narrowing: `(${matching.join()})`, hasEbpf };
+    return { kind, sets: matching, narrowing: `(${matching.join()})`, hasEbpf };
   }
 
   /**
    * The index doesn't record whether a series was renamed. If the query asks for a former name, we
    * return every dataset that may have such a series, and leave the rest to the query backend.
    */
-  #matches(labels: Labels): boolean {
+  matches(labels: Labels): boolean {
     if (this.#matchesAll(labels)) return true;
     if (!asksForFormerName(this.#predicates, labelValue(labels, "__profile_type__"))) return false;
     return this.#matchesAll(labels.map(({ name, value }) => ({ name, value: formerValue(name, value) })));
@@ -295,7 +289,7 @@ function selectDatasets(
   partition.forEachDataset(
     row,
     (kind, numbers, here) => {
-      const match = kinds.match(kind)!;
+      const match = kinds.match(partition.vocabulary.kind(kind))!;
       const isDeletable = scopes.ofKind(partition, kind).length > 0;
       const times = isInside && !isDeletable ? undefined : partition.datasetTimes(row, numbers);
       if (times && !isInside && !overlaps(times, range)) return;
@@ -309,7 +303,7 @@ function selectDatasets(
       memoryBytes += DATASET_BYTES + 2 * match.kind.service.length;
       hasEbpf ||= match.hasEbpf;
     },
-    kinds.isMatch,
+    (kind) => kinds.match(partition.vocabulary.kind(kind)) !== undefined,
   );
   const sorted = deletions ? [...deletions.values()].sort((a, b) => a.number - b.number) : NO_DELETIONS;
   return { selection, hidden, deletions: sorted, memoryBytes, hasEbpf };
@@ -323,67 +317,54 @@ function* rowsIn(found: Iterable<ShardRows>): Generator<number> {
   for (const { rows } of found) yield* rows;
 }
 
-/**
- * Label sets found in the query's time range. `isSure` is false if deletions may have removed all
- * rows that have these labels.
- */
-interface FoundLabels {
-  readonly labelSets: readonly Labels[];
-  readonly isSure: boolean;
+/** The dataset kinds that have data in a query's time range. */
+interface FoundKinds {
+  readonly sure: Set<DatasetKind>;
+  /**
+   * The kinds that were found in datasets from which deletions may have removed all rows. Each has
+   * a flag for each of its label sets, which is 1 if the set is certainly gone from all of them.
+   */
+  readonly doubtful: Map<DatasetKind, Uint8Array>;
 }
 
 /**
- * Finds the matching label sets that have data in the query's time range. Usually it is enough to
- * check the overall time range of each dataset kind. Individual blocks are scanned only if a kind
- * lies partly outside the query's range or is affected by deletions. The scan stops as soon as it
- * has found data for all the remaining label sets.
+ * Finds the kinds of the query's tenants that have data in its time range. Usually it is enough to
+ * check the overall time range of each kind. Individual blocks are scanned only if a kind lies
+ * partly outside the query's range or is affected by deletions. The scan stops as soon as it has
+ * found data for all the remaining kinds.
  */
-function labelSetsInRange(partition: Partition, scopes: DeletionScopes, query: MetadataQuery): FoundLabels[] {
-  const matcher = new KindMatcher(partition, query);
-  const found: FoundLabels[] = [];
-  const unsettled = new Map<number, readonly number[]>();
-  for (let number = 0; number < partition.vocabulary.extent.kindCount; number++) {
-    const place = partition.kindPlace(number, query);
-    const match = place === "outside" ? undefined : matcher.match(number);
-    if (!match) continue;
-    const isDeletable = scopes.ofKind(partition, number).length > 0;
-    if (place === "inside" && !isDeletable) {
-      found.push({ labelSets: match.kind.labelSets, isSure: true });
-    } else {
-      unsettled.set(number, match.sets ?? [...match.kind.labelSets.keys()]);
-    }
-  }
-  return unsettled.size > 0 ? found.concat(settle(partition, scopes, query, unsettled)) : found;
-}
-
-/**
- * Scans individual blocks to find out which of the given label sets have data in the query's time
- * range.
- *
- * @param unsettled - the indexes of the label sets to check, keyed by kind number. A kind is
- *   removed from this map once it is known to have data.
- */
-function settle(
+function findKinds(
   partition: Partition,
   scopes: DeletionScopes,
   query: MetadataQuery,
-  unsettled: Map<number, readonly number[]>,
-): FoundLabels[] {
-  const found: FoundLabels[] = [];
+  { sure, doubtful }: FoundKinds,
+): void {
+  const tenants = new Set(query.tenants);
+  const unsettled = new Set<number>();
+  for (let number = 0; number < partition.vocabulary.kindCount; number++) {
+    const kind = partition.vocabulary.kind(number);
+    if (sure.has(kind) || !tenants.has(kind.tenant)) continue;
+    const place = partition.kindPlace(number, query);
+    if (place === "outside") continue;
+    if (place === "inside" && scopes.ofKind(partition, number).length === 0) sure.add(kind);
+    else unsettled.add(number);
+  }
+  if (unsettled.size === 0) return;
   for (const row of rowsIn(findRows([partition], query))) {
     if (partition.levelOf(row) === DAY_SUMMARY_LEVEL) continue;
     partition.forEachDataset(row, (number, numbers) => {
-      const sets = unsettled.get(number);
-      if (!sets) return;
+      if (!unsettled.has(number)) return;
       const times = partition.datasetTimes(row, numbers);
       if (!overlaps(times, query)) return;
-      const scope = datasetScope(scopes, { partition, row }, number, times);
-      const all = partition.vocabulary.kind(number).labelSets;
-      const labelSets = sets.filter((set) => scope?.coveredSets[set] !== 1).map((set) => all[set]!);
-      found.push({ labelSets, isSure: !scope });
-      if (!scope) unsettled.delete(number);
+      const kind = partition.vocabulary.kind(number);
+      const covered = datasetScope(scopes, { partition, row }, number, times)?.coveredSets;
+      if (covered) {
+        doubtful.set(kind, doubtful.get(kind)?.map((flag, set) => flag & covered[set]!) ?? covered);
+      } else {
+        sure.add(kind);
+        unsettled.delete(number);
+      }
     });
-    if (unsettled.size === 0) break;
+    if (unsettled.size === 0) return;
   }
-  return found;
 }

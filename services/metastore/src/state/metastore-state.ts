@@ -138,8 +138,8 @@ export class MetastoreState {
   digest(): string {
     const sum = new DigestSum();
     const hash = new ElementHash();
-    for (const [number, { digest, vocabulary }] of this.index.partitions()) {
-      sum.add(hash.begin(ELEMENT.partition).integer(number).words(digest).words(vocabulary.digest).end());
+    for (const [number, { digest }] of this.index.partitions()) {
+      sum.add(hash.begin(ELEMENT.partition).integer(number).words(digest).end());
     }
     sum.add(hash.begin(ELEMENT.stamp).text(String(this.#lastStampNanos)).end());
     this.compaction.addToDigest(sum);

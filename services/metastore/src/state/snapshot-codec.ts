@@ -18,7 +18,8 @@ import { decodeClaim, encodeClaim, isClaim, type OwnerClaim } from "./owner-clai
 import { BlockIndex } from "../block-index/block-index.ts";
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import { MetastoreState, type StateCapture } from "./metastore-state.ts";
-import { Partition, type PartitionCapture } from "../block-index/partition.ts";
+import type { Partition, PartitionCapture } from "../block-index/partition.ts";
+import { nameDecoder, NameEncoder, NameTables } from "./name-codec.ts";
 
 /**
  * Encodes the state as a sequence of snapshot frames. Each frame consists of a type code followed
@@ -27,7 +28,9 @@ import { Partition, type PartitionCapture } from "../block-index/partition.ts";
  */
 
 /** The version of this encoding. Neither its numbers nor the codes of frames are ever reused. */
-const FORMAT = 2;
+const FORMAT = 3;
+/** The oldest format that we read. Only it has frames of strings, label sets and kinds. */
+const TABLES_FORMAT = 2;
 /**
  * The target size of a frame. A frame can exceed it by up to one item, because the size is checked
  * only after an item has been written.
@@ -93,6 +96,10 @@ export class StateDecoder {
   #lastStampNanos: bigint | undefined;
   #ownerClaim: OwnerClaim | undefined;
   #partition: Partition | undefined;
+  readonly #names = nameDecoder(this.#index.names);
+  /** The names of the current partition, if the snapshot has {@link TABLES_FORMAT}. */
+  #tables: NameTables | undefined;
+  #format = FORMAT;
   #frameCount = 0;
   #isComplete = false;
 
@@ -134,8 +141,8 @@ export class StateDecoder {
         this.#head(bytes);
         return;
       case FRAME.partition:
-        this.#partition = new Partition();
-        this.#index.restore(bytes.integer(), this.#partition);
+        this.#partition = this.#index.activate(bytes.integer());
+        if (this.#format === TABLES_FORMAT) this.#tables = new NameTables(this.#index.names);
         return;
       case FRAME.end:
         this.#end(bytes.integer());
@@ -177,20 +184,30 @@ export class StateDecoder {
         this.#ownerClaim = decodeClaim(bytes);
         return;
       default:
-        partitionItem(type, bytes, this.#partition);
+        this.#partitionItem(type, bytes);
     }
+  }
+
+  #partitionItem(type: number, bytes: ByteReader): void {
+    if (!this.#partition) throw new DataLossError("a frame comes before its partition");
+    if (type === FRAME.lastIngest) this.#partition.restoreLastIngest(bytes.string(), bytes.integer());
+    else if (type === FRAME.strings && this.#tables) this.#tables.addString(bytes);
+    else if (type === FRAME.labelSets && this.#tables) this.#tables.addLabelSet(bytes);
+    else if (type === FRAME.kinds && this.#tables) this.#tables.addKind(bytes);
+    else throw new DataLossError(`unknown frame: type=${type}`);
   }
 
   #row(bytes: ByteReader): void {
     if (!this.#partition) throw new DataLossError("a frame comes before its partition");
-    const row = this.#partition.restoreRow(bytes);
+    const row = this.#partition.restoreRow(bytes, this.#tables ?? this.#names);
     this.#compaction.restoreBlock(this.#partition.place(row));
   }
 
   #head(bytes: ByteReader): void {
     const format = bytes.integer();
-    if (format !== FORMAT)
-      throw new UnsupportedVersionError("the snapshot", format, { oldest: FORMAT, newest: FORMAT });
+    if (format < TABLES_FORMAT || format > FORMAT)
+      throw new UnsupportedVersionError("the snapshot", format, { oldest: TABLES_FORMAT, newest: FORMAT });
+    this.#format = format;
     this.#lastStampNanos = stampOf(bytes.bytes(8));
   }
 
@@ -205,7 +222,8 @@ function* contentFrames(capture: StateCapture): Generator<Uint8Array> {
     out.integer(FORMAT);
     out.bytes(stampBytes(head.lastStampNanos));
   });
-  for (const [number, partition] of capture.partitions) yield* encodePartition(number, partition);
+  const names = new NameEncoder();
+  for (const [number, partition] of capture.partitions) yield* encodePartition(number, partition, names);
   yield* encodeCompaction(capture.compaction);
   yield* frames(FRAME.changedDays, capture.compaction.changedDays, (key, out) => out.string(key));
   yield* encodeOrphans(capture.compaction.orphans);
@@ -244,38 +262,20 @@ function* encodeCompaction({
   yield* frames(FRAME.watermarks, tombstones.watermarks, encodeWatermark);
 }
 
-function* encodePartition(number: number, capture: PartitionCapture): Generator<Uint8Array> {
+function* encodePartition(
+  number: number,
+  capture: PartitionCapture,
+  names: NameEncoder,
+): Generator<Uint8Array> {
   const { partition } = capture;
-  const words = partition.vocabulary.entries(capture.vocabulary);
   yield* frames(FRAME.partition, [number], (value, out) => out.integer(value));
-  yield* frames(FRAME.strings, words.strings, (value, out) => out.string(value));
-  yield* frames(FRAME.labelSets, words.labelSets, encodeNumbers);
-  yield* frames(FRAME.kinds, words.kinds, encodeNumbers);
-  yield* frames(FRAME.rows, partition.rows(capture), (row, out) => partition.encodeRow(row, out));
+  yield* frames(FRAME.rows, partition.rows(capture), (row, out) =>
+    partition.encodeRow(row, names.writeKind, out),
+  );
   yield* frames(FRAME.lastIngest, capture.lastIngest, ([tenant, timeMs], out) => {
     out.string(tenant);
     out.integer(timeMs);
   });
-}
-
-function partitionItem(type: number, bytes: ByteReader, partition: Partition | undefined): void {
-  if (!partition) throw new DataLossError("a frame comes before its partition");
-  switch (type) {
-    case FRAME.strings:
-      partition.vocabulary.restoreString(bytes.string());
-      return;
-    case FRAME.labelSets:
-      partition.vocabulary.restoreLabelSet(decodeNumbers(bytes));
-      return;
-    case FRAME.kinds:
-      partition.vocabulary.restoreKind(decodeNumbers(bytes));
-      return;
-    case FRAME.lastIngest:
-      partition.restoreLastIngest(bytes.string(), bytes.integer());
-      return;
-    default:
-      throw new DataLossError(`unknown frame: type=${type}`);
-  }
 }
 
 function* frames<T>(
@@ -292,17 +292,6 @@ function* frames<T>(
     out.clear();
   }
   if (out.length > 0) yield out.written().slice();
-}
-
-function encodeNumbers(numbers: readonly number[], out: ByteWriter): void {
-  out.integer(numbers.length);
-  for (const number of numbers) out.integer(number);
-}
-
-function decodeNumbers(bytes: ByteReader): number[] {
-  const numbers: number[] = [];
-  for (let left = bytes.integer(); left > 0; left--) numbers.push(bytes.integer());
-  return numbers;
 }
 
 function stampBytes(stampNanos: bigint): Uint8Array {

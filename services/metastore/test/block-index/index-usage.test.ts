@@ -20,7 +20,9 @@ function add(index: BlockIndex, datasets: readonly DatasetMeta[], timeMs = START
 }
 
 function usageOf(index: BlockIndex, fields: Partial<Parameters<typeof indexUsage>[1]> = {}) {
-  return indexUsage(index, { tenant: "acme", quotaBytes: 2 ** 20, names: [], nowMs: START_MS, ...fields });
+  return atOnce(
+    indexUsage(index, { tenant: "acme", quotaBytes: 2 ** 20, names: [], nowMs: START_MS, ...fields }),
+  );
 }
 
 describe("a tenant's part of the index", () => {

@@ -81,7 +81,7 @@ describe("the digest of a state", () => {
     const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
       version: 10,
-      digest: "709204e797acea46",
+      digest: "41d34e72f86d2046",
     });
   });
 });

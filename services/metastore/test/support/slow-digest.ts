@@ -20,7 +20,6 @@ export function slowDigest(state: MetastoreState): string {
     element(ELEMENT.partition)
       .integer(number)
       .words(sumOf([...rowsOf(partition), ...tenantsOf(partition)]))
-      .words(sumOf(wordsOf(partition)))
       .end(),
   );
   const stamp = element(ELEMENT.stamp).text(String(lastStampNanos)).end();
@@ -71,10 +70,12 @@ function rowsOf(capture: Capture): HashWords[] {
   const { partition } = capture;
   return [...partition.rows(capture)].map((row) => {
     const out = new ByteWriter();
-    partition.encodeRow(row, out);
+    const kinds: HashWords[] = [];
+    partition.encodeRow(row, (kind) => kinds.push(kind), out);
     const reader = new ByteReader(out.written());
     const hash = element(ELEMENT.row);
     for (let word = 0; word < 4; word++) hash.word(reader.uint32());
+    for (const kind of kinds) hash.words(kind);
     return hash.bytes(reader.bytes(reader.integer())).end();
   });
 }
@@ -86,17 +87,6 @@ function tenantsOf({ lastIngest }: Capture): HashWords[] {
       .integer(lastIngestMs)
       .end(),
   );
-}
-
-function wordsOf({ partition, vocabulary }: Capture): HashWords[] {
-  const { strings, labelSets, kinds } = partition.vocabulary.entries(vocabulary);
-  const numbered = (type: number) => (parts: readonly number[], number: number) =>
-    parts.reduce((hash, part) => hash.word(part), element(type).word(number).word(parts.length)).end();
-  return [
-    ...strings.map((value, number) => element(ELEMENT.string).word(number).text(value).end()),
-    ...labelSets.map(numbered(ELEMENT.labelSet)),
-    ...kinds.map(numbered(ELEMENT.kind)),
-  ];
 }
 
 function element(type: number): ElementHash {

@@ -1,0 +1,100 @@
+/**
+ * A snapshot numbers kinds, lists and profile types in the order in which its rows first use them.
+ * The first use of a number is followed by what it stands for. So each name is written once, and
+ * the bytes do not depend on blocks that have been removed.
+ */
+import { parseTemplate } from "@hearth/block";
+import type { ByteReader, ByteWriter } from "@hearth/columns";
+import type { Label, Labels } from "@hearth/labels";
+import type { NameReader } from "../block-index/block-record.ts";
+import {
+  type SharedKind,
+  type SharedNames,
+  type SharedType,
+  type TypeList,
+  typeText,
+} from "../block-index/shared-names.ts";
+import { known } from "../block-index/vocabulary.ts";
+
+export class NameEncoder {
+  readonly #kinds = new Map<SharedKind, number>();
+  readonly #lists = new Map<TypeList, number>();
+  readonly #types = new Map<SharedType, number>();
+
+  readonly writeKind = (kind: SharedKind, out: ByteWriter): void => {
+    if (!writeNumber(this.#kinds, kind, out)) return;
+    out.string(kind.tenant);
+    out.string(kind.service);
+    if (!writeNumber(this.#lists, kind.list, out)) return;
+    out.integer(kind.list.types.length);
+    for (const type of kind.list.types)
+      if (writeNumber(this.#types, type, out)) out.string(typeText(type.labels));
+  };
+}
+
+/** Returns a reader for what one {@link NameEncoder} has written. */
+export function nameDecoder(names: SharedNames): NameReader {
+  const type = numbered((bytes) => names.type(known(parseTemplate(bytes.string()).sets[0])));
+  const list = numbered((bytes) => names.list(Array.from({ length: bytes.integer() }, () => type(bytes))));
+  const kind = numbered((bytes) =>
+    names.kind({ tenant: bytes.string(), service: bytes.string() }, list(bytes)),
+  );
+  return { kind };
+}
+
+/** In snapshots of format 2, each partition starts with tables of its names. */
+export class NameTables implements NameReader {
+  readonly #names: SharedNames;
+  readonly #strings: string[] = [];
+  readonly #labelSets: Labels[] = [];
+  /** A kind is shared only when a row uses it, since the tables also cover removed blocks. */
+  readonly #kinds: (() => SharedKind)[] = [];
+
+  constructor(names: SharedNames) {
+    this.#names = names;
+  }
+
+  addString(bytes: ByteReader): void {
+    this.#strings.push(bytes.string());
+  }
+
+  addLabelSet(bytes: ByteReader): void {
+    const label = (): Label => ({ name: this.string(bytes), value: this.string(bytes) });
+    this.#labelSets.push(Array.from({ length: bytes.integer() / 2 }, label));
+  }
+
+  addKind(bytes: ByteReader): void {
+    const length = bytes.integer() - 2;
+    const tenant = this.string(bytes);
+    const service = this.string(bytes);
+    const labelSets = Array.from({ length }, () => known(this.#labelSets[bytes.integer()]));
+    let shared: SharedKind | undefined;
+    this.#kinds.push(() => (shared ??= this.#names.kindOf({ tenant, service, labelSets })));
+  }
+
+  string(bytes: ByteReader): string {
+    return known(this.#strings[bytes.integer()]);
+  }
+
+  kind(bytes: ByteReader): SharedKind {
+    return known(this.#kinds[bytes.integer()])();
+  }
+}
+
+/** Writes the number of a value, and returns whether this is its first use. */
+function writeNumber<T>(numbers: Map<T, number>, value: T, out: ByteWriter): boolean {
+  const number = numbers.get(value);
+  out.integer(number ?? numbers.size);
+  if (number === undefined) numbers.set(value, numbers.size);
+  return number === undefined;
+}
+
+/** Returns a reader of numbers, which calls `define` at the first use of each. */
+function numbered<T>(define: (bytes: ByteReader) => T): (bytes: ByteReader) => T {
+  const values: T[] = [];
+  return (bytes) => {
+    const number = bytes.integer();
+    if (number === values.length) values.push(define(bytes));
+    return known(values[number]);
+  };
+}

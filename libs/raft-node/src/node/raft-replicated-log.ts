@@ -1,7 +1,7 @@
 import { commandLine } from "@hearth/config";
 import { diskErrorOf, ResourceExhaustedError, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
 import { defaultRaftSettings, type Alarm, type LogEntry, type RaftStatus } from "@hearth/raft";
-import { untilAborted, type Clock, type Random } from "@hearth/runtime";
+import { allowance, untilAborted, type Clock, type Random } from "@hearth/runtime";
 
 import { markDiverged } from "../replicated-log/divergence-mark.ts";
 import type { HardState } from "../replicated-log/hard-state.ts";
@@ -277,8 +277,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     // end of the log.
     const hardState = { ...storage.hardState, witness: end };
     const { clock, random, stateMachine, observer, network } = this.#deps;
-    const entries: LogEntry[] = [];
-    for await (const { entry } of storage.log.entries(start.index + 1)) if (entry) entries.push(entry);
+    const cachedBytes = allowance(defaultRaftSettings.cachedBytes);
+    const entries = await entriesAtStart(storage, cachedBytes);
     // The sequence number of this write is never reused, so we also use it as the node's boot ID
     // below.
     await hardStateFile.write(hardState);
@@ -302,7 +302,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
           bootId: hardStateFile.sequence,
           random: () => random.next(),
           chainOf: chainValue,
-          settings: defaultRaftSettings,
+          settings: { ...defaultRaftSettings, cachedBytes },
         },
         disk,
         network,
@@ -399,6 +399,30 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     this.#deps.observer.onProblem(role, this.#problem, cause);
     this.#onChange?.();
   }
+}
+
+/**
+ * Reads the log for the Raft core. It may be larger than the memory, for example after a rebuild.
+ * Of commands that are too old for its cache, the core keeps only the size, so they share one blank
+ * buffer. They are read again when they are applied or sent.
+ */
+async function entriesAtStart({ log, start }: OpenStorage, cachedBytes: number): Promise<LogEntry[]> {
+  const entries: LogEntry[] = [];
+  let blank = new Uint8Array(0);
+  let firstKept = 0;
+  let keptBytes = 0;
+  for await (const { entry } of log.entries(start.index + 1)) {
+    if (!entry) continue;
+    entries.push(entry);
+    for (keptBytes += entry.payload.length; keptBytes > cachedBytes; firstKept++) {
+      const old = entries[firstKept]!;
+      const { length } = old.payload;
+      keptBytes -= length;
+      if (length > blank.length) blank = new Uint8Array(2 * length);
+      if (old.type === "command") entries[firstKept] = { ...old, payload: blank.subarray(0, length) };
+    }
+  }
+  return entries;
 }
 
 function problemOf({ reason, detail }: { reason: RefusalReason; detail?: string | undefined }): string {

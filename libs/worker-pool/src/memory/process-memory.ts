@@ -1,7 +1,10 @@
+import { readFileSync } from "node:fs";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { collectYoungBuffers, shedEverywhere } from "./thread-garbage.ts";
 
 const MIB = 2 ** 20;
+/** The code of Node and its libraries keeps less than this much of their files in memory. */
+const CODE_BYTES = 80 * MIB;
 
 /** Measures the memory of a process, and frees some of it. */
 export interface ProcessMemory {
@@ -13,10 +16,24 @@ export interface ProcessMemory {
 }
 
 export const processMemory: ProcessMemory = {
-  usedBytes: () => process.memoryUsage.rss(),
+  usedBytes: () => process.memoryUsage.rss() - mappedDataBytes(),
   tidy: collectYoungBuffers,
   shed: shedEverywhere,
 };
+
+/**
+ * LevelDB maps the metastore's log into memory, and a start reads all of it. Those pages count as
+ * resident, but the kernel takes them back when it needs room, so they are no reason to stop work.
+ */
+function mappedDataBytes(): number {
+  try {
+    const [, kib = "0"] = readFileSync("/proc/self/status", "latin1").split("RssFile:");
+    return Math.max(0, 1024 * Number.parseInt(kib) - CODE_BYTES);
+  } catch {
+    // Only Linux has that file.
+    return 0;
+  }
+}
 
 /** The sizes of V8's heap in each worker thread. */
 export interface ThreadHeap {

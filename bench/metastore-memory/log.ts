@@ -51,7 +51,10 @@ console.log("entries, and MiB of: heap and buffers / resident, anonymous / resid
 for (let line = 0; line <= LINES; line++) {
   while (log.status().lastIndex < (Number(values.entries) * line) / LINES) {
     await Promise.all(Array.from({ length: WRITERS }, write));
-    if (log.sinceSnapshot.entryCount >= snapshotThresholdEntries) await log.takeSnapshot(signal);
+    if (log.sinceSnapshot.entryCount < snapshotThresholdEntries) continue;
+    await log.takeSnapshot(signal);
+    // At its real pace, a server collects its garbage many times between two snapshots.
+    globalThis.gc!();
   }
   const sizes = [usedBytes(), residentBytes("RssAnon"), residentBytes("RssFile"), diskBytes()];
   console.log(log.status().lastIndex, sizes.map((size) => Math.round(size / MIB)).join(" / "));

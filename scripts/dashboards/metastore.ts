@@ -164,11 +164,14 @@ export const metastore: Dashboard = {
       },
       {
         title: "Size of the index",
-        shows: "The memory that the records of the index use on each node.",
-        normal: "It follows the number of blocks, and is a fraction of a node's memory.",
+        shows: "The memory that the index uses on each node, and the limit at which pushes are refused.",
+        normal: "It follows the number of blocks, and stays below 70% of the limit.",
         action: "Raise the metastore's memory limit, or shorten the retention period.",
         unit: "bytes",
-        queries: { size: ofLeader(series("pyroscope_metastore_index_size_bytes")) },
+        queries: {
+          size: ofLeader(series("pyroscope_metastore_index_size_bytes")),
+          limit: ofLeader(series("pyroscope_metastore_index_limit_bytes")),
+        },
       },
       {
         title: "Bucket ownership",

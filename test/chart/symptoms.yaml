@@ -19,6 +19,8 @@ healthy:
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "30x30"
   pyroscope_metastore_compaction_quarantined_blocks{}: "0x30"
   pyroscope_metastore_dlq_recovery_attempts_total{status="gone"}: "0+1x30"
+  pyroscope_metastore_index_limit_bytes{}: "1000x30"
+  pyroscope_metastore_index_size_bytes{}: "650+1x30"
   pyroscope_metastore_raft_commit_index{}: "0+60x30"
   pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x30"
   pyroscope_metastore_raft_peer_match_index{peer="b"}: "0 50+60x29"
@@ -122,6 +124,8 @@ HearthMetastoreAlarm:
   pyroscope_metastore_raft_alarms_total{kind="corrupt"}: "_x20 1x10"
 HearthMetastoreDiskSlow:
   pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x20 1x9"
+HearthIndexNearLimit:
+  pyroscope_metastore_index_size_bytes{}: "690+1x30"
 HearthBackupFailing:
   pyroscope_metastore_backup_snapshots_total{status="error"}: "_x15 1+1x15"
 HearthBackupOld:

@@ -230,6 +230,14 @@ groups:
         annotations:
           summary: "The metastore node {{ $labels.instance }} needed over ten seconds to write its log."
           runbook_url: docs/operations/runbooks.md#hearthmetastorediskslow
+      - alert: HearthIndexNearLimit
+        expr: |
+          pyroscope_metastore_index_size_bytes{job=~".*hearth.*"} / pyroscope_metastore_index_limit_bytes{job=~".*hearth.*"} > 0.7
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The index of the metastore node {{ $labels.instance }} has reached {{ $value | humanizePercentage }} of its limit."
+          runbook_url: docs/operations/runbooks.md#hearthindexnearlimit
       - alert: HearthBackupFailing
         expr: |
           pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} > 0

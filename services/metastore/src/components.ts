@@ -66,6 +66,8 @@ export interface MetastoreServiceDeps {
   /** The limit on connections that all ports of the process share. */
   readonly connections?: OpenConnections;
   readonly logger: Logger;
+  /** The memory that the process may use. Without it, the index has no limit. */
+  readonly memoryBytes?: number;
   /** Whether this process was started to take the bucket over from its current owner. */
   readonly takesOverBucket?: boolean;
   /** The build version reported for this node when an operator lists the nodes. */
@@ -174,6 +176,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     });
   const services: readonly ServiceRegistration[] = [
     indexService({
+      fullProblem: () => (isLeader() ? stateMachine.limit.refusal : undefined),
       registry,
       blockFormat,
       reader: ownerReader,

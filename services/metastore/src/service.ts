@@ -1,7 +1,7 @@
 import type { DiskError } from "@hearth/errors";
 import { nameOf } from "@hearth/raft";
 import { undiciTransport, type ClosableTransport, type ServiceRegistration } from "@hearth/rpc";
-import { TaskGroup } from "@hearth/runtime";
+import { allowance, TaskGroup } from "@hearth/runtime";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import { createComponents, type Components, type MetastoreServiceDeps } from "./components.ts";
 import type { MetastoreSettings } from "./config.ts";
@@ -36,7 +36,8 @@ import { MetastoreStateMachine, SuccessorStateMachine } from "./state/metastore-
 const MB = 1_000_000;
 /**
  * The maximum total size of the log entries that we keep even though a snapshot already covers
- * them. This is usually enough to keep every entry since the previous snapshot.
+ * them. This is usually enough to keep every entry since the previous snapshot. A start reads
+ * them all, so a small process keeps fewer.
  */
 const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
 /**
@@ -62,7 +63,7 @@ export class MetastoreService implements AsyncDisposable {
   readonly #deps: MetastoreServiceDeps;
   readonly #metrics: MetastoreMetrics;
   readonly #raftMetrics: RaftMetrics;
-  readonly #stateMachine = new MetastoreStateMachine();
+  readonly #stateMachine: MetastoreStateMachine;
   readonly #tasks: TaskGroup;
   #group: RaftGroup<CommandResult> | undefined;
   #ownership: BucketOwnership | undefined;
@@ -84,6 +85,8 @@ export class MetastoreService implements AsyncDisposable {
     this.#settings = settings;
     this.#deps = deps;
     this.#metrics = metastoreMetrics(deps.registry);
+    this.#stateMachine = new MetastoreStateMachine(deps.memoryBytes);
+    this.#metrics.indexLimitBytes.set(this.#stateMachine.limit.limitBytes);
     this.#metrics.backupEnabled.set(Number(settings.backupEnabled));
     deps.registry.onScrape(() =>
       this.#metrics.voters.set(this.#group?.log.node?.membership.voters.length ?? 0),
@@ -273,6 +276,8 @@ export class MetastoreService implements AsyncDisposable {
       onStuck: () => onFatal("a write to the metastore's log hangs"),
     };
     tasks.spawn("disk monitor", (stop) => monitorDiskUntil(monitor, stop));
+    const index = () => this.#stateMachine.state.index;
+    tasks.spawn("index limit", (stop) => this.#stateMachine.limit.watchUntil(index, this.#deps, stop));
     tasks.spawn("snapshots", (stop) => snapshots.takeUntil(this.#settings, stop));
     const mayCleanUp = async (signal: AbortSignal): Promise<boolean> =>
       isLeader() && (await ownership.confirm(signal)) && catchUp.hasBlocks;
@@ -296,7 +301,12 @@ export class MetastoreService implements AsyncDisposable {
     const { snapshots } = files;
     this.#directory = files.directory;
     const cluster = clusterOf(settings);
-    const importing = { ...files, stateMachine: new SuccessorStateMachine(), objectStore, logger };
+    const importing = {
+      ...files,
+      stateMachine: new SuccessorStateMachine(this.#deps.memoryBytes),
+      objectStore,
+      logger,
+    };
     await importAtStart(importing, { ...settings, ...cluster }, this.#tasks.signal);
     if (settings.backupEnabled) {
       const observer = backupObserver({ metrics: this.#metrics, logger, clock });
@@ -334,7 +344,7 @@ export class MetastoreService implements AsyncDisposable {
         tls: this.#deps.peerTls,
         ...cluster,
         trailingEntries: settings.trailingLogs,
-        trailingBytes: TRAILING_BYTES,
+        trailingBytes: allowance(TRAILING_BYTES),
         retainedSnapshots: settings.snapshotsRetain,
         snapshotCompression: settings.snapshotCompression,
         snapshotBytesPerSecond:

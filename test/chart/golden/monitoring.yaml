@@ -960,6 +960,16 @@ spec:
         increase(pyroscope_metastore_raft_log_store_write_timeouts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[15m]) > 0
       labels:
         severity: warning
+    - alert: HearthIndexNearLimit
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthindexnearlimit
+        summary: The index of the metastore node {{ $labels.instance }} has reached
+          {{ $value | humanizePercentage }} of its limit.
+      expr: |
+        pyroscope_metastore_index_size_bytes{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} / pyroscope_metastore_index_limit_bytes{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} > 0.7
+      for: 10m
+      labels:
+        severity: warning
     - alert: HearthBackupFailing
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthbackupfailing

@@ -1,5 +1,5 @@
 import { KvUnreadableError, type KvStore } from "../kv-store/kv-store.ts";
-import { diskErrorOf, FailedPreconditionError, invariant, UnsupportedVersionError } from "@hearth/errors";
+import { diskErrorOf, FailedPreconditionError, invariant } from "@hearth/errors";
 import type { Directory } from "../disk/directory.ts";
 import { readDivergence } from "./divergence-mark.ts";
 import { HARD_STATE_FILE, HardStateFile, RECOVERING_HARD_STATE_FILE, type HardState } from "./hard-state.ts";
@@ -363,11 +363,11 @@ async function loadWhole(
     restore.finish();
     return header;
   } catch (error) {
-    // Neither an I/O error nor another version means that the snapshot is corrupt. Skipping a good
-    // snapshot would make the log appear damaged.
+    // An I/O error, another version or a lack of memory does not mean that the snapshot is corrupt.
+    // Skipping a good snapshot would make the log appear damaged.
     const failure = diskErrorOf(error, "the metastore's snapshots");
     if (failure) throw failure;
-    if (error instanceof UnsupportedVersionError) throw error;
+    if (error instanceof FailedPreconditionError) throw error;
     return undefined;
   }
 }

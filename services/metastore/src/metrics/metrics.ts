@@ -137,7 +137,11 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     indexBlocks: gauge("metastore_index_blocks", "Registered blocks."),
     indexPartitions: gauge("metastore_index_partitions", "Partitions of the index."),
-    indexBytes: gauge("metastore_index_size_bytes", "Memory used by the records of the index."),
+    indexBytes: gauge("metastore_index_size_bytes", "Memory used by the index: its blocks and their names."),
+    indexLimitBytes: gauge(
+      "metastore_index_limit_bytes",
+      "Size of the index from which new profiles are refused: a third of the memory limit.",
+    ),
     refusedBlocks: counter(
       "metastore_index_refused_blocks_total",
       "Blocks refused because of invalid metadata or a missing object.",

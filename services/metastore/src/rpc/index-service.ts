@@ -34,6 +34,8 @@ const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
  */
 export function indexService(deps: {
   registry: BlockRegistry;
+  /** Returns why the index has no room for new segments, or undefined if it has. */
+  fullProblem: () => string | undefined;
   blockFormat: () => number;
   reader: Reader;
   ownership: Pick<BucketOwnership, "lossProblem" | "takeOver">;
@@ -59,19 +61,20 @@ export function indexService(deps: {
 }
 
 async function addBlocks(
-  { registry, ownership }: { registry: BlockRegistry; ownership: Pick<BucketOwnership, "lossProblem"> },
+  { registry, ownership, fullProblem }: Parameters<typeof indexService>[0],
   request: AddBlocksRequest,
   signal: AbortSignal,
 ): Promise<AddBlocksResponse> {
   // Blocks in an encoding that we don't know would otherwise be acknowledged, but not registered.
   if (request.packedBlocks.length === 0) throw new InvalidArgumentError("packed_blocks must not be empty");
-  const { lossProblem } = ownership;
+  // A full index still takes the blocks of a rebuild, whose profiles were acknowledged long ago.
+  const problem = ownership.lossProblem ?? (request.objectsWereRead ? undefined : fullProblem());
   // If `lossProblem` is set, anything written to the bucket right now would be lost, for example
   // because the disk is not mounted. We refuse each block rather than failing the whole call. If
   // the call failed, the segment writer would store a dead letter in the same bucket and report
   // success to the client.
-  const refusals = lossProblem
-    ? request.packedBlocks.map((packed) => ({ block: packedBlockId(packed), reason: lossProblem }))
+  const refusals = problem
+    ? request.packedBlocks.map((packed) => ({ block: packedBlockId(packed), reason: problem }))
     : await registry.register(request, signal);
   return create(AddBlocksResponseSchema, { refusals: [...refusals] });
 }

@@ -1,4 +1,5 @@
-import { UnsupportedVersionError } from "@hearth/errors";
+import { FailedPreconditionError, UnsupportedVersionError } from "@hearth/errors";
+import { IndexLimit } from "../block-index/index-limit.ts";
 import { STATE_VERSIONS } from "./command-codec.ts";
 import type { CommandResult } from "./command-result.ts";
 import { MetastoreState } from "./metastore-state.ts";
@@ -26,8 +27,13 @@ export type CommandName = (typeof COMMAND_NAMES)[keyof typeof COMMAND_NAMES];
  * is restored.
  */
 export class MetastoreStateMachine implements StateMachine<CommandResult> {
+  readonly limit: IndexLimit;
   #state = new MetastoreState();
   #lastCommand: CommandName = "rejected";
+
+  constructor(memoryBytes?: number) {
+    this.limit = new IndexLimit(memoryBytes);
+  }
 
   get state(): MetastoreState {
     return this.#state;
@@ -39,6 +45,8 @@ export class MetastoreStateMachine implements StateMachine<CommandResult> {
   }
 
   apply(command: Uint8Array): Outcome<CommandResult> {
+    const reason = this.limit.reasonToStop(this.#state.index, command.length);
+    if (reason) return { type: "unsupported", reason };
     const result = this.#state.apply(command);
     if (result.type !== "unsupported") {
       this.#lastCommand = COMMAND_NAMES[result.type];
@@ -59,7 +67,11 @@ export class MetastoreStateMachine implements StateMachine<CommandResult> {
   restore(): StateRestore {
     const decoder = new StateDecoder();
     return {
-      add: (frame) => decoder.add(frame),
+      add: (frame) => {
+        const reason = this.limit.reasonToStop(decoder.index, frame.length);
+        if (reason) throw new FailedPreconditionError(reason);
+        decoder.add(frame);
+      },
       finish: () => {
         this.#state = decoder.finish();
       },

@@ -103,6 +103,11 @@ export class StateDecoder {
   #frameCount = 0;
   #isComplete = false;
 
+  /** The part of the index that has been decoded so far. */
+  get index(): BlockIndex {
+    return this.#index;
+  }
+
   /**
    * Decodes the next frame.
    *

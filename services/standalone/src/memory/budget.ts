@@ -27,7 +27,7 @@ const THREAD_BYTES = 32 * MIB;
 const MEMORY_PER_THREAD_BYTES = 160 * MIB;
 /** The least that is divided, so that a process with too little memory still works. */
 const MIN_DATA_BYTES = 64 * MIB;
-/** The index is not limited, so other services leave it this weight. */
+/** The index is usually far below its limit, so other services leave it only this weight. */
 const METASTORE_WEIGHT = 1;
 /** Other services leave this weight to merges, which is what a usual one takes. */
 const COMPACTION_WEIGHT = 2;

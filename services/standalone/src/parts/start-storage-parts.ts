@@ -1,3 +1,4 @@
+import { totalmem } from "node:os";
 import { thisBuild } from "@hearth/config";
 import { metastoreClients } from "@hearth/rpc/clients";
 import { withDiskErrors } from "@hearth/errors";
@@ -12,6 +13,7 @@ import { QueryBackendService } from "@hearth/query-backend";
 import { deadline } from "@hearth/runtime";
 import { SegmentWriterService } from "@hearth/segment-writer";
 import { openMetastorePages } from "./start-console.ts";
+import { readContainerLimits } from "../memory/container-limits.ts";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 import { startIngestThread } from "./start-ingest-thread.ts";
@@ -44,6 +46,8 @@ export async function startMetastore(
     peerTls: await context.openMutualTls("raft"),
     internalToken: context.internalToken,
     connections: context.connections,
+    memoryBytes:
+      context.settings.process.memoryLimitBytes || Math.min(readContainerLimits().memoryBytes, totalmem()),
     ...deps,
     objectStore: await context.openObjectStore(),
     build: thisBuild,

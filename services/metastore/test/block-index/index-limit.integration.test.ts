@@ -1,0 +1,100 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createClient } from "@connectrpc/connect";
+import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
+import { packBlockMeta } from "@hearth/block";
+import { defaultsOf } from "@hearth/config";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
+import { IndexService } from "@hearth/proto/hearth/metastore/v1";
+import { inProcessTransport, requestMetrics } from "@hearth/rpc";
+import { scaleAllowances, seededRandom } from "@hearth/runtime";
+import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import { MetastoreService, metastoreSettings } from "../../src/index.ts";
+import { clockOfBlocks as clock, packedBlock, START_MS, ulidAt } from "../support/blocks.ts";
+import { fleetBlocks } from "../support/fleet.ts";
+
+/** They make an index of 11 MB, and a log that is larger than the cache of a small process. */
+const BLOCKS = [...fleetBlocks({ services: 500, days: 30, blocksPerDay: 4 })];
+const PACKED = BLOCKS.map(packBlockMeta);
+const random = seededRandom(1);
+
+let raftDir: string;
+let objectStore: MemoryObjectStore;
+beforeEach(async () => {
+  raftDir = await mkdtemp(join(tmpdir(), "metastore-"));
+  objectStore = new MemoryObjectStore({ clock });
+  scaleAllowances(0);
+});
+afterEach(async () => {
+  scaleAllowances(Infinity);
+  await rm(raftDir, { recursive: true });
+});
+
+/** With backups, a node takes a snapshot when it stops. */
+async function start({ limitMb = Infinity, backupEnabled = false }) {
+  let fatalProblem: string | undefined;
+  const metastore = new MetastoreService(
+    { ...defaultsOf(metastoreSettings), raftDir, backupEnabled, snapshotRateLimitMb: 0 },
+    {
+      memoryBytes: 3 * limitMb * 1e6,
+      objectStore,
+      clock,
+      random,
+      registry: new MetricRegistry(),
+      requestMetrics: requestMetrics(new MetricRegistry()),
+      logger: noopLogger,
+      retentionMsOf: () => 0,
+      tierAgesMsOf: () => ({}),
+      onFatal: (problem) => (fatalProblem = problem),
+    },
+  );
+  await metastore.start().catch((error: unknown) => (fatalProblem = String(error)));
+  const index = createClient(IndexService, inProcessTransport(metastore.services, []));
+  return {
+    fatalProblem,
+    hasSnapshot: (metastore.status()?.snapshotIndex ?? 0) > PACKED.length,
+    async fill() {
+      for (const packed of PACKED) await index.addBlocks({ packedBlocks: [packed], objectsWereRead: true });
+    },
+    push: async () =>
+      (await index.addBlocks({ packedBlocks: [packedBlock(ulidAt(START_MS, random))] })).refusals,
+    hasFirstAndLast: async () =>
+      (await index.getBlocks({ ids: [BLOCKS[0]!.id, BLOCKS.at(-1)!.id] })).blocks.length === 2,
+    [Symbol.asyncDispose]: () => metastore[Symbol.asyncDispose](),
+  };
+}
+
+describe("the limit of the index", () => {
+  it("refuses new segments with a remedy, but neither reads nor the blocks of a rebuild", async () => {
+    await using node = await start({ limitMb: 10 });
+    expect(await node.push()).toEqual([]);
+    await node.fill();
+    expect(await node.push()).toMatchObject([
+      { reason: expect.stringMatching(/index is full.*-memory-limit/) },
+    ]);
+    expect(await node.hasFirstAndLast()).toBe(true);
+  }, 60_000);
+
+  it.each([
+    { source: "log", backupEnabled: false },
+    { source: "snapshot", backupEnabled: true },
+  ])(
+    "stops a node whose $source does not fit, until it gets more memory",
+    async ({ backupEnabled }) => {
+      {
+        await using first = await start({ backupEnabled });
+        await first.fill();
+      }
+      {
+        await using small = await start({ limitMb: 2 });
+        expect(small.fatalProblem).toMatch(/index does not fit.*-memory-limit/);
+      }
+      await using large = await start({ limitMb: 20 });
+      expect(large).toMatchObject({ fatalProblem: undefined, hasSnapshot: backupEnabled });
+      expect(await large.hasFirstAndLast()).toBe(true);
+      expect(await large.push()).toEqual([]);
+    },
+    60_000,
+  );
+});

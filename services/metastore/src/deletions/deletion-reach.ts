@@ -3,7 +3,11 @@ import type { CompiledDeletion } from "@hearth/block/deletions";
 import { decodeDataset } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition } from "../block-index/partition.ts";
+import type { DatasetKind } from "../block-index/shared-names.ts";
 import { kindScope, type KindScope } from "./deletion-scopes.ts";
+
+/** We need only a dataset's numbers, and building its label sets would take time. */
+const NO_NAMES: DatasetKind = { tenant: "", service: "", labelSets: [] };
 
 /** Estimated effect of a deletion, based on the index. */
 export interface DeletionReach {
@@ -32,8 +36,8 @@ export interface DeletionReach {
  */
 export function reachOf(index: BlockIndex, deletion: CompiledDeletion): DeletionReach {
   const sum = { wholeBlocks: 0, partialBlocks: 0, profiles: 0, sizeBytes: 0 };
+  const scopes = new Map<DatasetKind, KindScope<CompiledDeletion> | undefined>();
   for (const [, partition] of index.partitions()) {
-    const scopes = new Map<number, KindScope<CompiledDeletion> | undefined>();
     for (const list of partition.tenants.get(deletion.tenant)?.shards.values() ?? []) {
       for (let position = 0; position < list.count; position++) {
         addRow(sum, { partition, row: list.at(position) }, deletion, scopes);
@@ -47,17 +51,17 @@ function addRow(
   sum: { -readonly [K in keyof DeletionReach]: number },
   { partition, row }: { readonly partition: Partition; readonly row: number },
   deletion: CompiledDeletion,
-  scopes: Map<number, KindScope<CompiledDeletion> | undefined>,
+  scopes: Map<DatasetKind, KindScope<CompiledDeletion> | undefined>,
 ): void {
   let isTouched = false;
   let isCovered = true;
   partition.forEachDataset(row, (number, numbers) => {
     const kind = partition.vocabulary.kind(number);
-    if (!scopes.has(number)) {
-      scopes.set(number, kind.tenant === deletion.tenant ? kindScope(kind, deletion) : undefined);
+    if (!scopes.has(kind)) {
+      scopes.set(kind, kind.tenant === deletion.tenant ? kindScope(kind, deletion) : undefined);
     }
-    const scope = scopes.get(number);
-    const dataset = scope && decodeDataset(numbers, kind, partition.minTimeOf(row));
+    const scope = scopes.get(kind);
+    const dataset = scope && decodeDataset(numbers, NO_NAMES, partition.minTimeOf(row));
     if (!dataset || dataset.minTimeMs >= deletion.endMs || dataset.maxTimeMs < deletion.startMs) {
       isCovered = false;
       return;

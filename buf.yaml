@@ -11,3 +11,5 @@ breaking:
   ignore:
     # OpenTelemetry still changes its protocol for profiles, and we follow it.
     - proto/opentelemetry
+    # The log has a version of its own, and `recorded-log.test.ts` guards its meaning.
+    - proto/hearth/metastore/v1/command.proto

@@ -133,6 +133,7 @@ async function startMetastore(dir: string): Promise<Running> {
     logger: noopLogger,
     retentionMsOf: () => 0,
     tierAgesMsOf: () => ({}),
+    overriddenTenants: () => [],
     onFatal: (problem) => {
       throw new Error(problem);
     },

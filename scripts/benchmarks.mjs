@@ -21,13 +21,13 @@ export const PROGRAMS = {
   "index-memory": {
     about: "Measures the metastore's index for months of a fleet.",
     nodeFlags: ["--expose-gc"],
-    file: "bench/metastore-memory/fleet.ts",
+    file: "bench/index-memory/run.ts",
   },
   "log-memory": {
     about: "Shows whether the memory of the metastore's log levels off.",
     needs: "Linux",
     nodeFlags: ["--expose-gc", "--max-semi-space-size=8"],
-    file: "bench/metastore-memory/log.ts",
+    file: "bench/log-memory/run.ts",
   },
   otlp: {
     about: "Measures a large OTLP export.",

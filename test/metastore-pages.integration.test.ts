@@ -207,6 +207,7 @@ async function startMetastores(count: number, opened: AsyncDisposableStack): Pro
         logger: noopLogger,
         retentionMsOf: () => 0,
         tierAgesMsOf: () => ({}),
+        overriddenTenants: () => [],
         onFatal: (problem) => {
           throw new Error(problem);
         },

@@ -3,11 +3,12 @@ import { invariant } from "@hearth/errors";
 
 import { defaultCompactionSettings } from "../../services/metastore/src/compaction/compaction-settings.ts";
 import type { CompactionJob, Job } from "../../services/metastore/src/compaction/job-table.ts";
-import type { JobOutcome, JobReport, Poll } from "../../services/metastore/src/compaction/poll.ts";
 import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { type FlushSettings, planFlush } from "../../services/segment-writer/src/flush/plan-flush.ts";
 import { segmentOf } from "./place-load.ts";
 import { blockOf, START_MS, type Stream, sum, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
+import type { JobOutcome, JobReport, Poll } from "../../services/metastore/src/planning/poll.ts";
+import { applyPoll, nowAt } from "../../services/metastore/test/support/planned-commands.ts";
 
 export const HOUR_MS = 3_600_000;
 
@@ -71,10 +72,10 @@ export function runShard({ streams, stepMs }: ShardLoad): { hour: ShardHour; sta
     const tally = atMs < 1.5 * HOUR_MS ? warmUp : hour;
     const nowMs = START_MS + atMs + stepMs;
     const segment = segmentOf(streams, 1, nowMs - stepMs, stepMs);
-    state.compaction.addBlock(segment, nowMs);
+    state.compaction.addBlock(segment, nowAt(nowMs));
     count(tally, segment);
     if (atMs % 2_000 >= stepMs) continue;
-    const { assigned, refusals } = state.compaction.poll({ ...POLL, reports }, nowMs);
+    const { assigned, refusals } = applyPoll(state, { ...POLL, reports }, nowAt(nowMs));
     invariant(refusals.length === 0, `a report was refused: ${refusals[0]?.reason}`);
     reports = assigned.map((claim) => ({
       claim,

@@ -18,6 +18,7 @@ import { placeLoad } from "./place-load.ts";
 import { HOUR_MS, POLL, runShard, segmentDurationMs, type ShardHour, type ShardLoad } from "./run-shard.ts";
 import { addMerged, applyOneSecond, planFlameGraph, runPolls, timed } from "./whole-index.ts";
 import { servicesFor, START_MS, type Stream, sum, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
+import { applyPoll, nowAt } from "../../services/metastore/test/support/planned-commands.ts";
 
 /** Prices in US dollars, based on S3 Standard without volume discounts. */
 const PRICES = { put: 0.005 / 1000, get: 0.0004 / 1000, byteMonth: 0.023 / 2 ** 30 };
@@ -141,10 +142,10 @@ function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): vo
   // Apply one second's worth of commands to warm up the JIT compiler before measuring.
   applyOneSecond(state, shards, nowMs);
   const seconds = [applyOneSecond(state, shards, nowMs + 1000)];
-  const poll = (): unknown => state.compaction.poll({ ...POLL, jobCapacity: 1 }, nowMs + 2000);
+  const poll = (): unknown => applyPoll(state, { ...POLL, jobCapacity: 1 }, nowAt(nowMs + 2000));
   const firstMs = timed(poll).cpuMs;
   const laterMs = timed(() => Array.from({ length: POLLS }, poll)).cpuMs / POLLS;
-  show("ms to apply a poll for one job: first after a start / later", firstMs, laterMs);
+  show("ms to plan and apply a poll for one job: first after a start / later", firstMs, laterMs);
   showQuery(state, "one hour, median service", services[services.length >> 1]!);
   showQuery(state, "one hour, largest service", services[0]!);
   showQuery(state, "one hour, whole tenant", { tenant: "tenant-0" });

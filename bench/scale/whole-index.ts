@@ -18,7 +18,6 @@ import { orderToWire } from "../../services/metastore/src/rpc/compaction-service
 import { blocksResponse } from "../../services/metastore/src/rpc/metadata-queries/blocks-response.ts";
 import {
   type CommandEnvelope,
-  encodePollJobs,
   encodeRegistration,
   STATE_VERSION,
 } from "../../services/metastore/src/state/command-codec.ts";
@@ -30,6 +29,7 @@ import { BLOCK_COST_BYTES } from "../../services/query-frontend/src/service.ts";
 import { segmentOf } from "./place-load.ts";
 import { outputsOf, POLL, type ShardLoad } from "./run-shard.ts";
 import { blockOf, contentOf, START_MS, sum } from "./workload.ts";
+import { applyPoll, nowAt, pollOf } from "../../services/metastore/test/support/planned-commands.ts";
 
 /**
  * Registers `count` consecutive compacted blocks for every shard and tenant, and returns the end
@@ -47,7 +47,7 @@ export function addMerged(
       for (const [tenant, datasets] of Map.groupBy(content, (dataset) => dataset.tenant))
         compaction.addBlock(
           blockOf({ tenant, shard: n + 1, level, minTimeMs, maxTimeMs: minTimeMs + spanMs - 1, datasets }),
-          endMs,
+          nowAt(endMs),
         );
     }
   }
@@ -84,21 +84,27 @@ export function applyOneSecond(state: MetastoreState, shards: readonly ShardLoad
 
 /**
  * Lets a worker poll `count` times. Each time it reports a job of segments, and takes the next one.
- * Returns the CPU time per poll: to apply it, and for the leader to propose and answer it.
+ * Returns the CPU time per poll: to apply it, and for the leader to plan and answer it.
  */
 export function runPolls(state: MetastoreState, count: number, nowMs: number) {
-  const totals = { applyMs: 0, leaderMs: 0 };
+  const totals = { applyMs: 0, allMs: 0 };
+  const apply = (command: Uint8Array) => {
+    const { value, cpuMs } = timed(() => state.apply(command));
+    totals.applyMs += cpuMs;
+    return value;
+  };
   let reports: PollJobsRequest["reports"] = [];
   for (let n = 0; n < count; n++) {
     const sent = toBinary(
       PollJobsRequestSchema,
       create(PollJobsRequestSchema, { worker: "busy", jobCapacity: 1, reports }),
     );
-    const command = timed(() =>
-      encodePollJobs(fromBinary(PollJobsRequestSchema, sent), POLL.settings, envelopeAt(nowMs)),
+    const { value: result, cpuMs } = timed(() =>
+      applyPoll(state, pollOf(fromBinary(PollJobsRequestSchema, sent), POLL.settings), nowAt(nowMs), {
+        apply,
+      }),
     );
-    const { value: result, cpuMs } = timed(() => state.apply(command.value));
-    invariant(result.type === "jobs-polled" && result.refusals.length === 0, "the report is accepted");
+    invariant(result.refusals.length === 0, "the report is accepted");
     const answer = timed(() => {
       const order = workOrderOf(result, state, POLL.settings.leaseMs);
       toBinary(PollJobsResponseSchema, orderToWire(order));
@@ -111,10 +117,9 @@ export function runPolls(state: MetastoreState, count: number, nowMs: number) {
         outcome: { case: "compacted", value: { outputs: outputsOf(job, sources).map(blockMetaToWire) } },
       }),
     );
-    totals.applyMs += cpuMs;
-    totals.leaderMs += command.cpuMs + answer.cpuMs;
+    totals.allMs += cpuMs + answer.cpuMs;
   }
-  return { applyMs: totals.applyMs / count, leaderMs: totals.leaderMs / count };
+  return { applyMs: totals.applyMs / count, leaderMs: (totals.allMs - totals.applyMs) / count };
 }
 
 function envelopeAt(nowMs: number): CommandEnvelope {

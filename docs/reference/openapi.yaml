@@ -4515,6 +4515,11 @@ components:
         level:
           type: integer
           minimum: 0
+        sizeBytes:
+          type:
+            - string
+            - integer
+          format: uint64
     hearth.metastore.v1.QuarantinedBlock:
       type: object
       properties:

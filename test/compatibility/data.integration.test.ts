@@ -1,5 +1,5 @@
 /** If one of these tests fails, change the code. The files of a release are never made again. */
-import { globSync, readFileSync, rmSync } from "node:fs";
+import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
@@ -8,11 +8,56 @@ import { runHearth } from "../rebuild/rebuild-command.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { type Answered, ask } from "./answers.ts";
 import { type Outcome, runCommands } from "./commands.ts";
-import { clockAt, filesOf, frozenVersions, READ_UNIX_MS, serve, tokenOf, unpack } from "./frozen-release.ts";
+import {
+  BEFORE_FIRST_RELEASE,
+  clockAt,
+  filesOf,
+  frozenVersions,
+  READ_UNIX_MS,
+  serve,
+  tokenOf,
+  unpack,
+} from "./frozen-release.ts";
 
 const TIMEOUT_MS = 180_000;
 /** Nobody answers a roll call here, so there is no need to wait for long. */
 const QUICK_TAKEOVER = "-metastore.takeover-wait=1s";
+
+/** Removes the index, and returns the flags that restore a backup: by default, the newest. */
+function restore(dir: string, position = -1): string[] {
+  rmSync(join(dir, "metastore"), { recursive: true });
+  const backups = globSync("metastore/snapshots/*/*.bin", { cwd: join(dir, "bucket") }).sort();
+  return [`-metastore.raft.snapshots-import-key=${backups.at(position)}`, QUICK_TAKEOVER];
+}
+
+async function rebuild(dir: string): Promise<void> {
+  rmSync(join(dir, "metastore"), { recursive: true });
+  const flags = [
+    `-storage.filesystem.dir=${join(dir, "bucket")}`,
+    `-metastore.raft.dir=${join(dir, "metastore", "raft")}`,
+    `-metastore.raft.snapshots-dir=${join(dir, "metastore", "snapshots")}`,
+    QUICK_TAKEOVER,
+  ];
+  const result = await runHearth(
+    ["rebuild-index", ...flags, "-after-restore"],
+    clockAt(READ_UNIX_MS - 60_000),
+  );
+  expect(result).toMatchObject({ exitCode: 0 });
+}
+
+it(
+  "a folder from before the first release is refused unchanged, and the error names the step",
+  async () => {
+    using folder = await unpack(BEFORE_FIRST_RELEASE);
+    const files = () => globSync(join(folder.path, "**")).map((path) => [path, statSync(path).mtimeMs]);
+    const before = files();
+    await expect(serve(folder.path)).rejects.toThrow(
+      /Move that directory away.*rebuild-index -after-restore/u,
+    );
+    expect(files()).toEqual(before);
+  },
+  TIMEOUT_MS,
+);
 
 describe.each(frozenVersions())("the data folder of %s", (version) => {
   const files = filesOf(version);
@@ -28,7 +73,10 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
     "gives the same answers, and the commands keep their exit codes and the fields of their JSON",
     async () => {
       using folder = await unpack(version);
-      await using server = await serve(folder.path);
+      await using server = await serve(
+        folder.path,
+        version === BEFORE_FIRST_RELEASE ? restore(folder.path) : [],
+      );
       await expectAnswers(server.url, folder.path);
 
       const frozen = JSON.parse(readFileSync(files.commands, "utf8")) as Outcome[];
@@ -51,13 +99,11 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
     async () => {
       using folder = await unpack(version);
       const inBucket = (pattern: string): string[] => globSync(pattern, { cwd: join(folder.path, "bucket") });
-      rmSync(join(folder.path, "metastore"), { recursive: true });
-      const [backup] = inBucket("metastore/snapshots/*/*.bin").sort();
+
       const [letter] = inBucket("dlq/**/meta.pb");
       const lastSegment = letter!.replace("dlq", "segments").replace("meta.pb", "block.bin");
       await using server = await serve(folder.path, [
-        `-metastore.raft.snapshots-import-key=${backup}`,
-        QUICK_TAKEOVER,
+        ...restore(folder.path, 0),
         "-compaction-worker.start-delay=0s",
         "-compaction-worker.job-poll-interval=200ms",
       ]);
@@ -75,15 +121,7 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
     "gives the same answers after rebuild-index, from the bucket alone",
     async () => {
       using folder = await unpack(version);
-      rmSync(join(folder.path, "metastore"), { recursive: true });
-      const flags = [
-        `-storage.filesystem.dir=${join(folder.path, "bucket")}`,
-        `-metastore.raft.dir=${join(folder.path, "metastore", "raft")}`,
-        `-metastore.raft.snapshots-dir=${join(folder.path, "metastore", "snapshots")}`,
-        QUICK_TAKEOVER,
-      ];
-      const result = await runHearth(["rebuild-index", ...flags], clockAt(READ_UNIX_MS - 60_000));
-      expect(result).toMatchObject({ exitCode: 0 });
+      await rebuild(folder.path);
       await using server = await serve(folder.path);
       await expectAnswers(server.url, folder.path);
     },

@@ -8,14 +8,18 @@ import { COMMANDS } from "../../cli/src/command-table.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { runBuf } from "./buf.ts";
 import { LINES } from "./commands.ts";
-import { filesOf, frozenVersions, ROOT, VERSION } from "./frozen-release.ts";
+import { BEFORE_FIRST_RELEASE, filesOf, frozenVersions, ROOT } from "./frozen-release.ts";
 import { currentNames } from "./names.ts";
 
 /** `exec` prints as `record` does, `open` runs until it is stopped, and two print no result. */
 const NOT_FROZEN = ["open", "exec", "mcp", "complete"];
 
-it("the version in package.json has been frozen with npm run generate -- release", () => {
-  expect(frozenVersions()).toContain(VERSION);
+it("every release in the changelog has been frozen with npm run generate -- release", () => {
+  const released = readFileSync(join(ROOT, "CHANGELOG.md"), "utf8").matchAll(/^## (\d\S*)(.*)$/gmu);
+  const versions = [...released]
+    .filter(([, , rest]) => !rest!.includes("unreleased"))
+    .map(([, name]) => name);
+  expect(frozenVersions()).toEqual(expect.arrayContaining([BEFORE_FIRST_RELEASE, ...versions]));
 });
 
 it("the next release freezes the JSON of every command", () => {
@@ -44,7 +48,7 @@ it("a removed protobuf field counts as breaking", async () => {
       cpSync(join(ROOT, path), join(folder.path, path), { recursive: true });
     const path = join(folder.path, "proto", "hearth", "deletion", "v1", "deletion.proto");
     writeFileSync(path, readFileSync(path, "utf8").replace("bool whole_tenant = 15;", ""));
-    const breaking = runBuf("breaking", folder.path, "--against", filesOf(VERSION).protobuf);
+    const breaking = runBuf("breaking", folder.path, "--against", filesOf(BEFORE_FIRST_RELEASE).protobuf);
     await expect(breaking).rejects.toThrow(/"whole_tenant" on message "Deletion" was deleted/u);
   } finally {
     folder.remove();

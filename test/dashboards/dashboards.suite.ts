@@ -29,15 +29,15 @@ jest.setTimeout(2 * PATIENCE_MS);
 const allFailures = [...FAILURES, LOST_MAJORITY];
 const failureQueries = new Set(allFailures.flatMap(({ shownBy }) => shownBy));
 /** These show events that the suite does not cause, most of which take hours. */
-const RARE_PANELS = [
+const RARE_PANELS = new Set([
   "Held cleanups",
   "Blocks with deleted profiles",
   "Orphan sweeps",
   "Orphans left",
   "Refused dead letters",
-];
+]);
 const normalQueries = queries.filter(
-  ({ name }) => !failureQueries.has(name) && !RARE_PANELS.includes(name.split(" / ")[1]!),
+  ({ name }) => !failureQueries.has(name) && !RARE_PANELS.has(name.split(" / ")[1]!),
 );
 
 const INSTALLATIONS = [

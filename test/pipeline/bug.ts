@@ -10,6 +10,8 @@ export interface PlantedBug {
 }
 
 export const COMPACTION = "services/metastore/src/compaction";
+export const PLANNING = "services/metastore/src/planning";
+export const LEADER = "services/metastore/src/leader";
 export const DELETIONS = "services/metastore/src/deletions";
 export const ORPHANS = "services/metastore/src/compaction/orphans";
 export const BLOCK_INDEX = "services/metastore/src/block-index";

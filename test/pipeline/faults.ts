@@ -43,14 +43,17 @@ export class Faults {
 
   /**
    * Ends all ongoing faults and restarts any crashed nodes. Each node's clock is reset to the
-   * simulation's true time or to the log time, whichever is later.
+   * true time.
    */
   end(): void {
-    const { log, bucket, world } = this.#deps;
+    const { log, bucket } = this.#deps;
     bucket.outageUntilMs = 0;
+    // Removals wait for a lost object, so the operator puts it back. It is still of no use.
+    for (const { object, isHarmed } of this.#deps.ledger.live.values())
+      if (isHarmed) bucket.objects.set(keyOf(object.meta), { ...object, isDamaged: true });
     for (const node of log.nodes) {
       node.machine.calm();
-      node.clock.set(Math.max(0, log.logMs - world.trueMs), 0);
+      node.clock.set(0, 0);
       if (!node.isUp) this.#startNode(node);
     }
   }

@@ -14,11 +14,11 @@ const { values } = parseArgs({
   },
 });
 
-process.stdout.write(`${JSON.stringify(hunt(Number(values.seeds)))}\n`);
+process.stdout.write(`${JSON.stringify(await hunt(Number(values.seeds)))}\n`);
 
-function hunt(count: number): { seeds: number; caught?: string } {
+async function hunt(count: number): Promise<{ seeds: number; caught?: string }> {
   for (let seed = 0; seed < count; seed++) {
-    const { violation } = runSeed(seed);
+    const { violation } = await runSeed(seed);
     if (violation) return { seeds: seed + 1, caught: violation.message.split("\n")[0] ?? "" };
   }
   return { seeds: count };

@@ -14,6 +14,7 @@ import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import { mergeObjects, sumUpObjects, type MergeCode } from "./merge.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
+import { keptForMissing } from "../../services/compaction-worker/src/run/run-object-removal.ts";
 
 export interface JobDeps {
   readonly bucket: Bucket;
@@ -73,7 +74,12 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
   return { type: "compacted", outputs: outputs.map(({ meta }) => meta), ...dropped };
 }
 
-function* deleteObjects(job: ObjectRemovalJob, { bucket }: JobDeps): Steps<JobOutcome> {
+function* deleteObjects(job: ObjectRemovalJob, { bucket, world }: JobDeps): Steps<JobOutcome> {
+  const missing = job.successors.filter((block) => !bucket.objects.has(blockObjectKey(block)));
+  if (missing.length > 0) {
+    world.seen.note("objects kept for a missing block");
+    return keptForMissing(job, missing);
+  }
   let problems = 0;
   for (const object of job.objects) {
     const deleted = yield* bucket.retried(() => bucket.delete(blockObjectKey(object)));

@@ -1,9 +1,6 @@
-import type { JobClaim as WireClaim, JobReport, PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
-
 import type { Compaction } from "../../services/metastore/src/compaction/compaction.ts";
 import { checkCompaction } from "../../services/metastore/test/support/compaction-invariants.ts";
 import type { Job, JobClaim } from "../../services/metastore/src/compaction/job-table.ts";
-import type { PollResult } from "../../services/metastore/src/compaction/poll.ts";
 import type { Deletion } from "../../services/metastore/src/deletions/deletion.ts";
 import type { CommandResult } from "../../services/metastore/src/state/command-result.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
@@ -11,11 +8,15 @@ import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { versionOf, type BlockObject, type StoredObject } from "./blocks.ts";
 import type { Bucket, BucketObserver } from "./bucket.ts";
 import type { Ledger } from "./ledger.ts";
-import { keyOf } from "./metastore.ts";
+import { keyOf, type PollObserver } from "./metastore.ts";
 import { isCovered } from "./rows.ts";
 import type { Entry, LogObserver, ReplicatedLog } from "./replicated-log.ts";
 import { TierJudge } from "./tier-judge.ts";
 import type { World } from "./world.ts";
+import type { PollResult, Poll } from "../../services/metastore/src/planning/poll.ts";
+import type { Decision } from "../../services/metastore/src/compaction/decision.ts";
+import type { Now } from "../../services/metastore/src/block-index/now.ts";
+import type { ReportPlan } from "../../services/metastore/src/planning/plan-reports.ts";
 
 /**
  * How many commands are applied between full checks of the index. A full check visits every block,
@@ -29,13 +30,15 @@ const CHANGE = 6;
  * Observes the replicated log and the bucket, and throws as soon as an invariant is violated. The
  * invariants P1 to P12 are listed in this folder's README.
  */
-export class Judge implements LogObserver, BucketObserver {
+export class Judge implements LogObserver, BucketObserver, PollObserver {
   readonly #world: World;
   readonly #ledger: Ledger;
   readonly #tiers: TierJudge;
   #bucket!: Bucket;
   #log!: ReplicatedLog;
   #sinceLook = 0;
+  /** The latest time that any leader's wall clock has shown. */
+  #latestWallMs = 0;
   #summaryIds: readonly string[] = [];
   /**
    * The compaction notes that have already been checked, as `<block ID> <note type>`. A note marks
@@ -100,25 +103,66 @@ export class Judge implements LogObserver, BucketObserver {
         this.#look(state, true);
       });
     }
-    const covered = Array.from(state.deletions.touched.all()).filter(({ isCovered }) => isCovered);
     const jobs = new Map(Array.from(compaction.jobs.all(), (job) => [job.number, job] as const));
-    const { request } = about;
-    const { reports } = request;
     return (result) => {
-      if (result.type === "jobs-polled") {
-        this.#judgeClaims(jobs, request, result);
-        this.#noteJobs(jobs, reports, result, state.lastStampMs);
-        this.#tiers.judgePoll(jobs, { state, result });
+      const skipped = result.type === "decisions-recorded" ? result.skipped : [];
+      if (skipped.length > 0) this.#world.seen.note("stale decision skipped");
+      const applied = about.decisions.filter((_, at) => !skipped.some(({ position }) => position === at));
+      const completed = applied.filter((decision) => decision.type === "complete-job");
+      for (const { claim } of completed) {
+        if (!isHolder(jobs.get(claim.job), claim, about.worker))
+          throw new Violation("P4", `${about.worker} does not hold job ${claim.job}, but has completed it`);
       }
-      const outputs = reports.flatMap(outputsOf);
-      const sources = reports.flatMap(({ claim }) => jobs.get(Number(claim?.job ?? 0n))?.blocks ?? []);
-      const left = covered.map(({ place }) => place.id);
+      const outputs = completed.flatMap((decision) => decision.outputs.map(({ id }) => id));
+      const sources = completed.flatMap(({ claim }) => jobs.get(claim.job)!.blocks);
+      const left = applied.flatMap((decision) => (decision.type === "drop-block" ? [decision.block] : []));
       this.#noteDeletions(before, state, left);
       this.#changed(state, outputs, [...sources, ...left], stampMs);
-      if (reports.some(({ outcome }) => outcome.case === "failed")) this.#judgeNotes(compaction);
-      this.#look(state, reports.length > 0);
-      this.#world.trace(() => `log: ${reports.length} reports, ${index.blockCount} blocks`);
+      if (applied.some(({ type }) => type === "note-block")) this.#judgeNotes(compaction);
+      this.#look(state, completed.length > 0);
+      this.#world.trace(() => `log: ${applied.map(({ type }) => type).join()}; ${index.blockCount} blocks`);
     };
+  }
+
+  planned(state: MetastoreState, assignments: readonly Decision[], now: Now): void {
+    const { seen } = this.#world;
+    for (const [at, decision] of assignments.entries()) {
+      const isSplit = assignments[at - 1]?.type === "cancel-job";
+      if (decision.type === "add-job" && decision.lease && !isSplit)
+        this.#tiers.judgeLone(decision, state, now);
+      const job = decision.type === "lease-job" ? state.compaction.jobs.get(decision.claim.job) : undefined;
+      if (!job?.setback) continue;
+      if (job.setback.reason === "its lease has expired") seen.note("job reassigned after its lease ended");
+      else if (job.type === "removal") seen.note("object removal failed and was retried");
+      else seen.note(job.token > 0 ? "job set aside and assigned again" : "job halved");
+    }
+  }
+
+  /**
+   * Checks that a worker is told the truth (invariant P4): it keeps only the jobs that it holds,
+   * and a merge counts as accepted only if its outputs were registered.
+   */
+  answered(
+    { compaction }: MetastoreState,
+    { worker, held, reports }: Poll,
+    plan: ReportPlan,
+    result: PollResult,
+  ): void {
+    const { seen } = this.#world;
+    for (const claim of held) {
+      if (!isHolder(compaction.jobs.get(claim.job), claim, worker) && !result.revoked.includes(claim))
+        throw new Violation("P4", `${worker} does not hold job ${claim.job}, but was not told so`);
+    }
+    for (const { claim, outcome } of reports) {
+      const refusal = result.refusals.find((one) => one.claim.token === claim.token);
+      if (refusal?.reason.startsWith("summed rows were deleted")) seen.note("sum refused after a deletion");
+      if (refusal || outcome.type !== "compacted") continue;
+      const ids = outcome.outputs.map((output) => (output.type === "valid" ? output.block.id : ""));
+      if (!ids.every((id) => this.#ledger.live.has(id) || this.#ledger.gone.has(id)))
+        throw new Violation("P4", `the report of job ${claim.job} was accepted, but not its outputs`);
+      if (!plan.decisions.some(({ type }) => type === "complete-job"))
+        seen.note("finished job reported again");
+    }
   }
 
   #noteDeletions(
@@ -268,13 +312,14 @@ export class Judge implements LogObserver, BucketObserver {
    */
   #look(state: MetastoreState, isChanged: boolean): void {
     const { index } = state;
+    this.#latestWallMs = Math.max(this.#latestWallMs, state.now.wallMs);
     this.#sinceLook += isChanged ? CHANGE : 1;
     if (this.#sinceLook < LOOK_EVERY) return;
     this.#sinceLook = 0;
     const problems = checkCompaction(index, state);
     if (problems.length > 0) throw new Violation("P4", problems.join("; "));
     for (const { shard, timeMs } of state.compaction.tombstones.watermarks.all()) {
-      if (timeMs > state.lastStampMs)
+      if (timeMs > this.#latestWallMs)
         throw new Violation("P6", `a watermark of shard ${shard} is in the future`);
     }
     const { live } = this.#ledger;
@@ -289,58 +334,8 @@ export class Judge implements LogObserver, BucketObserver {
     else if (tombstone) this.#world.seen.note("late registration found a tombstone");
     else if (index.has(id)) this.#world.seen.note("late registration found a registered block");
   }
-
-  /**
-   * Checks that the metastore refuses reports and lease renewals from a worker that does not hold
-   * the job (invariant P4). A repeated report is allowed if its output blocks were already
-   * registered.
-   */
-  #judgeClaims(before: ReadonlyMap<number, Job>, request: PollJobsRequest, result: PollResult): void {
-    const { worker, held, reports } = request;
-    const isHolder = ({ job: number, token }: WireClaim): boolean => {
-      const job = before.get(Number(number));
-      return job?.worker === worker && job.token === Number(token);
-    };
-    const isIn = (claims: readonly JobClaim[], claim: WireClaim): boolean =>
-      claims.some(({ job, token }) => job === Number(claim.job) && token === Number(claim.token));
-    const refused = result.refusals.map(({ claim }) => claim);
-    for (const { claim, outcome } of reports) {
-      if (!claim || isHolder(claim) || isIn(refused, claim)) continue;
-      const areKnown = outputsOf({ outcome }).every(
-        (id) => this.#ledger.live.has(id) || this.#ledger.gone.has(id),
-      );
-      if (outcome.case !== "compacted" || !areKnown)
-        throw new Violation("P4", `${worker} does not hold job ${claim.job}, but its report was accepted`);
-    }
-    for (const claim of held) {
-      if (!isHolder(claim) && !isIn(result.revoked, claim))
-        throw new Violation("P4", `${worker} does not hold job ${claim.job}, but was not told so`);
-    }
-  }
-
-  #noteJobs(
-    before: ReadonlyMap<number, Job>,
-    reports: readonly JobReport[],
-    result: PollResult,
-    nowMs: number,
-  ): void {
-    const { seen } = this.#world;
-    for (const { job, token } of result.assigned) {
-      const known = before.get(job);
-      if (known?.token === token) seen.note("job sent again after its response was lost");
-      else if (known && known.worker !== "" && known.leaseEndsMs < nowMs)
-        seen.note("job reassigned after its lease ended");
-    }
-    for (const { claim, outcome } of reports) {
-      const job = before.get(Number(claim?.job ?? 0n));
-      if (outcome.case === "failed" && job?.type === "removal")
-        seen.note("object removal failed and was retried");
-      const isRefused = result.refusals.some((refusal) => refusal.claim.token === Number(claim?.token ?? 0n));
-      if (outcome.case === "compacted" && !job && !isRefused) seen.note("finished job reported again");
-    }
-  }
 }
 
-function outputsOf({ outcome }: Pick<JobReport, "outcome">): string[] {
-  return outcome.case === "compacted" ? outcome.value.outputs.map(({ id }) => id) : [];
+function isHolder(job: Job | undefined, { token }: JobClaim, worker: string): boolean {
+  return job?.worker === worker && job.token === token;
 }

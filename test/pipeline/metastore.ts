@@ -16,13 +16,12 @@ import {
 import { isSettled } from "../../services/metastore/src/leader/dead-letters/recover-dead-letters.ts";
 import type { DeletionRequest } from "../../services/metastore/src/deletions/deletion.ts";
 import {
-  encodePollJobs,
   encodeRegistration,
   encodeRequestDeletion,
+  encodeDecisions,
 } from "../../services/metastore/src/state/command-codec.ts";
 import type { BlockRefusal } from "../../services/metastore/src/state/command-result.ts";
 import { type MatchingBlock, queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
-import { LOOK_AGAIN } from "../../services/metastore/src/state/metastore-state.ts";
 import { workOrderOf } from "../../services/metastore/src/leader/job-broker.ts";
 import { orderToWire } from "../../services/metastore/src/rpc/compaction-service.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
@@ -30,12 +29,30 @@ import type { MetaNode } from "./node.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
+import { LOOK_AGAIN } from "../../services/metastore/src/compaction/compaction.ts";
+import type { Decision, DecisionsRecorded } from "../../services/metastore/src/compaction/decision.ts";
+import { JobScheduler } from "../../services/metastore/src/planning/job-scheduler.ts";
+import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
+import type { Now } from "../../services/metastore/src/block-index/now.ts";
+import type { Poll, PollResult } from "../../services/metastore/src/planning/poll.ts";
+import {
+  type ReportPlan,
+  planReports,
+  pollResult,
+} from "../../services/metastore/src/planning/plan-reports.ts";
+import { pollFromWire } from "../../services/metastore/src/planning/poll-codec.ts";
 
 /**
  * The result of a call, as seen by the client. If the result is `unavailable`, the client cannot
  * tell whether the call took effect.
  */
 export type Answer<T> = { readonly type: "answered"; readonly value: T } | { readonly type: "unavailable" };
+
+/** Sees what the leader plans for a worker, and what it tells the worker. */
+export interface PollObserver {
+  planned(state: MetastoreState, assignments: readonly Decision[], now: Now): void;
+  answered(state: MetastoreState, poll: Poll, plan: ReportPlan, result: PollResult): void;
+}
 
 const UNAVAILABLE = { type: "unavailable" } as const;
 const LETTERS_AT_ONCE = 64;
@@ -48,8 +65,10 @@ export class Metastore {
   readonly #world: World;
   readonly #log: ReplicatedLog;
   readonly #bucket: Bucket;
+  readonly #judge: PollObserver;
 
-  constructor(world: World, log: ReplicatedLog, bucket: Bucket) {
+  constructor(world: World, log: ReplicatedLog, bucket: Bucket, judge: PollObserver) {
+    this.#judge = judge;
     this.#world = world;
     this.#log = log;
     this.#bucket = bucket;
@@ -145,17 +164,33 @@ export class Metastore {
   /** Handles a worker's poll for jobs, simulating the production `JobBroker`. */
   *pollJobs(node: MetaNode, request: PollJobsRequest): Steps<Answer<PollJobsResponse>> {
     const { compaction } = this.#world.swarm;
-    const about = { type: "poll" as const, request };
-    const proposed = yield* this.#log.propose(node, about, (envelope) =>
-      encodePollJobs(request, compaction, envelope),
+    const poll = pollFromWire(request, compaction);
+    const plan = planReports(node.state, poll, this.#log.now(node));
+    const reported = yield* this.#record(node, poll.worker, plan.decisions);
+    if (!reported) return UNAVAILABLE;
+    // Unlike the broker, we let workers race for the same jobs, so that decisions go stale.
+    const assignments = new JobScheduler(node.state, poll, this.#log.now(node)).assignJobs();
+    this.#judge.planned(node.state, assignments, this.#log.now(node));
+    if (assignments.length > 0 && !(yield* this.#record(node, poll.worker, assignments))) return UNAVAILABLE;
+    const result = pollResult(node.state, poll, plan, reported.skipped);
+    this.#judge.answered(node.state, poll, plan, result);
+    if (assignments.length === 0 && result.assigned.length > 0)
+      this.#world.seen.note("job sent again after its response was lost");
+    return { type: "answered", value: orderToWire(workOrderOf(result, node.state, compaction.leaseMs)) };
+  }
+
+  /** Returns undefined if the outcome is unknown. */
+  *#record(
+    node: MetaNode,
+    worker: string,
+    decisions: readonly Decision[],
+  ): Steps<DecisionsRecorded | undefined> {
+    const proposed = yield* this.#log.propose(node, { type: "poll", worker, decisions }, (envelope) =>
+      encodeDecisions(decisions, envelope),
     );
-    if (proposed.type !== "applied") return UNAVAILABLE;
-    if (proposed.result.type !== "jobs-polled")
-      throw new Error(`unexpected result of a poll: type=${proposed.result.type}`);
-    return {
-      type: "answered",
-      value: orderToWire(workOrderOf(proposed.result, node.state, compaction.leaseMs)),
-    };
+    if (proposed.type !== "applied") return undefined;
+    if (proposed.result.type !== "decisions-recorded") throw new Error(JSON.stringify(proposed.result));
+    return proposed.result;
   }
 
   /**

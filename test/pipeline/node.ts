@@ -26,7 +26,7 @@ export class MetaNode {
   constructor(machine: Machine, clock: SkewedClock) {
     this.machine = machine;
     this.clock = clock;
-    this.leaderClock = new LeaderClock(clock, () => {});
+    this.leaderClock = new LeaderClock(clock);
   }
 
   get name(): string {
@@ -53,7 +53,7 @@ export class MetaNode {
   /** Starts the node and restores its state from the latest snapshot, if there is one. */
   start(): void {
     this.isUp = true;
-    this.leaderClock = new LeaderClock(this.clock, () => {});
+    this.leaderClock = new LeaderClock(this.clock);
     this.applied = this.#snapshot?.applied ?? 0;
     if (!this.#snapshot) {
       this.state = new MetastoreState();

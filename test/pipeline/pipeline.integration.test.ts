@@ -27,7 +27,12 @@ describe("the simulated pipeline with faults", () => {
 });
 
 describe("planted bugs", () => {
-  it.each(["tombstone without a delay", "queries show deleted late data"])(
+  it.each([
+    "tombstone without a delay",
+    "queries show deleted late data",
+    "restore: compacted blocks stay out of the index",
+    "clock: log time follows a clock that is ahead",
+  ])(
     "are found: %s",
     async (name) => {
       const hunted: Hunted[] = [];

@@ -1,8 +1,7 @@
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { DEAD_LETTERS_PREFIX } from "@hearth/object-store";
-import { ulidTimeMs } from "@hearth/runtime";
 
-import { judgeOutput } from "../../services/metastore/src/leader/orphans/judge-sweep.ts";
+import { judgeOutput, isOld } from "../../services/metastore/src/leader/orphans/judge-sweep.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { BlockObject } from "./blocks.ts";
 import { Bucket } from "./bucket.ts";
@@ -23,6 +22,7 @@ import { isPlanned, TierPlanner, tierPlanOf } from "./tier-planner.ts";
 import { Worker } from "./worker.ts";
 import { World } from "./world.ts";
 import { Writer, type Clients } from "./writer.ts";
+import { planView } from "../../services/metastore/src/compaction/waiting-blocks.ts";
 
 const HOUR_MS = 3_600_000;
 /**
@@ -53,7 +53,7 @@ export class Pipeline implements Clients {
     this.#bucket = new Bucket(world, judge);
     this.log = new ReplicatedLog(world, nodesOf(world), judge);
     judge.watch({ bucket: this.#bucket, log: this.log });
-    this.#metastore = new Metastore(world, this.log, this.#bucket);
+    this.#metastore = new Metastore(world, this.log, this.#bucket, judge);
     this.#sweeper = new Sweeper(world, this.log, this.#bucket);
     this.#tierPlanner = new TierPlanner(world, this.log);
     const deps = {
@@ -113,7 +113,7 @@ export class Pipeline implements Clients {
    * requires all work to finish once fault injection has stopped.
    */
   unsettled(): string | undefined {
-    const { nodes, entries, logMs } = this.log;
+    const { nodes, entries } = this.log;
     if (this.#writers.some(({ openCount }) => openCount > 0)) return "a writer is busy";
     if ([...this.#bucket.objects.keys()].some((key) => key.startsWith(DEAD_LETTERS_PREFIX)))
       return "there are dead letters";
@@ -123,9 +123,11 @@ export class Pipeline implements Clients {
     if (jobs.count > 0) return `there are unfinished jobs: ${JSON.stringify([...jobs.all()])}`;
     if (tombstones.presentCount > 0)
       return `the objects of ${tombstones.presentCount} tombstones have not been removed`;
-    const ready = [...state.compaction.scheduler.readyJobs(this.world.swarm.compaction, logMs)];
+    const ready = [
+      ...state.compaction.waiting.readyJobs(planView(notes, this.world.swarm.compaction, state.now.wallMs)),
+    ];
     if (ready.length > 0) return `${ready.length} queues still have jobs`;
-    const plan = tierPlanOf(state, this.world.swarm);
+    const plan = tierPlanOf(state, this.world.swarm, state.now.wallMs);
     if (plan && !isPlanned(state, plan)) return "there are days to sum";
     for (const { place } of touched.all()) {
       if (!notes.isQuarantined(place.id)) return `${place.id} contains deleted rows`;
@@ -194,9 +196,9 @@ export class Pipeline implements Clients {
    */
   #mayStay({ meta }: BlockObject): boolean {
     const { orphans, tombstones } = this.log.nodes[0]!.state.compaction;
-    const { graceMs, includesOld } = this.world.swarm.orphans;
-    const isOld = orphans.sinceMs === undefined || ulidTimeMs(meta.id) < orphans.sinceMs + graceMs;
-    if ((isOld && !includesOld) || tombstones.has(meta.id)) return true;
+    const { includesOld } = this.world.swarm.orphans;
+    if ((isOld(meta.id, orphans.sinceMs, this.world.trueMs) && !includesOld) || tombstones.has(meta.id))
+      return true;
     return meta.level > 0 && judgeOutput(meta, (id) => this.ledger.live.has(id)) !== "orphan";
   }
 

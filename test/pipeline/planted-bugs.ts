@@ -1,62 +1,58 @@
 import type { SourceEdit } from "../../libs/raft-node/test/simulation/source-edit.ts";
-import { BLOCK_INDEX, bug, COMPACTION, ORPHANS, type PlantedBug } from "./bug.ts";
+import { BLOCK_INDEX, bug, COMPACTION, ORPHANS, type PlantedBug, LEADER, PLANNING } from "./bug.ts";
 import { DELETION_BUGS } from "./planted-deletion-bugs.ts";
 import { WATERMARK_BUGS } from "./planted-watermark-bugs.ts";
+import { OPERATION_BUGS } from "./planted-operation-bugs.ts";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "tombstone delay by the node's clock",
-    `${COMPACTION}/job-scheduler.ts`,
-    "this.#state.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs)",
-    "this.#state.tombstones.take(settings.removalBatch, Date.now() - settings.tombstoneDelayMs)",
+    `${PLANNING}/job-scheduler.ts`,
+    "this.#now.logMs - tombstoneDelayMs",
+    "this.#now.wallMs - tombstoneDelayMs",
   ),
   bug(
     "tombstone without a delay",
-    `${COMPACTION}/job-scheduler.ts`,
-    "this.#state.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs)",
-    "this.#state.tombstones.take(settings.removalBatch, nowMs)",
+    `${PLANNING}/job-scheduler.ts`,
+    "this.#now.logMs - tombstoneDelayMs",
+    "this.#now.logMs",
   ),
   bug(
     "outdated tokens accepted",
-    `${COMPACTION}/compaction.ts`,
-    "return job?.token === token && job.worker === worker ? job : undefined;",
-    "return job !== undefined && job.token >= token ? job : undefined;",
+    `${PLANNING}/plan-reports.ts`,
+    "job?.token === claim.token && job.worker === worker ? job : undefined",
+    "job",
   ),
   bug(
     "tombstones with future ids forgotten",
     `${BLOCK_INDEX}/tombstones.ts`,
-    "      if (ulidTimeMs(tombstone.id) > beforeMs) continue;\n",
+    "      if (ulidTimeMs(tombstone.id) > now.wallMs - REMEMBERED_MS) continue;\n",
     "",
   ),
-  bug(
-    "registration ignores tombstones",
-    `${COMPACTION}/compaction.ts`,
-    "if (tombstone) return tombstone.isOrphan ? GIVEN_UP : undefined;",
-    "",
-  ),
+  bug("registration ignores tombstones", `${COMPACTION}/compaction.ts`, "if (tombstone) {", "if (false) {"),
   bug(
     "sources of a finished job stay registered",
     `${COMPACTION}/compaction.ts`,
-    "for (const source of sources) this.#bury(placeOf(source), nowMs);",
-    "for (const source of sources) this.notes.delete(source.id);",
+    'this.#drop(id, "replaced", now);',
+    "this.notes.delete(id);",
   ),
   bug(
     "sources removed without registering outputs",
     `${COMPACTION}/compaction.ts`,
-    "for (const output of valid) this.#register(output, 0);",
+    "for (const output of outputs) this.#register(output, 0);",
     "",
   ),
   bug(
     "an output of a job not registered",
     `${COMPACTION}/compaction.ts`,
-    "for (const output of valid) this.#register(output, 0);",
-    "for (const output of valid.slice(0, 2)) this.#register(output, 0);",
+    "for (const output of outputs) this.#register(output, 0);",
+    "for (const output of outputs.slice(0, 2)) this.#register(output, 0);",
   ),
   bug(
-    "jobs in order of queue creation",
-    `${COMPACTION}/waiting-blocks.ts`,
-    "for (const job of this.#ready.items) if (job.dueMs <= view.nowMs) yield job;",
-    "for (const { next } of [...this.#queues.values()]) if (next && next.dueMs <= view.nowMs) yield next;",
+    "stale decisions applied",
+    `${COMPACTION}/compaction.ts`,
+    "if (!this.#areFree(decision)) return BLOCKS_TAKEN;",
+    "",
   ),
   bug(
     "queues in order of registration",
@@ -70,23 +66,18 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "blocks.splice(position, 0, block);\n    this.#changed.add(queue);",
     "blocks.splice(position, 0, block);\n    if (!queue.next) this.#changed.add(queue);",
   ),
-  bug(
-    "leases never end",
-    `${COMPACTION}/compaction.ts`,
-    'if (job.worker !== "" && job.leaseEndsMs < nowMs)',
-    'if (job.worker !== "" && job.leaseEndsMs === -nowMs)',
-  ),
+  bug("leases never end", `${PLANNING}/plan-reports.ts`, "job.leaseEndsMs < logMs", "false"),
   bug(
     "jobs deleted instead of renewed",
     `${COMPACTION}/compaction.ts`,
-    "if (job) this.jobs.set({ ...job, leaseEndsMs: nowMs + settings.leaseMs });\n      else revoked.push(claim);",
-    "if (job) this.jobs.delete(job.number);",
+    "else this.jobs.set({ ...job, leaseEndsMs: decision.lease.endsMs });",
+    "else this.jobs.delete(job.number);",
   ),
   {
     name: "a merge drops a row, and rows are not counted",
     edits: [
       {
-        file: `${COMPACTION}/check-outputs.ts`,
+        file: `${PLANNING}/check-outputs.ts`,
         find: "if (before !== after + repeatedRows + deleted + summedRows) {",
         replace: "if (before < after) {",
       },
@@ -105,33 +96,33 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
   bug(
     "job set aside forever",
-    `${COMPACTION}/job-scheduler.ts`,
-    "(setback?.untilMs ?? 0) <= nowMs",
-    "!setback?.count",
+    `${PLANNING}/job-scheduler.ts`,
+    "setback.untilMs <= this.#now.logMs",
+    "!setback.count",
   ),
   bug(
     "job quarantined instead of set aside",
-    `${COMPACTION}/compaction.ts`,
-    'outcome.failureClass !== "bad_input"',
-    'outcome.failureClass === "transient"',
+    `${PLANNING}/failed-jobs.ts`,
+    'failure.failureClass === "bad_input"',
+    'failure.failureClass !== "transient"',
   ),
   bug(
     "quarantined block waits again",
     `${COMPACTION}/compaction.ts`,
-    "if (block && !this.notes.isQuarantined(id)) this.waiting.add(block);",
-    "if (block) this.waiting.add(block);",
+    'if (note !== "quarantined") this.waiting',
+    "this.waiting",
   ),
   bug(
     "sound sources of a failed job forgotten",
     `${COMPACTION}/compaction.ts`,
-    "if (block && !this.notes.isQuarantined(id)) this.waiting.add(block);",
-    "if (block && fits(block.id)) this.waiting.add(block);\n      function fits(other: string): boolean { return other < job.blocks[1]!; }",
+    "else this.waiting.add(this.#index.place(id)!);",
+    "",
   ),
   bug(
     "one faulty source quarantines all",
-    `${COMPACTION}/compaction.ts`,
-    "const fault = reasons.get(id);",
-    "const fault = [...reasons.values()][0];",
+    `${PLANNING}/failed-jobs.ts`,
+    "own.length > 0 ? own : job.blocks",
+    "job.blocks",
   ),
   bug(
     "sources of a restored job wait",
@@ -154,8 +145,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "last number restored wrongly",
     "services/metastore/src/state/snapshot-codec.ts",
-    "this.#compaction.restoreLastNumber(bytes.integer());",
-    "this.#compaction.restoreLastNumber(bytes.integer() - 1);",
+    "this.#compaction.lastNumber = bytes.integer();",
+    "this.#compaction.lastNumber = bytes.integer() - 1;",
   ),
   bug(
     "output id independent of the content",
@@ -189,6 +180,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   ...DELETION_BUGS,
   ...WATERMARK_BUGS,
+  ...OPERATION_BUGS,
   bug(
     "grace period by the node's clock",
     `${ORPHANS}/orphan-watch.ts`,
@@ -234,8 +226,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "removed orphans registered",
     `${COMPACTION}/compaction.ts`,
-    "if (tombstone) return tombstone.isOrphan ? GIVEN_UP : undefined;",
-    "if (tombstone && !tombstone.isOrphan) return undefined;",
+    "if (tombstone) {",
+    "if (tombstone && !tombstone.isOrphan) {",
   ),
   bug(
     "orphan flag of tombstones not restored",
@@ -263,33 +255,33 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "block summed twice into the same tier",
-    `${COMPACTION}/due-tier-jobs.ts`,
+    `${PLANNING}/due-tier-jobs.ts`,
     "cutoff.level > level && dayEndMs",
     "cutoff.level >= level && dayEndMs",
   ),
   bug(
     "days due when they start",
-    `${COMPACTION}/due-tier-jobs.ts`,
+    `${PLANNING}/due-tier-jobs.ts`,
     "const dayEndMs = (day + 1) * DAY_MS;",
     "const dayEndMs = day * DAY_MS;",
   ),
   bug(
     "day of a block by its oldest data",
-    `${COMPACTION}/due-tier-jobs.ts`,
+    `${PLANNING}/due-tier-jobs.ts`,
     "partition.maxTimeOf(row)",
     "partition.minTimeOf(row)",
   ),
   bug(
     "blocks in jobs summed",
-    `${COMPACTION}/due-tier-jobs.ts`,
-    "outputLevel === 0 || busy.has(id) ||",
+    `${PLANNING}/due-tier-jobs.ts`,
+    "outputLevel === 0 || jobs.ofBlock(id) ||",
     "outputLevel === 0 ||",
   ),
   bug(
     "quarantined blocks summed",
-    `${COMPACTION}/due-tier-jobs.ts`,
-    "busy.has(id) || notes.isQuarantined(id)",
-    "busy.has(id)",
+    `${PLANNING}/due-tier-jobs.ts`,
+    "jobs.ofBlock(id) || notes.isQuarantined(id)",
+    "jobs.ofBlock(id)",
   ),
   bug(
     "blocks of the current day gathered",
@@ -305,25 +297,20 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "earlier summary of a day kept",
-    `${COMPACTION}/changed-days.ts`,
-    "outdated.push(...this.#takeSummaries(key));",
-    "",
+    `${COMPACTION}/compaction.ts`,
+    'for (const summary of this.days.settle(day)) this.#unregister(summary, "unwanted", now);',
+    "this.days.settle(day);",
   ),
   bug(
     "gathered blocks gathered again",
-    `${COMPACTION}/gather-days.ts`,
+    `${PLANNING}/gather-days.ts`,
     "level === MAX_LEVEL && sizeBytes",
     "level >= MAX_LEVEL && sizeBytes",
   ),
-  bug(
-    "due days by the node's clock",
-    "services/metastore/src/leader/tier-planner.ts",
-    "Math.floor(nowMs - afterMs - settleMs)",
-    "Math.floor(Date.now() - afterMs - settleMs)",
-  ),
+  bug("days summed a day early", `${LEADER}/tier-planner.ts`, "tenant) - settleMs", "tenant) + DAY_MS"),
   bug(
     "summed rows treated as missing",
-    `${COMPACTION}/check-outputs.ts`,
+    `${PLANNING}/check-outputs.ts`,
     "if (before !== after + repeatedRows + deleted + summedRows) {",
     "if (before !== after + repeatedRows + deleted) {",
   ),
@@ -336,8 +323,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "sources of sums stay registered",
     `${COMPACTION}/compaction.ts`,
-    "for (const source of sources) this.#bury(placeOf(source), nowMs);",
-    "if (job.outputLevel === 0) for (const source of sources) this.#bury(placeOf(source), nowMs);",
+    'this.#drop(id, "replaced", now);',
+    'if (job.outputLevel === 0) this.#drop(id, "replaced", now);',
   ),
   bug(
     "sum accepted after a deletion",
@@ -363,21 +350,12 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "const loneAgeMs = view.loneAgeMs > 0 ? view.loneAgeMs : Infinity;",
     "const loneAgeMs = level.maxAgeMs;",
   ),
-  {
-    name: "time goes back after a change of leader",
-    edits: [
-      {
-        file: "services/metastore/src/state/metastore-state.ts",
-        find: "if (stampNanos > this.#lastStampNanos) this.#lastStampNanos = stampNanos;",
-        replace: "this.#lastStampNanos = stampNanos;",
-      },
-      {
-        file: "services/metastore/src/leader/proposals/leader-clock.ts",
-        find: "return { stampNanos: input.wallNanos > earliest ? input.wallNanos : earliest, isClamped: false };",
-        replace: "return { stampNanos: input.wallNanos, isClamped: false };",
-      },
-    ],
-  },
+  bug(
+    "time goes back after a change of leader",
+    `services/metastore/src/state/metastore-state.ts`,
+    "if (stampNanos > this.#lastStampNanos) this.#lastStampNanos = stampNanos;",
+    "this.#lastStampNanos = stampNanos;",
+  ),
 ];
 
 /** Returns the source edits that plant the named bug, or undefined if no bug has that name. */

@@ -1,4 +1,4 @@
-import { bug, COMPACTION, DELETIONS, type PlantedBug } from "./bug.ts";
+import { bug, COMPACTION, DELETIONS, type PlantedBug, PLANNING } from "./bug.ts";
 
 /** These bugs break the deletion of profiles on request. */
 export const DELETION_BUGS: readonly PlantedBug[] = [
@@ -28,8 +28,8 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   bug(
     "output of an old job treated as clean",
     `${COMPACTION}/compaction.ts`,
-    "for (const output of valid) this.#register(output, 0);",
-    "const origin = { sources: [], outputCount: 0, deletionsApplied: this.#deletions.table.lastNumber };\n    for (const output of valid) this.#register({ ...output, origin }, 0);",
+    "for (const output of outputs) this.#register(output, 0);",
+    "const origin = { sources: [], outputCount: 0, deletionsApplied: this.#deletions.table.lastNumber };\n    for (const output of outputs) this.#register({ ...output, origin }, 0);",
   ),
   bug(
     "reassigned job keeps its old deletions",
@@ -69,21 +69,21 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "blocks of the highest level not rewritten",
-    `${COMPACTION}/rewrites.ts`,
-    "if (isDue(block, view) && !busy.has(block.place.id)) due.push(block.place);",
-    "if (isDue(block, view) && !busy.has(block.place.id) && block.place.level < 3) due.push(block.place);",
+    `${PLANNING}/rewrites.ts`,
+    "if (isDue(block, view) && !view.jobs.ofBlock(block.place.id)) due.push(block.place);",
+    "if (isDue(block, view) && !view.jobs.ofBlock(block.place.id) && block.place.level < 3) due.push(block.place);",
   ),
   bug(
     "block rewritten by two jobs",
-    `${COMPACTION}/rewrites.ts`,
-    "if (isDue(block, view) && !busy.has(block.place.id)) due.push(block.place);",
-    "if (isDue(block, view) && (block.place.level === 3 || !busy.has(block.place.id))) due.push(block.place);",
+    `${PLANNING}/rewrites.ts`,
+    "if (isDue(block, view) && !view.jobs.ofBlock(block.place.id)) due.push(block.place);",
+    "if (isDue(block, view) && (block.place.level === 3 || !view.jobs.ofBlock(block.place.id))) due.push(block.place);",
   ),
   bug(
     "deletion done before the objects are gone",
     `${DELETIONS}/deletions.ts`,
-    "return tombstones.hasPresentOf(tenant, clearedMs) ? deletion : { ...deletion, goneMs: nowMs };",
-    "return { ...deletion, goneMs: nowMs };",
+    "if (tombstones.hasPresentOf(tenant, stageLogMs)) return deletion;",
+    "",
   ),
   bug(
     "restored deletion affects no blocks",

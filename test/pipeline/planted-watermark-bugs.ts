@@ -7,7 +7,7 @@ const STATE = "services/metastore/src/state";
 /** Each of these bugs breaks one of the rules by which watermarks replace tombstones. */
 export const WATERMARK_BUGS: readonly PlantedBug[] = [
   bug("watermark not raised by a removal", TOMBSTONES, "    else this.watermarks.raise(tombstone);\n", ""),
-  bug("watermark raised by an id from the future", TOMBSTONES, " || ulidTimeMs(id) > nowMs;", ";"),
+  bug("watermark raised by an id from the future", TOMBSTONES, " || ulidTimeMs(id) > now.wallMs;", ";"),
   bug(
     "watermark lowered by an older block",
     WATERMARKS,

@@ -1,5 +1,3 @@
-import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
-
 import type { CommandResult } from "../../services/metastore/src/state/command-result.ts";
 import { STATE_VERSION, type CommandEnvelope } from "../../services/metastore/src/state/command-codec.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
@@ -7,6 +5,9 @@ import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { MetaNode } from "./node.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
+import type { Decision } from "../../services/metastore/src/compaction/decision.ts";
+import type { Now } from "../../services/metastore/src/block-index/now.ts";
+import { envelopeAt } from "../../services/metastore/src/leader/proposals/leader-clock.ts";
 
 /** The outcome of a proposal, as known to the proposing node. */
 export type Proposed =
@@ -19,8 +20,11 @@ export type Proposed =
  */
 export type About =
   | { readonly type: "blocks"; readonly ids: readonly string[] }
-  | { readonly type: "orphans"; readonly ids: readonly string[] }
-  | { readonly type: "poll"; readonly request: PollJobsRequest }
+  | {
+      readonly type: "orphans";
+      readonly ids: readonly string[];
+    } /** `worker` is the one whose poll has led to the decisions. */
+  | { readonly type: "poll"; readonly worker: string; readonly decisions: readonly Decision[] }
   | { readonly type: "deletion" }
   | { readonly type: "tiers" };
 
@@ -44,7 +48,6 @@ export interface LogObserver {
 }
 
 const DIGEST_EVERY = 8;
-const NANOS_PER_MS = 1_000_000n;
 
 /**
  * Simulates the guarantees of a Raft log: entries are totally ordered, there is one leader at a
@@ -58,6 +61,7 @@ export class ReplicatedLog {
   readonly #world: World;
   readonly #observer: LogObserver;
   #committed = 0;
+  #term = 1;
   /** The number of entries applied by the node that is furthest ahead. */
   #firstApplied = 0;
   /** The current log time, which is the latest timestamp of any entry applied so far. */
@@ -81,6 +85,11 @@ export class ReplicatedLog {
     return this.#committed;
   }
 
+  /** Returns the time that a command of this node would get. */
+  now(node: MetaNode): Now {
+    return node.leaderClock.now(this.leader === node ? this.#term : 0, node.state.lastStampMs);
+  }
+
   /** Proposes a command and waits until the node has applied it. */
   *propose(node: MetaNode, about: About, encode: (envelope: CommandEnvelope) => Uint8Array): Steps<Proposed> {
     return yield* wait<Proposed>((resume) => {
@@ -89,11 +98,10 @@ export class ReplicatedLog {
         queue.after(0, () => resume({ type: "not-leader" }));
         return;
       }
-      const stampNanos = node.leaderClock.stamp(node.state.lastStampNanos);
-      const command = encode({ version: STATE_VERSION, stampNanos });
-      if (stampNanos - node.clock.nowNanos() > 60_000n * NANOS_PER_MS)
-        this.#world.seen.note("log ran ahead of the leader's clock");
-      this.entries.push({ command, about, stampMs: Number(stampNanos / NANOS_PER_MS), digest: undefined });
+      const now = this.now(node);
+      const command = encode(envelopeAt(now, STATE_VERSION));
+      if (node.state.now.wallMs - now.wallMs > 60_000) this.#world.seen.note("wall clock went back");
+      this.entries.push({ command, about, stampMs: now.logMs, digest: undefined });
       const position = this.entries.length;
       this.#waiting.set(position, { node, done: resume });
       if (about.type === "blocks" && this.#ambush) {
@@ -164,6 +172,7 @@ export class ReplicatedLog {
     }
     this.#world.trace(() => `${leader.name} leads, with its clock ahead by ${leader.clock.aheadMs} ms`);
     this.leader = leader;
+    this.#term++;
     this.#commit(this.entries.length);
   }
 

@@ -2,12 +2,12 @@ import type { DataDeletion } from "@hearth/block/deletions";
 import type { Labels } from "@hearth/labels";
 
 /**
- * A row is encoded as a single number, with a counter in the low 20 bits and a timestamp in the
+ * A row is encoded as a single number, with a counter in the low 17 bits and a timestamp in the
  * remaining bits.
  */
-const COUNTER = 2 ** 20;
+const COUNTER = 2 ** 17;
 /** The lowest counter value used for summed rows. Pushed rows use the values below it. */
-const FIRST_SUMMED = 2 ** 19;
+const FIRST_SUMMED = 2 ** 16;
 /**
  * The base time from which row timestamps are measured. It is ten days before the start of the
  * simulation, because clients also push profiles with timestamps in the past.

@@ -1,13 +1,25 @@
 import { expect, it } from "@jest/globals";
 
 import { runSeed } from "./run-seed.ts";
+import { World } from "./world.ts";
+import { drawSwarm } from "./swarm.ts";
+import { operate } from "./operations/operator.ts";
 
-it.each([1, 2])("breaks no rule with seed %i", (seed) => {
-  expect(runSeed(seed, {}).violation).toBeUndefined();
+it.each([1, 2])("breaks no rule with seed %i", async (seed) => {
+  expect((await runSeed(seed, {})).violation).toBeUndefined();
 });
 
-it("repeats a run exactly for the same seed", () => {
-  const [first, second] = [1, 2].map(() => runSeed(7, { isTraced: true }));
+it("repeats a run exactly for the same seed", async () => {
+  const [first, second] = [await runSeed(7, { isTraced: true }), await runSeed(7, { isTraced: true })];
   expect(second?.lines).toEqual(first?.lines);
   expect(first?.lines.length).toBeGreaterThan(500);
+});
+
+it.each([
+  { seed: 5105, name: "the index is lost right after a deletion was split" },
+  { seed: 6256, name: "a copy of the bucket has the sources of an expired block" },
+  { seed: 6413, name: "a copy of the bucket has an object whose removal is still remembered" },
+  { seed: 6789, name: "a job is run again after a rebuild has discarded one of its outputs" },
+])("breaks no rule if $name", async ({ seed }) => {
+  await expect(operate(new World(seed, drawSwarm(seed)))).resolves.toBeUndefined();
 });

@@ -2,6 +2,7 @@ import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { Pipeline } from "./pipeline.ts";
 import type { Seen } from "./seen.ts";
 import { drawSwarm, type Swarm } from "./swarm.ts";
+import { operate } from "./operations/operator.ts";
 
 export interface SeedOutcome {
   readonly seed: number;
@@ -37,9 +38,10 @@ const LOOK_EVERY_EVENTS = 31;
 /**
  * Runs the simulation for one seed. It first injects faults for several simulated hours, checking
  * the invariants as it goes. It then stops the faults and requires all remaining work to complete.
+ * Finally, an operator has days of mishaps with another server (see `operations/`).
  * The same seed always reproduces the same run.
  */
-export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
+export async function runSeed(seed: number, options: SeedOptions = {}): Promise<SeedOutcome> {
   const swarm = options.swarm ?? drawSwarm(seed);
   const pipeline = new Pipeline(seed, swarm);
   const { ledger, log, world } = pipeline;
@@ -51,6 +53,7 @@ export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
     pipeline.calm();
     events += settle(pipeline);
     pipeline.judgeEnd();
+    await operate(world);
   } catch (error) {
     violation = described(error as Error, world.queue.nowMs);
   }

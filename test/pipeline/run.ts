@@ -34,15 +34,15 @@ const MAX_FAILURES = 5;
 const PROGRESS_SEEDS = 250;
 
 if (values.planted) await runPlanted();
-else if (values.seed !== undefined) replay(Number(values.seed));
-else runMany(Number(values.first), Number(values.seeds));
+else if (values.seed !== undefined) await replay(Number(values.seed));
+else await runMany(Number(values.first), Number(values.seeds));
 
-function runMany(first: number, count: number): void {
+async function runMany(first: number, count: number): Promise<void> {
   const seen = new Seen();
   const before = process.cpuUsage();
   const sums = { events: 0, commands: 0, segments: 0, failures: 0 };
   for (let seed = first; seed < first + count && sums.failures < MAX_FAILURES; seed++) {
-    const { events, commands, segments, violation, seen: seenNow } = runSeed(seed);
+    const { events, commands, segments, violation, seen: seenNow } = await runSeed(seed);
     sums.events += events;
     sums.commands += commands;
     sums.segments += segments;
@@ -66,15 +66,15 @@ function runMany(first: number, count: number): void {
   process.exitCode = failures > 0 || missing.length > 0 ? 1 : 0;
 }
 
-function replay(seed: number): void {
-  const outcome = runSeed(seed, { isTraced: true });
+async function replay(seed: number): Promise<void> {
+  const outcome = await runSeed(seed, { isTraced: true });
   if (!outcome.violation) {
     const { events, commands, segments } = outcome;
     say(`seed ${seed}: ${events} events, ${commands} commands, ${segments} segments, no rule broken`);
     return;
   }
   show("the run", outcome);
-  show("a smaller run", shrink(outcome));
+  show("a smaller run", await shrink(outcome));
   process.exitCode = 1;
 }
 

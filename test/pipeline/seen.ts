@@ -35,7 +35,7 @@ export const MUST_BE_SEEN = {
   "client gave up before the response": 20,
   "repeated rows merged": 200,
   "worker stopped jobs after its leases ended": 50,
-  "log ran ahead of the leader's clock": 50,
+  "wall clock went back": 50,
   "commands applied during a metadata query": 100,
   "query ran during a compaction": 100,
   "deletion acknowledged": 400,
@@ -63,6 +63,17 @@ export const MUST_BE_SEEN = {
   "summary of a day registered": 40,
   "summary left with a block": 20,
   "summary replaced after a late block": 10,
+  "stale decision skipped": 50,
+  "objects kept for a missing block": 50,
+  "bucket replaced with an older copy": 200,
+  "index replaced with an older copy": 200,
+  "index lost": 100,
+  "compacted block came back": 50,
+  "start with a wrong clock": 200,
+  "machine slept": 200,
+  "period mistyped": 200,
+  "deletion corrected": 10,
+  "profiles expired": 100,
 } as const;
 
 export type Sight = keyof typeof MUST_BE_SEEN;

@@ -6,12 +6,12 @@ import { FAULT_KINDS, RATES, type Swarm } from "./swarm.ts";
  * run still violates the same invariant without it. Each component has its own random number
  * stream, so disabling a fault leaves most of the other events unchanged.
  */
-export function shrink(outcome: SeedOutcome): SeedOutcome {
+export async function shrink(outcome: SeedOutcome): Promise<SeedOutcome> {
   let smallest = outcome;
   for (let hasShrunk = true; hasShrunk;) {
     hasShrunk = false;
     for (const swarm of calmer(smallest.swarm)) {
-      const tried = runSeed(outcome.seed, { swarm, isTraced: true });
+      const tried = await runSeed(outcome.seed, { swarm, isTraced: true });
       if (tried.violation?.invariant !== outcome.violation?.invariant) continue;
       smallest = tried;
       hasShrunk = true;

@@ -1,7 +1,7 @@
 import { TENANTS } from "./blocks.ts";
 import type { CompactionSettings } from "../../services/metastore/src/compaction/compaction-settings.ts";
-import type { GatherRule } from "../../services/metastore/src/compaction/tier-plan.ts";
 import { Dice } from "../../libs/raft-node/test/simulation/dice.ts";
+import type { GatherRule } from "../../services/metastore/src/compaction/tier-plan.ts";
 
 /**
  * The parameters of one simulation run. Each seed gets its own random mix of parameters (swarm

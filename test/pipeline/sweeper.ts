@@ -1,7 +1,11 @@
 import { BLOCKS_PREFIX, DEAD_LETTERS_PREFIX, parseObjectKey, SEGMENTS_PREFIX } from "@hearth/object-store";
 
 import { encodeNoteOrphans } from "../../services/metastore/src/state/command-codec.ts";
-import { hasTooManyUnknown, judgeOutput } from "../../services/metastore/src/leader/orphans/judge-sweep.ts";
+import {
+  hasTooManyUnknown,
+  judgeOutput,
+  isOld,
+} from "../../services/metastore/src/leader/orphans/judge-sweep.ts";
 import type { BlockPlace } from "../../services/metastore/src/block-index/block-place.ts";
 import { parseBlockKey } from "../../services/metastore/src/bucket/judge-object.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
@@ -55,6 +59,9 @@ export class Sweeper {
     if (!(yield* this.#catchUp(node))) return;
     for (const id of found.unknown.keys()) if (isKnown(node, id)) found.unknown.delete(id);
     const { objectCount, unknown } = found;
+    const { sinceMs } = node.state.compaction.orphans;
+    if (!this.#world.swarm.orphans.includesOld)
+      for (const id of unknown.keys()) if (isOld(id, sinceMs, node.clock.nowMs())) unknown.delete(id);
     if (hasTooManyUnknown({ objectCount, unknownCount: unknown.size }, MAX_SHARE)) return;
     const orphans = yield* this.#judge(node, [...unknown.values()]);
     if (orphans) yield* this.#note(node, orphans, sweepStartMs);
@@ -95,11 +102,11 @@ export class Sweeper {
   }
 
   *#note(node: MetaNode, objects: readonly Unknown[], sweepStartMs: number): Steps<void> {
-    const { graceMs, includesOld } = this.#world.swarm.orphans;
+    const { graceMs } = this.#world.swarm.orphans;
     for (let start = 0; start === 0 || start < objects.length; start += BATCH) {
       const batch = objects.slice(start, start + BATCH);
       const isLast = start + BATCH >= objects.length;
-      const notes = { objects: batch, sweepStartMs, isLast, graceMs, includesOld };
+      const notes = { objects: batch, sweepStartMs, isLast, graceMs };
       const about = { type: "orphans" as const, ids: batch.map(({ id }) => id) };
       const proposed = yield* this.#log.propose(node, about, (envelope) =>
         encodeNoteOrphans(notes, envelope),

@@ -2,14 +2,15 @@ import { DAY_SUMMARY_LEVEL, MergeMemory, tierOfLevel, type BlockMeta } from "@he
 import { ulidTimeMs } from "@hearth/runtime";
 
 import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-settings.ts";
-import type { CompactionJob, Job } from "../../services/metastore/src/compaction/job-table.ts";
-import type { PollResult } from "../../services/metastore/src/compaction/poll.ts";
+import type { CompactionJob } from "../../services/metastore/src/compaction/job-table.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { Ledger } from "./ledger.ts";
 import { timeOfRow } from "./rows.ts";
 import type { Sight } from "./seen.ts";
 import type { World } from "./world.ts";
+import type { NewJob } from "../../services/metastore/src/compaction/decision.ts";
+import type { Now } from "../../services/metastore/src/block-index/now.ts";
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -48,7 +49,7 @@ export class TierJudge {
       for (const job of made) {
         if (job.type !== "compaction" || job.outputLevel === 0)
           throw new Violation("P11", `a tier plan created the job ${JSON.stringify(job)}`);
-        for (const id of job.blocks) this.#judgeDue(job, id, state.lastStampMs);
+        for (const id of job.blocks) this.#judgeDue(job, id, state.now.wallMs);
       }
       look();
     };
@@ -76,32 +77,14 @@ export class TierJudge {
       throw new Violation("P11", `${id} is summed ${dayEndMs + ageMs + settleMs - nowMs} ms too early`);
   }
 
-  /**
-   * Checks the jobs that a poll assigned to a worker. If a merge job has just one source block,
-   * that block must be at least `loneAgeMs` old.
-   */
-  judgePoll(
-    before: ReadonlyMap<number, Job>,
-    { state, result }: { state: MetastoreState; result: PollResult },
-  ): void {
-    const { seen } = this.#world;
-    for (const { reason } of result.refusals)
-      if (reason.startsWith("summed rows were deleted meanwhile")) seen.note("sum refused after a deletion");
-    for (const { job: number } of result.assigned) {
-      const job = state.compaction.jobs.get(number);
-      if (job?.type !== "compaction") continue;
-      if (job.setback?.count && before.get(number)?.token) seen.note("job set aside and assigned again");
-      else if (job.setback?.count) seen.note("job halved");
-      else if (!before.has(number)) this.#judgeLone(job, state);
-    }
-  }
-
-  #judgeLone(
-    { blocks, level, isRewrite, outputLevel }: CompactionJob,
-    { compaction, deletions, index, lastStampMs }: MetastoreState,
+  /** Checks that the only source of a new merge is at least `loneAgeMs` old. */
+  judgeLone(
+    { blocks, work, outputLevel }: NewJob,
+    { compaction, deletions, index }: MetastoreState,
+    now: Now,
   ): void {
     const [id, second] = blocks;
-    if (id === undefined || second !== undefined || isRewrite || outputLevel > 0) return;
+    if (id === undefined || second !== undefined || work !== "merge" || outputLevel > 0) return;
     // Skip the age check in the two cases where a block may be compacted alone before it reaches
     // `loneAgeMs`:
     //
@@ -112,9 +95,12 @@ export class TierJudge {
     if (isTooLargeToPair(id, index, this.#world.swarm.jobMemoryBytes))
       return this.#world.seen.note("block merged alone for lack of memory");
     const { loneAgeMs } = this.#world.swarm.compaction;
-    const ageMs = lastStampMs - ulidTimeMs(id);
+    // A block from a clock that is ahead ages from when the leader first saw it.
+    const { writerSkewMs, nodeSkewMs, clockDrift } = this.#world.swarm;
+    const skewMs = writerSkewMs + nodeSkewMs + 2 * clockDrift * this.#world.queue.nowMs;
+    const ageMs = now.wallMs - ulidTimeMs(id) + skewMs;
     if (loneAgeMs === 0 || ageMs < loneAgeMs)
-      throw new Violation("P11", `${id} of level ${level} is alone in a job after only ${ageMs} ms`);
+      throw new Violation("P11", `${id} is alone in a job after only ${ageMs} ms`);
     this.#world.seen.note("lone block merged");
   }
 

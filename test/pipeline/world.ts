@@ -22,6 +22,7 @@ export interface Streams {
   readonly deletions: Dice;
   readonly tiers: Dice;
   readonly memory: Dice;
+  readonly operator: Dice;
 }
 
 /**
@@ -52,6 +53,7 @@ export class World {
       deletions: stream(7),
       tiers: stream(8),
       memory: stream(9),
+      operator: stream(10),
     };
     this.swarm = swarm;
   }

@@ -63,9 +63,6 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
     `-metastore.index.cleanup-grace-period=${hours(0.25)}`,
     `-metastore.index.orphan-sweep-interval=${hours(1)}`,
     `-metastore.index.orphan-grace-period=${hours(2, 3 * MINUTE_MS)}`,
-    // Merged segments are removed sooner here, but outages are as long as ever. The uploads that a
-    // hanging bucket completes too late are therefore a much larger share of all objects.
-    "-metastore.index.orphan-max-share=0.7",
     `-query-frontend.change-check-interval=${hours(0.25, MINUTE_MS / 2)}`,
     "-ruler.enabled",
     `-ruler.remote-write-url=${prometheusUrl}/api/v1/write`,

@@ -19,7 +19,7 @@ export const rebuildSchemas = {
     afterRestore: setting.bool({
       flag: "after-restore",
       default: false,
-      doc: "Also remove blocks from the index whose objects are missing. Use it after restoring a backup.",
+      doc: "Also remove blocks from the index whose objects are missing. Use it after restoring the index or the bucket from a copy.",
     }),
   }),
   addresses: defineSettings("Addresses", {
@@ -66,7 +66,9 @@ export const run = settingsCommand({
     "# If the metastore runs elsewhere",
     "rebuild-index -storage.filesystem.dir=DIR -metastore.address=H:P",
   ],
-  notes: ["Exit codes: 0 all blocks are registered, 2 invalid settings, 3 some are not, and each is named."],
+  notes: [
+    "Exit codes: 0 all blocks are registered, 2 invalid settings, 3 some are not, or lack their objects.",
+  ],
   stopMessage: "stopped; run the command again to continue",
   async run(settings, { server, given, host, terminal, stop }) {
     if (server) expectFitting({ settings, given }, server);

@@ -81,5 +81,6 @@ export {
   type SummaryPage,
   type SummedType,
 } from "./summary/summary-head.ts";
+export { maySucceed } from "./successor.ts";
 export { type Tier, TIERS, tierOfLevel } from "./tiers.ts";
 export { PROFILE_TYPE_LABEL } from "./type-sums.ts";

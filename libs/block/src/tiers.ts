@@ -11,7 +11,7 @@ export interface Tier {
    */
   readonly resolutionMs: number;
   /** The tier's name, as it appears in tenant limits, metrics and web pages. */
-  readonly name: string;
+  readonly name: "day" | "5m" | "1h";
 }
 
 /**

@@ -63,6 +63,10 @@ export class RuntimeLimits implements LimitsSource {
     return this.#byTenant.get(tenant) ?? this.#defaults;
   }
 
+  overriddenTenants(): Iterable<string> {
+    return this.#byTenant.keys();
+  }
+
   /**
    * Loads the overrides at startup. Unlike a failed reload, a failure here is fatal, because the
    * process must not run without its overrides.

@@ -15,7 +15,6 @@ import type { Clock, Random, TaskGroup } from "@hearth/runtime";
 import type { MutualTls, OpenConnections } from "@hearth/server";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { compactionSettingsOf } from "./compaction/config.ts";
-import type { TierAges } from "./compaction/tier-plan.ts";
 import type { MetastoreSettings } from "./config.ts";
 import { writableBlockFormat, type BlockReaders } from "./leader/block-format.ts";
 import { recoverDeadLetters } from "./leader/dead-letters/recover-dead-letters.ts";
@@ -51,8 +50,10 @@ import { STATE_VERSION } from "./state/command-codec.ts";
 import type { CommandResult } from "./state/command-result.ts";
 import type { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
 import type { MetastoreState } from "./state/metastore-state.ts";
+import { type AgeLimits, Cutoffs } from "./leader/retention/cutoffs.ts";
+import { GroupClock } from "./leader/proposals/group-clock.ts";
 
-export interface MetastoreServiceDeps {
+export interface MetastoreServiceDeps extends AgeLimits {
   /** Without it, the connections between nodes are not encrypted. */
   readonly peerTls?: MutualTls | undefined;
   readonly objectStore: ObjectStore;
@@ -78,12 +79,6 @@ export interface MetastoreServiceDeps {
    */
   readonly onFatal: (problem: string, cause?: unknown) => void;
   /**
-   * Returns a tenant's retention period in milliseconds, or 0 if its data is kept forever. The
-   * value may change at run time.
-   */
-  readonly retentionMsOf: (tenant: string) => number;
-  readonly tierAgesMsOf: TierAges;
-  /**
    * Computes the placement rules that spread large datasets over several shards. If this dependency
    * is omitted, the node produces no rules.
    */
@@ -98,6 +93,7 @@ export interface OpenNode extends MetastoreServiceDeps {
   readonly stateMachine: MetastoreStateMachine;
   readonly directory: Directory;
   readonly metrics: MetastoreMetrics;
+  readonly peerNames: () => readonly string[];
   readonly connectPeer: (name: string) => ClosableTransport;
   readonly tasks: Pick<TaskGroup, "spawn">;
 }
@@ -108,10 +104,14 @@ export interface Components {
   readonly proposer: CommandProposer;
   readonly ownership: BucketOwnership;
   readonly catchUp: CatchUp;
+  readonly groupClock: GroupClock;
+  readonly cutoffs: Cutoffs;
   readonly services: readonly ServiceRegistration[];
 }
 
 const ASK_LEADER_MS = 5_000;
+/** A deletion waits this long for a node that is down. Its caller gives up after two seconds. */
+const ASK_TIME_MS = 1_000;
 
 export function createComponents(node: OpenNode, settings: MetastoreSettings): Components {
   const { group, stateMachine, objectStore, clock, random, logger, metrics } = node;
@@ -126,7 +126,10 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const shared = { log, stateMachine, clock, commandVersion, metrics };
   const reader = new StateReader(shared);
   const expectOwner = (signal: AbortSignal): Promise<void> | undefined => ownership.expect(signal);
-  const proposer = new CommandProposer({ ...shared, expectOwner }, settings);
+  const onDeletionsDone = (numbers: readonly number[]): void => deletions.noteDone(numbers);
+  const groupClock = new GroupClock({ ...node, askTime: (peer, signal) => askTime(node, peer, signal) });
+  const proposer = new CommandProposer({ ...shared, groupClock, expectOwner, onDeletionsDone }, settings);
+  const cutoffs = new Cutoffs({ ...node, proposer }, settings);
   const ownership = new BucketOwnership(
     { ...node, proposer, reader, state, isLeader, expectLeader },
     settings,
@@ -139,16 +142,29 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     proposer,
     state,
     objectStore,
+    recordDeletions: (signal): Promise<void> => deletions.updateRecords(signal),
     onRegistered: (blocks) => node.placement && observeSegments(node.placement, blocks, clock.monotonicMs()),
   });
   const working = { ...shared, objectStore, random, logger, proposer, registry, state };
-  const deletions = new DeletionRegistry({ ...working, reader: queryReader, expectLeader });
+  const deletions: DeletionRegistry = new DeletionRegistry({
+    ...working,
+    reader: queryReader,
+    groupClock,
+    expectLeader,
+  });
   const catchUp: CatchUp = new CatchUp(
     {
       ...working,
       reader,
       ownership,
       deletions,
+      // The settings and the time must be on record before they can be changed by mistake.
+      async onLead(isNewTerm, signal) {
+        if (node.takesOverBucket || !(isNewTerm || cutoffs.isClockSetBack)) return;
+        await cutoffs
+          .update(signal)
+          .catch((error: unknown) => logger.debug("could not save the cutoffs", { error }));
+      },
       mark: completeMark(node.directory),
       group: () => ({ term: log.status().term, isLeader: isLeader(), leader: leader() }),
       askLeader: (id, signal) => askLeader(node, id, signal),
@@ -158,10 +174,10 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     },
     settings,
   );
-  const onDeletionsDone = (numbers: readonly number[]): void => deletions.noteDone(numbers);
   const plan = compactionSettingsOf(settings);
   const hasBlocks = (): boolean => catchUp.hasBlocks;
-  const broker = new JobBroker({ ...shared, proposer, ownership, hasBlocks, onDeletionsDone }, plan);
+  const deletionKeepMs = (): number => cutoffs.waitMs("deletion_keep_period");
+  const broker = new JobBroker({ ...shared, proposer, ownership, hasBlocks, deletionKeepMs }, plan);
   const segmentReads = new SegmentReads(clock, () => {
     const id = leader();
     if (isLeader()) broker.expediteSegments();
@@ -176,6 +192,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     });
   const services: readonly ServiceRegistration[] = [
     indexService({
+      clock,
       fullProblem: () => (isLeader() ? stateMachine.limit.refusal : undefined),
       registry,
       blockFormat,
@@ -220,7 +237,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       build,
     }),
   ];
-  return { isLeader, reader, proposer, ownership, catchUp, services };
+  return { isLeader, reader, proposer, ownership, catchUp, groupClock, cutoffs, services };
 }
 
 async function askLeader(node: OpenNode, leader: string, signal: AbortSignal): Promise<CatchUpProgress> {
@@ -231,6 +248,15 @@ async function askLeader(node: OpenNode, leader: string, signal: AbortSignal): P
     options,
   );
   return { hasDeletions, completeUntilMs: Number(completeUntilMs) };
+}
+
+async function askTime(node: OpenNode, peer: string, signal: AbortSignal): Promise<number> {
+  await using transport = node.connectPeer(peer);
+  const { unixMs } = await createClient(IndexService, transport).getTime(
+    {},
+    { signal, timeoutMs: ASK_TIME_MS },
+  );
+  return Number(unixMs);
 }
 
 async function expediteAt(node: OpenNode, leader: string, signal: AbortSignal): Promise<void> {

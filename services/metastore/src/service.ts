@@ -118,7 +118,7 @@ export class MetastoreService implements AsyncDisposable {
       if (status.role === "corrupt" || status.role === "failed") return;
       this.#indexAtStart = status.lastIndex;
       logger.info("metastore is open", { ...status, blockCount: this.#stateMachine.state.index.blockCount });
-      await parts.catchUp.start(this.#stateMachine.state.lastStampMs, stop);
+      await parts.catchUp.start(this.#stateMachine.state.now.wallMs, stop);
       this.#startLoops(group, parts);
       await parts.ownership.confirm(stop);
       await parts.catchUp.wait(stop);
@@ -243,7 +243,7 @@ export class MetastoreService implements AsyncDisposable {
     const stateMachine = this.#stateMachine;
     const connectPeer = (name: string): ClosableTransport => this.connectPeer(name);
     const node = { ...this.#deps, group, stateMachine, directory, metrics, connectPeer, tasks: this.#tasks };
-    const parts = createComponents(node, this.#settings);
+    const parts = createComponents({ ...node, peerNames: () => this.peerNames }, this.#settings);
     this.#ownership = parts.ownership;
     this.#services = parts.services;
     const compactionMetrics = new CompactionMetrics(metrics, compactionSettingsOf(this.#settings));
@@ -251,7 +251,9 @@ export class MetastoreService implements AsyncDisposable {
       const { state } = stateMachine;
       publishStateMetrics(metrics, log.status(), state);
       this.#raftMetrics.publishPeers(log.node?.peers ?? []);
-      compactionMetrics.publish(state.compaction, state.lastStampMs);
+      compactionMetrics.publish(state.compaction, state.now.wallMs);
+      for (const [setting, count] of parts.cutoffs.heldCounts())
+        metrics.heldCleanups.set({ setting }, parts.isLeader() ? count : 0);
     });
     return parts;
   }
@@ -282,7 +284,9 @@ export class MetastoreService implements AsyncDisposable {
     const mayCleanUp = async (signal: AbortSignal): Promise<boolean> =>
       isLeader() && (await ownership.confirm(signal)) && catchUp.hasBlocks;
     const leaderDeps = { ...this.#deps, ...parts, metrics, stateMachine: this.#stateMachine, mayCleanUp };
-    startLeaderLoops(tasks, leaderDeps, this.#settings);
+    // A maintenance command does not know the limits of tenants, and must remove nothing.
+    if (!this.#deps.takesOverBucket) startLeaderLoops(tasks, leaderDeps, this.#settings);
+    tasks.spawn("clocks", (stop) => parts.groupClock.compareUntil(stop));
     tasks.spawn("bucket owner", (stop) => ownership.watchUntil(stop));
     tasks.spawn("roll calls", (stop) => ownership.answerUntil(stop));
     tasks.spawn("catch-up", (stop) => catchUp.keepUpUntil(stop));

@@ -9,7 +9,6 @@ import { deadLetterKey } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import {
   CompactionAdminService,
-  CompactionService,
   IndexService,
   MatchType,
   MetadataQueryService,
@@ -66,6 +65,7 @@ async function startMetastore(
       logger: noopLogger,
       retentionMsOf: () => 0,
       tierAgesMsOf: () => ({}),
+      overriddenTenants: () => [],
       onFatal: (problem) => {
         throw new Error(problem);
       },
@@ -106,10 +106,9 @@ describe("a single metastore node", () => {
     await using metastore = await startMetastore({}, registry);
     const transport = transportOf(metastore);
     await createClient(IndexService, transport).addBlocks({ packedBlocks: [packedBlock(first)] });
-    const held = [{ job: 1n, token: 1n }];
-    await createClient(CompactionService, transport).pollJobs({ worker: "w", held });
+    await createClient(CompactionAdminService, transport).releaseBlocks({ blocks: [first], giveUp: true });
     const { body: text } = await registry.expose();
-    for (const command of ["add_blocks", "poll_jobs"]) {
+    for (const command of ["add_blocks", "record_decisions"]) {
       expect(text).toContain(`fsm_apply_command_duration_seconds_count{command="${command}"} 1`);
     }
   });

@@ -3,7 +3,7 @@ import { renderSettings, thisBuild } from "@hearth/config";
 import type { ProcessStatus } from "@hearth/console";
 import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
-import type { LimitsSource } from "@hearth/limits";
+import type { RuntimeLimits } from "@hearth/limits";
 import { AdaptivePlacement } from "@hearth/placement";
 import { outboundAgent } from "@hearth/rpc/outbound";
 import { scaleAllowances, systemClock } from "@hearth/runtime";
@@ -293,7 +293,7 @@ export class HearthProcess implements AsyncDisposable {
     );
   }
 
-  async #startParts(limits: LimitsSource, status: ProcessStatus, threads: RunningThreads): Promise<Part[]> {
+  async #startParts(limits: RuntimeLimits, status: ProcessStatus, threads: RunningThreads): Promise<Part[]> {
     const context = this.#context;
     const parts: Part[] = [];
     if (context.runs("metastore")) {
@@ -305,7 +305,13 @@ export class HearthProcess implements AsyncDisposable {
       const placement = new AdaptivePlacement(this.#settings.distributor.placementIntervalMs, (tenant) =>
         adaptationLimitsOf(limits.limitsFor(tenant)),
       );
-      const deps = { retentionMsOf, tierAgesMsOf, placement, blockReaders: () => status.senders() };
+      const deps = {
+        retentionMsOf,
+        tierAgesMsOf,
+        overriddenTenants: () => limits.overriddenTenants(),
+        placement,
+        blockReaders: () => status.senders(),
+      };
       parts.push(await startMetastore(context, deps, this.#fail));
     }
     const writer = context.runs("segment-writer") ? await startSegmentWriter(context) : undefined;

@@ -37,7 +37,7 @@ export class TenantApiService {
 
   constructor(deps: TenantApiDeps) {
     this.services = drilldownServices(deps);
-    this.operatorServices = [profileDeletionService(deps.deletions, deps.tenantDeletions)];
+    this.operatorServices = [profileDeletionService(deps.deletions, deps.tenantDeletions, deps.clock)];
   }
 }
 

@@ -83,6 +83,16 @@ export class MemoryObjectStore implements ObjectStore {
     throwIfAborted(signal);
   }
 
+  /** Returns a copy of all objects as they are now, like a snapshot of a disk. */
+  copy(): ReadonlyMap<string, StoredObject> {
+    return new Map(this.#objects);
+  }
+
+  replaceWith(copy: ReadonlyMap<string, StoredObject>): void {
+    this.#objects.clear();
+    for (const [key, object] of copy) this.#objects.set(key, object);
+  }
+
   #object(key: string, signal: AbortSignal): StoredObject {
     checkKey(key);
     throwIfAborted(signal);

@@ -105,5 +105,7 @@ export interface StateRestore {
 
 export type Outcome<Result> =
   | { readonly type: "applied"; readonly result: Result }
-  /** The command needs a newer version or more memory, so this node must stop without applying it. */
+  /**
+   * The command needs a newer version or more memory, so this node must stop without applying it.
+   */
   | { readonly type: "unsupported"; readonly reason: string };

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { openLevelStore } from "../../src/kv-store/level-store.ts";
-import { seededRandom, systemClock, systemRandom } from "@hearth/runtime";
+import { scaleAllowances, seededRandom, systemClock, systemRandom } from "@hearth/runtime";
 import { openDirectory } from "../../src/disk/directory.ts";
 import { noNetwork, RaftReplicatedLog } from "../../src/node/raft-replicated-log.ts";
 import { SnapshotStore } from "../../src/replicated-log/snapshot-store.ts";
@@ -102,6 +102,20 @@ describe("a node on a real disk", () => {
   it("finds all its data after a restart", async () => {
     expect(await startDamaged(async () => {})).toBe("harmless");
   });
+
+  it("applies every command of a log that is larger than its cache", async () => {
+    using cleanup = new DisposableStack();
+    cleanup.defer(() => scaleAllowances(Infinity));
+    // The smallest cache has 8 MiB.
+    scaleAllowances(1);
+    const commands = Array.from({ length: 12 }, (_, n) => n.toString(16).repeat(2 ** 20));
+    {
+      await using node = await startNode(join(workspace, "large"));
+      for (const command of commands) await node.log.propose(Buffer.from(command), signal);
+    }
+    await using node = await startNode(join(workspace, "large"));
+    expect(node.machine.applied.map((command) => commands.indexOf(command))).toEqual([...commands.keys()]);
+  }, 60_000);
 
   it("refuses to start with a flipped bit in any file, unless it does no harm", async () => {
     const random = seededRandom(20_260_101);

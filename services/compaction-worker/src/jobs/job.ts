@@ -45,6 +45,8 @@ export interface ObjectRemovalJob {
   readonly type: "object removal";
   readonly claim: JobClaim;
   readonly objects: readonly BlockLocation[];
+  /** The registered blocks that may have the profiles of `objects` now. */
+  readonly successors: readonly (BlockLocation & { readonly sizeBytes: number })[];
 }
 
 /** Counts the source rows that do not appear in any output block, broken down by reason. */

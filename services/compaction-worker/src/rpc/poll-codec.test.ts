@@ -120,7 +120,11 @@ describe("decodeAnswer", () => {
         { claim: { job: 11n, token: 4n }, shard: 3, level: 3, outputLevel: 4 },
       ],
       deletions: [
-        { claim: { job: 8n, token: 1n }, objects: [{ block: "A", tenant: "acme", shard: 2, level: 1 }] },
+        {
+          claim: { job: 8n, token: 1n },
+          objects: [{ block: "A", tenant: "acme", shard: 2, level: 1 }],
+          successors: [{ block: "B", tenant: "acme", shard: 2, level: 2, sizeBytes: 9n }],
+        },
       ],
       revoked: [{ job: 9n, token: 2n }],
       refusals: [{ claim: { job: 10n, token: 3n }, reason: "too late" }],
@@ -152,6 +156,7 @@ describe("decodeAnswer", () => {
           type: "object removal",
           claim: { job: 8, token: 1 },
           objects: [{ id: "A", tenant: "acme", shard: 2, level: 1 }],
+          successors: [{ id: "B", tenant: "acme", shard: 2, level: 2, sizeBytes: 9 }],
         },
       ],
       unreadable: [],

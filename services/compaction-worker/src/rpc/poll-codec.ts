@@ -5,6 +5,7 @@ import { assertNever, DataLossError, DomainError } from "@hearth/errors";
 import {
   FailureClass,
   JobReportSchema,
+  type ObjectRef,
   PollJobsRequestSchema,
   SourceFaultKind,
   type CompactionJob as WireCompactionJob,
@@ -91,13 +92,14 @@ function decodeCompaction(wire: WireCompactionJob, maxFormatVersion: number): Jo
 }
 
 function decodeObjectRemoval(wire: WireObjectRemovalJob): Job {
-  const objects = wire.objects.map(({ block, tenant, shard, level }) => ({
-    id: block,
-    tenant,
-    shard,
-    level,
-  }));
-  return { type: "object removal", claim: decodeClaim(wire.claim), objects };
+  const locationOf = ({ block, tenant, shard, level }: ObjectRef) => ({ id: block, tenant, shard, level });
+  const successors = wire.successors.map((ref) => ({ ...locationOf(ref), sizeBytes: Number(ref.sizeBytes) }));
+  return {
+    type: "object removal",
+    claim: decodeClaim(wire.claim),
+    objects: wire.objects.map(locationOf),
+    successors,
+  };
 }
 
 function encodeReport({ claim, outcome }: JobReport): WireReport {

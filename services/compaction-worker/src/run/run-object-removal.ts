@@ -1,4 +1,11 @@
-import { blockObjectKey, type BlockLocation, type ObjectStore } from "@hearth/object-store";
+import { maySucceed } from "@hearth/block";
+import { commandLine } from "@hearth/config";
+import {
+  blockObjectKey,
+  type BlockLocation,
+  type ObjectStore,
+  ObjectNotFoundError,
+} from "@hearth/object-store";
 import { retry, Semaphore, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 
 import { failure, type ObjectRemovalJob, type JobOutcome } from "../jobs/job.ts";
@@ -16,9 +23,10 @@ const MAX_CONCURRENT_REMOVALS = 16;
 
 /**
  * Removes the objects listed in a job. An object that does not exist counts as removed. A failure
- * to remove one object does not stop the remaining removals.
+ * to remove one object does not stop the remaining removals. Nothing is removed unless all
+ * successors are in the bucket, since the objects could otherwise be the last copy.
  *
- * @throws the signal's reason if it is aborted.
+ * @throws the signal's reason if it is aborted, and the bucket's error if a lookup fails.
  */
 export async function runObjectRemoval(
   job: ObjectRemovalJob,
@@ -28,6 +36,11 @@ export async function runObjectRemoval(
 ): Promise<JobOutcome> {
   const slots = new Semaphore(MAX_CONCURRENT_REMOVALS);
   const limit = { ms: limitMs, what: "object removal" };
+  const found = await Promise.all(
+    job.successors.map((block) => slots.run(() => isWhole(block, deps, signal), signal)),
+  );
+  const missing = job.successors.filter((_, position) => !found[position]);
+  if (missing.length > 0) return keptForMissing(job, missing);
   const problems: string[] = [];
   const removeAll = async (limited: AbortSignal): Promise<void> => {
     const one = (object: BlockLocation): Promise<void> =>
@@ -47,6 +60,33 @@ export async function runObjectRemoval(
   if (first === undefined) return { type: "removed" };
   // A removal reads no data, so only the bucket can be at fault.
   return failure("transient", `cannot remove objects: first_problem=${first}`);
+}
+
+/** Names the objects that must stay, so that the metastore can part the others from them. */
+export function keptForMissing(job: ObjectRemovalJob, missing: readonly BlockLocation[]): JobOutcome {
+  const reason =
+    "a block that may have replaced these objects is missing or truncated, so they are kept: " +
+    `restore it, or run '${commandLine("rebuild-index", "-after-restore")}': key=${blockObjectKey(missing[0]!)}`;
+  const kept = job.objects.filter((object) => missing.some((block) => maySucceed(block, object)));
+  return failure(
+    "transient",
+    reason,
+    kept.map(({ id }) => ({ block: id, kind: "unreadable", reason: "it may be the last copy" })),
+  );
+}
+
+async function isWhole(
+  block: ObjectRemovalJob["successors"][number],
+  deps: ObjectRemovalDeps,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    const head = () => deps.objectStore.head(blockObjectKey(block), signal);
+    return (await retry(head, STORAGE_RETRIES, deps, signal)).sizeBytes >= block.sizeBytes;
+  } catch (error) {
+    if (error instanceof ObjectNotFoundError) return false;
+    throw error;
+  }
 }
 
 async function removeOne(object: BlockLocation, deps: ObjectRemovalDeps, signal: AbortSignal): Promise<void> {

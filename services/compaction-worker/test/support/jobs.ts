@@ -34,7 +34,7 @@ export function compaction(claim: JobClaim, sketch: Partial<CompactionJob> = {})
 }
 
 export function objectRemoval(claim: JobClaim): ObjectRemovalJob {
-  return { type: "object removal", claim, objects: [] };
+  return { type: "object removal", claim, objects: [], successors: [] };
 }
 
 export function failed(reason: string, faults: readonly SourceFault[] = []) {

@@ -207,7 +207,8 @@ export class BlockIndex {
 
   /**
    * Frees the records of removed blocks, and the names that only they used. This does not change
-   * the replicated state, so each node does it in its own time, and may apply commands between steps.
+   * the replicated state, so each node does it in its own time, and may apply commands between
+   * steps.
    */
   *vacuum(): Stepwise<void> {
     for (const number of this.#sortedNumbers) {
@@ -216,7 +217,9 @@ export class BlockIndex {
     }
   }
 
-  /** Replaces a partition with a copy of its blocks. Gives up if the partition changes meanwhile. */
+  /**
+   * Replaces a partition with a copy of its blocks. Gives up if the partition changes meanwhile.
+   */
   *#rebuild(number: number, partition: Partition): Stepwise<void> {
     const { rowCount, blockCount } = partition;
     const fresh = new Partition(this.names);

@@ -30,9 +30,6 @@ const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
  * We run this check before proposing a command, so that the writer gets an error. We run it again
  * when applying the command, because log entries are not trusted. Only the first check sees the
  * sections of a packed block, since the state machine doesn't depend on them.
- *
- * The returned messages can end up in the replicated state, so changing their wording requires a
- * new `STATE_VERSION`.
  */
 export function blockRefusal(block: NewBlock): string | undefined {
   if (!isUlid(block.id)) return "the id is not a ulid";

@@ -36,7 +36,9 @@ export class IndexLimit {
     return `the metastore's index is full: ${this.#facts}; ${RAISE}, or delete old profiles (${RUNBOOK})`;
   }
 
-  /** Returns the reason why the node must stop instead of adding `inputBytes` to the index, if any. */
+  /**
+   * Returns the reason why the node must stop instead of adding `inputBytes` to the index, if any.
+   */
   reasonToStop(index: BlockIndex, inputBytes: number): string | undefined {
     if ((this.#unmeasuredBytes += inputBytes) < MEASURE_BYTES) return undefined;
     const stopBytes = STOP_FACTOR * this.limitBytes;
@@ -46,7 +48,9 @@ export class IndexLimit {
     return `the metastore's index does not fit into memory: ${this.#facts}; nothing is lost, ${RAISE} and start it again (${RUNBOOK})`;
   }
 
-  /** Regularly frees what removed blocks have left in the index, and reports if it is still full. */
+  /**
+   * Regularly frees what removed blocks have left in the index, and reports if it is still full.
+   */
   async watchUntil(
     index: () => BlockIndex,
     { clock, logger }: { readonly clock: Clock; readonly logger: Logger },

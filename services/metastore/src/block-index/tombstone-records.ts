@@ -21,6 +21,11 @@ export interface Tombstone extends BlockPlace {
    * output.
    */
   readonly isOrphan: boolean;
+  /**
+   * Whether the block's profiles are meant to go: they have expired, or were deleted or given up.
+   * Any other object may turn out to be the last copy, if the bucket is replaced with an older one.
+   */
+  readonly isUnwanted: boolean;
 }
 
 /**
@@ -29,7 +34,7 @@ export interface Tombstone extends BlockPlace {
  */
 export interface TombstoneRecord extends Pick<
   Tombstone,
-  "tenant" | "shard" | "level" | "sinceMs" | "isOrphan"
+  "tenant" | "shard" | "level" | "sinceMs" | "isOrphan" | "isUnwanted"
 > {
   /** The IDs of the blocks, one after another. */
   readonly ids: string;
@@ -127,7 +132,7 @@ export class TombstoneRecords {
     }
   }
 
-  #begin({ tenant, shard, level, sinceMs, isOrphan }: Tombstone): TombstoneRecord {
+  #begin({ tenant, shard, level, sinceMs, isOrphan, isUnwanted }: Tombstone): TombstoneRecord {
     this.#lastNumber++;
     return {
       tenant,
@@ -135,6 +140,7 @@ export class TombstoneRecords {
       level,
       sinceMs,
       isOrphan,
+      isUnwanted,
       ids: "",
       sizes: [],
       marks: "",
@@ -161,22 +167,37 @@ export function* tombstonesIn(records: Iterable<TombstoneRecord>): Generator<Tom
   }
 }
 
-function belongsTo(record: TombstoneRecord, { tenant, shard, level, sinceMs, isOrphan }: Tombstone): boolean {
+function belongsTo(
+  record: TombstoneRecord,
+  { tenant, shard, level, sinceMs, isOrphan, isUnwanted }: Tombstone,
+): boolean {
   const isSamePlace = record.tenant === tenant && record.shard === shard && record.level === level;
   return (
     isSamePlace &&
     record.sinceMs === sinceMs &&
     record.isOrphan === isOrphan &&
+    record.isUnwanted === isUnwanted &&
     record.sizes.length < MAX_BLOCKS
   );
 }
 
 function tombstoneAt(record: TombstoneRecord, position: number): Tombstone {
-  const { tenant, shard, level, sinceMs, isOrphan } = record;
+  const { tenant, shard, level, sinceMs, isOrphan, isUnwanted } = record;
   const id = idAt(record, position);
   const sizeBytes = record.sizes[position]!;
   const isTaken = record.marks[position] === MARK.taken;
-  return { id, tenant, shard, level, sizeBytes, sinceMs, removedMs: undefined, isTaken, isOrphan };
+  return {
+    id,
+    tenant,
+    shard,
+    level,
+    sizeBytes,
+    sinceMs,
+    removedMs: undefined,
+    isTaken,
+    isOrphan,
+    isUnwanted,
+  };
 }
 
 function idAt({ ids }: TombstoneRecord, position: number): string {

@@ -3,6 +3,7 @@ import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/sta
 import type { BlockPlace } from "./block-place.ts";
 import { type Tombstone, type TombstoneRecord, TombstoneRecords, tombstonesIn } from "./tombstone-records.ts";
 import { type Watermark, Watermarks } from "./watermarks.ts";
+import type { Now } from "./now.ts";
 
 /**
  * How long a tombstone that is not forgotten at once is kept after its object is removed. If the
@@ -90,7 +91,7 @@ export class Tombstones {
   add(
     { id, tenant, shard, level, sizeBytes }: BlockPlace,
     sinceMs: number,
-    { isOrphan } = { isOrphan: false },
+    { isOrphan = false, isUnwanted = false } = {},
   ): void {
     this.restore({
       id,
@@ -102,6 +103,7 @@ export class Tombstones {
       removedMs: undefined,
       isTaken: false,
       isOrphan,
+      isUnwanted,
     });
   }
 
@@ -116,19 +118,18 @@ export class Tombstones {
   }
 
   /**
-   * Reserves up to `count` tombstones for a removal job and returns their IDs, oldest first. Only
+   * Returns the IDs of up to `count` tombstones that no removal job has taken, oldest first. Only
    * blocks that left the index at or before `beforeMs` are eligible.
    */
-  take(count: number, beforeMs: number): string[] {
+  due(count: number, beforeMs: number): string[] {
     const ids: string[] = [];
     for (const id of this.#present.waitingUntil(beforeMs)) if (ids.push(id) >= count) break;
-    for (const id of ids) this.#markTaken(id);
     return ids;
   }
 
-  /** Returns whether {@link take} would find any tombstones that are due for removal. */
-  hasDue(beforeMs: number): boolean {
-    return !this.#present.waitingUntil(beforeMs).next().done;
+  /** Returns whether the block has a tombstone, and its object is yet to be removed. */
+  isPresent(id: string): boolean {
+    return this.#present.get(id) !== undefined;
   }
 
   /**
@@ -159,44 +160,50 @@ export class Tombstones {
    * exceptions. A late registration of an orphan must be told that its data is lost. And an ID from
    * the future would raise the watermark so high that all new blocks had to be looked up.
    */
-  noteRemoved(id: string, nowMs: number): void {
+  noteRemoved(id: string, now: Now): void {
     const tombstone = this.#present.get(id);
     if (!tombstone) return;
-    this.#digest.subtract(hashTombstone(this.#hash, tombstone));
-    this.#present.delete(id);
-    const isKept = tombstone.isOrphan || ulidTimeMs(id) > nowMs;
-    if (isKept) this.restore({ ...tombstone, removedMs: nowMs, isTaken: false });
+    this.delete(id);
+    const isKept = tombstone.isOrphan || ulidTimeMs(id) > now.wallMs;
+    if (isKept) this.restore({ ...tombstone, removedMs: now.logMs, isTaken: false });
     else this.watermarks.raise(tombstone);
   }
 
   /** Forgets the tombstones that {@link noteRemoved} has kept for {@link REMEMBERED_MS}. */
-  forgetRemoved(nowMs: number): void {
-    const beforeMs = nowMs - REMEMBERED_MS;
+  forgetRemoved(now: Now): void {
     for (const tombstone of this.#removed.values()) {
-      if (tombstone.removedMs! > beforeMs) break;
-      if (ulidTimeMs(tombstone.id) > beforeMs) continue;
-      this.#digest.subtract(hashTombstone(this.#hash, tombstone));
-      this.#removed.delete(tombstone.id);
+      if (tombstone.removedMs! > now.logMs - REMEMBERED_MS) break;
+      if (ulidTimeMs(tombstone.id) > now.wallMs - REMEMBERED_MS) continue;
+      this.delete(tombstone.id);
       this.watermarks.raise(tombstone);
     }
   }
 
-  #markTaken(id: string): void {
+  /** Forgets a tombstone without raising a watermark. */
+  delete(id: string): void {
+    const tombstone = this.get(id);
+    if (tombstone) this.#digest.subtract(hashTombstone(this.#hash, tombstone));
+    this.#present.delete(id);
+    this.#removed.delete(id);
+  }
+
+  setTaken(id: string, isTaken: boolean): void {
     const tombstone = this.#present.get(id);
     if (!tombstone) return;
     this.#digest.subtract(hashTombstone(this.#hash, tombstone));
-    this.#present.setTaken(id, true);
-    this.#digest.add(hashTombstone(this.#hash, { ...tombstone, isTaken: true }));
+    this.#present.setTaken(id, isTaken);
+    this.#digest.add(hashTombstone(this.#hash, { ...tombstone, isTaken }));
   }
 }
 
 /** Hashes a tombstone for the state digest. */
 export function hashTombstone(hash: ElementHash, tombstone: Tombstone): HashWords {
-  const { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, isOrphan } = tombstone;
+  const { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, isOrphan, isUnwanted } =
+    tombstone;
   hash.begin(ELEMENT.tombstone).text(id).text(tenant).integer(shard).integer(level).integer(sizeBytes);
   return hash
     .integer(sinceMs)
     .integer(removedMs === undefined ? 0 : removedMs + 1)
-    .word((isTaken ? 1 : 0) + (isOrphan ? 2 : 0))
+    .word((isTaken ? 1 : 0) + (isOrphan ? 2 : 0) + (isUnwanted ? 4 : 0))
     .end();
 }

@@ -3,7 +3,9 @@ import { DataLossError } from "@hearth/errors";
 import type { Stepwise } from "@hearth/runtime";
 import type { SharedKind, SharedNames } from "./shared-names.ts";
 
-/** What a vocabulary holds for one service of a tenant. Sizes are in terms of the tenant's quota. */
+/**
+ * What a vocabulary holds for one service of a tenant. Sizes are in terms of the tenant's quota.
+ */
 export interface ServiceNames {
   readonly profileTypes: Set<string>;
   /** The size of the service's name and its label sets. */
@@ -32,7 +34,9 @@ export class Vocabulary {
   readonly #kinds: SharedKind[] = [];
   /** The inverse of `#kinds`. It is only needed for adding blocks, and is built on demand. */
   #numbers: Map<SharedKind, number> | undefined;
-  /** The names of the first `#countedKinds` kinds, by tenant. They take `#countedBytes` of memory. */
+  /**
+   * The names of the first `#countedKinds` kinds, by tenant. They take `#countedBytes` of memory.
+   */
   readonly #tenants = new Map<string, TenantNames>();
   #countedKinds = 0;
   #countedBytes = 0;

@@ -57,6 +57,11 @@ export class Watermarks {
     this.set({ shard: block.shard, level: block.level, timeMs, forgottenCount: this.#forgottenCount + 1 });
   }
 
+  /** Undoes the effect of a clock that was ahead, which would have every new block looked up. */
+  lower(toMs: number): void {
+    for (const watermark of this.all()) if (watermark.timeMs > toMs) this.set({ ...watermark, timeMs: toMs });
+  }
+
   /** Adds or replaces a watermark. */
   set(watermark: Watermark): void {
     const key = keyOf(watermark);

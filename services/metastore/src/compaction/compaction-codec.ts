@@ -12,7 +12,7 @@ import type { Watermark } from "../block-index/watermarks.ts";
 
 const JOB = { compaction: 1, removal: 2 } as const;
 /** The bit masks for the flags of an encoded tombstone. */
-const TOMBSTONE = { isTaken: 1, isOrphan: 2 } as const;
+const TOMBSTONE = { isTaken: 1, isOrphan: 2, isUnwanted: 4 } as const;
 const NOTE = { solo: 1, quarantined: 2 } as const;
 
 export function encodeJob(job: Job, out: ByteWriter): void {
@@ -91,8 +91,12 @@ export function encodeTombstone(tombstone: Tombstone, out: ByteWriter): void {
   out.integer(tombstone.sizeBytes);
   out.integer(tombstone.sinceMs);
   out.integer(tombstone.removedMs === undefined ? 0 : tombstone.removedMs + 1);
-  const { isTaken, isOrphan } = tombstone;
-  out.integer((isTaken ? TOMBSTONE.isTaken : 0) + (isOrphan ? TOMBSTONE.isOrphan : 0));
+  const { isTaken, isOrphan, isUnwanted } = tombstone;
+  out.integer(
+    (isTaken ? TOMBSTONE.isTaken : 0) +
+      (isOrphan ? TOMBSTONE.isOrphan : 0) +
+      (isUnwanted ? TOMBSTONE.isUnwanted : 0),
+  );
 }
 
 export function decodeTombstone(bytes: ByteReader): Tombstone {
@@ -106,8 +110,9 @@ export function decodeTombstone(bytes: ByteReader): Tombstone {
   const flags = bytes.integer();
   const isTaken = (flags & TOMBSTONE.isTaken) !== 0;
   const isOrphan = (flags & TOMBSTONE.isOrphan) !== 0;
+  const isUnwanted = (flags & TOMBSTONE.isUnwanted) !== 0;
   const removedMs = removed === 0 ? undefined : removed - 1;
-  return { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, isOrphan };
+  return { id, tenant, shard, level, sizeBytes, sinceMs, removedMs, isTaken, isOrphan, isUnwanted };
 }
 
 export function encodeWatermark({ shard, level, timeMs, forgottenCount }: Watermark, out: ByteWriter): void {

@@ -10,10 +10,7 @@ export interface LevelSettings {
   readonly maxAgeMs: number;
 }
 
-/**
- * Settings for the compaction planner. The leader includes them in each poll command, so that all
- * nodes plan the same jobs.
- */
+/** The settings with which the leader plans jobs. */
 export interface CompactionSettings {
   /**
    * The merge policy for each level, indexed by the level of the source blocks. There are {@link

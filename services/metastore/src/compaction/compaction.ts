@@ -1,26 +1,20 @@
-import { type BlockMeta, isDaySummary } from "@hearth/block";
+import { type BlockMeta, isDaySummary, DAY_SUMMARY_LEVEL } from "@hearth/block";
 import { placeOf, type BlockPlace } from "../block-index/block-place.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
-import type { CheckedBlock } from "../block-index/check-wire-block.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import { ELEMENT, ElementHash, type DigestSum } from "../encoding/state-digest.ts";
 import { assertNever } from "@hearth/errors";
 import type { Deletions } from "../deletions/deletions.ts";
 import { BlockNotes, type BlockNote } from "./block-notes.ts";
 import { ChangedDays } from "./changed-days.ts";
-import { outputsRefusal, summariesRefusal } from "./check-outputs.ts";
-import { roomFor, type TiersPlanned } from "./due-tier-jobs.ts";
-import { expiredBlocks, type Expiry } from "./expiry.ts";
 import { JobCounts } from "./job-counts.ts";
-import { JobScheduler } from "./job-scheduler.ts";
 import { isSummaryJob, JobTable, levelOf, type CompactionJob, type Job, type JobClaim } from "./job-table.ts";
-import type { JobReport, Poll, PollResult, SourceFault } from "./poll.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
 import { Tombstones, type TombstonesCapture } from "../block-index/tombstones.ts";
-import { coveredBlocks } from "./rewrites.ts";
-import type { TierPlan } from "./tier-plan.ts";
 import { WaitingBlocks } from "./waiting-blocks.ts";
+import type { Decision, DecisionsRecorded, DropCause, Lease, NewJob } from "./decision.ts";
+import type { Now } from "../block-index/now.ts";
 
 /** The compaction state that is saved in a snapshot. */
 export interface CompactionCapture {
@@ -40,16 +34,24 @@ export interface CompactionCapture {
  * The error message for a registration that arrives after the block's object has been discarded as
  * an orphan. The block's profiles are not stored anywhere else, so the writer must be told that
  * they are lost.
- *
- * This message is part of the replicated state, so changing it requires a new `STATE_VERSION`.
  */
 export const GIVEN_UP =
   "its object was found without a registration for long, and is given up: push it again";
 
 /**
+ * The reason for refusing a block whose object may have been removed after the leader looked for
+ * it.
+ */
+export const LOOK_AGAIN = "its object may have been removed meanwhile";
+
+export const JOB_LOST = "the worker no longer holds the job";
+const BLOCKS_TAKEN = "the blocks are not free for this job";
+const UNASSIGNED = { worker: "", leaseEndsMs: 0 };
+
+/**
  * The replicated state for compaction. It tracks which blocks are queued for merging, which blocks
- * are in jobs, which worker holds each job, and which objects are awaiting removal. The state
- * changes only through Raft commands and never depends on the local clock.
+ * are in jobs, which worker holds each job, and which objects are awaiting removal. It has no
+ * policy: it checks the leader's decisions, and records them.
  *
  * Every registered block below {@link MAX_LEVEL} is in exactly one of three states: queued, in a
  * job, or quarantined. Blocks at or above that level are never queued. They join a job only to be
@@ -66,7 +68,8 @@ export class Compaction {
   readonly orphans = new OrphanWatch();
   readonly counts = new JobCounts();
   readonly days: ChangedDays;
-  readonly scheduler: JobScheduler;
+  /** The most recently issued job number or lease token. Both are drawn from this one counter. */
+  lastNumber = 0;
   readonly #hash = new ElementHash();
 
   /** Creates an empty compaction state. `deletions` must have been created for the same `index`. */
@@ -74,8 +77,6 @@ export class Compaction {
     this.#index = index;
     this.#deletions = deletions;
     this.days = new ChangedDays(index);
-    const { waiting, jobs, notes, tombstones, counts } = this;
-    this.scheduler = new JobScheduler({ index, deletions, waiting, jobs, notes, tombstones, counts });
   }
 
   /**
@@ -84,93 +85,42 @@ export class Compaction {
    *
    * The summary of a day gets a tombstone instead. It was found in the bucket, and nothing tells
    * whether its blocks are still there. They are summed up again when they are registered.
+   * @param revives - whether to register a block in spite of its tombstone, unless it is unwanted.
    *
    * @returns the reason for refusing the block, or undefined on success (including the no-op case).
    */
-  addBlock(block: NewBlock, stampMs: number): string | undefined {
+  addBlock(block: NewBlock, now: Now, revives = false): string | undefined {
     const tombstone = this.tombstones.get(block.id);
-    if (tombstone) return tombstone.isOrphan ? GIVEN_UP : undefined;
-    if (isDaySummary(block) && !this.#index.has(block.id)) {
+    if (tombstone) {
+      if (!revives || tombstone.isUnwanted) return tombstone.isOrphan ? GIVEN_UP : undefined;
+      const removal = this.jobs.ofBlock(block.id);
+      if (removal && removal.leaseEndsMs >= now.logMs) return LOOK_AGAIN;
+      if (removal) this.#cancel(removal);
+      this.tombstones.delete(block.id);
+      this.#renameOutputs();
+    }
+    if (this.#index.has(block.id)) return undefined;
+    if (isDaySummary(block)) {
       this.orphans.forget(block.id);
-      this.tombstones.add(placeOf(block), stampMs);
-    } else this.#register(block, stampMs);
+      this.tombstones.add(placeOf(block), now.logMs, { isUnwanted: true });
+    } else {
+      this.#register(block, now.wallMs);
+      // Running merges may be applying a deletion that has just been replaced.
+      if (this.#deletions.spareLaterProfiles(block, now))
+        for (const job of this.jobs.all())
+          if (job.type === "compaction") this.jobs.set({ ...job, ...UNASSIGNED });
+    }
     return undefined;
   }
 
-  /** Creates the jobs that gather or sum past days, and then those that build their summaries. */
-  planTiers(plan: TierPlan, nowMs: number): TiersPlanned {
-    const tiers = this.scheduler.planTiers(plan);
-    const busy = this.jobs.blockIds();
-    const { jobs, outdated, isComplete } = this.days.takeDue({
-      beforeMs: plan.summariesBeforeMs ?? 0,
-      maxJobs: roomFor(this.jobs, plan),
-      maxBlocks: plan.maxBlocks,
-      isChanging: (id) => busy.has(id) || this.#deletions.touched.has(id),
-      isQuarantined: (id) => this.notes.isQuarantined(id),
+  /** Applies the leader's decisions in order, and notes how far the deletions have come. */
+  record(decisions: readonly Decision[], now: Now): DecisionsRecorded {
+    const skipped = decisions.flatMap((decision, position) => {
+      const reason = this.#apply(decision, now);
+      return reason === undefined ? [] : [{ position, reason }];
     });
-    for (const summary of outdated) this.#unregister(summary, nowMs);
-    this.scheduler.addTierJobs(jobs);
-    return { jobCount: tiers.jobCount + jobs.length, isComplete: tiers.isComplete && isComplete };
-  }
-
-  /**
-   * Handles a worker's poll by applying its job reports, renewing its leases and assigning it new
-   * jobs.
-   */
-  poll(poll: Poll, nowMs: number): PollResult {
-    const refusals: { claim: JobClaim; reason: string }[] = [];
-    for (const report of poll.reports) {
-      const reason = this.#settle(poll, report, nowMs);
-      if (reason !== undefined) refusals.push({ claim: report.claim, reason });
-    }
-    const revoked = this.#renew(poll, nowMs);
-    this.#expireLeases(nowMs);
-    this.tombstones.forgetRemoved(nowMs);
-    this.#removeBlocks(coveredBlocks(this.#deletions.touched), nowMs);
-    const keepMs = poll.settings.deletionKeepMs;
-    const deletionsDone = this.#deletions.advance(this.tombstones, { nowMs, keepMs });
-    this.scheduler.assignJobs(poll, nowMs);
-    return { assigned: this.#unnamed(poll), revoked, refusals, deletionsDone };
-  }
-
-  /**
-   * Removes fully expired blocks from the index, and cancels any jobs that include them.
-   *
-   * @returns the number of blocks removed.
-   */
-  expire(expiry: Expiry, nowMs: number): number {
-    const blocks = expiredBlocks(this.#index, expiry);
-    this.#removeBlocks(blocks, nowMs, { isExpired: true });
-    return blocks.length;
-  }
-
-  /**
-   * Releases the given blocks from quarantine. If `ids` is empty, releases every quarantined block.
-   *
-   * @returns the number of blocks released.
-   */
-  release(ids: readonly string[]): number {
-    const wanted = new Set(ids);
-    const released = this.notes
-      .all()
-      .filter(([id, { type }]) => type === "quarantined" && (wanted.size === 0 || wanted.has(id)));
-    for (const [id] of released) {
-      this.notes.delete(id);
-      const block = this.#index.place(id);
-      if (block) this.waiting.add(block);
-    }
-    return released.length;
-  }
-
-  /**
-   * Removes lost blocks from the index and cancels any jobs that include them.
-   *
-   * @returns the number of blocks removed.
-   */
-  giveUp(ids: readonly string[], nowMs: number): number {
-    const blocks = [...new Set(ids)].flatMap((id) => this.#index.place(id) ?? []);
-    this.#removeBlocks(blocks, nowMs);
-    return blocks.length;
+    this.tombstones.forgetRemoved(now);
+    return { skipped, deletionsDone: this.#deletions.advance(this.tombstones, now) };
   }
 
   /**
@@ -179,35 +129,39 @@ export class Compaction {
    */
   noteOrphans(notes: OrphanNotes, nowMs: number): OrphansNoted {
     const index = {
-      isKnown: (id: string) => this.#isKnown(id),
+      isKnown: (id: string) => this.isKnown(id),
       remove: (place: BlockPlace) => this.tombstones.add(place, nowMs, { isOrphan: true }),
     };
     return this.orphans.note(notes, index, nowMs);
   }
 
+  /**
+   * Returns whether the block is in the index or has a tombstone. A block that was discarded as an
+   * orphan also counts as known.
+   */
+  isKnown(id: string): boolean {
+    return this.tombstones.has(id) || this.#index.has(id);
+  }
+
   addToDigest(sum: DigestSum): void {
     this.orphans.addToDigest(sum);
     sum.add(this.days.digest);
-    if (this.#isUntouched) return;
+
     const hash = this.#hash;
-    hash.begin(ELEMENT.compaction).integer(this.scheduler.lastNumber);
+    hash.begin(ELEMENT.compaction).integer(this.lastNumber);
     hash.words(this.jobs.digest).words(this.notes.digest).words(this.tombstones.digest);
     sum.add(hash.end());
   }
 
   capture(): CompactionCapture {
     return {
-      lastNumber: this.scheduler.lastNumber,
+      lastNumber: this.lastNumber,
       jobs: [...this.jobs.all()],
       notes: this.notes.all(),
       tombstones: this.tombstones.capture(),
       orphans: this.orphans.capture(),
       changedDays: this.days.all(),
     };
-  }
-
-  restoreLastNumber(lastNumber: number): void {
-    this.scheduler.lastNumber = lastNumber;
   }
 
   /**
@@ -229,129 +183,130 @@ export class Compaction {
     if (note.type === "quarantined") this.#stopWaiting(id);
   }
 
-  /**
-   * True until the first job is created or the first block is removed. While this is true, the
-   * compaction state is left out of the digest.
-   */
-  get #isUntouched(): boolean {
-    return this.scheduler.lastNumber === 0 && this.tombstones.count === 0;
-  }
-
-  /**
-   * Removes blocks from the index without replacing them, and cancels any jobs that include them.
-   */
-  #removeBlocks(blocks: readonly BlockPlace[], nowMs: number, { isExpired } = { isExpired: false }): void {
-    for (const block of blocks) {
-      // A summary may have left with an earlier block.
-      if (!this.#index.has(block.id)) continue;
-      if (!this.waiting.remove(block)) this.#takeFromJob(block);
-      this.#bury(block, nowMs, isExpired);
-    }
-  }
-
-  #register(block: NewBlock, stampMs: number): void {
-    this.orphans.forget(block.id);
-    if (!this.#index.add(block, stampMs)) return;
-    const place = placeOf(block);
-    this.waiting.add(place);
-    this.days.noteAdded(place);
-    this.#deletions.noteAdded(block);
-  }
-
-  /** Takes a block out of the index, and the summaries that may have its data. */
-  #bury(block: BlockPlace, nowMs: number, isExpired = false): void {
-    for (const each of [block, ...this.days.noteLeaving(block, isExpired)]) this.#unregister(each, nowMs);
-  }
-
-  #unregister(block: BlockPlace, nowMs: number): void {
-    this.#index.remove(block.id);
-    this.#deletions.noteRemoved(block.id);
-    this.notes.delete(block.id);
-    this.tombstones.add(block, nowMs);
-  }
-
-  /**
-   * Cancels the job that includes `block`, if there is one, and requeues the job's other source
-   * blocks.
-   */
-  #takeFromJob(block: BlockPlace): void {
-    for (const job of this.jobs.all()) {
-      if (job.type === "compaction" && job.blocks.includes(block.id)) this.#dissolve(job);
-    }
-    this.waiting.remove(block);
-  }
-
-  /**
-   * Applies a worker's report on the outcome of a job.
-   *
-   * @returns the reason for refusing the report, or undefined if it was accepted.
-   */
-  #settle({ worker, settings }: Poll, { claim, outcome }: JobReport, nowMs: number): string | undefined {
-    const job = this.#heldJob(claim, worker);
-    // If the outputs have already been registered, the worker is resending its report because our
-    // first response was lost. Treat that as success.
-    if (!job && outcome.type === "compacted" && this.#areKnown(outcome.outputs)) return undefined;
-    if (!job) return "the worker no longer holds the job";
-    switch (outcome.type) {
-      case "returned":
-        this.jobs.set({ ...job, worker: "", leaseEndsMs: 0 });
+  /** Returns the reason for skipping the decision, or undefined if it was applied. */
+  #apply(decision: Decision, now: Now): string | undefined {
+    switch (decision.type) {
+      case "add-job":
+        if (!this.#areFree(decision)) return BLOCKS_TAKEN;
+        this.#addJob(decision);
         return undefined;
-      case "failed":
-        if (outcome.failureClass !== "bad_input")
-          this.scheduler.setAside(job, outcome.failureClass, outcome, nowMs);
-        else if (job.type === "removal") this.scheduler.setAside(job, "transient", outcome, nowMs);
-        else this.#fail(job, outcome, { maxFailures: settings.maxFailures, nowMs });
+      case "lease-job":
+      case "release-job":
+      case "cancel-job":
+      case "complete-job":
+        return this.#changeJob(decision, now);
+      case "note-block":
+        return this.#noteBlock(decision, now);
+      case "drop-block":
+        if (!this.#index.has(decision.block)) return "the block is not registered";
+        this.#drop(decision.block, decision.cause, now);
+        if (decision.cause === "replaced" || decision.cause === "missing") this.#renameOutputs();
         return undefined;
-      case "removed":
-        if (job.type !== "removal") return "the job does not remove objects";
-        for (const id of job.blocks) this.tombstones.noteRemoved(id, nowMs);
-        this.#complete(job);
+      case "discard-object":
+        return this.#discard(decision.place, now);
+      case "sum-up-day":
+        return this.#sumUpDay(decision, now);
+      case "end-deletion":
+        return this.#deletions.end(decision.number, now);
+      case "lower-watermarks":
+        this.tombstones.watermarks.lower(decision.toMs);
         return undefined;
-      case "compacted": {
-        if (job.type !== "compaction") return "the job does not compact blocks";
-        if (this.#isOutdated(job)) {
-          this.jobs.set({ ...job, worker: "", leaseEndsMs: 0 });
-          return "summed rows were deleted meanwhile: the job must be repeated";
-        }
-        const reason = this.#replaceSources(job, outcome, nowMs);
-        if (reason === undefined) return undefined;
-        this.#fail(job, { faults: [], reason }, { maxFailures: settings.maxFailures, nowMs });
-        return reason;
-      }
       default:
-        return assertNever(outcome);
+        return assertNever(decision);
+    }
+  }
+
+  /** Returns whether the blocks are in no other job, and can be in this one together. */
+  #areFree({ work, blocks }: NewJob): boolean {
+    if (blocks.length === 0 || new Set(blocks).size < blocks.length) return false;
+    if (blocks.some((id) => this.jobs.ofBlock(id) || this.notes.isQuarantined(id))) return false;
+    if (work === "removal") return blocks.every((id) => this.tombstones.isPresent(id));
+    const places = blocks.flatMap((id) => this.#index.place(id) ?? []);
+    const queues = new Set(places.map(({ tenant, shard, level }) => `${level}/${shard}/${tenant}`));
+    return places.length === blocks.length && queues.size === 1;
+  }
+
+  #addJob({ work, blocks, outputLevel, setback, lease }: NewJob): void {
+    const number = ++this.lastNumber;
+    const common = { ...UNASSIGNED, number, token: 0, failures: 0, blocks, ...(setback && { setback }) };
+    let job: Job = { type: "removal", ...common };
+    if (work === "removal") for (const id of blocks) this.tombstones.setTaken(id, true);
+    else {
+      const places = blocks.map((id) => this.#index.place(id)!);
+      for (const place of places) this.waiting.remove(place);
+      const { tenant, shard, level } = places[0]!;
+      const sizeBytes = places.reduce((sum, place) => sum + place.sizeBytes, 0);
+      const output = { isRewrite: work === "rewrite", outputLevel, deletionsUpTo: 0 };
+      job = { type: "compaction", ...common, tenant, shard, level, sizeBytes, ...output };
+    }
+    if (lease) this.#assign(job, lease);
+    else this.jobs.set(job);
+  }
+
+  #changeJob(decision: Extract<Decision, { claim: JobClaim }>, now: Now): string | undefined {
+    const job = this.jobs.get(decision.claim.job);
+    if (job?.token !== decision.claim.token) return JOB_LOST;
+    switch (decision.type) {
+      case "lease-job":
+        if (job.worker === "") this.#assign(job, decision.lease);
+        else if (job.worker !== decision.lease.worker) return JOB_LOST;
+        else this.jobs.set({ ...job, leaseEndsMs: decision.lease.endsMs });
+        return undefined;
+      case "release-job": {
+        if (job.worker === "") return JOB_LOST;
+        const { failures, setback } = decision;
+        this.jobs.set({ ...job, ...UNASSIGNED, failures, ...(setback && { setback }) });
+        return undefined;
+      }
+      case "cancel-job":
+        this.#cancel(job);
+        return undefined;
+      case "complete-job":
+        return job.worker === "" ? JOB_LOST : this.#complete(job, decision.outputs, now);
+      default:
+        return assertNever(decision);
+    }
+  }
+
+  #assign(job: Job, { worker, endsMs }: Lease): void {
+    this.counts.note("assigned", levelOf(job));
+    this.counts.note(job.token === 0 ? "added" : "reassigned", levelOf(job));
+    const held = { ...job, token: ++this.lastNumber, worker, leaseEndsMs: endsMs };
+    const deletionsUpTo = this.#deletions.table.lastNumber;
+    this.jobs.set(held.type === "compaction" ? { ...held, deletionsUpTo } : held);
+  }
+
+  #cancel(job: Job): void {
+    this.jobs.delete(job.number);
+    this.counts.note("evicted", levelOf(job));
+    for (const id of job.blocks) {
+      if (job.type === "removal") this.tombstones.setTaken(id, false);
+      else this.waiting.add(this.#index.place(id)!);
     }
   }
 
   /**
-   * Atomically replaces a job's source blocks with its output blocks, or adds a summary beside
-   * them. If the outputs are refused, nothing is changed.
-   *
-   * @returns the reason for refusing the outputs, or undefined on success.
+   * Ends a job. The outputs of a merge replace its sources in one step, and a summary is added
+   * beside them. If the outputs no longer fit the state, the job has to be run again.
    */
-  #replaceSources(
-    job: CompactionJob,
-    { outputs, ...dropped }: Extract<JobReport["outcome"], { type: "compacted" }>,
-    nowMs: number,
-  ): string | undefined {
-    const valid: BlockMeta[] = [];
-    for (const output of outputs) {
-      if (output.type === "refused") return `output ${output.id}: ${output.reason}`;
-      valid.push(output.block);
+  #complete(job: Job, outputs: readonly BlockMeta[], now: Now): string | undefined {
+    if (outputs.some(({ id }) => this.isKnown(id))) return "an output is known already";
+    if (job.type === "compaction" && this.#isOutdated(job)) {
+      this.jobs.set({ ...job, ...UNASSIGNED });
+      return "summed rows were deleted meanwhile: the job must be repeated";
     }
-    if (valid.some(({ id }) => this.#isKnown(id))) return "an output is known already";
-    const sources = job.blocks.flatMap((id) => this.#index.summary(id) ?? []);
-    const deletions = this.#deletions.ofBlocks(job.blocks, job.deletionsUpTo);
-    const deletingTenants = new Set(deletions.map(({ tenant }) => tenant));
-    const reason = isSummaryJob(job)
-      ? summariesRefusal(sources, valid)
-      : outputsRefusal(sources, valid, dropped, { job, deletingTenants });
-    if (reason !== undefined) return reason;
-    this.#complete(job);
-    // Add the outputs before removing the sources. Otherwise a partition could become empty for a
-    // moment and be dropped.
-    for (const output of valid) this.#register(output, 0);
-    if (!isSummaryJob(job)) for (const source of sources) this.#bury(placeOf(source), nowMs);
+    this.jobs.delete(job.number);
+    this.counts.note("completed", levelOf(job));
+    if (job.type === "removal") for (const id of job.blocks) this.tombstones.noteRemoved(id, now);
+    else {
+      // Add the outputs before removing the sources. Otherwise a partition could become empty for a
+      // moment and be dropped.
+      for (const output of outputs) this.#register(output, 0);
+      for (const id of job.blocks) {
+        if (isSummaryJob(job)) this.waiting.add(this.#index.place(id)!);
+        else this.#drop(id, "replaced", now);
+      }
+    }
     return undefined;
   }
 
@@ -367,117 +322,74 @@ export class Compaction {
     return blocks.some((id) => touched.get(id)?.deletions.some((number) => number > deletionsUpTo));
   }
 
-  #complete(job: Job): void {
-    this.jobs.delete(job.number);
-    this.counts.note("completed", levelOf(job));
+  #noteBlock({ block, note, reason }: Decision & { type: "note-block" }, now: Now): string | undefined {
+    const place = this.#index.place(block);
+    if (!place || this.jobs.ofBlock(block)) return "the block is in a job, or not registered";
+    this.waiting.remove(place);
+    if (note === "none") this.notes.delete(block);
+    else
+      this.notes.set(block, note === "solo" ? { type: note } : { type: note, reason, sinceMs: now.wallMs });
+    if (note !== "quarantined") this.waiting.add(place);
+    return undefined;
+  }
+
+  #discard(place: BlockPlace, now: Now): string | undefined {
+    if (this.#index.has(place.id) || this.tombstones.isPresent(place.id)) return "the block is known";
+    // A copy of the bucket can bring back an object whose removal is still remembered.
+    this.tombstones.delete(place.id);
+    this.orphans.forget(place.id);
+    this.tombstones.add(place, now.logMs);
+    this.#renameOutputs();
+    return undefined;
+  }
+
+  #sumUpDay({ day, jobs }: Decision & { type: "sum-up-day" }, now: Now): string | undefined {
+    const added = jobs.map((blocks): NewJob => ({ work: "merge", blocks, outputLevel: DAY_SUMMARY_LEVEL }));
+    if (!added.every((job) => this.#areFree(job))) return BLOCKS_TAKEN;
+    for (const summary of this.days.settle(day)) this.#unregister(summary, "unwanted", now);
+    for (const job of added) this.#apply({ type: "add-job", ...job }, now);
+    return undefined;
+  }
+
+  #register(block: NewBlock, stampMs: number): void {
+    this.orphans.forget(block.id);
+    if (!this.#index.add(block, stampMs)) return;
+    const place = placeOf(block);
+    this.waiting.add(place);
+    this.days.noteAdded(place);
+    this.#deletions.noteAdded(block);
+  }
+
+  /** Takes a block out of the index, and the summaries that may have its data. */
+  #drop(id: string, cause: DropCause, now: Now): void {
+    const block = this.#index.place(id);
+    if (!block) return;
+    const summaries = this.days.noteLeaving(block, cause === "expired");
+    this.#unregister(block, cause, now);
+    for (const summary of summaries) this.#unregister(summary, "unwanted", now);
+  }
+
+  #unregister(block: BlockPlace, cause: DropCause, now: Now): void {
+    const job = this.jobs.ofBlock(block.id);
+    if (job) this.#cancel(job);
+    this.waiting.remove(block);
+    this.#index.remove(block.id);
+    this.#deletions.noteRemoved(block.id);
+    this.notes.delete(block.id);
+    if (cause === "missing") {
+      this.tombstones.watermarks.raise(block);
+      // If the object turns up again, it must count as an old orphan, which is never removed.
+      this.orphans.restart(now.wallMs);
+    } else this.tombstones.add(block, now.logMs, { isUnwanted: cause !== "replaced" });
   }
 
   /**
-   * Handles bad input. If the worker identified faulty source blocks, they are quarantined.
-   * Otherwise the job is retried until it has failed `maxFailures` times, and is then split so that
-   * each source is compacted on its own. If the job has only one source, that block is quarantined
-   * instead.
-   *
-   * No block is quarantined for the sake of a summary. Its job goes on without the faulty sources,
-   * or is dropped.
+   * After a rebuild, the same blocks may be merged a second time. The output must not get its old
+   * ID, whose object may be about to be removed. An ID depends on the number of the last deletion,
+   * so it is enough to skip a number.
    */
-  #fail(
-    job: CompactionJob,
-    { faults, reason }: { faults: readonly SourceFault[]; reason: string },
-    { maxFailures, nowMs }: { maxFailures: number; nowMs: number },
-  ): void {
-    const own = faults.filter(({ block }) => job.blocks.includes(block));
-    const failures = job.failures + 1;
-    if (own.length === 0 && failures < maxFailures) {
-      this.jobs.set({ ...job, worker: "", leaseEndsMs: 0, failures });
-      return;
-    }
-    const reasons = new Map(own.map((fault) => [fault.block, fault.reason]));
-    if (isSummaryJob(job)) {
-      const blocks = own.length === 0 ? [] : job.blocks.filter((id) => !reasons.has(id));
-      if (blocks.length > 0) this.jobs.set({ ...job, worker: "", leaseEndsMs: 0, blocks });
-      else this.#dissolve(job);
-      return;
-    }
-    const [only] = job.blocks;
-    if (own.length === 0 && job.blocks.length === 1 && only !== undefined) reasons.set(only, reason);
-    for (const id of job.blocks) {
-      const fault = reasons.get(id);
-      if (fault !== undefined) this.notes.set(id, { type: "quarantined", reason: fault, sinceMs: nowMs });
-      else if (own.length === 0) this.notes.set(id, { type: "solo" });
-    }
-    this.#dissolve(job);
-  }
-
-  /** Cancels a job and requeues its source blocks, except for any that are quarantined. */
-  #dissolve(job: CompactionJob): void {
-    this.jobs.delete(job.number);
-    this.counts.note("evicted", levelOf(job));
-    for (const id of job.blocks) {
-      const block = this.#index.place(id);
-      if (block && !this.notes.isQuarantined(id)) this.waiting.add(block);
-    }
-  }
-
-  /**
-   * Renews the leases of the jobs that the worker still holds.
-   *
-   * @returns the worker's claims on jobs that it no longer holds.
-   */
-  #renew({ worker, held, settings }: Poll, nowMs: number): JobClaim[] {
-    const revoked: JobClaim[] = [];
-    for (const claim of held) {
-      const job = this.#heldJob(claim, worker);
-      if (job) this.jobs.set({ ...job, leaseEndsMs: nowMs + settings.leaseMs });
-      else revoked.push(claim);
-    }
-    return revoked;
-  }
-
-  /** Such jobs may run again at once, but come last, in case they are what kills their workers. */
-  #expireLeases(nowMs: number): void {
-    for (const job of this.jobs.all()) {
-      if (job.worker !== "" && job.leaseEndsMs < nowMs) {
-        const setback = { count: job.setback?.count ?? 0, untilMs: nowMs, reason: "its lease has expired" };
-        this.jobs.set({ ...job, worker: "", leaseEndsMs: 0, setback });
-      }
-    }
-  }
-
-  /**
-   * Returns the claims for jobs that are assigned to the worker but were not listed in its poll.
-   */
-  #unnamed({ worker, held }: Poll): JobClaim[] {
-    const named = new Set(held.map(({ job }) => job));
-    const claims: JobClaim[] = [];
-    for (const job of this.jobs.all()) {
-      if (job.worker === worker && !named.has(job.number)) claims.push({ job: job.number, token: job.token });
-    }
-    return claims;
-  }
-
-  #heldJob({ job: number, token }: JobClaim, worker: string): Job | undefined {
-    const job = this.jobs.get(number);
-    return job?.token === token && job.worker === worker ? job : undefined;
-  }
-
-  #areKnown(outputs: readonly CheckedBlock[]): boolean {
-    return (
-      outputs.length > 0 &&
-      outputs.every((output) => output.type === "valid" && this.#wasRegistered(output.block.id))
-    );
-  }
-
-  /**
-   * Returns whether the block is in the index or has a tombstone. A block that was discarded as an
-   * orphan also counts as known.
-   */
-  #isKnown(id: string): boolean {
-    return this.tombstones.has(id) || this.#index.has(id);
-  }
-
-  #wasRegistered(id: string): boolean {
-    return this.#isKnown(id) && this.tombstones.get(id)?.isOrphan !== true;
+  #renameOutputs(): void {
+    this.#deletions.table.raise(this.#deletions.table.lastNumber + 1);
   }
 
   #stopWaiting(id: string): void {

@@ -8,7 +8,7 @@ interface Assignment {
   /** The worker that holds the lease; empty while the job is unassigned. */
   readonly worker: string;
   /**
-   * The log time at which the lease expires, in Unix milliseconds, or 0 if the job is unassigned.
+   * The log time at which the lease expires, or 0 if the job is unassigned.
    */
   readonly leaseEndsMs: number;
   /** The number of failures that were blamed on the sources. */
@@ -70,6 +70,8 @@ export interface JobClaim {
 export class JobTable {
   /** The jobs, keyed by job number and kept in ascending order. */
   readonly #jobs = new Map<number, Job>();
+  /** Maps the ID of each block in a job to the number of that job. */
+  readonly #numbers = new Map<string, number>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
 
@@ -90,23 +92,21 @@ export class JobTable {
     return this.#jobs.values();
   }
 
-  /** Returns the IDs of the source blocks of all unfinished compaction jobs. */
-  blockIds(): ReadonlySet<string> {
-    const ids = new Set<string>();
-    for (const job of this.#jobs.values()) {
-      if (job.type === "compaction") for (const id of job.blocks) ids.add(id);
-    }
-    return ids;
+  /** Returns the job that merges, sums up or removes a block. There is at most one. */
+  ofBlock(id: string): Job | undefined {
+    return this.#jobs.get(this.#numbers.get(id) ?? 0);
   }
 
-  /** Adds or replaces a job. New jobs must be added in order of their numbers. */
+  /** Adds a job, in order of the numbers, or replaces it with one that has the same blocks. */
   set(job: Job): void {
+    if (!this.#jobs.has(job.number)) for (const id of job.blocks) this.#numbers.set(id, job.number);
     this.#subtract(this.#jobs.get(job.number));
     this.#jobs.set(job.number, job);
     this.#digest.add(hashJob(this.#hash, job));
   }
 
   delete(number: number): void {
+    for (const id of this.#jobs.get(number)?.blocks ?? []) this.#numbers.delete(id);
     this.#subtract(this.#jobs.get(number));
     this.#jobs.delete(number);
   }
@@ -122,6 +122,10 @@ export class JobTable {
  */
 export function levelOf(job: Job): string {
   return job.type === "compaction" ? String(job.level) : "";
+}
+
+export function claimOf({ number, token }: Job): JobClaim {
+  return { job: number, token };
 }
 
 /** Whether the job builds the summary of a day, which leaves its sources in place. */

@@ -1,11 +1,3 @@
-import { create } from "@bufbuild/protobuf";
-import { tierOfLevel } from "@hearth/block";
-import {
-  PlanTiersCommandSchema,
-  type GatherDays,
-  type PlanTiersCommand,
-} from "@hearth/proto/hearth/metastore/v1";
-
 /**
  * Returns how old a tenant's data must be before it is summed into each tier. The ages are in
  * milliseconds and are keyed by tier name. A zero or missing entry disables the tier. The ages come
@@ -26,8 +18,7 @@ export interface TierCutoff {
 }
 
 /**
- * Specifies which days' blocks to merge into tiers, and sets limits on the resulting jobs. The plan
- * is included in the Raft command so that all nodes create the same jobs.
+ * Specifies which days' blocks to merge into tiers, and sets limits on the resulting jobs.
  */
 export interface TierPlan {
   readonly cutoffs: readonly TierCutoff[];
@@ -70,73 +61,4 @@ export interface GatherRule {
   readonly maxBlockBytes: number;
   /** The minimum number of source blocks per job. */
   readonly minBlocks: number;
-}
-
-export function tierPlanToWire({
-  cutoffs,
-  maxJobs,
-  maxBlocks,
-  maxBytes,
-  gather,
-  summariesBeforeMs = 0,
-}: TierPlan): PlanTiersCommand {
-  return create(PlanTiersCommandSchema, {
-    cutoffs: cutoffs.map(({ tenant, level, beforeMs }) => ({ tenant, level, beforeMs: BigInt(beforeMs) })),
-    maxJobs,
-    maxBlocks,
-    maxBytes: BigInt(maxBytes),
-    summariesBeforeMs: BigInt(summariesBeforeMs),
-    ...(gather && {
-      gather: {
-        sinceMs: BigInt(gather.sinceMs),
-        beforeMs: BigInt(gather.beforeMs),
-        maxDatasetBytes: BigInt(gather.maxDatasetBytes),
-        maxBlockBytes: BigInt(gather.maxBlockBytes),
-        minBlocks: gather.minBlocks,
-      },
-    }),
-  });
-}
-
-/**
- * Decodes and validates a tier plan from the log.
- *
- * @returns the plan, or an error message if it is invalid.
- */
-export function tierPlanFromWire(wire: PlanTiersCommand): TierPlan | string {
-  const { maxJobs, maxBlocks } = wire;
-  const maxBytes = Number(wire.maxBytes);
-  const summariesBeforeMs = Number(wire.summariesBeforeMs);
-  const cutoffs = wire.cutoffs.map(({ tenant, level, beforeMs }) => ({
-    tenant,
-    level,
-    beforeMs: Number(beforeMs),
-  }));
-  if (cutoffs.some(({ level }) => !tierOfLevel(level))) return "the plan names an unknown tier";
-  const gather = wire.gather && gatherRuleFromWire(wire.gather);
-  const isInRange =
-    Number.isSafeInteger(maxBytes) &&
-    Number.isSafeInteger(summariesBeforeMs) &&
-    maxBlocks > 0 &&
-    cutoffs.every(({ beforeMs }) => Number.isSafeInteger(beforeMs)) &&
-    (!gather || Object.values(gather).every((value) => Number.isSafeInteger(value)));
-  if (!isInRange) return "the plan has a number out of range";
-  return {
-    cutoffs,
-    maxJobs,
-    maxBlocks,
-    maxBytes,
-    ...(gather && { gather }),
-    ...(summariesBeforeMs > 0 && { summariesBeforeMs }),
-  };
-}
-
-function gatherRuleFromWire(wire: GatherDays): GatherRule {
-  return {
-    sinceMs: Number(wire.sinceMs),
-    beforeMs: Number(wire.beforeMs),
-    maxDatasetBytes: Number(wire.maxDatasetBytes),
-    maxBlockBytes: Number(wire.maxBlockBytes),
-    minBlocks: wire.minBlocks,
-  };
 }

@@ -2,8 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import { invariant } from "@hearth/errors";
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace } from "../block-index/block-place.ts";
-import { MAX_LEVEL, type LevelSettings } from "./compaction-settings.ts";
+import { MAX_LEVEL, type LevelSettings, type CompactionSettings } from "./compaction-settings.ts";
 import { SortedList } from "./sorted-list.ts";
+import type { BlockNotes } from "./block-notes.ts";
 
 /** The source blocks for a compaction job that is ready to start. */
 export interface ReadyJob {
@@ -22,7 +23,7 @@ export interface PlanView {
    * compacted on its own. A value of 0 means that it waits indefinitely.
    */
   readonly loneAgeMs: number;
-  /** The current log time (the timestamp of the last applied command), in Unix milliseconds. */
+  /** The time on the wall clock, in Unix milliseconds. */
   readonly nowMs: number;
   /**
    * Returns whether a block must be compacted on its own because it was part of a job that failed.
@@ -31,11 +32,22 @@ export interface PlanView {
   isSolo(id: string): boolean;
 }
 
+export function planView(
+  notes: BlockNotes,
+  { levels, loneAgeMs }: CompactionSettings,
+  nowMs: number,
+): PlanView {
+  return { levels, loneAgeMs, nowMs, isSolo: (id) => notes.isSolo(id) };
+}
+
 /** The job that the blocks at the head of a queue would make. */
 interface NextJob extends ReadyJob {
-  /** The log time from which the job is ready. It is -Infinity if the job is full. */
+  /** The time from which the job is ready. It is -Infinity if the job is full. */
   readonly dueMs: number;
 }
+
+/** A time that is this much earlier than the one before means that the clock was set back. */
+const SET_BACK_MS = 2 * 60_000;
 
 interface Queue {
   readonly blocks: BlockPlace[];
@@ -47,8 +59,7 @@ interface Queue {
  * The blocks that are waiting to be merged, with one queue per level, shard and tenant.
  *
  * The queues are not saved in snapshots, because they can be rebuilt from the index, the jobs and
- * the list of quarantined blocks. Each queue is sorted by block ID so that its order is the same on
- * every node.
+ * the list of quarantined blocks. Each queue is sorted by block ID so that the oldest come first.
  *
  * There can be thousands of queues and hundreds of polls per second. So we keep the next job of
  * each queue, and a poll looks only at the queues that have changed and the jobs that are due.
@@ -62,6 +73,8 @@ export class WaitingBlocks {
   readonly #later = new SortedList<NextJob>((a, b) => b.dueMs - a.dueMs || oldestFirst(a, b));
   /** The settings with which the jobs were planned. */
   #settings: Pick<PlanView, "levels" | "loneAgeMs"> | undefined;
+  /** The time of the last plan. If the clock goes back, all jobs are planned again. */
+  #plannedMs = 0;
 
   add(block: BlockPlace): void {
     if (block.level >= MAX_LEVEL) return;
@@ -83,20 +96,28 @@ export class WaitingBlocks {
     if (queue?.blocks[position]?.id !== block.id) return false;
     queue.blocks.splice(position, 1);
     if (queue.blocks.length === 0) this.#queues.delete(key);
-    this.#changed.add(queue);
+    // A follower never plans, so it must not collect the queues that are gone.
+    if (queue.blocks.length === 0 && !queue.next) this.#changed.delete(queue);
+    else this.#changed.add(queue);
     return true;
   }
 
   /**
    * Yields the jobs that are ready to start, at most one per queue. They are sorted by ascending
-   * level, and oldest first within a level. The caller may start the jobs as they are yielded, but
-   * must not continue after another call.
+   * level, and oldest first within a level. The caller must not continue after another call.
    */
   *readyJobs(view: PlanView): Generator<ReadyJob, undefined> {
     this.#planChanged(view);
     this.#ready.add(this.#later.takeLast(({ dueMs }) => dueMs <= view.nowMs));
-    // An earlier call may have had a later time, since the leader also asks with its wall clock.
+    // An earlier call may have had a later time, since reports ask with that of the last command.
     for (const job of this.#ready.items) if (job.dueMs <= view.nowMs) yield job;
+  }
+
+  /** Returns the job that the blocks behind `block` in its queue would make, if it is ready. */
+  readyJobAfter(block: BlockPlace, view: PlanView): ReadyJob | undefined {
+    const { blocks } = this.#queues.get(keyOf(block))!;
+    const job = nextJob(blocks.slice(positionOf(blocks, block.id) + 1), view);
+    return job && job.dueMs <= view.nowMs ? job : undefined;
   }
 
   /** Yields all queues, in no particular order. */
@@ -106,9 +127,10 @@ export class WaitingBlocks {
 
   #planChanged(view: PlanView): void {
     const settings = { levels: view.levels, loneAgeMs: view.loneAgeMs };
-    if (!isDeepStrictEqual(settings, this.#settings))
+    if (view.nowMs < this.#plannedMs - SET_BACK_MS || !isDeepStrictEqual(settings, this.#settings))
       for (const queue of this.#queues.values()) this.#changed.add(queue);
     this.#settings = settings;
+    this.#plannedMs = view.nowMs;
     const changed = [...this.#changed];
     const outdated = changed.flatMap(({ next }) => next ?? []);
     this.#ready.delete(outdated);
@@ -140,7 +162,9 @@ function nextJob(queue: readonly BlockPlace[], view: PlanView): NextJob | undefi
   isFull ||= blocks.length >= level.maxBlocks;
   const staleAgeMs = blocks.length > 1 ? level.maxAgeMs : Infinity;
   const loneAgeMs = view.loneAgeMs > 0 ? view.loneAgeMs : Infinity;
-  const dueMs = isFull ? -Infinity : ulidTimeMs(first.id) + Math.min(staleAgeMs, loneAgeMs);
+  // A block from a clock that was ahead starts to age now.
+  const createdMs = Math.min(ulidTimeMs(first.id), view.nowMs);
+  const dueMs = isFull ? -Infinity : createdMs + Math.min(staleAgeMs, loneAgeMs);
   return { tenant: first.tenant, shard: first.shard, level: first.level, blocks, sizeBytes, dueMs };
 }
 

@@ -32,9 +32,11 @@ export function encodeDeletion(deletion: Deletion, out: ByteWriter): void {
   for (const timeMs of [deletion.clearedMs, deletion.goneMs, deletion.endedMs]) {
     out.integer(timeMs === undefined ? 0 : timeMs + 1);
   }
+  for (const value of [deletion.requestedLogMs, deletion.stageLogMs, deletion.replaces]) out.integer(value);
 }
 
-export function decodeDeletion(bytes: ByteReader): Deletion {
+/** @param hasLogTimes - false for a snapshot from when the log time was the wall clock. */
+export function decodeDeletion(bytes: ByteReader, hasLogTimes: boolean): Deletion {
   const number = bytes.integer();
   const tenant = bytes.string();
   const matchers: LabelCondition[] = [];
@@ -53,8 +55,12 @@ export function decodeDeletion(bytes: ByteReader): Deletion {
     goneMs: decodeTime(bytes),
     endedMs: decodeTime(bytes),
   };
+  const { requestedMs, clearedMs, goneMs } = deletion;
+  const rest = hasLogTimes
+    ? { requestedLogMs: bytes.integer(), stageLogMs: bytes.integer(), replaces: bytes.integer() }
+    : { requestedLogMs: requestedMs, stageLogMs: goneMs ?? clearedMs ?? 0, replaces: 0 };
   try {
-    return compileDeletion(deletion);
+    return compileDeletion({ ...deletion, ...rest });
   } catch (error) {
     if (!(error instanceof DomainError)) throw error;
     throw new DataLossError(`a deletion has an invalid regular expression: number=${number}`, {

@@ -4,9 +4,8 @@ import { isTenant } from "../block-index/check-block.ts";
 import { ELEMENT, type ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
 /**
- * A requested deletion and its progress. All times are in Unix milliseconds. `startMs` and `endMs`
- * refer to profile timestamps, while the other times are command timestamps from the metastore's
- * log.
+ * A requested deletion and its progress. `startMs` and `endMs` refer to the times of profiles. The
+ * other times are from the leader's wall clock, unless their names say that they are log times.
  */
 export interface Deletion extends CompiledDeletion {
   /**
@@ -15,6 +14,11 @@ export interface Deletion extends CompiledDeletion {
    */
   readonly requestId: string;
   readonly requestedMs: number;
+  readonly requestedLogMs: number;
+  /** When `clearedMs` or `goneMs` was last set. */
+  readonly stageLogMs: number;
+  /** The number of the deletion that this one corrects, or 0. See `splitAtRequest`. */
+  readonly replaces: number;
   readonly requestedBy: string;
   readonly reason: string;
   /**
@@ -44,7 +48,7 @@ export interface DeletionRequest extends Omit<DataDeletion, "number"> {
   /** Maximum number of deletions in force per tenant. */
   readonly maxInForce: number;
   /** Set if the deletion was accepted earlier, and is restored from its record in the bucket. */
-  readonly restored?: Pick<Deletion, "number" | "requestedMs">;
+  readonly restored?: Pick<Deletion, "number" | "requestedMs" | "replaces">;
 }
 
 export const DELETION_LIMITS = {
@@ -78,7 +82,7 @@ export function requestRefusal(request: DeletionRequest): string | undefined {
   if (!isTime(endMs)) return "end is out of range";
   if (endMs !== 0 && startMs >= endMs) return `start must be before end: start=${startMs} end=${endMs}`;
   const { restored } = request;
-  if (restored && !(isTime(restored.number) && isTime(restored.requestedMs) && endMs !== 0))
+  if (restored && !([restored.number, restored.requestedMs, restored.replaces].every(isTime) && endMs !== 0))
     return "the number or a time of the restored deletion is out of range";
   if (requestId !== "" && requestId.length !== 16) return "request_id must be 16 bytes long";
   const tooLong = [
@@ -114,7 +118,7 @@ export function hashDeletion(hash: ElementHash, deletion: Deletion): HashWords {
   for (const timeMs of [deletion.clearedMs, deletion.goneMs, deletion.endedMs]) {
     hash.integer(timeMs === undefined ? 0 : timeMs + 1);
   }
-  return hash.end();
+  return hash.integer(deletion.requestedLogMs).integer(deletion.stageLogMs).integer(deletion.replaces).end();
 }
 
 function isTime(value: number): boolean {

@@ -7,6 +7,9 @@ import { requestRefusal, type Deletion, type DeletionRequest } from "./deletion.
 import { DeletionScopes } from "./deletion-scopes.ts";
 import { DeletionTable } from "./deletion-table.ts";
 import { TouchedBlocks } from "./touched-blocks.ts";
+import type { NewBlock } from "../block-index/block-record.ts";
+import type { Now } from "../block-index/now.ts";
+import { endOfRequest, splitAtRequest, isFutureRange } from "./deletion-range.ts";
 
 /** Result of a deletion request. */
 export type RequestOutcome =
@@ -17,6 +20,9 @@ export type RequestOutcome =
    */
   | { readonly type: "deletion-refused"; readonly reason: string }
   | { readonly type: "rejected"; readonly reason: string };
+
+type AcceptedRequest = Omit<DeletionRequest, "maxInForce"> &
+  Pick<Deletion, "number" | "requestedMs" | "requestedLogMs" | "replaces">;
 
 /** The deletion state that is saved in a snapshot. */
 export interface DeletionsCapture {
@@ -43,19 +49,16 @@ export class Deletions {
     this.#index = index;
   }
 
-  /**
-   * Validates a deletion request and puts the deletion into force.
-   *
-   * @param nowMs - the current log time. The deletion never applies to data with a later timestamp.
-   */
-  request(request: DeletionRequest, nowMs: number): RequestOutcome {
+  /** Validates a deletion request and puts the deletion into force. */
+  request(request: DeletionRequest, now: Now): RequestOutcome {
     const reason = requestRefusal(request);
     if (reason !== undefined) return { type: "rejected", reason };
     const { tenant, requestId, maxInForce, restored } = request;
     // A restored deletion was acknowledged once, so no limit may refuse it now.
     if (restored) {
       if (this.table.get(restored.number)) return { type: "deletion-requested", number: restored.number };
-      return this.#enforce(request, { ...restored, endMs: request.endMs });
+      this.#withdraw(restored.replaces, now);
+      return this.#enforce({ ...request, ...restored, requestedLogMs: now.logMs });
     }
     const known = this.table.findRequest(tenant, requestId);
     if (known) return { type: "deletion-requested", number: known.number };
@@ -66,25 +69,69 @@ export class Deletions {
         reason: `the tenant has too many deletions in force: tenant=${tenant} count=${inForce} limit=${maxInForce}`,
       };
     }
-    const endMs = request.endMs === 0 ? nowMs + 1 : Math.min(request.endMs, nowMs + 1);
+    const endMs = endOfRequest(request, this.#index, now.wallMs);
     if (request.startMs >= endMs) {
-      return { type: "rejected", reason: `start is not in the past: start=${request.startMs} now=${nowMs}` };
+      return {
+        type: "rejected",
+        reason: `start is not in the past: start=${request.startMs} now=${now.wallMs}`,
+      };
     }
-    // After an index rebuild, blocks can refer to earlier deletions that are missing from the
-    // table. We derive the new deletion's number from the log time, so that it is higher than the
-    // numbers of those deletions too.
-    const number = Math.max(this.table.lastNumber + 1, nowMs);
-    return this.#enforce(request, { number, endMs, requestedMs: nowMs });
+    const times = { endMs, requestedMs: now.wallMs, requestedLogMs: now.logMs };
+    return this.#enforce({ ...request, ...times, number: this.#nextNumber(now), replaces: 0 });
   }
 
-  #enforce(
-    request: DeletionRequest,
-    { number, endMs, requestedMs }: Pick<Deletion, "number" | "endMs" | "requestedMs">,
-  ): RequestOutcome {
-    const { tenant, matchers, startMs, requestId, requestedBy, reason } = request;
+  /**
+   * Replaces the deletions that reach into a newly registered segment only because a clock was
+   * wrong, and returns whether there were any. Blocks and caches know a deletion by its number, so
+   * its range is never changed in place.
+   */
+  spareLaterProfiles(block: NewBlock, now: Now): boolean {
+    if (block.level > 0 || !this.touched.has(block.id)) return false;
+    const { version } = this.table;
+    for (const deletion of this.ofBlocks([block.id], Infinity)) {
+      const ranges = splitAtRequest(deletion, block, now);
+      if (!ranges) continue;
+      // A range in the future that has nothing left to clear would only be split again and again.
+      const isSpent = isFutureRange(deletion) && this.touched.countOf(deletion.number) === 1;
+      this.#withdraw(deletion.number, now);
+      if (isSpent) continue;
+      for (const range of ranges)
+        this.#enforce({ ...deletion, ...range, number: this.#nextNumber(now), replaces: deletion.number });
+    }
+    return this.table.version !== version;
+  }
+
+  /** Ends a deletion whose data is gone, or a range in the future. Otherwise, returns why not. */
+  end(number: number, now: Now): string | undefined {
+    const deletion = this.table.get(number);
+    const mayEnd = deletion && (deletion.goneMs !== undefined || isFutureRange(deletion));
+    if (!mayEnd || deletion.endedMs !== undefined) return "the deletion is not done";
+    this.#withdraw(number, now);
+    return undefined;
+  }
+
+  /** Ends a deletion, however far it has come. */
+  #withdraw(number: number, now: Now): void {
+    const deletion = this.table.get(number);
+    if (!deletion || deletion.endedMs !== undefined) return;
+    this.table.set({ ...deletion, endedMs: now.wallMs });
+    if (this.touched.countOf(number) > 0) this.#findTouched(deletion.tenant);
+  }
+
+  /**
+   * After an index rebuild, blocks can refer to earlier deletions that are missing from the table.
+   * We derive a new number from the time, so that it is higher than their numbers too.
+   */
+  #nextNumber(now: Now): number {
+    return Math.max(this.table.lastNumber + 1, now.wallMs);
+  }
+
+  #enforce(accepted: AcceptedRequest): RequestOutcome {
+    const { number, tenant, matchers, startMs, endMs } = accepted;
+    const { requestId, requestedMs, requestedLogMs, requestedBy, reason, replaces } = accepted;
     const range = { number, tenant, matchers, startMs, endMs };
-    const audit = { requestId, requestedMs, requestedBy, reason };
-    const progress = { clearedMs: undefined, goneMs: undefined, endedMs: undefined };
+    const audit = { requestId, requestedMs, requestedLogMs, requestedBy, reason, replaces };
+    const progress = { clearedMs: undefined, goneMs: undefined, endedMs: undefined, stageLogMs: 0 };
     this.table.set(compileDeletion({ ...range, ...audit, ...progress }));
     this.#findTouched(tenant);
     return { type: "deletion-requested", number };
@@ -125,14 +172,13 @@ export class Deletions {
   /**
    * Updates the progress of every deletion that is in force.
    *
-   * @param keepMs - how long a deletion stays in force after the matching data has been removed.
    * @returns the sequence numbers of the deletions that have just completed. A deletion completes
    *   when its data is gone from the bucket.
    */
-  advance(tombstones: Tombstones, { nowMs, keepMs }: { nowMs: number; keepMs: number }): number[] {
+  advance(tombstones: Tombstones, now: Now): number[] {
     const gone: number[] = [];
     for (const deletion of Array.from(this.table.inForce())) {
-      const after = this.#advanced(deletion, tombstones, { nowMs, keepMs });
+      const after = this.#advanced(deletion, tombstones, now);
       if (after === deletion) continue;
       this.table.set(after);
       if (deletion.goneMs === undefined && after.goneMs !== undefined) gone.push(after.number);
@@ -184,18 +230,12 @@ export class Deletions {
     }
   }
 
-  #advanced(
-    deletion: Deletion,
-    tombstones: Tombstones,
-    { nowMs, keepMs }: { nowMs: number; keepMs: number },
-  ): Deletion {
-    const { number, clearedMs, goneMs, tenant } = deletion;
-    if (this.touched.countOf(number) > 0) return deletion;
-    if (clearedMs === undefined) return { ...deletion, clearedMs: nowMs };
-    if (goneMs === undefined) {
-      return tombstones.hasPresentOf(tenant, clearedMs) ? deletion : { ...deletion, goneMs: nowMs };
-    }
-    return nowMs - goneMs >= keepMs ? { ...deletion, endedMs: nowMs } : deletion;
+  #advanced(deletion: Deletion, tombstones: Tombstones, now: Now): Deletion {
+    const { number, clearedMs, goneMs, stageLogMs, tenant } = deletion;
+    if (this.touched.countOf(number) > 0 || goneMs !== undefined) return deletion;
+    if (clearedMs === undefined) return { ...deletion, clearedMs: now.wallMs, stageLogMs: now.logMs };
+    if (tombstones.hasPresentOf(tenant, stageLogMs)) return deletion;
+    return { ...deletion, goneMs: now.wallMs, stageLogMs: now.logMs };
   }
 
   /** Scans a tenant's blocks to find and record the blocks that are affected by a deletion. */
@@ -207,6 +247,7 @@ export class Deletions {
           const row = list.at(position);
           const scope = this.scopes.ofRow(partition, row);
           if (scope) this.touched.set(partition.place(row), scope);
+          else if (this.touched.count > 0) this.touched.delete(partition.idOf(row));
         }
       }
     }

@@ -23,6 +23,7 @@ export function requestToWire(
     maxInForce: request.maxInForce,
     restoredNumber: BigInt(request.restored?.number ?? 0),
     restoredRequestedMs: BigInt(request.restored?.requestedMs ?? 0),
+    restoredReplaces: BigInt(request.restored?.replaces ?? 0),
   };
 }
 
@@ -34,7 +35,11 @@ export function requestToWire(
 export function requestFromWire(wire: RequestDeletionCommand): DeletionRequest | string {
   const request = readRequest(wire, wire.maxInForce);
   if (typeof request === "string" || wire.restoredNumber === 0n) return request;
-  const restored = { number: Number(wire.restoredNumber), requestedMs: Number(wire.restoredRequestedMs) };
+  const restored = {
+    number: Number(wire.restoredNumber),
+    requestedMs: Number(wire.restoredRequestedMs),
+    replaces: Number(wire.restoredReplaces),
+  };
   return { ...request, restored };
 }
 

@@ -1,25 +1,28 @@
-import { InvalidArgumentError, invariant, UnavailableError } from "@hearth/errors";
+import { UnavailableError } from "@hearth/errors";
 import { expectKnownFormat, type BlockMeta } from "@hearth/block";
 import type { DataDeletion } from "@hearth/block/deletions";
 import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, Semaphore } from "@hearth/runtime";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { CompactionJob, JobClaim } from "../compaction/job-table.ts";
-import type { PollResult } from "../compaction/poll.ts";
-import { claimFromWire } from "../compaction/poll-codec.ts";
 import type { Tombstone } from "../block-index/tombstone-records.ts";
-import { encodePollJobs } from "../state/command-codec.ts";
 import type { CommandResult } from "../state/command-result.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { MetastoreStateMachine } from "../state/metastore-state-machine.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
 import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
 import type { ReplicatedLog } from "@hearth/raft-node";
+import type { PollResult, Poll } from "../planning/poll.ts";
+import type { BlockPlace } from "../block-index/block-place.ts";
+import { JobScheduler } from "../planning/job-scheduler.ts";
+import { planReports, pollResult } from "../planning/plan-reports.ts";
+import { pollFromWire } from "../planning/poll-codec.ts";
+import { successorsOf } from "../planning/successors.ts";
 
 export interface JobBrokerDeps {
-  readonly log: Pick<ReplicatedLog<CommandResult>, "status">;
-  readonly clock: Pick<Clock, "monotonicMs" | "nowMs">;
+  readonly log: Pick<ReplicatedLog<CommandResult>, "readIndex" | "status">;
+  readonly clock: Pick<Clock, "monotonicMs">;
   readonly proposer: CommandProposer;
   readonly stateMachine: MetastoreStateMachine;
   readonly metrics: MetastoreMetrics;
@@ -27,11 +30,8 @@ export interface JobBrokerDeps {
   readonly ownership: Pick<BucketOwnership, "confirm" | "isForeign">;
   /** Returns whether the index has caught up with the bucket. Until then, compaction waits. */
   readonly hasBlocks: () => boolean;
-  /**
-   * Called with the sequence numbers of the deletions that have just completed. A deletion is
-   * complete when its data is gone from the bucket.
-   */
-  readonly onDeletionsDone: (numbers: readonly number[]) => void;
+  /** Returns how long a deletion stays in force. A shortened setting applies only after a day. */
+  readonly deletionKeepMs: () => number;
 }
 
 /** A compaction job with everything the worker needs. */
@@ -45,7 +45,12 @@ export interface CompactionOrder {
 /** The response to a worker's poll. */
 export interface WorkOrder extends Pick<PollResult, "revoked" | "refusals"> {
   readonly compactions: readonly CompactionOrder[];
-  readonly removals: readonly { readonly claim: JobClaim; readonly objects: readonly Tombstone[] }[];
+  readonly removals: readonly {
+    readonly claim: JobClaim;
+    readonly objects: readonly Tombstone[];
+    /** The blocks that must be in the bucket before any of the objects is removed. */
+    readonly successors: readonly BlockPlace[];
+  }[];
   readonly leaseMs: number;
 }
 
@@ -56,10 +61,7 @@ const EXPEDITE_MS = 30_000;
 /** The fraction of their usual age limit for which expedited segments wait. */
 const EXPEDITED_AGE_SHARE = 1 / 4;
 
-/**
- * Handles polls from compaction workers. The scheduling decisions themselves are made by
- * `Compaction.poll`.
- */
+/** Handles polls from compaction workers: it plans, records the decisions, and responds. */
 export class JobBroker {
   readonly #deps: JobBrokerDeps;
   readonly #usualSettings: CompactionSettings;
@@ -68,6 +70,8 @@ export class JobBroker {
   #pauseEndsMs = -Infinity;
   /** The monotonic time until which segments are expedited. */
   #expediteEndsMs = -Infinity;
+  /** Workers get jobs one after another, because two plans from one state would choose the same. */
+  readonly #assigning = new Semaphore(1);
 
   constructor(deps: JobBrokerDeps, settings: CompactionSettings) {
     this.#deps = deps;
@@ -99,25 +103,19 @@ export class JobBroker {
    *   the same request.
    */
   async poll(request: PollJobsRequest, signal: AbortSignal): Promise<WorkOrder> {
-    const { proposer, metrics, ownership } = this.#deps;
-    if (request.worker === "") throw new InvalidArgumentError("worker must not be empty");
-    // If the state machine refused these outputs, it would count a failure against their sources.
+    const { deletionKeepMs, metrics, ownership } = this.#deps;
+    const poll = pollFromWire(request, { ...this.#settings, deletionKeepMs: deletionKeepMs() });
+    // If the plan refused these outputs, it would count a failure against their sources.
     for (const { outcome } of request.reports)
       if (outcome.case === "compacted") outcome.value.outputs.forEach(expectKnownFormat);
-    if (ownership.isForeign) return { ...revokeAll(request), leaseMs: this.#settings.leaseMs };
+    if (ownership.isForeign) return { ...revokeAll(poll), leaseMs: this.#settings.leaseMs };
     if (this.#isPaused) {
       if (request.held.length + request.reports.length === 0)
         return { ...NOTHING, leaseMs: this.#settings.leaseMs };
       throw new UnavailableError("compaction is paused while the index catches up with the bucket");
     }
-    if (this.#isIdle(request)) return { ...NOTHING, leaseMs: this.#settings.leaseMs };
-    const result = await proposer.propose(
-      (envelope) => encodePollJobs(request, this.#settings, envelope),
-      signal,
-    );
-    invariant(result.type === "jobs-polled", `unexpected result of a poll: type=${result.type}`);
+    const result = await this.#decide(poll, signal);
     metrics.refusedReports.inc(result.refusals.length);
-    if (result.deletionsDone.length > 0) this.#deps.onDeletionsDone(result.deletionsDone);
     const order = workOrderOf(result, this.#deps.stateMachine.state, this.#settings.leaseMs);
     if (order.removals.length === 0 || (await ownership.confirm(signal))) return order;
     // We could not confirm that we still own the bucket, so withhold the removal jobs. They stay
@@ -136,18 +134,35 @@ export class JobBroker {
     return log.status().role === "leader" && (!hasBlocks() || clock.monotonicMs() < this.#pauseEndsMs);
   }
 
+  async #decide(poll: Poll, signal: AbortSignal): Promise<PollResult> {
+    const { log, proposer, stateMachine } = this.#deps;
+    // A new leader may not have applied the assignment of the jobs that the worker names.
+    if (poll.held.length + poll.reports.length > 0) await log.readIndex(signal);
+    const plan = planReports(stateMachine.state, poll, proposer.now());
+    const isLogged = plan.decisions.length > 0 || this.#needsCommand(poll);
+    const skipped = isLogged ? (await proposer.record(plan.decisions, signal)).skipped : [];
+    const assign = async (): Promise<void> => {
+      const decisions = new JobScheduler(stateMachine.state, poll, proposer.now()).assignJobs();
+      if (decisions.length > 0) await proposer.record(decisions, signal);
+    };
+    if (poll.jobCapacity > 0) await this.#assigning.run(assign, signal);
+    return pollResult(stateMachine.state, poll, plan, skipped);
+  }
+
   /**
-   * Returns whether a poll would change nothing, in which case we can answer it without writing to
-   * the Raft log. We still write at least one poll to the log every {@link MAX_SILENCE_MS}, because
-   * log time advances only when entries are written.
+   * Returns whether a poll without decisions has to go through the log all the same. That refers a
+   * follower's caller to the leader, keeps a deposed leader from sending a job again, notes the
+   * progress of deletions, and saves the log time at least every {@link MAX_SILENCE_MS}.
    */
-  #isIdle({ worker, held, reports }: PollJobsRequest): boolean {
-    const { log, clock, stateMachine } = this.#deps;
-    if (held.length > 0 || reports.length > 0 || log.status().role !== "leader") return false;
-    const { compaction, lastStampMs } = stateMachine.state;
-    const nowMs = clock.nowMs();
-    if (nowMs - lastStampMs >= MAX_SILENCE_MS) return false;
-    return !compaction.scheduler.hasWork(worker, this.#settings, nowMs);
+  #needsCommand({ worker }: Poll): boolean {
+    const { log, proposer, stateMachine } = this.#deps;
+    const { compaction, deletions, lastStampMs } = stateMachine.state;
+    return (
+      log.status().role !== "leader" ||
+      [...compaction.jobs.all()].some((job) => job.worker === worker) ||
+      deletions.isMoving ||
+      proposer.now().logMs - lastStampMs >= MAX_SILENCE_MS
+    );
   }
 }
 
@@ -155,14 +170,9 @@ export class JobBroker {
  * Builds a response that refuses all of a worker's reports and revokes all of its jobs. This makes
  * the worker stop removing objects from the bucket.
  */
-function revokeAll({ held, reports }: PollJobsRequest): Omit<WorkOrder, "leaseMs"> {
+function revokeAll({ held, reports }: Poll): Omit<WorkOrder, "leaseMs"> {
   const reason = "the bucket belongs to another metastore";
-  const claimOf = ({ claim }: PollJobsRequest["reports"][number]) => (claim && claimFromWire(claim)) ?? [];
-  return {
-    ...NOTHING,
-    revoked: held.flatMap((claim) => claimFromWire(claim) ?? []),
-    refusals: reports.flatMap(claimOf).map((claim) => ({ claim, reason })),
-  };
+  return { ...NOTHING, revoked: held, refusals: reports.map(({ claim }) => ({ claim, reason })) };
 }
 
 /**
@@ -186,7 +196,12 @@ export function workOrderOf(
         deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo),
       });
     } else {
-      removals.push({ claim, objects: job.blocks.flatMap((id) => compaction.tombstones.get(id) ?? []) });
+      const objects = job.blocks.flatMap((id) => compaction.tombstones.get(id) ?? []);
+      const successors = successorsOf(
+        index,
+        objects.filter(({ isUnwanted }) => !isUnwanted),
+      );
+      removals.push({ claim, objects, successors });
     }
   }
   return { compactions, removals, revoked, refusals, leaseMs };

@@ -1,7 +1,6 @@
 import type { ObjectStore } from "@hearth/object-store";
 import type { Clock, Random, TaskGroup } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { TierAges } from "../compaction/tier-plan.ts";
 import type { MetastoreSettings } from "../config.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
 import type { StateReader } from "../state-reader.ts";
@@ -10,8 +9,10 @@ import { sweepUntil } from "./orphans/sweep-loop.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import { expireDebugInfoUntil, type DebugInfoRetentionDeps } from "./retention/debug-info-retention.ts";
 import { expireTenantObjectsUntil } from "./retention/tenant-object-retention.ts";
-import { expireBlocksUntil } from "./retention/retention.ts";
-import { planTiersUntil } from "./tier-planner.ts";
+import { BACKLOG_INTERVAL_MS, type TierDeps, planTiers } from "./tier-planner.ts";
+import type { Cutoffs } from "./retention/cutoffs.ts";
+import { type HealingDeps, heal } from "./healing.ts";
+import { expireBlocks } from "./retention/retention.ts";
 
 export interface LeaderLoopDeps {
   readonly objectStore: ObjectStore;
@@ -23,7 +24,7 @@ export interface LeaderLoopDeps {
   readonly metrics: MetastoreMetrics;
   readonly logger: Logger;
   readonly retentionMsOf: (tenant: string) => number;
-  readonly tierAgesMsOf: TierAges;
+  readonly cutoffs: Cutoffs;
   /** Returns whether this node leads a metastore that owns the bucket and has caught up with it. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
 }
@@ -36,19 +37,57 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
   const { metrics, stateMachine } = deps;
   const state = () => stateMachine.state;
   const { cleanupIntervalMs, gatherDatasetBytes, orphanSweepIntervalMs } = settings;
-  const onExpired = (blockCount: number): void => metrics.expiredBlocks.inc(blockCount);
-  tasks.spawn("retention", (stop) => expireBlocksUntil({ ...deps, onExpired }, settings, stop));
+  tasks.spawn("cleanup", (stop) =>
+    cleanUpUntil({ ...deps, state, gatherDatasetBytes }, cleanupIntervalMs, stop),
+  );
   const debugInfo: DebugInfoRetentionDeps = {
     ...deps,
     deletionsOf: (tenant) => state().deletions.table.ofTenant(tenant),
     onRemoved: (reason, sizeBytes) => metrics.removedDebugInfo.inc({ reason }, sizeBytes),
   };
-  tasks.spawn("debug information", (stop) => expireDebugInfoUntil(debugInfo, settings, stop));
+  tasks.spawn("debug information", (stop) => expireDebugInfoUntil(debugInfo, cleanupIntervalMs, stop));
   const tenantObjects = { ...debugInfo, lastDeletionNumber: () => state().deletions.table.lastNumber };
-  tasks.spawn("tenant objects", (stop) => expireTenantObjectsUntil(tenantObjects, settings, stop));
-  const tiers = { ...deps, state, gatherDatasetBytes };
-  tasks.spawn("tiers", (stop) => planTiersUntil(tiers, cleanupIntervalMs, stop));
+  tasks.spawn("tenant objects", (stop) => expireTenantObjectsUntil(tenantObjects, cleanupIntervalMs, stop));
   if (orphanSweepIntervalMs > 0) {
     tasks.spawn("orphan sweep", (stop) => sweepUntil({ ...deps, state }, settings, stop));
+  }
+}
+
+type CleanupDeps = HealingDeps & TierDeps & Pick<LeaderLoopDeps, "cutoffs" | "metrics">;
+
+/**
+ * Runs one round of retention, healing and tiers. Returns false if more tier jobs are due.
+ *
+ * @throws if the bucket or the log fails. The next round does what remains.
+ */
+export async function cleanUp(deps: CleanupDeps, signal: AbortSignal): Promise<boolean> {
+  const { cutoffs, logger, metrics } = deps;
+  await cutoffs.update(signal);
+  const blockCount = await expireBlocks(deps, signal);
+  metrics.expiredBlocks.inc(blockCount);
+  if (blockCount > 0) logger.info("removed expired blocks from the index", { blockCount });
+  await heal(deps, signal);
+  const planned = await planTiers(deps, signal);
+  if (planned.jobCount > 0) logger.info("created jobs to gather or sum past days", planned);
+  return planned.isComplete;
+}
+
+async function cleanUpUntil(
+  deps: CleanupDeps & Pick<LeaderLoopDeps, "mayCleanUp">,
+  intervalMs: number,
+  stop: AbortSignal,
+): Promise<void> {
+  const { clock, logger, mayCleanUp } = deps;
+  let isComplete = true;
+  for (;;) {
+    await clock.sleep(isComplete ? intervalMs : Math.min(intervalMs, BACKLOG_INTERVAL_MS), stop);
+    isComplete = true;
+    if (!(await mayCleanUp(stop))) continue;
+    try {
+      isComplete = await cleanUp(deps, stop);
+    } catch (error) {
+      if (stop.aborted) return;
+      logger.warn("removing expired blocks or planning tiers failed; will retry", { error });
+    }
   }
 }

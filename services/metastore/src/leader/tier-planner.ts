@@ -1,30 +1,21 @@
 import { DAY_MS, TIERS } from "@hearth/block";
-import { invariant } from "@hearth/errors";
-import type { Clock } from "@hearth/runtime";
-import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
-import { encodePlanTiers } from "../state/command-codec.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
-import { dueTierJobs, type TiersPlanned } from "../compaction/due-tier-jobs.ts";
-import type { GatherRule, TierAges, TierCutoff } from "../compaction/tier-plan.ts";
+import type { Cutoffs } from "./retention/cutoffs.ts";
+import { planDaySummaries } from "../planning/due-days.ts";
+import { planTierJobs } from "../planning/due-tier-jobs.ts";
+import type { GatherRule, TierCutoff } from "../compaction/tier-plan.ts";
 
 export interface TierDeps {
-  readonly proposer: Pick<CommandProposer, "propose">;
+  readonly proposer: Pick<CommandProposer, "now" | "record">;
   /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
-  readonly tierAgesMsOf: TierAges;
+  readonly cutoffs: Pick<Cutoffs, "beforeMs">;
   /**
    * The per-service size limit for gathered blocks, or 0 to disable gathering. See {@link
    * GatherRule.maxDatasetBytes}.
    */
   readonly gatherDatasetBytes: number;
-}
-
-export interface TierLoopDeps extends TierDeps {
-  /** Returns whether this node is the leader and the metastore still owns the bucket. */
-  readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /**
@@ -57,16 +48,16 @@ export const BACKLOG_INTERVAL_MS = 60_000;
  */
 export function tierCutoffsOf(
   tenants: readonly string[],
-  { nowMs, settleMs, tierAgesMsOf }: { nowMs: number; settleMs: number; tierAgesMsOf: TierAges },
+  cutoffs: Pick<Cutoffs, "beforeMs">,
+  settleMs: number,
 ): TierCutoff[] {
-  return tenants.flatMap((tenant) => {
-    const ages = tierAgesMsOf(tenant);
-    return TIERS.flatMap((tier) => {
-      const afterMs = ages[tier.name] ?? 0;
-      const beforeMs = Math.floor(nowMs - afterMs - settleMs);
-      return afterMs > 0 && beforeMs > 0 ? [{ tenant, level: tier.level, beforeMs }] : [];
-    });
-  });
+  return tenants.flatMap((tenant) =>
+    TIERS.flatMap(({ name, level }) => {
+      if (name === "day") return [];
+      const beforeMs = cutoffs.beforeMs(`compaction_downsample_${name}_after`, tenant) - settleMs;
+      return beforeMs > 0 ? [{ tenant, level, beforeMs }] : [];
+    }),
+  );
 }
 
 /**
@@ -91,45 +82,25 @@ export function gatherRuleOf(
  * @throws {UnavailableError} if the proposal could not be confirmed. In that case, the jobs may or
  *   may not exist, and the next call creates any that are missing.
  */
-export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<TiersPlanned> {
-  const { proposer, state, tierAgesMsOf, gatherDatasetBytes } = deps;
-  const { index, compaction, lastStampMs: nowMs } = state();
+export async function planTiers(
+  deps: TierDeps,
+  signal: AbortSignal,
+): Promise<{ jobCount: number; isComplete: boolean }> {
+  const { proposer, state, gatherDatasetBytes } = deps;
+  // Gathering and summaries lose nothing, so they need not wait after the clock has jumped.
+  const nowMs = proposer.now().wallMs;
   const times = { nowMs, settleMs: TIER_SETTLE_MS };
-  const cutoffs = tierCutoffsOf(index.tenants(), { ...times, tierAgesMsOf });
+  const cutoffs = tierCutoffsOf(state().index.tenants(), deps.cutoffs, TIER_SETTLE_MS);
   const gather = gatherRuleOf(times, { maxDatasetBytes: gatherDatasetBytes, ...GATHER_LIMITS });
   const summariesBeforeMs = nowMs - SUMMARY_SETTLE_MS;
   const plan = { cutoffs, ...PLAN_LIMITS, summariesBeforeMs, ...(gather && { gather }) };
-  const { due, isComplete } = dueTierJobs({ index, jobs: compaction.jobs, notes: compaction.notes }, plan);
-  if (due.length + compaction.days.endedBy(summariesBeforeMs).length === 0)
-    return { jobCount: 0, isComplete };
-  const result = await proposer.propose((envelope) => encodePlanTiers(plan, envelope), signal);
-  invariant(result.type === "tiers-planned", `unexpected result of planning tiers: type=${result.type}`);
-  const { jobCount } = result;
-  return { jobCount, isComplete: result.isComplete };
-}
-
-/**
- * Plans tier jobs every `intervalMs` while this node is the leader. The first run starts after one
- * full interval.
- */
-export async function planTiersUntil(
-  deps: TierLoopDeps,
-  intervalMs: number,
-  stop: AbortSignal,
-): Promise<void> {
-  const { clock, logger, mayCleanUp } = deps;
-  let isComplete = true;
-  for (;;) {
-    await clock.sleep(isComplete ? intervalMs : Math.min(intervalMs, BACKLOG_INTERVAL_MS), stop);
-    isComplete = true;
-    if (!(await mayCleanUp(stop))) continue;
-    try {
-      const planned = await planTiers(deps, stop);
-      ({ isComplete } = planned);
-      if (planned.jobCount > 0) logger.info("created jobs to gather or sum past days", { ...planned });
-    } catch (error) {
-      if (stop.aborted) return;
-      logger.warn("planning tiers failed; will retry", { error });
-    }
+  const planned = { jobCount: 0, isComplete: true };
+  for (const step of [planTierJobs, planDaySummaries]) {
+    const { decisions, isComplete } = step(state(), plan);
+    if (decisions.length > 0) await proposer.record(decisions, signal);
+    for (const decision of decisions)
+      planned.jobCount += decision.type === "sum-up-day" ? decision.jobs.length : 1;
+    planned.isComplete &&= isComplete;
   }
+  return planned;
 }

@@ -5,6 +5,7 @@ import type { Compaction } from "../compaction/compaction.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { JobEvent } from "../compaction/job-counts.ts";
 import { levelOf } from "../compaction/job-table.ts";
+import { planView } from "../compaction/waiting-blocks.ts";
 
 /**
  * The maximum number of tenants that get their own metric series. Any further tenants share a
@@ -23,7 +24,9 @@ export class CompactionMetrics {
     this.#settings = settings;
   }
 
-  /** Updates the metrics from the compaction state. `nowMs` is the current log time. */
+  /**
+   * Updates the metrics from the compaction state. `nowMs` is the wall clock at the last command.
+   */
   publish(compaction: Compaction, nowMs: number): void {
     this.#publishEvents(compaction);
     this.#publishJobs(compaction);
@@ -71,7 +74,7 @@ export class CompactionMetrics {
       }
     }
     for (const [level, ms] of oldestMs) oldestWaiting.set({ level }, Math.max(0, (nowMs - ms) / 1_000));
-    for (const { level } of compaction.scheduler.readyJobs(this.#settings, nowMs)) {
+    for (const { level } of compaction.waiting.readyJobs(planView(compaction.notes, this.#settings, nowMs))) {
       waitingBatches.inc({ level: String(level) }, 1);
     }
   }

@@ -232,7 +232,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     leftOrphans: gauge(
       "metastore_index_orphans_left",
-      "Unknown objects that the last sweep left alone, by reason: old (older than the index), unfinished (outputs of a job that may still complete) or unreadable.",
+      "Unknown objects that the last sweep left alone, by reason: old (older than the index), unfinished (outputs of a job that may still complete), needed (a block that may have replaced it is missing) or unreadable.",
       ["reason"],
     ),
     orphanSweeps: counter(
@@ -261,10 +261,6 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "metastore_dlq_recovery_attempts_total",
       "Dead letters processed, by outcome: registered, gone (the object no longer exists), given_up (the object had already been given up as an orphan), refused (moved aside for inspection) or error.",
       ["status"],
-    ),
-    clampedStamps: counter(
-      "metastore_raft_clamped_stamps_total",
-      "Command timestamps that were limited because the wall clock had jumped ahead of the monotonic clock.",
     ),
   });
 }

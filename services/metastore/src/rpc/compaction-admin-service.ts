@@ -1,6 +1,6 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
-import { InvalidArgumentError, invariant } from "@hearth/errors";
-import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
+import { InvalidArgumentError } from "@hearth/errors";
+import type { ObjectStore } from "@hearth/object-store";
 import {
   CompactionAdminService,
   ExpediteSegmentsResponseSchema,
@@ -16,8 +16,7 @@ import {
   type ReleaseBlocksRequest,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { isUlid, mapAhead } from "@hearth/runtime";
-import { isThere } from "../leader/ownership/bucket-content.ts";
+import { isUlid } from "@hearth/runtime";
 import type { CommandProposer } from "../leader/proposals/command-proposer.ts";
 import {
   compactionReport,
@@ -27,9 +26,11 @@ import {
   type TenantReport,
 } from "../state/compaction-report.ts";
 import type { Job } from "../compaction/job-table.ts";
-import type { BlockPlace } from "../block-index/block-place.ts";
-import { encodeReleaseBlocks } from "../state/command-codec.ts";
 import type { StateReader } from "../state-reader.ts";
+import type { Decision } from "../compaction/decision.ts";
+import { missingOf } from "../bucket/look-up.ts";
+import { planReleases } from "../planning/failed-jobs.ts";
+import { placeFromWire, placeToWire } from "../compaction/decision-codec.ts";
 
 export interface CompactionAdminDeps {
   readonly reader: StateReader;
@@ -49,7 +50,6 @@ const MAX_IDS = 10_000;
  * of this size takes a few seconds.
  */
 const LOOKUPS_PER_PAGE = 1_000;
-const CONCURRENT_LOOKUPS = 16;
 
 /**
  * Implements `CompactionAdminService`, which lets operators inspect compaction and release blocks
@@ -63,6 +63,21 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
       create(ReleaseBlocksResponseSchema, {
         releasedCount: await releaseBlocks(deps, request, context.signal),
       }),
+    async discardObjects({ objects }, { signal }) {
+      if (objects.length > MAX_IDS)
+        throw new InvalidArgumentError(`too many objects in one request: limit=${MAX_IDS}`);
+      const decisions = await deps.reader.read(signal, ({ index }) =>
+        objects
+          .map(placeFromWire)
+          .map((place): Decision =>
+            index.has(place.id)
+              ? { type: "drop-block", block: place.id, cause: "replaced" }
+              : { type: "discard-object", place },
+          ),
+      );
+      await deps.proposer.record(decisions, signal);
+      return { registeredCount: decisions.filter(({ type }) => type === "drop-block").length };
+    },
     findMissingBlocks: ({ afterBlock }, context) => findMissingBlocks(deps, afterBlock, context.signal),
     pauseCompaction({ durationMs }) {
       deps.pause(durationMs);
@@ -83,16 +98,13 @@ async function findMissingBlocks(
   if (afterBlock !== "" && !isUlid(afterBlock))
     throw new InvalidArgumentError(`after_block: not a block id: ${afterBlock.slice(0, 64)}`);
   const page = await reader.read(signal, ({ index }) => index.placesAfter(afterBlock, LOOKUPS_PER_PAGE));
-  const idIfMissing = async (place: BlockPlace): Promise<string[]> =>
-    (await isThere(objectStore, blockObjectKey(place), signal)) ? [] : [place.id];
-  const blocks: string[] = [];
-  for await (const ids of mapAhead(page, CONCURRENT_LOOKUPS, idIfMissing)) blocks.push(...ids);
+  const blocks = (await missingOf(objectStore, page, signal)).map(({ id }) => id);
   return create(FindMissingBlocksResponseSchema, { blocks, lastBlock: page.at(-1)?.id ?? "" });
 }
 
 async function releaseBlocks(
-  { proposer }: CompactionAdminDeps,
-  { blocks: ids, giveUp: givesUp }: ReleaseBlocksRequest,
+  { proposer, reader }: CompactionAdminDeps,
+  { blocks: ids, giveUp: givesUp, areMissing }: ReleaseBlocksRequest,
   signal: AbortSignal,
 ): Promise<number> {
   if (ids.length > MAX_IDS) {
@@ -104,12 +116,15 @@ async function releaseBlocks(
   if (givesUp && ids.length === 0) {
     throw new InvalidArgumentError("blocks: name the blocks to give up, since their data will be deleted");
   }
-  const result = await proposer.propose(
-    (envelope) => encodeReleaseBlocks(ids, envelope, { givesUp }),
-    signal,
-  );
-  invariant(result.type === "blocks-released", `unexpected result of releasing: type=${result.type}`);
-  return result.blockCount;
+  const cause = areMissing ? "missing" : "unwanted";
+  const decisions = givesUp
+    ? ids.map((block): Decision => ({ type: "drop-block", block, cause }))
+    : await reader.read(signal, ({ compaction }) => planReleases(compaction.notes, ids));
+  let count = decisions.length;
+  // Even an empty command checks that this node leads, and that it owns the bucket.
+  for (let start = 0; start === 0 || start < decisions.length; start += MAX_IDS)
+    count -= (await proposer.record(decisions.slice(start, start + MAX_IDS), signal)).skipped.length;
+  return count;
 }
 
 function reportToWire(report: CompactionReport): GetCompactionReportResponse {
@@ -120,7 +135,7 @@ function reportToWire(report: CompactionReport): GetCompactionReportResponse {
     jobs: report.jobs.map(jobToWire),
     jobCount: report.jobCount,
     quarantined: report.quarantined.map(({ block, reason, sinceMs }) => ({
-      block: objectRefOf(block),
+      block: placeToWire(block),
       reason,
       sinceMs: BigInt(sinceMs),
     })),
@@ -189,8 +204,4 @@ function tenantToWire({
       sizeBytes: BigInt(sizeBytes),
     })),
   };
-}
-
-function objectRefOf({ id, tenant, shard, level }: BlockPlace) {
-  return { block: id, tenant, shard, level };
 }

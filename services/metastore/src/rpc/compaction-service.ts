@@ -5,18 +5,15 @@ import {
   CompactionJobSchema,
   CompactionService,
   DeletionJobSchema,
-  JobClaimSchema,
-  ObjectRefSchema,
   PollJobsResponseSchema,
   ReportRefusalSchema,
-  type JobClaim as WireClaim,
   type PollJobsResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import type { JobClaim } from "../compaction/job-table.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { JobBroker, WorkOrder } from "../leader/job-broker.ts";
 import { withoutLabels } from "../block-index/without-labels.ts";
+import { claimToWire, placeToWire } from "../compaction/decision-codec.ts";
 
 /**
  * The maximum request size. Each request becomes a log command of about the same size, so this
@@ -61,12 +58,11 @@ export function orderToWire({
         outputLevel: job.outputLevel,
       }),
     ),
-    deletions: removals.map(({ claim, objects }) =>
+    deletions: removals.map(({ claim, objects, successors }) =>
       create(DeletionJobSchema, {
         claim: claimToWire(claim),
-        objects: objects.map(({ id, tenant, shard, level }) =>
-          create(ObjectRefSchema, { block: id, tenant, shard, level }),
-        ),
+        objects: objects.map(placeToWire),
+        successors: successors.map(placeToWire),
       }),
     ),
     revoked: revoked.map(claimToWire),
@@ -75,8 +71,4 @@ export function orderToWire({
     ),
     leaseMs: BigInt(leaseMs),
   });
-}
-
-function claimToWire({ job, token }: JobClaim): WireClaim {
-  return create(JobClaimSchema, { job: BigInt(job), token: BigInt(token) });
 }

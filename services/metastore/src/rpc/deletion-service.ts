@@ -75,7 +75,7 @@ async function requestDeletion(
   const request = requestOf(wire, maxInForce);
   const reach = reachToWire(await registry.reach(request, signal));
   if (wire.dryRun) return create(RequestDeletionResponseSchema, { reach });
-  const deletion = await registry.request(request, signal);
+  const deletion = await registry.request(request, signal, Number(wire.callerTimeMs));
   const status = await reader.read(signal, (state) => statusOf(state, deletion));
   return create(RequestDeletionResponseSchema, { reach, deletion: statusToWire(status) });
 }

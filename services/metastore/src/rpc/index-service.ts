@@ -13,6 +13,7 @@ import {
   type GetBlocksResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
+import type { Clock } from "@hearth/runtime";
 import { packedBlockId } from "../block-index/check-wire-block.ts";
 import type { BlockRegistry } from "../leader/proposals/block-registry.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
@@ -34,6 +35,7 @@ const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
  */
 export function indexService(deps: {
   registry: BlockRegistry;
+  clock: Pick<Clock, "nowMs">;
   /** Returns why the index has no room for new segments, or undefined if it has. */
   fullProblem: () => string | undefined;
   blockFormat: () => number;
@@ -53,6 +55,7 @@ export function indexService(deps: {
         const { hasDeletions, completeUntilMs } = await deps.catchUpProgress(context.signal);
         return create(GetCatchUpResponseSchema, { hasDeletions, completeUntilMs: BigInt(completeUntilMs) });
       },
+      getTime: () => ({ unixMs: BigInt(Math.floor(deps.clock.nowMs())) }),
       takeOverBucket: async (_request, context) =>
         create(TakeOverBucketResponseSchema, { wasForeign: await deps.ownership.takeOver(context.signal) }),
     },

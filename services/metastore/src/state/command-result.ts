@@ -1,20 +1,13 @@
-import type { PollResult } from "../compaction/poll.ts";
 import type { OrphansNoted } from "../compaction/orphans/orphan-notes.ts";
 import type { OwnerClaim } from "./owner-claim.ts";
-import type { TiersPlanned } from "../compaction/due-tier-jobs.ts";
 import type { RequestOutcome } from "../deletions/deletions.ts";
+import type { DecisionsRecorded } from "../compaction/decision.ts";
 
 /** The result of applying a command. It is the same on every node. */
 export type CommandResult =
   | { readonly type: "blocks-added"; readonly refusals: readonly BlockRefusal[] }
-  | ({ readonly type: "jobs-polled" } & PollResult)
-  /**
-   * Expired blocks were removed from the index. `isComplete` is true if no expired blocks remain.
-   */
-  | { readonly type: "blocks-expired"; readonly blockCount: number; readonly isComplete: boolean }
+  | ({ readonly type: "decisions-recorded" } & DecisionsRecorded)
   | ({ readonly type: "orphans-noted" } & OrphansNoted)
-  | { readonly type: "blocks-released"; readonly blockCount: number }
-  | ({ readonly type: "tiers-planned" } & TiersPlanned)
   /** A claim on the bucket was processed. `claim` is the ownership claim that is now in force. */
   | { readonly type: "bucket-claimed"; readonly claim: OwnerClaim }
   | Exclude<RequestOutcome, { type: "rejected" }>

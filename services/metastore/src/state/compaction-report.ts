@@ -4,9 +4,10 @@ import type { BlockPlace } from "../block-index/block-place.ts";
 import type { MetastoreState } from "./metastore-state.ts";
 import type { TenantStats } from "../block-index/block-index.ts";
 import type { Compaction } from "../compaction/compaction.ts";
-import type { TierAges } from "../compaction/tier-plan.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Job } from "../compaction/job-table.ts";
+import { planView } from "../compaction/waiting-blocks.ts";
+import type { TierAges } from "../compaction/tier-plan.ts";
 
 /**
  * The maximum number of jobs or quarantined blocks listed in a report. Longer lists are truncated
@@ -17,7 +18,7 @@ const MAX_TENANTS = 1_000;
 
 /** A report on the state of compaction and retention. All timestamps are in Unix milliseconds. */
 export interface CompactionReport {
-  /** Timestamp of the last applied command. */
+  /** The leader's wall clock at the last command. */
   readonly logTimeMs: number;
   /** A report for each level that has blocks, in ascending order of level. */
   readonly levels: readonly LevelReport[];
@@ -106,18 +107,23 @@ export interface ReportSettings {
  * of thousands of blocks.
  */
 export function compactionReport(state: MetastoreState, settings: ReportSettings): CompactionReport {
-  const { index, compaction, lastStampMs } = state;
+  const { index, compaction, now } = state;
+  const toWall = (logMs: number): number => logMs && Math.max(0, logMs + now.wallMs - now.logMs);
   const quarantined = quarantinedBlocks(state);
   const tenants = index.tenants();
   const tiers = blocksOfTiers(state);
   return {
-    logTimeMs: lastStampMs,
+    logTimeMs: now.wallMs,
     levels: levelReports(state, settings.plan),
-    jobs: [...compaction.jobs.all()].slice(0, MAX_ITEMS),
+    jobs: [...compaction.jobs.all()].slice(0, MAX_ITEMS).map(({ leaseEndsMs, setback, ...job }) => ({
+      ...job,
+      leaseEndsMs: toWall(leaseEndsMs),
+      ...(setback && { setback: { ...setback, untilMs: toWall(setback.untilMs) } }),
+    })),
     jobCount: compaction.jobs.count,
     quarantined: quarantined.slice(0, MAX_ITEMS),
     quarantinedCount: quarantined.length,
-    tombstones: tombstoneReport(compaction),
+    tombstones: tombstoneReport(compaction, toWall),
     tenants: tenants
       .slice(0, MAX_TENANTS)
       .flatMap((tenant) => tenantReport(tenant, { state, tiers }, settings)),
@@ -128,7 +134,7 @@ export function compactionReport(state: MetastoreState, settings: ReportSettings
 type MutableLevel = { -readonly [Key in keyof LevelReport]: LevelReport[Key] };
 
 function levelReports(state: MetastoreState, plan: CompactionSettings): LevelReport[] {
-  const { index, compaction, lastStampMs: nowMs } = state;
+  const { index, compaction, now } = state;
   const levels = new Map<number, MutableLevel>();
   const of = (level: number): MutableLevel => {
     const known = levels.get(level);
@@ -153,7 +159,8 @@ function levelReports(state: MetastoreState, plan: CompactionSettings): LevelRep
     const oldestMs = Math.min(report.oldestWaitingMs ?? Infinity, sinceMs);
     report.oldestWaitingMs = oldestMs === Infinity ? undefined : oldestMs;
   }
-  for (const { level } of compaction.scheduler.readyJobs(plan, nowMs)) of(level).readyJobCount++;
+  for (const { level } of compaction.waiting.readyJobs(planView(compaction.notes, plan, now.wallMs)))
+    of(level).readyJobCount++;
   return [...levels.values()].sort((a, b) => a.level - b.level);
 }
 
@@ -176,12 +183,12 @@ function quarantinedBlocks({ index, compaction }: MetastoreState): QuarantinedBl
   });
 }
 
-function tombstoneReport({ tombstones }: Compaction): TombstoneReport {
+function tombstoneReport({ tombstones }: Compaction, toWall: (logMs: number) => number): TombstoneReport {
   let storedBytes = 0;
   let oldestSinceMs: number | undefined;
   for (const record of tombstones.presentRecords()) {
     storedBytes += record.storedBytes;
-    oldestSinceMs ??= record.sinceMs;
+    oldestSinceMs ??= toWall(record.sinceMs);
   }
   const storedCount = tombstones.presentCount;
   return { storedCount, storedBytes, oldestSinceMs, removedCount: tombstones.count - storedCount };

@@ -43,7 +43,9 @@ export function statusOf({ compaction, deletions }: MetastoreState, deletion: De
     }
   }
   const isOver = stage === "done" || stage === "ended";
-  const pendingObjects = isOver ? 0 : compaction.tombstones.countPresentOf(tenant, clearedMs ?? Infinity);
+  const pendingObjects = isOver
+    ? 0
+    : compaction.tombstones.countPresentOf(tenant, clearedMs === undefined ? Infinity : deletion.stageLogMs);
   return { deletion, stage, touchedBlocks, quarantinedBlocks, pendingObjects };
 }
 

@@ -8,11 +8,8 @@ import type { Outcome, StateMachine, StateRestore } from "@hearth/raft-node";
 
 const COMMAND_NAMES = {
   "blocks-added": "add_blocks",
-  "jobs-polled": "poll_jobs",
-  "blocks-expired": "expire_blocks",
+  "decisions-recorded": "record_decisions",
   "orphans-noted": "note_orphans",
-  "blocks-released": "release_blocks",
-  "tiers-planned": "plan_tiers",
   "bucket-claimed": "claim_bucket",
   "deletion-requested": "request_deletion",
   "deletion-refused": "request_deletion",

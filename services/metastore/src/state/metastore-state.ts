@@ -1,14 +1,14 @@
 import { assertNever } from "@hearth/errors";
-import { Compaction, type CompactionCapture } from "../compaction/compaction.ts";
+import { Compaction, type CompactionCapture, LOOK_AGAIN } from "../compaction/compaction.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
 import { applyClaim, hashClaim, INHERITED_CLAIM, isClaim, NO_CLAIM, type OwnerClaim } from "./owner-claim.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
-import type { CheckedBlock } from "../block-index/check-wire-block.ts";
-import { decodeCommand } from "./command-codec.ts";
+import { decodeCommand, type DecodedCommand } from "./command-codec.ts";
 import type { BlockRefusal, CommandResult } from "./command-result.ts";
 import type { PartitionCapture } from "../block-index/partition.ts";
 import { DigestSum, ELEMENT, ElementHash } from "../encoding/state-digest.ts";
+import type { Now } from "../block-index/now.ts";
 
 /**
  * A point-in-time view of the state. It can safely be encoded while further commands are being
@@ -16,6 +16,7 @@ import { DigestSum, ELEMENT, ElementHash } from "../encoding/state-digest.ts";
  */
 export interface StateCapture {
   readonly lastStampNanos: bigint;
+  readonly wallMs: number;
   /** The partitions of the index, sorted by partition number. */
   readonly partitions: readonly (readonly [number: number, partition: PartitionCapture])[];
   readonly compaction: CompactionCapture;
@@ -32,15 +33,12 @@ export interface StateParts {
   readonly compaction: Compaction;
   readonly deletions: Deletions;
   readonly lastStampNanos: bigint;
+  readonly wallMs: number;
   /** This metastore's claim to the bucket. Defaults to {@link NO_CLAIM}. */
   readonly ownerClaim?: OwnerClaim;
 }
 
-/**
- * The reason for refusing a block whose object may have been removed after the leader looked for
- * it.
- */
-export const LOOK_AGAIN = "its object may have been removed meanwhile";
+type AddBlocks = Extract<DecodedCommand, { type: "add-blocks" }>;
 
 const NONE_REFUSED: CommandResult = { type: "blocks-added", refusals: [] };
 const NANOS_PER_MS = 1_000_000n;
@@ -57,6 +55,8 @@ export class MetastoreState {
   readonly deletions: Deletions;
   /** The highest timestamp of any command applied so far. */
   #lastStampNanos: bigint;
+  /** The leader's wall clock at the last command. */
+  #wallMs: number;
   #ownerClaim: OwnerClaim;
 
   constructor(from: StateParts = emptyParts()) {
@@ -64,6 +64,7 @@ export class MetastoreState {
     this.compaction = from.compaction;
     this.deletions = from.deletions;
     this.#lastStampNanos = from.lastStampNanos;
+    this.#wallMs = from.wallMs;
     this.#ownerClaim = from.ownerClaim ?? NO_CLAIM;
   }
 
@@ -80,38 +81,29 @@ export class MetastoreState {
     return Number(this.#lastStampNanos / NANOS_PER_MS);
   }
 
-  /** Applies a committed command. Applying it again is harmless. */
+  /** The time of the last command. */
+  get now(): Now {
+    return { logMs: this.lastStampMs, wallMs: this.#wallMs };
+  }
+
+  /** Applies a committed command. */
   apply(bytes: Uint8Array): CommandResult {
     const command = decodeCommand(bytes);
     if (command.type === "unsupported") return command;
     if (command.type === "invalid") return { type: "rejected", reason: command.reason };
-    this.#advanceTime(command.stampNanos);
+    this.#advanceTime(command);
     switch (command.type) {
       case "add-blocks":
-        return this.#addBlocks(command.blocks, command.forgottenCount);
-      case "poll-jobs":
-        return { type: "jobs-polled", ...this.compaction.poll(command.poll, this.lastStampMs) };
-      case "expire-blocks": {
-        const gone = this.compaction.expire(command.expiry, this.lastStampMs);
-        const isComplete = gone < command.expiry.maxBlocks;
-        return { type: "blocks-expired", blockCount: gone, isComplete };
-      }
+        return this.#addBlocks(command);
+      case "record-decisions":
+        return { type: "decisions-recorded", ...this.compaction.record(command.decisions, this.now) };
       case "note-orphans":
         return { type: "orphans-noted", ...this.compaction.noteOrphans(command.notes, this.lastStampMs) };
-      case "release-blocks":
-        return {
-          type: "blocks-released",
-          blockCount: command.givesUp
-            ? this.compaction.giveUp(command.ids, this.lastStampMs)
-            : this.compaction.release(command.ids),
-        };
-      case "plan-tiers":
-        return { type: "tiers-planned", ...this.compaction.planTiers(command.plan, this.lastStampMs) };
       case "claim-bucket":
         this.#ownerClaim = applyClaim(this.#ownerClaim, command.claim);
         return { type: "bucket-claimed", claim: this.#ownerClaim };
       case "request-deletion":
-        return this.deletions.request(command.request, this.lastStampMs);
+        return this.deletions.request(command.request, this.now);
       default:
         return assertNever(command);
     }
@@ -141,7 +133,7 @@ export class MetastoreState {
     for (const [number, { digest }] of this.index.partitions()) {
       sum.add(hash.begin(ELEMENT.partition).integer(number).words(digest).end());
     }
-    sum.add(hash.begin(ELEMENT.stamp).text(String(this.#lastStampNanos)).end());
+    sum.add(hash.begin(ELEMENT.stamp).text(String(this.#lastStampNanos)).integer(this.#wallMs).end());
     this.compaction.addToDigest(sum);
     this.deletions.addToDigest(sum, hash);
     if (isClaim(this.#ownerClaim)) sum.add(hashClaim(hash, this.#ownerClaim));
@@ -151,6 +143,7 @@ export class MetastoreState {
   capture(): StateCapture {
     return {
       lastStampNanos: this.#lastStampNanos,
+      wallMs: this.#wallMs,
       partitions: this.index.partitions().map(([number, partition]) => [number, partition.capture()]),
       compaction: this.compaction.capture(),
       deletions: this.deletions.capture(),
@@ -158,30 +151,30 @@ export class MetastoreState {
     };
   }
 
-  #addBlocks(blocks: readonly CheckedBlock<NewBlock>[], forgottenCount: number): CommandResult {
+  #addBlocks(command: AddBlocks): CommandResult {
     const refusals: BlockRefusal[] = [];
-    for (const checked of blocks) {
+    for (const checked of command.blocks) {
       const id = checked.type === "valid" ? checked.block.id : checked.id;
-      const reason =
-        checked.type === "valid" ? this.#addBlock(checked.block, forgottenCount) : checked.reason;
+      const reason = checked.type === "valid" ? this.#addBlock(checked.block, command) : checked.reason;
       if (reason !== undefined) refusals.push({ block: id, reason });
     }
     return refusals.length === 0 ? NONE_REFUSED : { type: "blocks-added", refusals };
   }
 
-  #addBlock(block: NewBlock, forgottenCount: number): string | undefined {
+  #addBlock(block: NewBlock, { forgottenCount, revives }: AddBlocks): string | undefined {
     if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return LOOK_AGAIN;
-    return this.compaction.addBlock(block, this.lastStampMs);
+    return this.compaction.addBlock(block, this.now, revives);
   }
 
   /**
    * Advances the log time to a command's timestamp. Older timestamps are ignored, so the log time
    * never moves backward.
    */
-  #advanceTime(stampNanos: bigint): void {
-    const beforeMs = this.lastStampMs;
+  #advanceTime({ stampNanos, wallMs }: { stampNanos: bigint; wallMs: number }): void {
+    const before = this.now;
+    this.#wallMs = wallMs;
     if (stampNanos > this.#lastStampNanos) this.#lastStampNanos = stampNanos;
-    this.compaction.orphans.step(beforeMs, this.lastStampMs);
+    this.compaction.orphans.step(before, this.now);
   }
 }
 
@@ -189,5 +182,5 @@ function emptyParts(): StateParts {
   const index = new BlockIndex();
   const deletions = new Deletions(index);
   const compaction = new Compaction(index, deletions);
-  return { index, compaction, deletions, lastStampNanos: 0n };
+  return { index, compaction, deletions, lastStampNanos: 0n, wallMs: 0 };
 }

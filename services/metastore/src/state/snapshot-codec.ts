@@ -29,7 +29,10 @@ import { nameDecoder, NameEncoder, NameTables } from "./name-codec.ts";
 
 /** The version of this encoding. Neither its numbers nor the codes of frames are ever reused. */
 const FORMAT = 3;
-/** The oldest format that we read. Only it has frames of strings, label sets and kinds. */
+/**
+ * The oldest format that we read. Only it has frames of strings, label sets and kinds, and its log
+ * time is the wall clock.
+ */
 const TABLES_FORMAT = 2;
 /**
  * The target size of a frame. A frame can exceed it by up to one item, because the size is checked
@@ -46,10 +49,7 @@ const FRAME = {
   lastIngest: 7,
   rows: 8,
   end: 9,
-  /**
-   * Holds the last number that was allocated as a job number or a lease token. This frame is
-   * omitted if no job has ever been created and there are no tombstones.
-   */
+  /** Holds the last number that was allocated as a job number or a lease token. */
   compaction: 10,
   jobs: 11,
   blockNotes: 12,
@@ -94,6 +94,7 @@ export class StateDecoder {
   readonly #deletions = new Deletions(this.#index);
   readonly #compaction = new Compaction(this.#index, this.#deletions);
   #lastStampNanos: bigint | undefined;
+  #wallMs = 0;
   #ownerClaim: OwnerClaim | undefined;
   #partition: Partition | undefined;
   readonly #names = nameDecoder(this.#index.names);
@@ -136,6 +137,7 @@ export class StateDecoder {
       compaction: this.#compaction,
       deletions: this.#deletions,
       lastStampNanos: this.#lastStampNanos,
+      wallMs: this.#wallMs,
       ...(this.#ownerClaim && { ownerClaim: this.#ownerClaim }),
     });
   }
@@ -156,7 +158,7 @@ export class StateDecoder {
         this.#row(bytes);
         return;
       case FRAME.compaction:
-        this.#compaction.restoreLastNumber(bytes.integer());
+        this.#compaction.lastNumber = bytes.integer();
         return;
       case FRAME.jobs:
         this.#compaction.restoreJob(decodeJob(bytes));
@@ -183,7 +185,7 @@ export class StateDecoder {
         this.#deletions.table.raise(bytes.integer());
         return;
       case FRAME.deletions:
-        this.#deletions.table.set(decodeDeletion(bytes));
+        this.#deletions.table.set(decodeDeletion(bytes, this.#format > TABLES_FORMAT));
         return;
       case FRAME.ownerClaim:
         this.#ownerClaim = decodeClaim(bytes);
@@ -214,6 +216,7 @@ export class StateDecoder {
       throw new UnsupportedVersionError("the snapshot", format, { oldest: TABLES_FORMAT, newest: FORMAT });
     this.#format = format;
     this.#lastStampNanos = stampOf(bytes.bytes(8));
+    this.#wallMs = this.#format > TABLES_FORMAT ? bytes.integer() : Number(this.#lastStampNanos / 1_000_000n);
   }
 
   #end(frameCount: number): void {
@@ -226,6 +229,7 @@ function* contentFrames(capture: StateCapture): Generator<Uint8Array> {
   yield* frames(FRAME.head, [capture], (head, out) => {
     out.integer(FORMAT);
     out.bytes(stampBytes(head.lastStampNanos));
+    out.integer(head.wallMs);
   });
   const names = new NameEncoder();
   for (const [number, partition] of capture.partitions) yield* encodePartition(number, partition, names);
@@ -259,7 +263,6 @@ function* encodeCompaction({
   notes,
   tombstones,
 }: CompactionCapture): Generator<Uint8Array> {
-  if (lastNumber === 0 && tombstones.count === 0) return;
   yield* frames(FRAME.compaction, [lastNumber], (value, out) => out.integer(value));
   yield* frames(FRAME.jobs, jobs, encodeJob);
   yield* frames(FRAME.blockNotes, notes, encodeNote);

@@ -46,6 +46,7 @@ async function start({ limitMb = Infinity, backupEnabled = false }) {
       logger: noopLogger,
       retentionMsOf: () => 0,
       tierAgesMsOf: () => ({}),
+      overriddenTenants: () => [],
       onFatal: (problem) => (fatalProblem = problem),
     },
   );

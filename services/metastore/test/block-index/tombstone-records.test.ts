@@ -12,7 +12,15 @@ const TWINS = ["01KDVDNA00000000VM1WGYP2KD", "01KDVDNA00000000TB1JXK9A9A"] as co
 
 function tombstone(id: string, fields: Partial<Tombstone> = {}): Tombstone {
   const place = { id, tenant: "", shard: 1, level: 0, sizeBytes: below(100) };
-  return { ...place, sinceMs: 0, removedMs: undefined, isTaken: false, isOrphan: false, ...fields };
+  return {
+    ...place,
+    sinceMs: 0,
+    removedMs: undefined,
+    isTaken: false,
+    isOrphan: false,
+    isUnwanted: false,
+    ...fields,
+  };
 }
 
 describe("the records of tombstones", () => {
@@ -25,7 +33,15 @@ describe("the records of tombstones", () => {
       const id = ids[below(ids.length)]!;
       const known = model.get(id);
       if (!known) {
-        model.set(id, tombstone(id, { shard: below(2), sinceMs: step >> 3, isOrphan: below(9) === 0 }));
+        model.set(
+          id,
+          tombstone(id, {
+            shard: below(2),
+            sinceMs: step >> 3,
+            isOrphan: below(9) === 0,
+            isUnwanted: below(9) === 0,
+          }),
+        );
         records.add(model.get(id)!);
       } else if (below(2) === 0) {
         model.set(id, { ...known, isTaken: !known.isTaken });

@@ -7,6 +7,7 @@ import { queryLabels, queryMetadata } from "../../src/state/metadata-query.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";
 import { slowDigest } from "../support/slow-digest.ts";
+import { applyDecisions, dropsOf } from "../support/planned-commands.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_END_MS = START_MS + DAY_MS;
@@ -122,6 +123,20 @@ describe("the summary of a day", () => {
     expect([...DAY, SUMMARY].map((one) => fateOf(run, one))).toEqual(Array(5).fill("registered"));
   });
 
+  it("returns sources of a low level to their queue, as a restart would", () => {
+    const run = new DeletingState();
+    const source = blockAt(0, { level: 2 });
+    run.register(source);
+    const job = { work: "merge", blocks: [source.id], outputLevel: DAY_SUMMARY_LEVEL } as const;
+    applyDecisions(
+      run.state,
+      [{ type: "add-job", ...job, lease: { worker: "w", endsMs: run.nowMs } }],
+      run.now,
+    );
+    run.finish({ job: 1, token: 2 }, []);
+    expect([...run.state.compaction.waiting.queues()]).toMatchObject([[{ id: source.id }]]);
+  });
+
   it("is refused if it is of another day, since it would not leave with its sources", () => {
     const { run, claim } = running();
     expect(run.finish(claim, [summaryOf([blockAt(24)])]).refusals).toHaveLength(1);
@@ -132,7 +147,7 @@ describe("the summary of a day", () => {
       name: "a small late block",
       change: (run) => run.register(blockAt(1, {}, 400)),
       fate: "registered",
-      rebuilt: [],
+      rebuilt: [DAY],
     },
     {
       name: "a rebuild that finds it again",
@@ -149,13 +164,13 @@ describe("the summary of a day", () => {
     { name: "retention of the day", change: (run) => run.expire(DAY_END_MS), fate: "buried", rebuilt: [] },
     {
       name: "a block that is given up",
-      change: (run) => run.state.compaction.giveUp([DAY[0]!.id], run.nowMs),
+      change: (run) => run.record(dropsOf([DAY[0]!], "unwanted")),
       fate: "buried",
       rebuilt: [DAY.slice(1)],
     },
     {
       name: "being given up",
-      change: (run) => run.state.compaction.giveUp([SUMMARY.id], run.nowMs),
+      change: (run) => run.record(dropsOf([SUMMARY], "unwanted")),
       fate: "buried",
       rebuilt: [DAY],
     },
@@ -190,7 +205,7 @@ describe("the summary of a day", () => {
     expect(
       run.state.compaction.tombstones.countPresentOf(
         "acme",
-        run.state.deletions.table.get(number)!.clearedMs!,
+        run.state.deletions.table.get(number)!.stageLogMs,
       ),
     ).toBe(2);
     expect(plan(run)).toEqual([idsOf([rewritten, ...DAY.slice(1)])]);

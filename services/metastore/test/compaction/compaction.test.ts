@@ -1,25 +1,21 @@
 import { describe, expect, it } from "@jest/globals";
-import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
-import {
-  FailureClass,
-  PollJobsRequestSchema,
-  SourceFaultKind,
-  type PollJobsRequest,
-} from "@hearth/proto/hearth/metastore/v1";
+import { FailureClass, SourceFaultKind, type PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import {
   defaultCompactionSettings,
   type CompactionSettings,
 } from "../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../support/compaction-invariants.ts";
-import type { PollResult } from "../../src/compaction/poll.ts";
-import { STATE_VERSION, encodePollJobs, encodeReleaseBlocks } from "../../src/state/command-codec.ts";
+import { STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";
 import { slowDigest } from "../support/slow-digest.ts";
+import type { PollResult } from "../../src/planning/poll.ts";
+import { applyDecisions, applyPoll, dropsOf, nowAt, pollOf } from "../support/planned-commands.ts";
+import { planReleases } from "../../src/planning/failed-jobs.ts";
 
 const MINUTE_MS = 60_000;
 const settings: CompactionSettings = {
@@ -46,16 +42,11 @@ class Bench {
     return blocks;
   }
 
-  poll(fields: Partial<Omit<PollJobsRequest, "$typeName">> = {}, plan = settings): PollResult {
-    const request = create(PollJobsRequestSchema, {
-      worker: "w1",
-      jobCapacity: 10,
-      ...fields,
-    });
-    const result = this.state.apply(encodePollJobs(request, plan, this.#envelope()));
+  poll(fields: Partial<Omit<PollJobsRequest, "$typeName">> = {}): PollResult {
+    const poll = pollOf({ worker: "w1", jobCapacity: 10, ...fields }, settings);
+    const result = applyPoll(this.state, poll, nowAt(this.nowMs));
     const problems = checkCompaction(this.state.index, this.state);
     if (problems.length > 0) throw new Error(problems.join("; "));
-    if (result.type !== "jobs-polled") throw new Error(JSON.stringify(result));
     return result;
   }
 
@@ -92,11 +83,16 @@ class Bench {
    * number of blocks affected.
    */
   release(ids: readonly string[], { givesUp } = { givesUp: false }): number {
-    const result = this.state.apply(encodeReleaseBlocks(ids, this.#envelope(), { givesUp }));
+    const decisions = givesUp
+      ? dropsOf(
+          ids.map((id) => ({ id })),
+          "unwanted",
+        )
+      : planReleases(this.state.compaction.notes, ids);
+    const { skipped } = applyDecisions(this.state, decisions, nowAt(this.nowMs));
     const problems = checkCompaction(this.state.index, this.state);
     if (problems.length > 0) throw new Error(problems.join("; "));
-    if (result.type !== "blocks-released") throw new Error(JSON.stringify(result));
-    return result.blockCount;
+    return decisions.length - skipped.length;
   }
 
   /** Simulates a restart by taking a snapshot and restoring the state from it. */
@@ -389,23 +385,10 @@ describe("a tombstone of a segment whose writer's clock was hours ahead", () => 
   });
 });
 
-describe("a poll in the log", () => {
-  it.each<[string, Partial<CompactionSettings>]>([
-    ["too few levels", { levels: settings.levels.slice(1) }],
-    ["a level of no blocks", { levels: settings.levels.map((level) => ({ ...level, maxBlocks: 0 })) }],
-    ["no failures", { maxFailures: 0 }],
-    ["an empty batch", { removalBatch: 0 }],
-  ])("has no effect with %s", (_, fields) => {
-    const bench = new Bench();
-    bench.segments(2);
-    const before = bench.state.digest();
-    expect(() => bench.poll({}, { ...settings, ...fields })).toThrow(/out of range/u);
-    expect(bench.state.digest()).toBe(before);
-  });
-
+describe("a poll", () => {
   it("has no effect without a worker", () => {
     const bench = new Bench();
     bench.segments(2);
-    expect(() => bench.poll({ worker: "" })).toThrow(/name is empty/u);
+    expect(() => bench.poll({ worker: "" })).toThrow(/worker must not be empty/u);
   });
 });

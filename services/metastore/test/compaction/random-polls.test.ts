@@ -1,22 +1,18 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
-import {
-  JobReportSchema,
-  PollJobsRequestSchema,
-  SourceFaultKind,
-  type JobReport,
-} from "@hearth/proto/hearth/metastore/v1";
+import { JobReportSchema, SourceFaultKind, type JobReport } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom, type Random } from "@hearth/runtime";
-import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../support/compaction-invariants.ts";
 import type { JobClaim } from "../../src/compaction/job-table.ts";
-import { STATE_VERSION, encodeNoteOrphans, encodePollJobs } from "../../src/state/command-codec.ts";
+import { STATE_VERSION, encodeNoteOrphans } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
 import { mergedBlocks, rowsOf } from "../support/merged-blocks.ts";
 import { slowDigest } from "../support/slow-digest.ts";
+import { applyPoll, nowAt, pollOf } from "../support/planned-commands.ts";
+import type { CommandResult } from "../../src/state/command-result.ts";
 
 const SEEDS = 12;
 const STEPS = 120;
@@ -43,6 +39,7 @@ class Run {
   rows = 0;
   givenUp = 0;
   readonly #orphans: BlockMeta[] = [];
+  readonly #commands: Uint8Array[] = [];
   readonly workers: Worker[] = [1, 2, 3].map((n) => ({ name: `w${n}`, claims: [] }));
 
   constructor(seed: number) {
@@ -56,6 +53,15 @@ class Run {
     else if (kind < 0.3) this.#sweep();
     else if (kind < 0.33) this.#restart();
     else this.#poll(this.#pick(this.workers));
+  }
+
+  /** Sometimes lets a stale command overtake this one, and sometimes applies it twice. */
+  apply(command: Uint8Array): CommandResult {
+    this.#commands.push(command);
+    if (this.random.next() < 0.1) this.state.apply(this.#pick(this.#commands.slice(-20)));
+    const result = this.state.apply(command);
+    if (this.random.next() < 0.1) this.state.apply(command);
+    return result;
   }
 
   get rowsNow(): number {
@@ -90,7 +96,6 @@ class Run {
       sweepStartMs: this.state.lastStampMs,
       isLast: this.random.next() < 0.8,
       graceMs: 20_000,
-      includesOld: this.random.next() < 0.8,
     };
     const result = this.state.apply(encodeNoteOrphans(notes, this.#envelope()));
     if (result.type !== "orphans-noted") throw new Error(`unexpected result of a sweep: type=${result.type}`);
@@ -114,7 +119,7 @@ class Run {
     if (this.random.next() < 0.05) Object.assign(worker, { name: `${worker.name}'`, claims: [] });
     const done = worker.claims.filter(() => this.random.next() < 0.5);
     const held = worker.claims.filter((claim) => !done.includes(claim) && this.random.next() < 0.95);
-    const request = create(PollJobsRequestSchema, {
+    const poll = pollOf({
       worker: worker.name,
       jobCapacity: Math.floor(this.random.next() * 4),
       // The lower value cuts every job down to one block.
@@ -122,12 +127,7 @@ class Run {
       held: held.map(({ job, token }) => ({ job: BigInt(job), token: BigInt(token) })),
       reports: done.map((claim) => this.#report(claim)),
     });
-    const command = encodePollJobs(request, defaultCompactionSettings, this.#envelope());
-    const result = this.state.apply(command);
-    // Occasionally apply the command twice. This can happen in a real log if an earlier leader had
-    // already proposed the same command.
-    if (this.random.next() < 0.1) this.state.apply(command);
-    if (result.type !== "jobs-polled") throw new Error(`unexpected result of a poll: type=${result.type}`);
+    const result = applyPoll(this.state, poll, nowAt(this.nowMs), this);
     if (this.random.next() < 0.15) return;
     worker.claims = [...held, ...result.assigned];
   }
@@ -177,7 +177,7 @@ class Run {
   }
 }
 
-describe("compaction with unreliable workers", () => {
+describe("compaction with unreliable workers and stale decisions", () => {
   it("loses no row, has each block in one place, and survives restarts", () => {
     let compacted = 0;
     let givenUp = 0;

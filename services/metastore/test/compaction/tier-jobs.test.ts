@@ -1,14 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
-import { create } from "@bufbuild/protobuf";
 import type { BlockMeta } from "@hearth/block";
-import { PlanTiersCommandSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import type { CompactionJob } from "../../src/compaction/job-table.ts";
-import { decodeCommand, encodePlanTiers, STATE_VERSION } from "../../src/state/command-codec.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { workOrderOf } from "../../src/leader/job-broker.ts";
 import { orderToWire } from "../../src/rpc/compaction-service.ts";
-import { tierPlanFromWire, type TierPlan } from "../../src/compaction/tier-plan.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";
@@ -71,8 +66,8 @@ describe("a tier job", () => {
     const { outputs, summedRows } = summed(run, claim!.job);
     expect(run.finish(claim!, outputs, {}, summedRows).refusals).toEqual([]);
     expect(live(run)).toEqual([[outputs[0]!.id, 5]]);
-    expect(run.planTiers(DAY_END_MS)).toEqual({ type: "tiers-planned", jobCount: 0, isComplete: true });
-    expect(run.planTiers(DAY_END_MS, 6)).toEqual({ type: "tiers-planned", jobCount: 1, isComplete: true });
+    expect(run.planTiers(DAY_END_MS)).toEqual({ jobCount: 0, isComplete: true });
+    expect(run.planTiers(DAY_END_MS, 6)).toEqual({ jobCount: 1, isComplete: true });
   });
 
   it("comes after merges and rewrites", () => {
@@ -182,32 +177,5 @@ describe("a lone block", () => {
       );
     }
     expect(live(run).map(([, level]) => level)).toEqual([3]);
-  });
-});
-
-describe("a tier plan in the log", () => {
-  const cutoff = { tenant: "acme", level: 5, beforeMs: DAY_END_MS };
-  const plan: TierPlan = { cutoffs: [cutoff], maxJobs: 1, maxBlocks: 2, maxBytes: 3 };
-
-  it("survives a round trip", () => {
-    const command = decodeCommand(encodePlanTiers(plan, { version: STATE_VERSION, stampNanos: 0n }));
-    expect(command).toMatchObject({ type: "plan-tiers", plan });
-  });
-
-  it.each<[string, Partial<TierPlan>, RegExp]>([
-    ["an unknown tier", { cutoffs: [{ ...cutoff, level: 3 }] }, /unknown tier/u],
-    ["a level above the maximum", { cutoffs: [{ ...cutoff, level: 7 }] }, /unknown tier/u],
-    ["jobs without blocks", { maxBlocks: 0 }, /out of range/u],
-    ["a time out of range", { cutoffs: [{ ...cutoff, beforeMs: 2 ** 60 }] }, /out of range/u],
-  ])("has no effect with %s", (_, fields, reason) => {
-    const state = new MetastoreState();
-    const stampNanos = 1n;
-    const command = encodePlanTiers({ ...plan, ...fields }, { version: STATE_VERSION, stampNanos });
-    expect(state.apply(command)).toEqual({ type: "rejected", reason: expect.stringMatching(reason) });
-  });
-
-  it("is valid without cutoffs", () => {
-    const wire = create(PlanTiersCommandSchema, { maxJobs: 1, maxBlocks: 1, maxBytes: 1n });
-    expect(tierPlanFromWire(wire)).toMatchObject({ cutoffs: [] });
   });
 });

@@ -101,11 +101,32 @@ describe("a queue of waiting blocks", () => {
       }
       if (below(4) > 0) continue;
       if (below(10) === 0) loneAfter = below(3) * 15;
-      const second = below(90);
+      // No block is from the future, since the age of such a block depends on when it was seen.
+      const second = 20 + below(70);
       const view = { levels: LEVELS, loneAgeMs: loneAfter * 1_000, nowMs: START_MS + second * 1_000 };
       const jobs = [...waiting.readyJobs({ ...view, isSolo: () => false })];
       expect(idsOf(jobs)).toEqual(idsOf(ready([...queued], { second, loneAfter })));
     }
+  });
+
+  it.each([
+    {
+      name: "lets blocks from the future age from when it first sees them",
+      seconds: [0, 9, 10],
+      want: [0, 0, 1],
+    },
+    {
+      name: "does not wait for a time that was planned before the clock went back",
+      seconds: [9_001, 0, 10],
+      want: [0, 0, 1],
+    },
+  ])("$name", ({ seconds, want }) => {
+    const waiting = new WaitingBlocks();
+    for (const block of [at(9_000), at(9_001)]) waiting.add(block);
+    const view = { levels: LEVELS, loneAgeMs: 0, isSolo: () => false };
+    const countAt = (second: number) =>
+      [...waiting.readyJobs({ ...view, nowMs: START_MS + second * 1_000 })].length;
+    expect(seconds.map(countAt)).toEqual(want);
   });
 
   it("is not looked at again until it changes", () => {

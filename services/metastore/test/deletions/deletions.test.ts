@@ -341,7 +341,7 @@ describe("a deletion", () => {
     expect(run.state.digest()).toBe(slowDigest(run.state));
     expect([...again.deletions.touched.all()]).toEqual([...run.state.deletions.touched.all()]);
     expect([...again.compaction.jobs.all()]).toEqual([...run.state.compaction.jobs.all()]);
-    const text = (state: MetastoreState): string => JSON.stringify(state.capture().deletions);
-    expect(text(again)).toBe(text(run.state));
+    const data = (state: MetastoreState): unknown => JSON.parse(JSON.stringify(state.capture().deletions));
+    expect(data(again)).toEqual(data(run.state));
   });
 });

@@ -80,8 +80,8 @@ describe("the digest of a state", () => {
   it("is the same in all programs of one version", () => {
     const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
-      version: 10,
-      digest: "41d34e72f86d2046",
+      version: 11,
+      digest: "8109a68486c63110",
     });
   });
 });

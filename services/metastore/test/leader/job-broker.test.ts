@@ -11,6 +11,8 @@ import { MetastoreStateMachine } from "../../src/state/metastore-state-machine.t
 import { metastoreMetrics } from "../../src/metrics/metrics.ts";
 import type { LogRole } from "@hearth/raft-node";
 import { block, clockOfBlocks, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
+import { applyDecisions, dropsOf } from "../support/planned-commands.ts";
+import { planTierJobs } from "../../src/planning/due-tier-jobs.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(5);
@@ -28,7 +30,8 @@ class Fixture {
     confirm: async () => this.ownership.isConfirmed,
   };
   readonly #log = {
-    status: () => ({ role: this.role }),
+    status: () => ({ role: this.role, term: 1 }),
+    readIndex: async () => 0,
     propose: async (command: Uint8Array) => {
       this.entryCount++;
       const outcome = this.stateMachine.apply(command);
@@ -58,11 +61,13 @@ class Fixture {
         proposer,
         ownership: this.ownership,
         hasBlocks: () => this.hasBlocks,
-        onDeletionsDone: () => {},
+        deletionKeepMs: () => defaultCompactionSettings.deletionKeepMs,
       },
       defaultCompactionSettings,
     );
     this.register(0);
+    // The log time runs from the first time that the leader asks for it.
+    proposer.now();
   }
 
   register(count: number): void {
@@ -102,7 +107,7 @@ describe("a poll for jobs", () => {
     expect((await fixture.poll()).compactions).toEqual([]);
     const report = create(PollJobsRequestSchema, {
       worker: "w1",
-      reports: [{ claim: { job: 1n, token: 1n } }],
+      reports: [{ claim: { job: 1n, token: 1n }, outcome: { case: "returned", value: {} } }],
     });
     await expect(fixture.broker.poll(report, signal)).rejects.toThrow("compaction is paused");
     set(fixture, false);
@@ -147,18 +152,27 @@ describe("a poll for jobs", () => {
     expect(compactions.length).toBe(1);
     expect((await fixture.poll()).compactions).toEqual(compactions);
     expect((await fixture.poll("w2")).compactions).toEqual([]);
-    expect(fixture.entryCount).toBe(2);
+    // One entry ends a minute of silence, one assigns the job, and one precedes sending it again.
+    expect(fixture.entryCount).toBe(3);
     fixture.nowMs += defaultCompactionSettings.leaseMs + 1;
     expect((await fixture.poll("w2")).compactions.length).toBe(1);
   });
 
   it("is logged when a tier job waits", async () => {
     const fixture = new Fixture();
-    const { compaction } = fixture.stateMachine.state;
-    compaction.addBlock(block(ulidAt(START_MS, random), { level: 3, tenant: "acme" }), START_MS);
+    const { state } = fixture.stateMachine;
+    state.compaction.addBlock(block(ulidAt(START_MS, random), { level: 3, tenant: "acme" }), state.now);
     const cutoffs = [{ tenant: "acme", level: 5, beforeMs: START_MS + 48 * 3_600_000 }];
-    compaction.scheduler.planTiers({ cutoffs, maxJobs: 1, maxBlocks: 1, maxBytes: 1 });
+    const { decisions } = planTierJobs(state, { cutoffs, maxJobs: 1, maxBlocks: 1, maxBytes: 1 });
+    applyDecisions(state, decisions, state.now);
     expect((await fixture.poll()).compactions.length).toBe(1);
+  });
+
+  it("gives different jobs to workers that poll at the same time", async () => {
+    const fixture = new Fixture();
+    fixture.register(3 * defaultCompactionSettings.levels[0]!.maxBlocks);
+    const orders = await Promise.all([fixture.poll("w1"), fixture.poll("w2")]);
+    expect(orders.map(({ compactions }) => compactions.length)).toEqual([2, 1]);
   });
 
   it("considers lone blocks", async () => {
@@ -188,10 +202,9 @@ describe("a poll for jobs", () => {
   it("returns no objects to remove while the ownership of the bucket cannot be confirmed, and returns them later", async () => {
     const fixture = new Fixture();
     fixture.register(1);
-    const { compaction, index } = fixture.stateMachine.state;
-    const cutoffs = new Map([["acme", START_MS + 3_600_000]]);
-    expect(compaction.expire({ cutoffs, maxBlocks: 1 }, START_MS)).toBe(1);
-    expect(index.blockCount).toBe(0);
+    const { state } = fixture.stateMachine;
+    applyDecisions(state, dropsOf(state.index.places(), "expired"), state.now);
+    expect(state.index.blockCount).toBe(0);
     fixture.nowMs += defaultCompactionSettings.tombstoneDelayMs + 1;
     fixture.ownership.isConfirmed = false;
     expect((await fixture.poll()).removals).toEqual([]);

@@ -1,28 +1,27 @@
 import { expect, it } from "@jest/globals";
+import { defaultsOf } from "@hearth/config";
+import { MetricRegistry } from "@hearth/telemetry";
 import { UnavailableError } from "@hearth/errors";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
-import { seededRandom } from "@hearth/runtime";
+import { TaskGroup, seededRandom } from "@hearth/runtime";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
-import { expireBlocksUntil, type RetentionLoopDeps } from "../../src/leader/retention/retention.ts";
-import { planTiersUntil, type TierLoopDeps } from "../../src/leader/tier-planner.ts";
-import { STATE_VERSION } from "../../src/state/command-codec.ts";
 import { block, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";
+import type { Decision } from "../../src/compaction/decision.ts";
+import { metastoreSettings } from "../../src/config.ts";
+import { type LeaderLoopDeps, startLeaderLoops } from "../../src/leader/leader-loops.ts";
+import { Cutoffs } from "../../src/leader/retention/cutoffs.ts";
+import { metastoreMetrics } from "../../src/metrics/metrics.ts";
 
 const INTERVAL_MS = 60_000;
 const DAY_MS = 24 * 3_600_000;
 
-const LOOPS = {
-  retention: (deps: RetentionLoopDeps, stop: AbortSignal) =>
-    expireBlocksUntil(deps, { cleanupIntervalMs: INTERVAL_MS, cleanupGraceMs: 0 }, stop),
-  tiers: (deps: TierLoopDeps, stop: AbortSignal) => planTiersUntil(deps, INTERVAL_MS, stop),
-};
-
 it.each([
   { loop: "retention", part: "bucket", want: { blocks: 0, jobs: 0 } },
   { loop: "retention", part: "log", want: { blocks: 0, jobs: 0 } },
+  { loop: "tiers", part: "bucket", want: { blocks: 1, jobs: 1 } },
   { loop: "tiers", part: "log", want: { blocks: 1, jobs: 1 } },
 ] as const)("the loop for $loop catches up after an outage of the $part", async ({ loop, part, want }) => {
   const run = new DeletingState();
@@ -35,31 +34,38 @@ it.each([
   const error = new UnavailableError("down");
   let down: string = part;
   const plan = () => (down === "bucket" ? { error } : {});
-  const propose = async (encode: (envelope: object) => Uint8Array) => {
+  const record = async (decisions: readonly Decision[]) => {
     if (down === "log") throw error;
-    return state.apply(encode({ version: STATE_VERSION, stampNanos: clock.nowNanos() }));
+    return run.record(decisions);
   };
-  const deps = {
-    clock,
+  const shared = {
     logger,
     objectStore: new FaultyObjectStore(new MemoryObjectStore({ clock }), { clock, plan }),
-    proposer: { commandVersion: STATE_VERSION, propose },
-    state: () => state,
-    stateMachine: { state },
-    retentionMsOf: () => DAY_MS,
+    proposer: { now: () => run.now, record },
+    retentionMsOf: () => (loop === "retention" ? DAY_MS : 0),
     tierAgesMsOf: () => ({ "5m": DAY_MS }),
+    overriddenTenants: () => [],
+  };
+  const settings = { ...defaultsOf(metastoreSettings), cleanupIntervalMs: INTERVAL_MS, cleanupGraceMs: 0 };
+  const deps = {
+    ...shared,
+    clock,
+    random: seededRandom(1),
+    stateMachine: { state },
+    metrics: metastoreMetrics(new MetricRegistry()),
+    cutoffs: new Cutoffs(shared, settings),
     mayCleanUp: async () => true,
-    onExpired: () => {},
-  } as unknown as RetentionLoopDeps & TierLoopDeps;
+  } as unknown as LeaderLoopDeps;
   const counts = () => ({ blocks: state.index.blockCount, jobs: state.compaction.jobs.count });
-  const stop = new AbortController();
-  const running = LOOPS[loop](deps, stop.signal);
+  const failedTasks: string[] = [];
+  const tasks = new TaskGroup((name) => void failedTasks.push(name));
+  startLeaderLoops(tasks, deps, settings);
 
   await clock.advance(3 * INTERVAL_MS);
-  expect([counts(), events.length]).toEqual([{ blocks: 1, jobs: 0 }, 3]);
+  const warnings = events.filter(({ message }) => message.includes("planning tiers failed"));
+  expect([counts(), warnings.length]).toEqual([{ blocks: 1, jobs: 0 }, 3]);
   down = "";
   await clock.advance(INTERVAL_MS);
-  expect(counts()).toEqual(want);
-  stop.abort();
-  await Promise.allSettled([running]);
+  expect([counts(), failedTasks]).toEqual([want, []]);
+  await tasks.stop();
 });

@@ -2,15 +2,32 @@ import { describe, expect, it } from "@jest/globals";
 import { MIN_COVERED_BYTES } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { STATE_VERSION } from "../../src/state/command-codec.ts";
-import type { CommandResult } from "../../src/state/command-result.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { gatherRuleOf, planTiers, tierCutoffsOf, TIER_SETTLE_MS } from "../../src/leader/tier-planner.ts";
-import type { TierAges } from "../../src/compaction/tier-plan.ts";
+import {
+  type TierDeps,
+  gatherRuleOf,
+  planTiers,
+  tierCutoffsOf,
+  TIER_SETTLE_MS,
+} from "../../src/leader/tier-planner.ts";
 import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
+import { applyDecisions } from "../support/planned-commands.ts";
+import type { Decision } from "../../src/compaction/decision.ts";
+import type { TierAges } from "../../src/compaction/tier-plan.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const LIMITS = { maxDatasetBytes: 1_000, maxBlockBytes: 2_000, minBlocks: 4 };
 const { signal } = new AbortController();
+
+/** Returns the cutoffs of a leader that holds nothing back. */
+function cutoffsAt(nowMs: number, tierAgesMsOf: TierAges): TierDeps["cutoffs"] {
+  return {
+    beforeMs(rule, tenant = "") {
+      const ageMs = tierAgesMsOf(tenant)[rule === "compaction_downsample_5m_after" ? "5m" : "1h"];
+      return ageMs ? Math.max(0, nowMs - ageMs) : 0;
+    },
+  };
+}
 
 describe("the cutoffs for sums", () => {
   const ages: Record<string, Record<string, number>> = {
@@ -23,17 +40,17 @@ describe("the cutoffs for sums", () => {
   it("exist per tenant and tier, and leave time for late data", () => {
     const settleMs = TIER_SETTLE_MS;
     const nowMs = START_MS + settleMs;
-    expect(tierCutoffsOf(["acme", "globex", "umbrella", "other"], { nowMs, settleMs, tierAgesMsOf })).toEqual(
-      [
-        { tenant: "acme", level: 5, beforeMs: START_MS - DAY_MS },
-        { tenant: "acme", level: 6, beforeMs: START_MS - 30 * DAY_MS },
-        { tenant: "globex", level: 6, beforeMs: START_MS - 2 * DAY_MS },
-      ],
-    );
+    expect(
+      tierCutoffsOf(["acme", "globex", "umbrella", "other"], cutoffsAt(nowMs, tierAgesMsOf), settleMs),
+    ).toEqual([
+      { tenant: "acme", level: 5, beforeMs: START_MS - DAY_MS },
+      { tenant: "acme", level: 6, beforeMs: START_MS - 30 * DAY_MS },
+      { tenant: "globex", level: 6, beforeMs: START_MS - 2 * DAY_MS },
+    ]);
   });
 
   it("do not reach back before 1970", () => {
-    expect(tierCutoffsOf(["acme"], { nowMs: DAY_MS, settleMs: 0, tierAgesMsOf })).toEqual([]);
+    expect(tierCutoffsOf(["acme"], cutoffsAt(DAY_MS + 1, tierAgesMsOf), TIER_SETTLE_MS)).toEqual([]);
   });
 });
 
@@ -67,17 +84,14 @@ describe("the tier planner", () => {
     );
     state.apply(encodeAddBlocks(blocks, { version: STATE_VERSION, stampNanos }));
     let proposals = 0;
-    const propose = async (encode: (envelope: { version: number; stampNanos: bigint }) => Uint8Array) => {
+    const record = async (decisions: readonly Decision[]) => {
       proposals++;
-      return state.apply(encode({ version: STATE_VERSION, stampNanos })) as Exclude<
-        CommandResult,
-        { type: "rejected" | "unsupported" }
-      >;
+      return applyDecisions(state, decisions, state.now);
     };
     const deps = {
-      proposer: { propose },
+      proposer: { record, now: () => state.now },
       state: () => state,
-      tierAgesMsOf: () => ({ "5m": age }),
+      cutoffs: cutoffsAt(state.now.wallMs, () => ({ "5m": age })),
       gatherDatasetBytes,
     };
     return { state, plan: () => planTiers(deps, signal), proposals: () => proposals };
@@ -87,7 +101,8 @@ describe("the tier planner", () => {
     const { plan, proposals, state } = bench();
     expect(await plan()).toEqual({ jobCount: 2, isComplete: true });
     expect(await plan()).toEqual({ jobCount: 0, isComplete: true });
-    expect([proposals(), state.compaction.jobs.count]).toEqual([1, 2]);
+    // One command creates the jobs, and one settles the changed days.
+    expect([proposals(), state.compaction.jobs.count]).toEqual([2, 2]);
   });
 
   it("has a large day summed up once, however old it is", async () => {
@@ -97,12 +112,19 @@ describe("the tier planner", () => {
 
   it.each([
     ["a large day has only just ended", { age: 0, days: 1, isLarge: true }],
-    ["no tenant uses tiers", { age: 0 }],
     ["no data is old enough", { days: 1 }],
-    ["there are too few blocks to gather", { age: 0, gatherDatasetBytes: 1_000 }],
   ])("proposes nothing while %s", async (_, sketch) => {
     const { plan, proposals } = bench(sketch);
     expect(await plan()).toEqual({ jobCount: 0, isComplete: true });
     expect(proposals()).toBe(0);
+  });
+
+  it.each([
+    ["no tenant uses tiers", { age: 0 }],
+    ["there are too few blocks to gather", { age: 0, gatherDatasetBytes: 1_000 }],
+  ])("only settles a small day, once, if %s", async (_, sketch) => {
+    const { plan, proposals, state } = bench(sketch);
+    for (let n = 0; n < 2; n++) expect(await plan()).toEqual({ jobCount: 0, isComplete: true });
+    expect([proposals(), state.compaction.days.all()]).toEqual([1, []]);
   });
 });

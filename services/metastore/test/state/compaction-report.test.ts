@@ -4,6 +4,7 @@ import { compactionReport, type CompactionReport } from "../../src/state/compact
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
+import { nowAt } from "../support/planned-commands.ts";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -22,7 +23,7 @@ function blockOf(level: number, { shard = 1, afterMs = 0 } = {}) {
 
 function stateOf(blocks: readonly ReturnType<typeof block>[]): MetastoreState {
   const state = new MetastoreState();
-  for (const one of blocks) state.compaction.addBlock(one, START_MS);
+  for (const one of blocks) state.compaction.addBlock(one, nowAt(START_MS));
   return state;
 }
 
@@ -96,7 +97,7 @@ describe("the compaction report", () => {
     state.compaction.tombstones.add(gone, START_MS, { isOrphan: true });
     state.compaction.tombstones.add(first, START_MS + 1);
     state.compaction.tombstones.add(second, START_MS + 2);
-    state.compaction.tombstones.noteRemoved(gone.id, START_MS + 3);
+    state.compaction.tombstones.noteRemoved(gone.id, nowAt(START_MS + 3));
     expect(compactionReport(state, settings).tombstones).toEqual({
       storedCount: 2,
       storedBytes: first.sizeBytes + second.sizeBytes,

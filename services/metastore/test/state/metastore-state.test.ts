@@ -1,14 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
-import { create } from "@bufbuild/protobuf";
-import type { BlockMeta, DatasetMeta } from "@hearth/block";
+import { blockMetaFromWire, type BlockMeta, type DatasetMeta } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
-import { PollJobsRequestSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
-import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
 import {
   decodeCommand,
   STATE_VERSION,
-  encodePollJobs,
+  encodeDecisions,
   MAX_COMMAND_BYTES,
   STATE_VERSIONS,
 } from "../../src/state/command-codec.ts";
@@ -17,6 +14,8 @@ import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { hashOfState } from "../support/hash-of-state.ts";
 import { block, dataset, START_MS, ulidAt, wireBlock, encodeAddBlocks } from "../support/blocks.ts";
 import { fuzzCommands, randomCommand } from "../support/fuzz-commands.ts";
+import { applyDecisions, dropsOf, pollOf } from "../support/planned-commands.ts";
+import type { Decision } from "../../src/compaction/decision.ts";
 
 const random = seededRandom(1);
 const ids = Array.from({ length: 8 }, (_, i) => ulidAt(START_MS + i * 3_600_000, random));
@@ -71,6 +70,26 @@ describe("applying a command", () => {
     const state = new MetastoreState();
     const before = hashOf(state);
     expect(state.apply(bytes)).toMatchObject(want);
+    expect(hashOf(state)).toBe(before);
+  });
+
+  it.each<[string, object]>([
+    ["an unknown cause", { type: "drop-block", block: first, cause: "bored" }],
+    ["a number out of range", { type: "lower-watermarks", toMs: 2 ** 60 }],
+    [
+      "a lease without a worker",
+      { type: "lease-job", claim: { job: 1, token: 0 }, lease: { worker: "", endsMs: 1 } },
+    ],
+    [
+      "an invalid output",
+      { type: "complete-job", claim: { job: 1, token: 1 }, outputs: [block(second, { shard: 0 })] },
+    ],
+  ])("has no effect if one of its decisions has %s", (_, invalid) => {
+    const state = new MetastoreState();
+    state.apply(command([block(first)]));
+    const before = hashOf(state);
+    const decisions = [...dropsOf([{ id: first }], "expired"), invalid as Decision];
+    expect(() => applyDecisions(state, decisions, state.now)).toThrow("rejected");
     expect(hashOf(state)).toBe(before);
   });
 
@@ -134,21 +153,20 @@ describe("a block with optional sections", () => {
   });
 
   it("also keeps them as the output of a job", () => {
-    const pollOf = (datasets: readonly DatasetMeta[]): unknown => {
-      const outputs = [wireBlock(second, { tenant: "acme", level: 2, datasets })];
-      const outcome = { case: "compacted" as const, value: { outputs, repeatedRows: 0n } };
-      const request = create(PollJobsRequestSchema, {
-        worker: "w",
-        reports: [{ claim: { job: 1n, token: 1n }, outcome }],
-      });
-      const envelope = { version: STATE_VERSION, stampNanos: NANOS };
-      return decodeCommand(encodePollJobs(request, defaultCompactionSettings, envelope));
-    };
-    expect(JSON.stringify(pollOf([summarized]), bigintAsText)).toContain('"summary"');
+    const outputs = [wireBlock(second, { tenant: "acme", level: 2, datasets: [summarized] })];
+    const { reports } = pollOf({
+      worker: "w",
+      reports: [{ claim: {}, outcome: { case: "compacted", value: { outputs } } }],
+    });
+    expect(reports).toMatchObject([{ outcome: { outputs: [{ block: { datasets: [summarized] } }] } }]);
+    const decision = {
+      type: "complete-job",
+      claim: { job: 1, token: 1 },
+      outputs: outputs.map(blockMetaFromWire),
+    } as const;
+    const bytes = encodeDecisions([decision], { version: STATE_VERSION, stampNanos: NANOS });
+    expect(decodeCommand(bytes)).toMatchObject({ decisions: [{ outputs: [{ datasets: [summarized] }] }] });
   });
-
-  const bigintAsText = (_: string, value: unknown): unknown =>
-    typeof value === "bigint" ? value.toString() : value;
 });
 
 describe("a snapshot of the state", () => {

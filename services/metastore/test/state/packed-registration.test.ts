@@ -5,6 +5,7 @@ import { checkBlocks } from "../../src/leader/proposals/block-registry.ts";
 import { encodeRegistration, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
+import { applyDecisions, dropsOf } from "../support/planned-commands.ts";
 
 const random = seededRandom(1);
 const id = ulidAt(START_MS, random);
@@ -54,6 +55,6 @@ describe("a packed registration", () => {
     state.apply(command(withDamagedPayload(block(id))));
     expect(state.index.get(id)?.datasets).toMatchObject([{ service: "shop", sections: [] }]);
     expect(state.index.summary(id)?.datasets).toMatchObject([{ tenant: "acme", profileCount: 0 }]);
-    expect(state.compaction.giveUp([id], START_MS)).toBe(1);
+    expect(applyDecisions(state, dropsOf([{ id }], "unwanted"), state.now).skipped).toEqual([]);
   });
 });

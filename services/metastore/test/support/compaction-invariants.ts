@@ -8,11 +8,14 @@ import type { CompactionJob } from "../../src/compaction/job-table.ts";
 /**
  * Checks the compaction invariants, which must hold after every command. This scans every block.
  *
+ * @param options.isPlanned - whether jobs must also have the levels and sizes that the planner
+ *   chooses. The state does not check those.
  * @returns a description of each violation.
  */
 export function checkCompaction(
   index: BlockIndex,
   { compaction, deletions }: { readonly compaction: Compaction; readonly deletions: Deletions },
+  { isPlanned = true } = {},
 ): string[] {
   const problems: string[] = [];
   const places = new Map<string, string[]>();
@@ -52,14 +55,15 @@ export function checkCompaction(
       problems.push(`${id} is known, and noted as an orphan`);
   }
   for (const job of compaction.jobs.all())
-    if (job.type === "compaction") problems.push(...jobProblems(job, index));
+    if (job.type === "compaction")
+      problems.push(...sourceProblems(job, index), ...(isPlanned ? planProblems(job) : []));
   problems.push(...touchedProblems(index, deletions));
   for (const [id, found] of places) problems.push(`${id} is not registered: ${found.join(", ")}`);
   return problems;
 }
 
-function jobProblems(job: CompactionJob, index: BlockIndex): string[] {
-  const { number, tenant, shard, level, outputLevel, isRewrite, blocks } = job;
+function planProblems(job: CompactionJob): string[] {
+  const { number, tenant, level, outputLevel, isRewrite, blocks } = job;
   const problems: string[] = [];
   if (isRewrite && (blocks.length !== 1 || level === 0))
     problems.push(`job ${number} rewrites ${blocks.length} blocks of level ${level}`);
@@ -69,6 +73,14 @@ function jobProblems(job: CompactionJob, index: BlockIndex): string[] {
   const isTier = isKnown && outputLevel > level && level >= MAX_LEVEL;
   if (outputLevel > 0 && (!isTier || isRewrite || tenant === ""))
     problems.push(`job ${number} sums blocks of level ${level} to level ${outputLevel}`);
+  return problems;
+}
+
+function sourceProblems(
+  { number, tenant, shard, level, blocks }: CompactionJob,
+  index: BlockIndex,
+): string[] {
+  const problems: string[] = [];
   for (const id of blocks) {
     const found = index.locate(id);
     const place = found?.partition.place(found.row);

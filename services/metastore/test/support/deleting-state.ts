@@ -2,23 +2,15 @@ import { atOnce } from "@hearth/runtime";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta, packBlockMeta } from "@hearth/block";
 import { compareLabels } from "@hearth/labels";
-import {
-  FailureClass,
-  JobReportSchema,
-  PollJobsRequestSchema,
-  type PollJobsRequest,
-} from "@hearth/proto/hearth/metastore/v1";
+import { FailureClass, JobReportSchema, type PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import {
   defaultCompactionSettings,
   type CompactionSettings,
 } from "../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "./compaction-invariants.ts";
-import type { PollResult } from "../../src/compaction/poll.ts";
 import type { DeletionRequest } from "../../src/deletions/deletion.ts";
 import {
-  encodeExpireBlocks,
-  encodePlanTiers,
-  encodePollJobs,
+  type CommandEnvelope,
   encodeRegistration,
   encodeRequestDeletion,
   STATE_VERSION,
@@ -29,6 +21,13 @@ import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { queryLabels, queryMetadata } from "../../src/state/metadata-query.ts";
 import { START_MS } from "./blocks.ts";
 import { deletionRequest } from "./deletions.ts";
+import { type AppliedPoll, applyDecisions, applyPoll, dropsOf, pollOf } from "./planned-commands.ts";
+import type { Now } from "../../src/block-index/now.ts";
+import type { Decision, DecisionsRecorded } from "../../src/compaction/decision.ts";
+import { envelopeAt } from "../../src/leader/proposals/leader-clock.ts";
+import { planDaySummaries } from "../../src/planning/due-days.ts";
+import { planTierJobs } from "../../src/planning/due-tier-jobs.ts";
+import { expiredBlocks } from "../../src/planning/expiry.ts";
 
 /**
  * A test harness for deletions. It applies commands directly to a metastore state, plays the role
@@ -41,6 +40,8 @@ export class DeletingState {
    * test blocks.
    */
   nowMs = START_MS + 24 * 3_600_000;
+  /** How far the wall clock is ahead of the log time, which is `nowMs`. */
+  clockOffsetMs = 0;
   readonly settings: CompactionSettings;
 
   constructor(settings: Partial<CompactionSettings> = {}) {
@@ -52,13 +53,20 @@ export class DeletingState {
 
   register(...blocks: readonly BlockMeta[]): void {
     const { forgottenCount } = this.state.compaction.tombstones.watermarks;
-    this.#apply(
-      encodeRegistration({ packedBlocks: blocks.map(packBlockMeta), forgottenCount }, this.#envelope()),
+    this.apply(
+      encodeRegistration({ packedBlocks: blocks.map(packBlockMeta), forgottenCount }, this.envelope),
     );
   }
 
+  /** Registers blocks in spite of their tombstones, as a rebuild does. */
+  revive(...blocks: readonly BlockMeta[]): CommandResult {
+    const { forgottenCount } = this.state.compaction.tombstones.watermarks;
+    const packedBlocks = blocks.map(packBlockMeta);
+    return this.apply(encodeRegistration({ packedBlocks, forgottenCount, revives: true }, this.envelope));
+  }
+
   request(sketch: Partial<DeletionRequest> = {}): CommandResult {
-    return this.#apply(encodeRequestDeletion(deletionRequest(sketch), this.#envelope()));
+    return this.apply(encodeRequestDeletion(deletionRequest(sketch), this.envelope));
   }
 
   /**
@@ -72,15 +80,13 @@ export class DeletingState {
     return result.number;
   }
 
-  poll(sketch: Partial<Omit<PollJobsRequest, "$typeName" | "$unknown">> = {}): PollResult {
-    const request = create(PollJobsRequestSchema, {
-      worker: "w",
-      jobCapacity: 100,
-      ...sketch,
-    });
-    const result = this.#apply(encodePollJobs(request, this.settings, this.#envelope()));
-    if (result.type !== "jobs-polled") throw new Error(JSON.stringify(result));
-    return result;
+  poll(sketch: Partial<Omit<PollJobsRequest, "$typeName" | "$unknown">> = {}): AppliedPoll {
+    const poll = pollOf({ worker: "w", jobCapacity: 100, ...sketch }, this.settings);
+    return applyPoll(this.state, poll, this.now, this);
+  }
+
+  record(decisions: readonly Decision[]): DecisionsRecorded {
+    return applyDecisions(this, decisions, this.now);
   }
 
   /** Reports a job as done. */
@@ -89,7 +95,7 @@ export class DeletingState {
     outputs: readonly BlockMeta[],
     deletedRows: Readonly<Record<string, number>> = {},
     summedRows = 0,
-  ): PollResult {
+  ): AppliedPoll {
     const report = {
       $typeName: "hearth.metastore.v1.JobReport" as const,
       claim: {
@@ -119,23 +125,25 @@ export class DeletingState {
    * Plans the jobs that move the blocks of tenant "acme" into the tier at `level`. Only days that
    * ended before `beforeMs` are eligible.
    */
-  planTiers(beforeMs: number, level = 5): CommandResult {
+  planTiers(beforeMs: number, level = 5): { jobCount: number; isComplete: boolean } {
     const cutoffs = [{ tenant: "acme", level, beforeMs }];
-    return this.#apply(
-      encodePlanTiers({ cutoffs, maxJobs: 10, maxBlocks: 10, maxBytes: 1e9 }, this.#envelope()),
-    );
+    const plan = { cutoffs, maxJobs: 10, maxBlocks: 10, maxBytes: 1e9 };
+    const { decisions, isComplete } = planTierJobs(this.state, plan);
+    return { jobCount: decisions.length - this.record(decisions).skipped.length, isComplete };
   }
 
   /** Plans the summaries of the changed days that ended by `beforeMs`. */
-  planSummaries(beforeMs: number): CommandResult {
+  planSummaries(beforeMs: number): void {
     const plan = { cutoffs: [], maxJobs: 10, maxBlocks: 10, maxBytes: 1e9, summariesBeforeMs: beforeMs };
-    return this.#apply(encodePlanTiers(plan, this.#envelope()));
+    this.record(planDaySummaries(this.state, plan).decisions);
   }
 
-  expire(beforeMs: number): CommandResult {
-    return this.#apply(
-      encodeExpireBlocks({ cutoffs: new Map([["acme", beforeMs]]), maxBlocks: 100 }, this.#envelope()),
-    );
+  expire(beforeMs: number): { blockCount: number } {
+    const blocks = expiredBlocks(this.state.index, {
+      cutoffs: new Map([["acme", beforeMs]]),
+      maxBlocks: 100,
+    });
+    return { blockCount: blocks.length - this.record(dropsOf(blocks, "expired")).skipped.length };
   }
 
   /** Reports a job as failed. */
@@ -143,7 +151,7 @@ export class DeletingState {
     claim: { readonly job: number; readonly token: number },
     failureClass: FailureClass = FailureClass.BAD_INPUT,
     faults: { block: string }[] = [],
-  ): PollResult {
+  ): AppliedPoll {
     const reports = [
       create(JobReportSchema, {
         claim: { job: BigInt(claim.job), token: BigInt(claim.token) },
@@ -207,17 +215,18 @@ export class DeletingState {
     return { ...answer, labelSets: answer.labelSets.toSorted(compareLabels) };
   }
 
-  #apply(command: Uint8Array): CommandResult {
+  apply(command: Uint8Array): CommandResult {
     const result = this.state.apply(command);
     const problems = checkCompaction(this.state.index, this.state);
     if (problems.length > 0) throw new Error(problems.join("; "));
     return result;
   }
 
-  #envelope() {
-    return {
-      version: STATE_VERSION,
-      stampNanos: BigInt(this.nowMs) * 1_000_000n,
-    };
+  get now(): Now {
+    return { logMs: this.nowMs, wallMs: this.nowMs + this.clockOffsetMs };
+  }
+
+  get envelope(): CommandEnvelope {
+    return envelopeAt(this.now, STATE_VERSION);
   }
 }

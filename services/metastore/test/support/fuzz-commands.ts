@@ -1,10 +1,13 @@
 import { Buffer } from "node:buffer";
 import { packBlockMeta } from "@hearth/block";
-import { encodeRegistration, STATE_VERSION } from "../../src/state/command-codec.ts";
+import { encodeDecisions, encodeRegistration, STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { hashOfState } from "./hash-of-state.ts";
 import { seededRandom, type Random } from "@hearth/runtime";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "./blocks.ts";
+import { envelopeAt } from "../../src/leader/proposals/leader-clock.ts";
+import { checkCompaction } from "./compaction-invariants.ts";
+import { arbitraryDecision } from "./fuzz-decisions.ts";
 
 export interface FuzzOutcome {
   readonly answers: number;
@@ -22,20 +25,29 @@ const COMPARE_EVERY = 50;
  * Fuzzes the state machine with a mix of random bytes, valid commands and corrupted commands. Use a
  * small `count` in regular tests and a large one for a long fuzzing run.
  *
- * @throws if applying a command throws, or if repeating a command changes the state.
+ * @throws if applying a command throws or breaks an invariant, or if repeating a registration
+ *   changes the state.
  */
 export function fuzzCommands(options: { seed: number; count: number }): FuzzOutcome {
   const random = seededRandom(options.seed);
   const state = new MetastoreState();
   const counts = { answers: 0, added: 0, rejected: 0 };
   for (let n = 0; n < options.count; n++) {
-    const command = fuzzedCommand(random);
+    // A decision may well fit twice, so it is not among the repeated commands.
+    const decision = encodeDecisions(
+      [arbitraryDecision(state, random)],
+      envelopeAt(state.now, STATE_VERSION),
+    );
+    state.apply(fuzzed(decision, random));
+    const command = fuzzed(randomCommand(random), random);
     const result = state.apply(command);
     counts.answers++;
     if (result.type === "blocks-added") counts.added++;
     if (result.type === "rejected") counts.rejected++;
     if (n % COMPARE_EVERY === 0) checkRepeat(state, command, options.seed);
   }
+  const problems = checkCompaction(state.index, state, { isPlanned: false });
+  if (problems.length > 0) throw new Error(`seed=${options.seed}: ${problems.join("; ")}`);
   return counts;
 }
 
@@ -59,10 +71,9 @@ function checkRepeat(state: MetastoreState, command: Uint8Array, seed: number): 
   }
 }
 
-function fuzzedCommand(random: Random): Uint8Array {
+function fuzzed(command: Uint8Array, random: Random): Uint8Array {
   const kind = random.next();
   if (kind < 0.1) return randomBytes(random, Math.floor(random.next() * 200));
-  const command = randomCommand(random);
   if (kind < 0.3) return command;
   if (kind < 0.4) return command.subarray(0, Math.floor(random.next() * command.length));
   for (let left = 1 + Math.floor(random.next() * 4); left > 0 && command.length > 0; left--) {

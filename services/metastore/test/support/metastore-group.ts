@@ -149,6 +149,7 @@ export async function startMember(
     logger: noopLogger,
     retentionMsOf: () => 0,
     tierAgesMsOf: () => ({}),
+    overriddenTenants: () => [],
     build: { version: "1.2.3", revision: "abc" },
     onFatal: (problem) => {
       throw new Error(problem);

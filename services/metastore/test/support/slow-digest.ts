@@ -15,14 +15,14 @@ import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../../src/encod
  * every element from scratch, and adds up the hashes.
  */
 export function slowDigest(state: MetastoreState): string {
-  const { partitions, lastStampNanos, compaction, deletions, ownerClaim } = state.capture();
+  const { partitions, lastStampNanos, wallMs, compaction, deletions, ownerClaim } = state.capture();
   const top = partitions.map(([number, partition]) =>
     element(ELEMENT.partition)
       .integer(number)
       .words(sumOf([...rowsOf(partition), ...tenantsOf(partition)]))
       .end(),
   );
-  const stamp = element(ELEMENT.stamp).text(String(lastStampNanos)).end();
+  const stamp = element(ELEMENT.stamp).text(String(lastStampNanos)).integer(wallMs).end();
   return sumOf([
     ...top,
     stamp,
@@ -49,7 +49,6 @@ function orphansOf({ sinceMs, candidates }: StateCapture["compaction"]["orphans"
 }
 
 function jobsOf({ lastNumber, jobs, notes, tombstones }: StateCapture["compaction"]): HashWords[] {
-  if (lastNumber === 0 && tombstones.count === 0) return [];
   const fresh = (): ElementHash => new ElementHash();
   const whole = element(ELEMENT.compaction)
     .integer(lastNumber)

@@ -202,7 +202,7 @@ async function startOwnMetastore(
     );
   }
   // Disable retention and tiering, so that no data expires or is downsampled during the rebuild.
-  const limits = { retentionMsOf: () => 0, tierAgesMsOf: () => ({}) };
+  const limits = { retentionMsOf: () => 0, tierAgesMsOf: () => ({}), overriddenTenants: () => [] };
   const { checks } = await startMetastore(context, { takesOverBucket: true, ...limits }, onFatal);
   return checks;
 }

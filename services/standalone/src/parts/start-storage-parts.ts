@@ -35,7 +35,7 @@ export async function startMetastore(
   context: ProcessContext,
   deps: Pick<
     MetastoreServiceDeps,
-    "blockReaders" | "placement" | "retentionMsOf" | "takesOverBucket" | "tierAgesMsOf"
+    "blockReaders" | "overriddenTenants" | "placement" | "retentionMsOf" | "takesOverBucket" | "tierAgesMsOf"
   >,
   onFatal: (problem: string, cause?: unknown) => void,
 ): Promise<Part> {

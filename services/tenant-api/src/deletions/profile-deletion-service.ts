@@ -19,6 +19,7 @@ import { type DeletionStatus, DeletionState } from "@hearth/proto/hearth/metasto
 import { callerKey, implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
 import { identityName, onlyTenant } from "@hearth/tenancy";
 import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-store";
+import type { Clock } from "@hearth/runtime";
 
 import type { DeletionClient } from "./deletion-client.ts";
 
@@ -51,10 +52,11 @@ const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
 export function profileDeletionService(
   metastore: DeletionClient,
   tenantDeletions: Pick<TenantDeletions, "catchUp">,
+  clock: Pick<Clock, "nowMs">,
 ): ServiceRegistration {
   const understood = new WeakMap<DeleteProfilesRequest, Matcher[]>();
   const run = async (request: Request, context: HandlerContext) => {
-    const response = await requestDeletion(metastore, request, context);
+    const response = await requestDeletion(metastore, request, clock.nowMs(), context);
     if (!request.dryRun) await tenantDeletions.catchUp(context.signal);
     return { ...response, ...effectOfDeleting(request.matchers.length === 0 ? "tenant" : "profiles") };
   };
@@ -114,6 +116,7 @@ function matchersOf(selector: string): Matcher[] {
 async function requestDeletion(
   metastore: DeletionClient,
   request: Request,
+  nowMs: number,
   context: HandlerContext,
 ): Promise<Wire<typeof DeleteProfilesResponseSchema>> {
   const { matchers, start, end, reason, requestedBy, requestId, dryRun } = request;
@@ -121,7 +124,7 @@ async function requestDeletion(
   checkMilliseconds("start", start);
   checkMilliseconds("end", end);
   const tenant = tenantOf(context);
-  const times = { startTimeMs: start, endTimeMs: end };
+  const times = { startTimeMs: start, endTimeMs: end, callerTimeMs: BigInt(Math.floor(nowMs)) };
   // Where we know who is calling, we don't take their word for it.
   const identity = context.values.get(callerKey)?.identity;
   const audit = { reason, requestedBy: identity ? identityName(identity) : requestedBy, requestId };

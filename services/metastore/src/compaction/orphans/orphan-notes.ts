@@ -22,11 +22,6 @@ export interface OrphanNotes {
    * this long before the current sweep started.
    */
   readonly graceMs: number;
-  /**
-   * Whether old objects may be removed too. An object counts as old if it was created before the
-   * metastore had been watching for orphans for a full grace period.
-   */
-  readonly includesOld: boolean;
 }
 
 /** Result of a `NoteOrphans` command. */
@@ -35,11 +30,6 @@ export interface OrphansNoted {
   readonly noted: number;
   /** The number of objects that this command scheduled for removal. */
   readonly removed: number;
-  /**
-   * The number of objects that were kept because they may have been created before the metastore
-   * started watching for orphans.
-   */
-  readonly old: number;
 }
 
 const MAX_SHARD = 0xffff_ffff;
@@ -62,9 +52,9 @@ export function orphanNotesFromWire(wire: NoteOrphansCommand): OrphanNotes | str
     if (!isValid) return "an orphan's place is invalid";
     objects.push({ id, tenant, shard, level: tenant === "" ? 0 : 1, sizeBytes });
   }
-  const { isLast, includesOld } = wire;
+  const { isLast } = wire;
   const sweepStartMs = Number(wire.sweepBeganMs);
   const graceMs = Number(wire.graceMs);
   const areTimes = [sweepStartMs, graceMs].every((ms) => Number.isSafeInteger(ms) && ms >= 0);
-  return areTimes ? { objects, sweepStartMs, isLast, graceMs, includesOld } : "a time of a sweep is invalid";
+  return areTimes ? { objects, sweepStartMs, isLast, graceMs } : "a time of a sweep is invalid";
 }

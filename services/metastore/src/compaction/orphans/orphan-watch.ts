@@ -1,11 +1,10 @@
-import { ulidTimeMs } from "@hearth/runtime";
 import { placeOf, type BlockPlace } from "../../block-index/block-place.ts";
 import { DigestSum, ELEMENT, ElementHash } from "../../encoding/state-digest.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphan-notes.ts";
+import type { Now } from "../../block-index/now.ts";
 
 /**
- * An unregistered object that may be an orphan. All times are in Unix milliseconds, and come from
- * the timestamps in the replicated log.
+ * An unregistered object that may be an orphan. All times are log times.
  */
 export interface Candidate extends BlockPlace {
   /** When a sweep first found the object. */
@@ -39,13 +38,9 @@ export interface WatchedIndex {
 export const MAX_CANDIDATES = 10_000;
 
 /**
- * The longest gap between consecutive commands that we consider normal. Gaps are usually much
- * shorter, because workers poll continuously and the leader records a poll in the log at least once
- * a minute.
- *
- * A longer gap means that the metastore was down, that its files were restored from an older copy,
- * or that a new leader's clock disagrees with the previous leader's. After such a gap, we have to
- * assume that the index may be missing registrations.
+ * How far the wall clock may move against the log time between two commands. A larger step means
+ * that the metastore was down, that its files were restored from an older copy, or that the clock
+ * was set. The index may then be missing registrations, or the start of the watch may be wrong.
  */
 export const MAX_STEP_MS = 10 * 60_000;
 
@@ -53,11 +48,8 @@ export const MAX_STEP_MS = 10 * 60_000;
  * Tracks unregistered objects in the bucket. When a sweep first finds such an object, a grace
  * period starts, after which the object can be removed. By then its writer is no longer trying to
  * register it, because the clients have long since received an error or given up.
- *
- * By default, we keep objects that were created before tracking began, because the index may have
- * lost their registrations. To allow for clock skew, we also keep objects created within one grace
- * period after tracking began. (An object's creation time comes from its ID, and the writer's clock
- * may have been ahead.)
+ * An object from before the start of this watch may have a registration that the index has lost, so
+ * sweeps leave it out by default.
  */
 export class OrphanWatch {
   readonly #candidates = new Map<string, Candidate>();
@@ -66,7 +58,7 @@ export class OrphanWatch {
   #sinceMs: number | undefined;
 
   /**
-   * The log time at which orphan tracking began, or undefined before the first sweep. The index is
+   * The wall-clock time at which the watch began, or undefined before any command. The index is
    * known to contain every registration made since this time.
    */
   get sinceMs(): number | undefined {
@@ -88,15 +80,9 @@ export class OrphanWatch {
 
   /** Applies the findings of a sweep, which is a scan of the bucket for orphans. */
   note(notes: OrphanNotes, index: WatchedIndex, nowMs: number): OrphansNoted {
-    this.#sinceMs ??= nowMs;
-    const keptBeforeMs = notes.includesOld ? 0 : this.#sinceMs + notes.graceMs;
-    const counts = { noted: 0, removed: 0, old: 0 };
+    const counts = { noted: 0, removed: 0 };
     for (const object of notes.objects) {
       if (index.isKnown(object.id)) continue;
-      if (ulidTimeMs(object.id) < keptBeforeMs) {
-        counts.old++;
-        continue;
-      }
       const found = this.#candidates.get(object.id);
       if (!found) counts.noted += this.#begin(object, nowMs);
       else if (this.#isDue(found, object, notes)) {
@@ -109,18 +95,19 @@ export class OrphanWatch {
     return counts;
   }
 
-  /**
-   * Restarts orphan detection from scratch if the log time has jumped by more than {@link
-   * MAX_STEP_MS}. Call this whenever the log time advances.
-   */
-  step(fromMs: number, toMs: number): void {
-    if (this.#sinceMs === undefined || toMs - fromMs <= MAX_STEP_MS) return;
+  /** Starts the watch, or restarts it if the wall clock has jumped. Call this for every command. */
+  step(from: Now, to: Now): void {
+    const stepMs = to.wallMs - from.wallMs - (to.logMs - from.logMs);
+    if (this.#sinceMs === undefined || Math.abs(stepMs) > MAX_STEP_MS) this.restart(to.wallMs);
+  }
+
+  restart(wallMs: number): void {
     this.end();
-    this.#sinceMs = toMs;
+    this.#sinceMs = wallMs;
   }
 
   /**
-   * Stops watching for orphans and forgets all candidates. The next sweep starts over from scratch.
+   * Stops watching for orphans and forgets all candidates. The next command starts over.
    */
   end(): void {
     this.#sinceMs = undefined;

@@ -6,6 +6,7 @@ import {
   refusedLetterKey,
   type LetterKey,
   type ObjectStore,
+  blockKeyOfLetter,
 } from "@hearth/object-store";
 import type { Clock, Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -91,6 +92,8 @@ async function registerLetters(
       await putAside(deps, letter, reason, signal);
       continue;
     }
+    // Without its letter, an acknowledged segment would be an orphan, so one lookup is not enough.
+    if (reason === OBJECT_GONE && (await isListed(deps, blockKeyOfLetter(letter.letter), signal))) continue;
     await deps.objectStore.delete(letter.key, signal);
     deps.metrics.deadLetters.inc({ status: STATUS[reason ?? "registered"] });
     if (reason === GIVEN_UP)
@@ -99,6 +102,11 @@ async function registerLetters(
         { key: letter.key },
       );
   }
+}
+
+async function isListed({ objectStore }: DeadLetterDeps, key: string, signal: AbortSignal): Promise<boolean> {
+  const entries = await Array.fromAsync(objectStore.list(key.slice(0, key.lastIndexOf("/") + 1), {}, signal));
+  return entries.some((entry) => entry.type === "object" && entry.key === key);
 }
 
 /** Maps each registration outcome to its `status` metric label. */

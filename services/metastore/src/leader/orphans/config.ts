@@ -18,7 +18,7 @@ export const orphanFields = {
     default: 0.1,
     min: 0,
     max: 1,
-    doc: "If a sweep finds more than 100 unknown objects, and more than this share of all objects, it notes none and logs an error: the index has probably lost blocks, and must be rebuilt.",
+    doc: "If a sweep finds more than 100 unknown objects, and more than this share of all objects, it notes none and logs an error: the index has probably lost blocks, and must be rebuilt. Segments that were written while the metastore was watching do not count.",
   }),
   orphanIncludesOld: setting.bool({
     flag: "metastore.index.orphan-include-old",

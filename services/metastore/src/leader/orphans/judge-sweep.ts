@@ -1,4 +1,6 @@
 import { type BlockMeta, isDaySummary } from "@hearth/block";
+import { ulidTimeMs } from "@hearth/runtime";
+import { MAX_STEP_MS } from "../../compaction/orphans/orphan-watch.ts";
 
 /**
  * A sweep can find up to this many unregistered objects without being considered suspicious, even
@@ -7,8 +9,21 @@ import { type BlockMeta, isDaySummary } from "@hearth/block";
 const MAX_BELIEVED = 100;
 
 /**
+ * Returns whether an object may be older than the metastore's watch, so that the index may have
+ * lost its registration. An ID from the future comes from a wrong clock, and says nothing.
+ *
+ * @param sinceMs - the start of the watch, see `OrphanWatch`.
+ */
+export function isOld(id: string, sinceMs: number | undefined, wallMs: number): boolean {
+  const createdMs = ulidTimeMs(id);
+  return createdMs < (sinceMs ?? Infinity) || createdMs > wallMs + MAX_STEP_MS;
+}
+
+/**
  * Returns whether a sweep found suspiciously many unregistered objects. If so, the index has
  * probably lost track of valid blocks, and none of the objects can safely be removed.
+ * @param sweep.unknownCount - leaves out the segments from within the watch. None of those was
+ *   acknowledged, and a bucket that hangs for a minute leaves hundreds of them.
  *
  * @param sweep.objectCount - the total number of block objects in the bucket.
  */

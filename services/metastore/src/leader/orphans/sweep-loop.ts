@@ -3,11 +3,13 @@ import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import { sweepOrphans, type SweepDeps, type SweepOutcome, type SweepSettings } from "./sweep-orphans.ts";
+import type { Cutoffs } from "../retention/cutoffs.ts";
 
 export interface SweepLoopDeps extends SweepDeps {
   /** Returns whether this node is the leader and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
+  readonly cutoffs: Pick<Cutoffs, "waitMs">;
   readonly metrics: MetastoreMetrics;
   readonly logger: Logger;
 }
@@ -33,7 +35,8 @@ export async function sweepUntil(
     if (!(await mayCleanUp(stop))) continue;
     const startMs = clock.monotonicMs();
     try {
-      const outcome = await sweepOrphans(deps, settings, stop);
+      const orphanGraceMs = deps.cutoffs.waitMs("orphan_grace_period");
+      const outcome = await sweepOrphans(deps, { ...settings, orphanGraceMs }, stop);
       report(outcome, settings, deps);
       if (outcome.type !== "complete") continue;
       metrics.orphanSweepSeconds.observe((clock.monotonicMs() - startMs) / 1000);
@@ -67,7 +70,7 @@ function report(
   if (outcome.type === "refused") {
     const { objectCount, unknownCount } = outcome;
     logger.error(
-      "many objects in the bucket are missing from the index, so no orphan was noted: if the index was lost, rebuild it; if uploads timed out during an outage of the bucket, raise -metastore.index.orphan-max-share for two days",
+      "many objects in the bucket are missing from the index, so no orphan was noted: rebuild the index, and if they remain, raise -metastore.index.orphan-max-share for two days",
       { objectCount, unknownCount, maxShare: orphanMaxShare, command: commandForThisServer("rebuild-index") },
     );
     return;
@@ -75,7 +78,7 @@ function report(
   const { type: _, ...counts } = outcome;
   metrics.notedOrphans.inc(counts.noted);
   metrics.removedOrphans.inc(counts.removed);
-  for (const reason of ["old", "unfinished", "unreadable"] as const)
+  for (const reason of ["old", "needed", "unfinished", "unreadable"] as const)
     metrics.leftOrphans.set({ reason }, counts[reason]);
   metrics.orphanSweepTime.set(clock.nowMs() / 1000);
   const isNews = counts.noted + counts.removed > 0;

@@ -6,6 +6,7 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 import { type Clock, mapAhead, type Random } from "@hearth/runtime";
+import { maySucceed } from "@hearth/block";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
 import type { BlockPlace } from "../../block-index/block-place.ts";
 import { encodeNoteOrphans } from "../../state/command-codec.ts";
@@ -14,13 +15,15 @@ import { parseBlockKey } from "../../bucket/judge-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
 import { readBlock, type ReadOutcome } from "../../bucket/read-block.ts";
 import type { StateReader } from "../../state-reader.ts";
-import { hasTooManyUnknown, judgeOutput } from "./judge-sweep.ts";
+import { hasTooManyUnknown, judgeOutput, isOld } from "./judge-sweep.ts";
 import type { OrphansNoted } from "../../compaction/orphans/orphan-notes.ts";
 import { MAX_CANDIDATES } from "../../compaction/orphans/orphan-watch.ts";
+import { missingOf } from "../../bucket/look-up.ts";
+import { successorsOf } from "../../planning/successors.ts";
 
 export interface SweepDeps {
-  readonly objectStore: Pick<ObjectStore, "list" | "getRange">;
-  readonly proposer: Pick<CommandProposer, "propose">;
+  readonly objectStore: Pick<ObjectStore, "list" | "getRange" | "head">;
+  readonly proposer: Pick<CommandProposer, "propose" | "record">;
   readonly reader: Pick<StateReader, "read">;
   /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
@@ -40,6 +43,9 @@ export type SweepOutcome =
       readonly type: "complete";
       /** The total number of block objects in the bucket. */
       readonly objectCount: number;
+      /** These count the objects that were left alone, by the reason. */
+      readonly old: number;
+      readonly needed: number;
       readonly unfinished: number;
       readonly unreadable: number;
     } & OrphansNoted)
@@ -75,43 +81,64 @@ export async function sweepOrphans(
   settings: SweepSettings,
   signal: AbortSignal,
 ): Promise<SweepOutcome> {
-  const sweepStartMs = await deps.reader.read(signal, (state) => state.lastStampMs);
-  const { found, objectCount, beyond } = await listUnknown(deps, signal);
+  // An idle log has no recent time, and has not noticed if the clock has jumped.
+  await deps.proposer.record([], signal);
+  const { logMs: sweepStartMs, wallMs } = deps.state().now;
+  const predatesWatch = (id: string): boolean => isOld(id, deps.state().compaction.orphans.sinceMs, wallMs);
+  const { found, objectCount, beyond } = await listUnknown(deps, predatesWatch, signal);
   await dropLetters(deps, found, signal);
   await deps.reader.read(signal, (state) => {
-    for (const id of found.keys()) if (isKnown(state, id)) found.delete(id);
+    for (const id of found.keys()) if (state.compaction.isKnown(id)) found.delete(id);
   });
-  const unknownCount = found.size + beyond;
+  const { orphanIncludesOld: includesOld } = settings;
+  const unknown = [...found.values()].filter(({ id }) => includesOld || !predatesWatch(id));
+  const old = includesOld ? 0 : found.size - unknown.length + beyond;
+  const unknownCount =
+    unknown.filter(({ id, level }) => level > 0 || predatesWatch(id)).length + (includesOld ? beyond : 0);
   if (hasTooManyUnknown({ objectCount, unknownCount }, settings.orphanMaxShare)) {
     return { type: "refused", objectCount, unknownCount };
   }
-  const { orphans, unfinished, unreadable } = await judge(deps, [...found.values()], signal);
-  const noted = await note(deps, { objects: orphans, sweepStartMs }, settings, signal);
-  return { type: "complete", objectCount, unfinished, unreadable, ...noted };
+  const { orphans, ...left } = await judge(deps, unknown, signal);
+  const objects = await withoutNeeded(deps, orphans, signal);
+  const noted = await note(deps, { objects, sweepStartMs }, settings, signal);
+  return { type: "complete", objectCount, old, needed: orphans.length - objects.length, ...left, ...noted };
 }
 
 /**
- * Lists the unregistered block objects in the bucket. Up to {@link MAX_CANDIDATES} of them are
- * returned in `found`, keyed by ID, and the rest are only counted in `beyond`.
+ * Leaves out the objects that may be the last copy of their profiles. An older copy of the bucket
+ * has sources that the index has long forgotten, and lacks the blocks that they were merged into.
+ */
+async function withoutNeeded(
+  { objectStore, state }: SweepDeps,
+  orphans: readonly BlockPlace[],
+  signal: AbortSignal,
+): Promise<BlockPlace[]> {
+  const missing = await missingOf(objectStore, successorsOf(state().index, orphans), signal);
+  return orphans.filter((orphan) => !missing.some((block) => maySucceed(block, orphan)));
+}
+
+/**
+ * Lists the unregistered block objects in the bucket. Up to {@link MAX_CANDIDATES} old ones and as
+ * many new ones are returned in `found`, keyed by ID. `beyond` counts the remaining old ones.
  */
 async function listUnknown(
   deps: SweepDeps,
+  predatesWatch: (id: string) => boolean,
   signal: AbortSignal,
 ): Promise<{ found: Map<string, Unknown>; objectCount: number; beyond: number }> {
   const found = new Map<string, Unknown>();
   let objectCount = 0;
-  let beyond = 0;
+  const counts = { old: 0, new: 0 };
   for await (const { key, sizeBytes } of listBlockObjects(deps, signal)) {
     const place = parseBlockKey(key);
     if (!place) continue;
     objectCount++;
     const { id, shard, tenant = "" } = place;
-    if (isKnown(deps.state(), id)) continue;
-    if (found.size < MAX_CANDIDATES)
+    if (deps.state().compaction.isKnown(id)) continue;
+    if (counts[predatesWatch(id) ? "old" : "new"]++ < MAX_CANDIDATES)
       found.set(id, { key, id, shard, tenant, level: tenant === "" ? 0 : 1, sizeBytes });
-    else beyond++;
   }
-  return { found, objectCount, beyond };
+  return { found, objectCount, beyond: Math.max(0, counts.old - MAX_CANDIDATES) };
 }
 
 /**
@@ -173,23 +200,18 @@ function judgeSegment(outcome: ReadOutcome): "orphan" | "unreadable" {
 async function note(
   { proposer }: SweepDeps,
   { objects, sweepStartMs }: { objects: readonly BlockPlace[]; sweepStartMs: number },
-  { orphanGraceMs: graceMs, orphanIncludesOld: includesOld }: SweepSettings,
+  { orphanGraceMs: graceMs }: SweepSettings,
   signal: AbortSignal,
 ): Promise<OrphansNoted> {
-  const sum = { noted: 0, removed: 0, old: 0 };
+  const sum = { noted: 0, removed: 0 };
   for (let start = 0; start === 0 || start < objects.length; start += BATCH) {
     const batch = objects.slice(start, start + BATCH);
     const isLast = start + BATCH >= objects.length;
-    const notes = { objects: batch, sweepStartMs, isLast, graceMs, includesOld };
+    const notes = { objects: batch, sweepStartMs, isLast, graceMs };
     const result = await proposer.propose((envelope) => encodeNoteOrphans(notes, envelope), signal);
     invariant(result.type === "orphans-noted", `unexpected result of noting orphans: type=${result.type}`);
     sum.noted += result.noted;
     sum.removed += result.removed;
-    sum.old += result.old;
   }
   return sum;
-}
-
-function isKnown({ index, compaction }: MetastoreState, id: string): boolean {
-  return index.has(id) || compaction.tombstones.has(id);
 }

@@ -2,7 +2,6 @@ import {
   blockObjectKey,
   BLOCKS_PREFIX,
   deadLetterKey,
-  ObjectNotFoundError,
   SEGMENTS_PREFIX,
   type BlockLocation,
   type ObjectStore,
@@ -12,6 +11,7 @@ import type { BlockIndex } from "../../block-index/block-index.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey, type BlockKeyParts } from "../../bucket/judge-object.ts";
 import type { BucketContent } from "./plan-ownership.ts";
+import { isThere } from "../../bucket/look-up.ts";
 
 /** The number of blocks to sample from the index and look for in the bucket. */
 const SAMPLES = 16;
@@ -64,20 +64,6 @@ function sampleOf(index: BlockIndex): BlockLocation[] {
     }
   }
   return blocks;
-}
-
-export async function isThere(
-  objectStore: Pick<ObjectStore, "head">,
-  key: string,
-  signal: AbortSignal,
-): Promise<boolean> {
-  try {
-    await objectStore.head(key, signal);
-    return true;
-  } catch (error) {
-    if (error instanceof ObjectNotFoundError) return false;
-    throw error;
-  }
 }
 
 async function firstRegistered(

@@ -73,7 +73,7 @@ const REBUILD = commandForThisServer("rebuild-index");
 
 const LOST =
   "the bucket contains none of the indexed blocks: mount its disk, correct -storage.filesystem.dir or -storage.prefix, " +
-  `or run '${REBUILD}' to continue with what is there. Until then this server stores nothing and answers no queries.`;
+  `or run '${commandForThisServer("rebuild-index", "-after-restore")}' to continue with what is there. Until then this server stores nothing and answers no queries.`;
 
 /**
  * The advice appended to ownership errors. Keep it short, because users see only the first line of

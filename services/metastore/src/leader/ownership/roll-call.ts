@@ -5,7 +5,7 @@
  */
 import { METASTORE_ROLL_CALL_KEY, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { Clock, Random } from "@hearth/runtime";
-import { isThere } from "./bucket-content.ts";
+import { isThere } from "../../bucket/look-up.ts";
 
 export interface RollCallDeps {
   readonly objectStore: Pick<ObjectStore, "get" | "put">;

@@ -1,13 +1,15 @@
 import { invariant, UnavailableError } from "@hearth/errors";
-import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
+import type { ObjectStore } from "@hearth/object-store";
 import { type BlockMeta, unpackBlockMeta } from "@hearth/block";
-import { Semaphore, ulidTimeMs, type Clock } from "@hearth/runtime";
+import { ulidTimeMs, type Clock } from "@hearth/runtime";
 import type { CommandProposer } from "./command-proposer.ts";
 import { checkPackedBlock } from "../../block-index/check-wire-block.ts";
 import { encodeRegistration } from "../../state/command-codec.ts";
 import type { BlockRefusal } from "../../state/command-result.ts";
-import { LOOK_AGAIN, type MetastoreState } from "../../state/metastore-state.ts";
+import type { MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
+import { LOOK_AGAIN } from "../../compaction/compaction.ts";
+import { missingOf } from "../../bucket/look-up.ts";
 
 export interface BlockRegistryDeps {
   readonly proposer: Pick<CommandProposer, "propose">;
@@ -18,33 +20,30 @@ export interface BlockRegistryDeps {
   readonly metrics: MetastoreMetrics;
   /** Called with the blocks of a registration, but only if all of them were registered. */
   readonly onRegistered?: (blocks: readonly BlockMeta[]) => void;
+  /** Brings the records of deletions in the bucket up to date. */
+  readonly recordDeletions?: (signal: AbortSignal) => Promise<void>;
 }
 
 /** The reason given for refusing a block whose object is not in the bucket. */
 export const OBJECT_GONE = "the object does not exist: it was compacted and removed, or never stored";
 
 /**
- * Before registering a block older than this, we check that its object still exists. Watermarks
- * don't cover the tombstones that were lost together with an index. A block's age is derived from
- * its ID. See docs/internals/compaction.md.
+ * Before registering a block whose time is further from the present than this, we check that its
+ * object still exists. Watermarks don't cover the tombstones that were lost together with an index.
+ * A block's age is derived from its ID. See docs/internals/compaction.md.
  */
 const TRUSTED_AGE_MS = 60 * 60 * 1_000;
-const LOOKUPS = 16;
 /** How often we look up an object before we leave it to the caller to try again. */
 export const LOOKUP_ATTEMPTS = 4;
 
-/**
- * Returns whether we must check that a block's object is in the bucket before registering it.
- *
- * @param state - its log time matters because it can be hours ahead of the wall clock.
- */
+/** Returns whether we must check that a block's object is in the bucket before registering it. */
 export function mustBeLookedUp(
   block: BlockMeta,
   state: MetastoreState,
   { wallMs, objectsWereRead }: { readonly wallMs: number; readonly objectsWereRead: boolean },
 ): boolean {
   if (state.compaction.tombstones.watermarks.covers(block)) return true;
-  return !objectsWereRead && Math.max(wallMs, state.lastStampMs) - ulidTimeMs(block.id) > TRUSTED_AGE_MS;
+  return !objectsWereRead && Math.abs(wallMs - ulidTimeMs(block.id)) > TRUSTED_AGE_MS;
 }
 
 export interface Registration {
@@ -56,6 +55,8 @@ export interface Registration {
    * the meantime would have a tombstone or be below a watermark.
    */
   readonly objectsWereRead: boolean;
+  /** Whether to bring back blocks that were compacted. See `Compaction.addBlock`. */
+  readonly revives?: boolean;
 }
 
 /** A block that the leader has checked. */
@@ -99,44 +100,33 @@ export class BlockRegistry {
 
   async #attempt(
     valid: readonly ValidBlock[],
-    { objectsWereRead }: Registration,
+    { objectsWereRead, revives = false }: Registration,
     signal: AbortSignal,
   ): Promise<BlockRefusal[]> {
     const state = this.#deps.state();
     // Read the count before the bucket, so that it includes no removal that the lookups missed.
     const { forgottenCount } = state.compaction.tombstones.watermarks;
     const facts = { wallMs: this.#deps.clock.nowMs(), objectsWereRead };
-    const gone = await this.#findGone(
-      valid.filter(({ block }) => mustBeLookedUp(block, state, facts)),
-      signal,
-    );
+    const doubtful = valid
+      .map(({ block }) => block)
+      .filter(
+        (block) =>
+          mustBeLookedUp(block, state, facts) || (revives && state.compaction.tombstones.has(block.id)),
+      );
+    const gone = new Set((await missingOf(this.#deps.objectStore, doubtful, signal)).map(({ id }) => id));
     const refusals = Array.from(gone, (block) => ({ block, reason: OBJECT_GONE }));
     const blocks = valid.filter(({ block }) => !gone.has(block.id));
     if (blocks.length === 0) return refusals;
     const packedBlocks = blocks.map(({ packed }) => packed);
+    const { version } = state.deletions.table;
     const result = await this.#deps.proposer.propose(
-      (envelope) => encodeRegistration({ packedBlocks, forgottenCount }, envelope),
+      (envelope) => encodeRegistration({ packedBlocks, forgottenCount, revives }, envelope),
       signal,
     );
     invariant(result.type === "blocks-added", `unexpected result of registering: type=${result.type}`);
+    // If a deletion was split for these blocks, its old record would swallow them in a rebuild.
+    if (state.deletions.table.version !== version) await this.#deps.recordDeletions?.(signal);
     return [...refusals, ...result.refusals];
-  }
-
-  /** Returns the IDs of the blocks whose objects are missing from the bucket. */
-  async #findGone(blocks: readonly ValidBlock[], signal: AbortSignal): Promise<ReadonlySet<string>> {
-    const { objectStore } = this.#deps;
-    const gone = new Set<string>();
-    const lookups = new Semaphore(LOOKUPS);
-    const look = async ({ block }: ValidBlock): Promise<void> => {
-      try {
-        await lookups.run(() => objectStore.head(blockObjectKey(block), signal), signal);
-      } catch (error) {
-        if (!(error instanceof ObjectNotFoundError)) throw error;
-        gone.add(block.id);
-      }
-    };
-    await Promise.all(blocks.map(look));
-    return gone;
   }
 }
 

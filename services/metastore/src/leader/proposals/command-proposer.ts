@@ -1,19 +1,26 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError, invariant } from "@hearth/errors";
 import { deadline, type Clock } from "@hearth/runtime";
-import { MAX_COMMAND_BYTES, type CommandEnvelope } from "../../state/command-codec.ts";
+import { MAX_COMMAND_BYTES, type CommandEnvelope, encodeDecisions } from "../../state/command-codec.ts";
 import type { CommandResult } from "../../state/command-result.ts";
-import { LeaderClock } from "./leader-clock.ts";
+import { LeaderClock, envelopeAt } from "./leader-clock.ts";
 import type { MetastoreStateMachine } from "../../state/metastore-state-machine.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import type { ReplicatedLog } from "@hearth/raft-node";
+import type { Decision, DecisionsRecorded } from "../../compaction/decision.ts";
+import type { GroupClock } from "./group-clock.ts";
+import type { Now } from "../../block-index/now.ts";
 
 export interface CommandProposerDeps {
   readonly log: ReplicatedLog<CommandResult>;
   readonly stateMachine: MetastoreStateMachine;
   readonly clock: Clock;
+  /** The source of the wall-clock time in commands. The default is `clock`. */
+  readonly groupClock?: GroupClock;
   /** Returns the version to encode commands in. */
   readonly commandVersion: () => number;
   readonly metrics: MetastoreMetrics;
+  /** Called with the numbers of the deletions whose data has just gone from the bucket. */
+  readonly onDeletionsDone?: (numbers: readonly number[]) => void;
   /**
    * Checks that this metastore owns the bucket; see `BucketOwnership.expect`. If the callback is
    * omitted, commands are proposed without an ownership check.
@@ -35,8 +42,22 @@ export class CommandProposer {
 
   constructor(deps: CommandProposerDeps, settings: { applyTimeoutMs: number }) {
     this.#deps = deps;
-    this.#leaderClock = new LeaderClock(deps.clock, () => deps.metrics.clampedStamps.inc());
+    this.#leaderClock = new LeaderClock(deps.groupClock ?? deps.clock);
     this.#applyTimeoutMs = settings.applyTimeoutMs;
+  }
+
+  /** Returns the time that a command would get now. It has no meaning on a follower. */
+  now(): Now {
+    const { log, stateMachine } = this.#deps;
+    return this.#leaderClock.now(log.status().term, stateMachine.state.lastStampMs);
+  }
+
+  /** Writes decisions to the log, and waits until they are applied. Throws like {@link propose}. */
+  async record(decisions: readonly Decision[], signal: AbortSignal): Promise<DecisionsRecorded> {
+    const result = await this.propose((envelope) => encodeDecisions(decisions, envelope), signal);
+    invariant(result.type === "decisions-recorded", `unexpected result of decisions: type=${result.type}`);
+    this.#deps.onDeletionsDone?.(result.deletionsDone);
+    return result;
   }
 
   /**
@@ -60,13 +81,12 @@ export class CommandProposer {
    * claims the bucket.
    */
   async proposeClaim(encode: EncodeCommand, signal: AbortSignal): Promise<AppliedCommand> {
-    const { log, stateMachine, clock, metrics } = this.#deps;
+    const { log, clock, metrics } = this.#deps;
     using limited = deadline(this.#applyTimeoutMs, clock, signal);
     const startMs = clock.monotonicMs();
     // There must be no `await` between taking the timestamp and proposing the command. Otherwise
     // commands could enter the log out of timestamp order.
-    const stampNanos = this.#leaderClock.stamp(stateMachine.state.lastStampNanos);
-    const command = encode({ version: this.#deps.commandVersion(), stampNanos });
+    const command = encode(envelopeAt(this.now(), this.#deps.commandVersion()));
     if (command.length > MAX_COMMAND_BYTES) {
       throw new InvalidArgumentError(
         `the command is too large: size_bytes=${command.length} limit_bytes=${MAX_COMMAND_BYTES}`,

@@ -20,9 +20,12 @@ import type { Reader } from "../../state-reader.ts";
 import { requestRefusal, type Deletion, type DeletionRequest } from "../../deletions/deletion.ts";
 import { reachOf, type DeletionReach } from "../../deletions/deletion-reach.ts";
 import { patternsProblem } from "./pattern-limit.ts";
+import type { GroupClock } from "./group-clock.ts";
+import { endOfRequest, isFutureRange } from "../../deletions/deletion-range.ts";
 
 export interface DeletionRegistryDeps {
   readonly proposer: CommandProposer;
+  readonly groupClock: Pick<GroupClock, "confirm" | "nowMs">;
   /** A reader that waits until the recorded deletions have been restored. */
   readonly reader: Reader;
   readonly objectStore: Pick<ObjectStore, "delete" | "get" | "list" | "put">;
@@ -49,16 +52,19 @@ export class DeletionRegistry {
   /**
    * Deletes the rows that match `request`. Once this call returns, new queries no longer see those
    * rows, even if the metastore loses all its files.
+   * @param callerMs - the time on the caller's clock, or 0.
+   * @throws {FailedPreconditionError} if clocks disagree about where the range ends.
    *
    * @throws {InvalidArgumentError} if the request is invalid.
    * @throws {ResourceExhaustedError} if the tenant has too many deletions in force.
    * @throws {UnavailableError} if the request may not have been applied. The caller should retry
    *   with the same request ID.
    */
-  async request(request: DeletionRequest, signal: AbortSignal): Promise<Deletion> {
+  async request(request: DeletionRequest, signal: AbortSignal, callerMs = 0): Promise<Deletion> {
     const { stateMachine, logger, reader, expectLeader } = this.#deps;
     checkRequest(request);
     expectLeader();
+    await this.#deps.groupClock.confirm({ callerMs, endMs: request.endMs }, signal);
     await reader.read(signal, () => undefined);
     const patterns = patternsProblem(request, stateMachine.state.deletions.table.ofTenant(request.tenant));
     if (patterns !== undefined) throw new ResourceExhaustedError(patterns);
@@ -82,6 +88,11 @@ export class DeletionRegistry {
     const numbers = await listDeletionRecords(objectStore, signal);
     this.#recorded.clear();
     for (const number of numbers) this.#recorded.add(number);
+    // An older index may still have such a range, although profiles have arrived in it since it
+    // ended.
+    for (const { number } of [...stateMachine.state.deletions.table.inForce()].filter(isFutureRange))
+      if (!this.#recorded.has(number))
+        await this.#deps.proposer.record([{ type: "end-deletion", number }], signal);
     for (const number of numbers) {
       if (stateMachine.state.deletions.table.get(number)) continue;
       try {
@@ -114,6 +125,11 @@ export class DeletionRegistry {
       if (this.#recorded.has(deletion.number)) continue;
       await writeDeletionRecord(objectStore, deletion, signal);
       this.#recorded.add(deletion.number);
+      if (deletion.replaces > 0)
+        this.#deps.logger.warn(
+          "a deletion was replaced, because a wrong clock made it cover later profiles: check its range",
+          { ...auditOf(deletion), replaces: deletion.replaces },
+        );
     }
   }
 
@@ -137,9 +153,8 @@ export class DeletionRegistry {
    */
   async reach(request: DeletionRequest, signal: AbortSignal): Promise<DeletionReach> {
     checkRequest(request);
-    return this.#deps.reader.read(signal, ({ index, lastStampMs }) => {
-      const latestMs = lastStampMs + 1;
-      const endMs = request.endMs === 0 ? latestMs : Math.min(request.endMs, latestMs);
+    return this.#deps.reader.read(signal, ({ index }) => {
+      const endMs = endOfRequest(request, index, this.#deps.groupClock.nowMs());
       const matchers = createMatchers(request.matchers, MatchingLimit.mainThread);
       return reachOf(index, { ...request, matchers, endMs, number: Infinity });
     });

@@ -2,7 +2,6 @@ import { describe, expect, it } from "@jest/globals";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
-import { writeCutoffs } from "./cutoff-record.ts";
 import { expireDebugInfoUntil } from "./debug-info-retention.ts";
 import { expireTenantObjectsUntil } from "./tenant-object-retention.ts";
 
@@ -16,6 +15,11 @@ const ALL = {
   endMs: NOW_MS + 2,
   requestedMs: NOW_MS + 1,
 };
+
+function cutoffsOf(clock: ManualClock, retentionHours: number) {
+  const expiredMs = () => (retentionHours > 0 ? clock.nowMs() - retentionHours * HOUR_MS : 0);
+  return { beforeMs: (rule: string) => (rule === "clock" ? clock.nowMs() : expiredMs()) };
+}
 
 describe("ten hours after an upload, debug information is", () => {
   it.each([
@@ -38,7 +42,6 @@ describe("ten hours after an upload, debug information is", () => {
       const bucket = new MemoryObjectStore({ clock });
       for (const name of ["ab/finished.json", `ab/${"0".repeat(26)}.000000`, "foreign"])
         await bucket.put(`debug-info/acme/${name}`, new Uint8Array(1), {}, stop.signal);
-      if (isHeld) await writeCutoffs(bucket, new Map([["acme", { cutoffMs: 0, heldMs: 1 }]]), stop.signal);
       const keys: string[] = [];
       const plan = ({ key }: { key: string }) => {
         keys.push(key);
@@ -50,15 +53,12 @@ describe("ten hours after an upload, debug information is", () => {
         clock,
         logger: noopLogger,
         retentionMsOf: () => retentionHours * HOUR_MS,
+        cutoffs: cutoffsOf(clock, isHeld ? 0 : retentionHours),
         deletionsOf: () => (deletion ? [deletion] : []),
         mayCleanUp: async () => isLeader,
         onRemoved: (reason: string) => reasons.add(reason),
       };
-      const running = expireDebugInfoUntil(
-        deps,
-        { cleanupIntervalMs: HOUR_MS, cleanupGraceMs: 0 },
-        stop.signal,
-      );
+      const running = expireDebugInfoUntil(deps, HOUR_MS, stop.signal);
       await clock.advance(10 * HOUR_MS);
       stop.abort();
       await Promise.allSettled([running]);
@@ -86,15 +86,12 @@ describe("the sweep of tenants' objects", () => {
       clock,
       logger: noopLogger,
       retentionMsOf: () => 4 * HOUR_MS,
+      cutoffs: cutoffsOf(clock, 4),
       deletionsOf: (tenant: string) => (tenant === "b" ? deletions : []),
       lastDeletionNumber: () => deletions.length,
       mayCleanUp: async () => true,
     };
-    const running = expireTenantObjectsUntil(
-      deps,
-      { cleanupIntervalMs: HOUR_MS, cleanupGraceMs: 0 },
-      stop.signal,
-    );
+    const running = expireTenantObjectsUntil(deps, HOUR_MS, stop.signal);
     expect(await keysAfter(10)).toHaveLength(4);
     expect(await keysAfter(16)).toEqual(["a/settings/x", "b/foreign/x", "b/settings/x"]);
     deletions.push(ALL);

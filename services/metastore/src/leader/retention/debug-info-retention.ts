@@ -3,14 +3,14 @@ import type { ObjectStore } from "@hearth/object-store";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { sweepTenant, tenantsWithDebugInfo, usePrecisionMs } from "@hearth/tenant-store/debug-files";
-import { readCutoffs } from "./cutoff-record.ts";
-import { wantedCutoffs } from "./retention.ts";
+import type { Cutoffs } from "./cutoffs.ts";
 
 export interface DebugInfoRetentionDeps {
   readonly objectStore: ObjectStore;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly retentionMsOf: (tenant: string) => number;
+  readonly cutoffs: Pick<Cutoffs, "beforeMs">;
   readonly deletionsOf: (tenant: string) => readonly DeletionInForce[];
   /** Returns whether this node is the leader and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
@@ -29,7 +29,7 @@ interface LastSweep {
  */
 export async function expireDebugInfoUntil(
   deps: DebugInfoRetentionDeps,
-  { cleanupIntervalMs, cleanupGraceMs }: { cleanupIntervalMs: number; cleanupGraceMs: number },
+  cleanupIntervalMs: number,
   stop: AbortSignal,
 ): Promise<void> {
   const { clock, logger, objectStore } = deps;
@@ -44,28 +44,23 @@ export async function expireDebugInfoUntil(
     const before = sweeps;
     sweeps = new Map();
     for (const tenant of (await tenantsWithDebugInfo(objectStore, stop).catch(warn)) ?? []) {
-      const options = { last: before.get(tenant), graceMs: cleanupGraceMs };
-      sweeps.set(tenant, await sweepIfDue(deps, tenant, options, stop).catch(warn));
+      sweeps.set(tenant, await sweepIfDue(deps, tenant, before.get(tenant), stop).catch(warn));
     }
   }
 }
 
 async function sweepIfDue(
-  { objectStore, clock, retentionMsOf, deletionsOf, onRemoved }: DebugInfoRetentionDeps,
+  { objectStore, clock, cutoffs, retentionMsOf, deletionsOf, onRemoved }: DebugInfoRetentionDeps,
   tenant: string,
-  { last, graceMs }: { last: LastSweep | undefined; graceMs: number },
+  last: LastSweep | undefined,
   signal: AbortSignal,
 ): Promise<LastSweep> {
   const atMs = clock.monotonicMs();
   const precisionMs = usePrecisionMs(retentionMsOf(tenant));
   const deletedBeforeMs = tenantDeletedMs(deletionsOf(tenant));
   if (last?.deletedBeforeMs === deletedBeforeMs && atMs - last.atMs < precisionMs) return last;
-  const nowMs = clock.nowMs();
-  const wantedMs = wantedCutoffs([tenant], { nowMs, graceMs, retentionMsOf }).get(tenant) ?? 0;
-  // Files must not expire before the profiles do. When the retention cutoff jumps ahead, it takes
-  // effect for profiles only a day later, so we also respect the cutoff that was really applied.
-  const appliedMs = (await readCutoffs(objectStore, signal))?.get(tenant)?.cutoffMs ?? wantedMs;
-  const rules = { nowMs, deletedBeforeMs, usedBeforeMs: Math.min(wantedMs, appliedMs) - precisionMs };
+  const usedBeforeMs = cutoffs.beforeMs("retention_period", tenant) - precisionMs;
+  const rules = { nowMs: cutoffs.beforeMs("clock"), deletedBeforeMs, usedBeforeMs };
   for await (const { reason, entries } of sweepTenant(objectStore, tenant, rules, signal))
     for (const { sizeBytes } of entries) onRemoved(reason, sizeBytes);
   return { atMs, deletedBeforeMs };

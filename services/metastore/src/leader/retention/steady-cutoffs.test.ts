@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { advanceCutoffs, type SteadyCutoffs } from "./steady-cutoffs.ts";
+import { advanceCutoff, NEVER, type SteadyCutoff } from "./steady-cutoffs.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -15,10 +15,11 @@ interface Look {
  * Simulates a series of retention runs and returns the effective cutoff after each run, in hours.
  */
 function cutoffsAfter(looks: readonly Look[]): number[] {
-  let cutoffs: SteadyCutoffs = new Map();
+  let cutoff: SteadyCutoff | undefined;
   return looks.map(({ requestedHours, elapsedHours }) => {
-    cutoffs = advanceCutoffs(new Map([["acme", requestedHours * HOUR_MS]]), cutoffs, elapsedHours * HOUR_MS);
-    return cutoffs.get("acme")!.cutoffMs / HOUR_MS;
+    const wantedMs = requestedHours * HOUR_MS || NEVER;
+    cutoff = advanceCutoff(cutoff ?? { cutoffMs: wantedMs }, wantedMs, elapsedHours * HOUR_MS);
+    return Math.max(0, cutoff.cutoffMs / HOUR_MS);
   });
 }
 
@@ -28,7 +29,6 @@ describe("the cutoff of a tenant", () => {
     looks: readonly (readonly [requestedHours: number, elapsedHours: number])[];
     want: number[];
   }>([
-    { name: "starts at the requested value", looks: [[1000, 0]], want: [1000] },
     {
       name: "advances with time, also after a short downtime",
       looks: [
@@ -80,6 +80,28 @@ describe("the cutoff of a tenant", () => {
         [1024, 1],
       ],
       want: [0, 0, 0, 1024],
+    },
+    {
+      name: "waits another day for a second jump",
+      looks: [
+        [1000, 0],
+        [2000, 0],
+        [3023, 23],
+        [3024, 1],
+        [3047, 23],
+        [3048, 1],
+      ],
+      want: [1000, 1000, 1023, 2024, 2047, 3048],
+    },
+    {
+      name: "jumps only as far as is still requested",
+      looks: [
+        [1000, 0],
+        [3000, 0],
+        [2012, 12],
+        [2024, 12],
+      ],
+      want: [1000, 1000, 1012, 2024],
     },
   ])("$name", ({ looks, want }) => {
     expect(

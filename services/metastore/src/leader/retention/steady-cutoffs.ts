@@ -1,62 +1,42 @@
 /**
- * How long to wait before accepting a large jump in a retention cutoff. Expired data cannot be
- * restored, so the delay gives operators time to notice a mistyped retention period, missing
- * overrides or a wrong clock.
+ * How long to wait before accepting a large jump in a cutoff. What is removed or summed cannot be
+ * restored, so the delay gives operators time to notice a mistyped period, missing overrides or a
+ * wrong clock.
  */
 const HELD_MS = 24 * 60 * 60_000;
 /**
- * How far a retention cutoff may jump forward and still take effect immediately. Small jumps are
- * normal, for example after the server has been down briefly.
+ * How far a cutoff may jump forward and still take effect immediately. Small jumps are normal, for
+ * example after the server has been down briefly.
  */
 const MAX_LEAP_MS = 60 * 60_000;
 
-/**
- * A tenant's effective retention cutoff. When the cutoff would jump far ahead, we delay the jump,
- * so this record also tracks how long the jump has been pending.
- */
+/** The cutoff of a rule that applies to nothing. */
+export const NEVER = Number.MIN_SAFE_INTEGER;
+
 export interface SteadyCutoff {
-  /**
-   * Data older than this time (in Unix milliseconds) has expired. A value of 0 means that nothing
-   * expires.
-   */
+  /** The rule applies to what is older than this time. */
   readonly cutoffMs: number;
-  /**
-   * How long we have been holding back a large forward jump of the cutoff, or 0 if no jump is
-   * pending. Metastore downtime does not count toward this duration.
-   */
-  readonly heldMs: number;
+  /** The later cutoff that is waiting, and for how long it has waited while the metastore ran. */
+  readonly held?: { readonly cutoffMs: number; readonly waitedMs: number } | undefined;
 }
-
-/** The effective retention cutoffs, keyed by tenant. */
-export type SteadyCutoffs = ReadonlyMap<string, SteadyCutoff>;
 
 /**
- * Moves each tenant's retention cutoff forward. A cutoff normally advances in step with the elapsed
- * time. However, shortening the retention period or changing the clock can make a cutoff jump far
- * ahead. We delay such a jump for a day.
+ * Moves a cutoff, which normally advances in step with the time. If the period is shortened from 90
+ * days to 30, the wanted cutoff jumps 60 days ahead, and that jump waits a day. If it is shortened
+ * again meanwhile, the second jump waits for a day of its own. A move back applies at once.
  *
- * @param wanted - the cutoff for each tenant that has data, computed from the current settings and
- *   clock. A value of 0 means that nothing expires.
- * @param before - the result of the previous run. A tenant that has no entry here gets its `wanted`
- *   cutoff immediately.
- * @param elapsedMs - the monotonic time since the previous run, or 0 on this process's first run.
+ * @param wantedMs - the cutoff by the current settings and clock.
+ * @param elapsedMs - the time that has certainly passed since `before` was computed.
  */
-export function advanceCutoffs(
-  wanted: ReadonlyMap<string, number>,
-  before: SteadyCutoffs,
-  elapsedMs: number,
-): SteadyCutoffs {
-  return new Map(
-    Array.from(wanted, ([tenant, wantedMs]) => [tenant, advance(wantedMs, before.get(tenant), elapsedMs)]),
-  );
-}
-
-function advance(wantedMs: number, before: SteadyCutoff | undefined, elapsedMs: number): SteadyCutoff {
-  const accepted = { cutoffMs: wantedMs, heldMs: 0 };
-  if (before === undefined) return accepted;
-  const steadyMs = before.cutoffMs === 0 ? 0 : before.cutoffMs + elapsedMs;
-  if (wantedMs <= steadyMs + MAX_LEAP_MS) return accepted;
-  // A `heldMs` of 0 would tell the next run that no jump is pending, so store at least 1.
-  const heldMs = Math.max(1, before.heldMs + (before.heldMs > 0 ? elapsedMs : 0));
-  return heldMs >= HELD_MS ? accepted : { cutoffMs: steadyMs, heldMs };
+export function advanceCutoff(before: SteadyCutoff, wantedMs: number, elapsedMs: number): SteadyCutoff {
+  const cutoffMs = before.cutoffMs === NEVER ? NEVER : before.cutoffMs + elapsedMs;
+  if (wantedMs <= cutoffMs + MAX_LEAP_MS) return { cutoffMs: wantedMs };
+  if (!before.held) return { cutoffMs, held: { cutoffMs: wantedMs, waitedMs: 0 } };
+  const held = {
+    cutoffMs: Math.min(wantedMs, before.held.cutoffMs + elapsedMs),
+    waitedMs: before.held.waitedMs + elapsedMs,
+  };
+  return held.waitedMs < HELD_MS
+    ? { cutoffMs, held }
+    : advanceCutoff({ cutoffMs: held.cutoffMs }, wantedMs, 0);
 }

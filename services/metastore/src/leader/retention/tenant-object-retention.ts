@@ -1,9 +1,7 @@
 import { tenantDeletedMs } from "@hearth/block/deletions";
 import { parseTenantObjectKey, TENANTS_PREFIX } from "@hearth/object-store";
 import { isDeletedObject, removeOutdatedQueries, sweepFindings } from "@hearth/tenant-store";
-import { readCutoffs } from "./cutoff-record.ts";
 import type { DebugInfoRetentionDeps } from "./debug-info-retention.ts";
-import { wantedCutoffs } from "./retention.ts";
 
 const SWEEP_INTERVAL_MS = 24 * 3_600_000;
 
@@ -19,7 +17,7 @@ export interface TenantObjectRetentionDeps extends Omit<DebugInfoRetentionDeps, 
  */
 export async function expireTenantObjectsUntil(
   deps: TenantObjectRetentionDeps,
-  { cleanupIntervalMs, cleanupGraceMs }: { cleanupIntervalMs: number; cleanupGraceMs: number },
+  cleanupIntervalMs: number,
   stop: AbortSignal,
 ): Promise<void> {
   let last = { atMs: -Infinity, deletionNumber: 0 };
@@ -29,7 +27,7 @@ export async function expireTenantObjectsUntil(
     const isDue = now.deletionNumber !== last.deletionNumber || now.atMs - last.atMs >= SWEEP_INTERVAL_MS;
     if (!isDue || !(await deps.mayCleanUp(stop))) continue;
     try {
-      await sweep(deps, cleanupGraceMs, stop);
+      await sweep(deps, stop);
       if (now.deletionNumber !== last.deletionNumber)
         await removeOutdatedQueries(deps.objectStore, deps.deletionsOf, stop);
       last = now;
@@ -43,22 +41,16 @@ export async function expireTenantObjectsUntil(
 }
 
 async function sweep(
-  { objectStore, clock, retentionMsOf, deletionsOf }: TenantObjectRetentionDeps,
-  graceMs: number,
+  { objectStore, cutoffs, deletionsOf }: TenantObjectRetentionDeps,
+
   signal: AbortSignal,
 ): Promise<void> {
-  const applied = await readCutoffs(objectStore, signal);
   const findingCutoffs = new Map<string, number>();
   for await (const entry of objectStore.list(TENANTS_PREFIX, {}, signal)) {
     const parsed = entry.type === "object" ? parseTenantObjectKey(entry.key) : undefined;
     if (entry.type !== "object" || parsed === undefined) continue;
     const { tenant, folder } = parsed;
-    const wantedMs =
-      wantedCutoffs([tenant], { nowMs: clock.nowMs(), graceMs, retentionMsOf }).get(tenant) ?? 0;
-    // Ad hoc files must not expire before stored profiles do. When the retention cutoff jumps
-    // ahead, it takes effect only a day later, so we also respect the cutoff that was really
-    // applied.
-    const cutoffMs = Math.min(wantedMs, applied?.get(tenant)?.cutoffMs ?? wantedMs);
+    const cutoffMs = cutoffs.beforeMs("retention_period", tenant);
     if (folder === "findings") {
       findingCutoffs.set(tenant, cutoffMs);
       continue;
@@ -73,7 +65,7 @@ async function sweep(
   for (const [tenant, cutoffMs] of findingCutoffs)
     await sweepFindings(
       objectStore,
-      { tenant, cutoffMs, deletions: deletionsOf(tenant), nowMs: clock.nowMs() },
+      { tenant, cutoffMs, deletions: deletionsOf(tenant), nowMs: cutoffs.beforeMs("clock") },
       signal,
     );
 }

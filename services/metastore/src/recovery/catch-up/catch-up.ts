@@ -11,6 +11,7 @@
 import { DomainError, UnavailableError } from "@hearth/errors";
 import { backoffMs, deadline, untilAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { DAY_MS } from "@hearth/block";
 import type { BucketOwnership } from "../../leader/ownership/bucket-ownership.ts";
 import type { DeletionRegistry } from "../../leader/proposals/deletion-registry.ts";
 import type { Reader } from "../../state-reader.ts";
@@ -32,6 +33,8 @@ export interface CatchUpDeps {
   /** Registers the dead letters, and returns how many there were. */
   readonly recoverLetters: (signal: AbortSignal) => Promise<number>;
   readonly restoreBlocks: (completeUntilMs: number, signal: AbortSignal) => Promise<void>;
+  /** Called after each of the leader's rounds. Must not throw. */
+  readonly onLead: (isNewTerm: boolean, signal: AbortSignal) => Promise<void>;
   readonly mark: CompleteMark;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -98,6 +101,9 @@ export class CatchUp {
   async start(stateMs: number, stop: AbortSignal): Promise<void> {
     const markMs = await this.#deps.mark.read();
     this.#completeUntilMs = markMs ?? stateMs;
+    // A mark from a clock that was ahead proves nothing, so we look at the last day.
+    const nowMs = this.#deps.clock.nowMs();
+    if (this.#completeUntilMs > nowMs + MARK_INTERVAL_MS) this.#completeUntilMs = Math.max(1, nowMs - DAY_MS);
     // The state's time moves on with the next command, so a crash must not make us depend on it.
     if (markMs === undefined && stateMs > 0) await this.#saveMark();
     this.#stop = stop;
@@ -178,7 +184,8 @@ export class CatchUp {
     const { clock, deletions, ownership, reader, recoverLetters, restoreBlocks } = this.#deps;
     if (!(await ownership.confirm(stop)))
       throw new UnavailableError("the owner of the bucket cannot be confirmed");
-    if (this.#completeTerm !== term) {
+    const isNewTerm = this.#completeTerm !== term;
+    if (isNewTerm) {
       // A new leader may not have applied its whole log yet.
       await reader.read(stop, () => undefined);
       await deletions.restore(stop);
@@ -192,6 +199,7 @@ export class CatchUp {
     const pauseMs = this.#deadLetterIntervalMs || MARK_INTERVAL_MS;
     this.#dueMs = clock.monotonicMs() + (letterCount > 0 ? Math.min(RETRY_MS, pauseMs) : pauseMs);
     await this.#complete(term, startMs);
+    await this.#deps.onLead(isNewTerm, stop);
     await deletions.updateRecords(stop);
   }
 

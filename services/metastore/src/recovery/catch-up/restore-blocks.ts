@@ -1,17 +1,20 @@
-import { isDaySummary } from "@hearth/block";
+import { isDaySummary, maySucceed } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
 import { mapAhead, type Clock, type Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { commandForThisServer } from "@hearth/config";
 import { parseBlockKey, type Refusal } from "../../bucket/judge-object.ts";
 import { listBlockObjects, type ListedObject } from "../../bucket/list-blocks.ts";
 import { readBlock, type ReadBlock } from "../../bucket/read-block.ts";
-import { isThere } from "../../leader/ownership/bucket-content.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import { BlockRegistration } from "../rebuild/block-registration.ts";
 import { defaultRebuildSettings, rebuildIndex, type RebuildDeps } from "../rebuild/rebuild-index.ts";
 import { judgeRecent, type RecentBlock } from "./judge-recent.ts";
 import { expectSupported } from "../../bucket/check-formats.ts";
+import { isThere, missingOf } from "../../bucket/look-up.ts";
+import { type BlockPlace, placeOf } from "../../block-index/block-place.ts";
+import { successorsOf } from "../../planning/successors.ts";
 
 export interface RestoreBlocksDeps extends Pick<RebuildDeps, "index"> {
   readonly pruning: NonNullable<RebuildDeps["pruning"]>;
@@ -56,9 +59,11 @@ export async function restoreBlocks(
   const outputs = objects.filter(({ isSegment }) => !isSegment);
   /** Registering the summary of a day is safe too: if it is unknown, that gets it removed. */
   const summaries = new Set<string>();
+  const unknown: BlockPlace[] = [];
   for await (const { meta } of readAll(deps, outputs, signal)) {
     recent.push({ id: meta.id, sources: meta.origin?.sources });
     if (isDaySummary(meta)) summaries.add(meta.id);
+    else if (!state().compaction.isKnown(meta.id)) unknown.push(placeOf(meta));
   }
   const verdict = await judgeRecent(recent, {
     isRegistered: (id) => state().index.has(id),
@@ -68,7 +73,15 @@ export async function restoreBlocks(
       return block !== undefined && (await isThere(objectStore, blockObjectKey(block), signal));
     },
   });
-  if (verdict.type === "rebuild") return rebuild(deps, signal);
+  if (verdict.type === "rebuild") {
+    if (!(await isOlderCopy(deps, unknown, signal))) return rebuild(deps, signal);
+    // Giving up the newer blocks is left to the operator, who may have mounted the wrong disk.
+    deps.logger.error(
+      "the bucket seems to be an older copy: put the current one back, or finish the restore",
+      { command: commandForThisServer("rebuild-index", "-after-restore") },
+    );
+    return;
+  }
   const wanted = new Set(verdict.segments);
   if (wanted.size > 0)
     await register(
@@ -76,6 +89,23 @@ export async function restoreBlocks(
       objects.filter(({ id, isSegment }) => wanted.has(id) && (isSegment || summaries.has(id))),
       signal,
     );
+}
+
+/**
+ * Returns whether the index has long merged the `unknown` blocks, into some that the bucket lacks.
+ */
+async function isOlderCopy(
+  { objectStore, state }: RestoreBlocksDeps,
+  unknown: readonly BlockPlace[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { compaction, index } = state();
+  if (!unknown.every((block) => compaction.tombstones.watermarks.covers(block))) return false;
+  const missing = await missingOf(objectStore, successorsOf(index, unknown), signal);
+  // A missing block of the same level may instead be the source of an unknown rewrite.
+  return missing.some((block) =>
+    unknown.some((source) => block.level > source.level && maySucceed(block, source)),
+  );
 }
 
 async function register(
@@ -97,17 +127,21 @@ async function register(
 
 async function rebuild(deps: RestoreBlocksDeps, signal: AbortSignal): Promise<void> {
   const { logger } = deps;
-  logger.warn("the index is older than the bucket, and is being rebuilt; queries carry a warning meanwhile");
+  logger.warn("the index does not match the bucket, and is being rebuilt; queries carry a warning meanwhile");
   const observer = {
     onRefusal: (refusal: Refusal) => warnOf(refusal, logger),
     onDoubt: (key: string) => logger.warn("queries may count the profiles of a block twice", { key }),
     onProgress() {},
   };
   const settings = { ...defaultRebuildSettings, removesMissing: true };
-  const { counts, outdatedCount } = await rebuildIndex({ ...deps, observer }, settings, signal);
+  const { counts, outdatedCount, droppedCount } = await rebuildIndex({ ...deps, observer }, settings, signal);
   signal.throwIfAborted();
   if (counts.refused.has("unreadable")) throw new UnavailableError("some blocks could not be read");
-  logger.info("the index has caught up with the bucket", { registered: counts.registered, outdatedCount });
+  logger.info("the index has caught up with the bucket", {
+    registered: counts.registered,
+    outdatedCount,
+    droppedCount,
+  });
 }
 
 /** Reads the metadata of blocks. Damaged ones are skipped, since trying again would not help. */

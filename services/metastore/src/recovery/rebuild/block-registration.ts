@@ -31,6 +31,8 @@ export class BlockRegistration {
   readonly #batcher: Batcher<ReadBlock>;
   /** A promise that settles when the current batch's registration request has finished. */
   #sending: Promise<void> = Promise.resolve();
+  /** Whether blocks that were compacted come back. See `AddBlocksRequest.revives`. */
+  revives = false;
 
   constructor(limits: BatchLimits, deps: BlockRegistrationDeps) {
     this.#deps = deps;
@@ -70,7 +72,11 @@ export class BlockRegistration {
   async #send(batch: readonly ReadBlock[], signal: AbortSignal): Promise<void> {
     const { clock, index, random, onAnswer } = this.#deps;
     const packedBlocks = batch.map(({ meta }) => packBlockMeta(meta));
-    const request = create(AddBlocksRequestSchema, { packedBlocks, objectsWereRead: true });
+    const request = create(AddBlocksRequestSchema, {
+      packedBlocks,
+      objectsWereRead: true,
+      revives: this.revives,
+    });
     const { refusals } = await retry(
       () => index.addBlocks(request, signal),
       OUTAGE_RETRIES,

@@ -1,9 +1,10 @@
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, DAY_SUMMARY_LEVEL } from "@hearth/block";
 import type { Clock } from "@hearth/runtime";
 import { packOrigin, type MergedBlock } from "./output-group.ts";
 import { parseBlockKey } from "../../bucket/judge-object.ts";
 import type { ListedObject } from "../../bucket/list-blocks.ts";
 import { planSupersession } from "./plan-supersession.ts";
+import type { BlockPlace } from "../../block-index/block-place.ts";
 
 /**
  * Describes a bucket object whose key identifies it as a block. The inventory holds an entry in
@@ -77,6 +78,12 @@ export class BucketInventory {
     return this.#entries.filter((entry) => entry.state === state);
   }
 
+  placeOf({ key, id, shard, sizeBytes }: InventoryEntry): BlockPlace {
+    const tenant = parseBlockKey(key)?.tenant ?? "";
+    const level = tenant === "" ? 0 : (this.#merged.get(key)?.level ?? DAY_SUMMARY_LEVEL);
+    return { id, tenant, shard, level, sizeBytes };
+  }
+
   /**
    * Records the metadata of a block produced by compaction (level 1 or higher). The planner needs
    * this metadata to know which source blocks were replaced.
@@ -89,6 +96,7 @@ export class BucketInventory {
       level,
       tenant: this.#shared(tenant),
       minTimeMs,
+      deletionsApplied: origin?.deletionsApplied ?? 0,
       origin: packed && { ...packed, sources: this.#shared(packed.sources) },
     });
   }

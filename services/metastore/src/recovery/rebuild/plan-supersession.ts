@@ -34,7 +34,7 @@
  *    its outputs are doubtful.
  * 6. An accepted group can have several outputs with the same rows for one tenant. We keep one and
  *    orphan the duplicates. We prefer an output that was compacted further, and otherwise keep the
- *    first. A duplicate that was also compacted further is marked as doubtful instead.
+ *    latest. A duplicate that was also compacted further is marked as doubtful instead.
  * 7. A registered block is doubtful if its rows may also be in a missing block that was compacted
  *    further (see {@link CompactionGaps}). This includes the leftover sources of a job whose
  *    outputs are all gone.
@@ -218,6 +218,8 @@ class ShardPlanner {
   #keepOnePerTenant({ outputs }: OutputGroup): readonly MergedBlock[] {
     const kept = new Map<string, MergedBlock>();
     const [compacted, others] = partition(outputs, ({ id }) => this.#compacted.has(id));
+    // The output of an earlier run may already have been discarded by a rebuild.
+    others.sort((a, b) => (b.deletionsApplied ?? 0) - (a.deletionsApplied ?? 0));
     for (const block of [...compacted, ...others]) {
       if (!kept.has(block.tenant)) kept.set(block.tenant, block);
       else if (this.#compacted.has(block.id)) this.#doubtful.add(block.id);

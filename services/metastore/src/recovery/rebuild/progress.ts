@@ -2,7 +2,7 @@ import type { RefusalKind } from "../../bucket/judge-object.ts";
 
 /**
  * Counters that track the progress of a rebuild. The sum `registered + superseded + orphaned +
- * refused + gone` never exceeds `listed`, and equals `listed` once the rebuild is complete.
+ * refused + gone` never exceeds `listed`.
  */
 export interface RebuildCounts {
   /** The number of objects found in the bucket so far. */
@@ -39,7 +39,21 @@ export interface RebuildCounts {
   readonly refused: ReadonlyMap<RefusalKind, number>;
 }
 
-export interface RebuildSummary {
+/**
+ * What a rebuild has found out by comparing the index with the bucket. All are numbers of blocks.
+ */
+export interface Repairs {
+  /** They have left the index, because other blocks have replaced them. */
+  readonly outdatedCount?: number;
+  /** They were not registered, because the metastore is about to remove their objects. */
+  readonly discardedCount?: number;
+  /** They have left the index, because their objects are missing. */
+  readonly droppedCount?: number;
+  /** They are still in the index, although their objects are missing. */
+  readonly missingCount?: number;
+}
+
+export interface RebuildSummary extends Repairs {
   readonly counts: RebuildCounts;
   readonly elapsedMs: number;
   /**
@@ -47,8 +61,6 @@ export interface RebuildSummary {
    * blocks registered so far stay in the index, but the next run starts from the beginning.
    */
   readonly outcome: "complete" | "stopped";
-  /** The number of outdated blocks that were removed from the index. */
-  readonly outdatedCount?: number;
 }
 
 export const NOTHING_YET: RebuildCounts = {
@@ -102,14 +114,23 @@ export function progressLine(counts: RebuildCounts, elapsedMs: number): string {
 }
 
 /** Returns the summary for the operator. Each line ends with a newline. */
-export function summaryText({ counts, elapsedMs, outcome, outdatedCount }: RebuildSummary): string {
+export function summaryText(summary: RebuildSummary): string {
+  const {
+    counts,
+    elapsedMs,
+    outcome,
+    outdatedCount = 0,
+    discardedCount = 0,
+    droppedCount = 0,
+    missingCount = 0,
+  } = summary;
   const { listed, registered, superseded, orphaned, doubtful, gone } = counts;
   const seconds = (elapsedMs / 1000).toFixed(1);
   const kinds = [...counts.refused].toSorted(([a], [b]) => (a < b ? -1 : 1));
   const refused = kinds.map(([kind, count]) => `${count} ${kind}`).join(", ");
   return [
     outcome === "complete"
-      ? `The index is rebuilt: ${registered} of ${listed} objects registered in ${seconds} s, ${Math.round(registeredPerSecond(counts, elapsedMs))} blocks/s.`
+      ? `The index is ${isRebuilt(summary) ? "rebuilt" : "only partly rebuilt"}: ${registered} of ${listed} objects registered in ${seconds} s, ${Math.round(registeredPerSecond(counts, elapsedMs))} blocks/s.`
       : `Stopped before the end: ${registered} objects registered in ${seconds} s. Run it again: registered blocks are kept.`,
     ...(superseded > 0
       ? [`Superseded: ${superseded}. They were compacted into others that are registered.`]
@@ -120,16 +141,29 @@ export function summaryText({ counts, elapsedMs, outcome, outdatedCount }: Rebui
     ...(doubtful > 0
       ? [`Doubtful: ${doubtful}. Queries may count some of their data twice. Each is named above.`]
       : []),
-    ...(outdatedCount === undefined || outdatedCount === 0
-      ? []
-      : [`Outdated: ${outdatedCount}. They were compacted or deleted, and have left the index.`]),
+    ...(outdatedCount > 0
+      ? [`Outdated: ${outdatedCount}. Other blocks have replaced them in the index.`]
+      : []),
+    ...(discardedCount > 0
+      ? [`Discarded: ${discardedCount}. They are not needed any more, and are about to be removed.`]
+      : []),
+    ...(droppedCount > 0
+      ? [
+          `Dropped: ${droppedCount}. The bucket lacks these blocks, so they have left the index. If it is an older copy, the profiles that arrived after it was made are lost.`,
+        ]
+      : []),
+    ...(missingCount > 0
+      ? [
+          `Missing: ${missingCount}. The bucket lacks these registered blocks. Restore them, or continue without them: run this again with -after-restore.`,
+        ]
+      : []),
     ...(gone > 0 ? [`Removed from the bucket meanwhile: ${gone}.`] : []),
     ...(refused === "" ? [] : [`Not registered: ${refused}. Each is named above.`]),
     "",
   ].join("\n");
 }
 
-/** Tells whether every block that belongs in the index was registered. */
-export function isRebuilt({ counts, outcome }: RebuildSummary): boolean {
-  return outcome === "complete" && refusedCount(counts) === 0;
+/** Tells whether every block that belongs in the index is registered, and has its object. */
+export function isRebuilt({ counts, outcome, missingCount = 0 }: RebuildSummary): boolean {
+  return outcome === "complete" && refusedCount(counts) === 0 && missingCount === 0;
 }

@@ -7,8 +7,8 @@ import { BlockRegistration, type BlockRegistrationDeps } from "./block-registrat
 import { BucketInventory, type InventoryEntry } from "./bucket-inventory.ts";
 import type { Refusal } from "../../bucket/judge-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
-import { removeOutdated, type PrunedIndex } from "./outdated-blocks.ts";
-import { NOTHING_YET, type RebuildCounts, type RebuildSummary } from "./progress.ts";
+import { type PrunedIndex, findMissing, removeReplaced, dropMissing } from "./outdated-blocks.ts";
+import { NOTHING_YET, type RebuildCounts, type RebuildSummary, type Repairs } from "./progress.ts";
 import { readBlock, type ReadBlock, type ReadOutcome } from "../../bucket/read-block.ts";
 import { expectSupported } from "../../bucket/check-formats.ts";
 
@@ -135,21 +135,39 @@ class Rebuild {
 
   async run(signal: AbortSignal): Promise<RebuildSummary> {
     let outcome: RebuildSummary["outcome"] = "complete";
-    let removal: Pick<RebuildSummary, "outdatedCount"> = {};
+    let removal: Repairs = {};
     try {
       await this.#readMerged(signal);
-      await this.#registerPlanned(signal);
       const { pruning } = this.#deps;
-      if (pruning) {
-        const deps = { ...this.#deps, pruning };
-        removal = { outdatedCount: await removeOutdated(deps, this.#inventory, this.#settings, signal) };
-      }
+      if (pruning) removal = await this.#repair(pruning, signal);
+      else await this.#registerPlanned(signal);
     } catch (error) {
       await this.#registration.settle();
       if (!signal.aborted) throw error;
       outcome = "stopped";
     }
     return { counts: this.#counts, elapsedMs: this.#elapsedMs, outcome, ...removal };
+  }
+
+  /** Registers the blocks with an index that may be older or newer than the bucket. */
+  async #repair(pruning: PrunedIndex, signal: AbortSignal): Promise<Repairs> {
+    const deps = { ...this.#deps, pruning };
+    const missingBefore = new Set(await findMissing(deps, signal));
+    // The index knows best what was compacted, unless the bucket lacks the results. Without
+    // `removesMissing`, those may yet be restored, and their sources would then count twice.
+    const lacksResults = missingBefore.size > 0 || this.#counts.refused.has("damaged");
+    this.#registration.revives = lacksResults && this.#settings.removesMissing;
+    await this.#registerPlanned(signal);
+    const replaced = await removeReplaced(deps, this.#inventory, signal);
+    this.#count({ registered: this.#counts.registered - replaced.discardedCount });
+    if (missingBefore.size === 0) return replaced;
+    const missing = (await findMissing(deps, signal)).filter((id) => missingBefore.has(id));
+    // While a missing block is registered, its sources are safe, so it leaves only when all are
+    // back.
+    const { refused } = this.#counts;
+    if (!this.#settings.removesMissing || refused.has("unreadable") || refused.has("refused"))
+      return { ...replaced, missingCount: missing.length };
+    return { ...replaced, droppedCount: await dropMissing(deps, missing, signal) };
   }
 
   async tickUntil(stop: AbortSignal): Promise<void> {

@@ -1,13 +1,10 @@
 import { describe, expect, it } from "@jest/globals";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
-import { create } from "@bufbuild/protobuf";
-import { PollJobsRequestSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { GIVEN_UP } from "../../../src/compaction/compaction.ts";
 import { defaultCompactionSettings } from "../../../src/compaction/compaction-settings.ts";
 import { checkCompaction } from "../../support/compaction-invariants.ts";
-import type { PollResult } from "../../../src/compaction/poll.ts";
-import { STATE_VERSION, encodeNoteOrphans, encodePollJobs } from "../../../src/state/command-codec.ts";
+import { STATE_VERSION, encodeNoteOrphans } from "../../../src/state/command-codec.ts";
 import type { CommandResult } from "../../../src/state/command-result.ts";
 import { MetastoreState } from "../../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../../src/state/snapshot-codec.ts";
@@ -15,6 +12,8 @@ import { MAX_CANDIDATES, MAX_STEP_MS } from "../../../src/compaction/orphans/orp
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../../support/blocks.ts";
 import { mergedBlocks } from "../../support/merged-blocks.ts";
 import { slowDigest } from "../../support/slow-digest.ts";
+import type { PollResult } from "../../../src/planning/poll.ts";
+import { applyPoll, nowAt, pollOf } from "../../support/planned-commands.ts";
 
 const MINUTE_MS = 60_000;
 const GRACE_MS = 60 * MINUTE_MS;
@@ -45,16 +44,13 @@ class Bench {
   }
 
   /** Simulates a sweep of the bucket that finds `objects` and reports them in a single command. */
-  sweep(
-    objects: readonly BlockMeta[],
-    fields: { isLast?: boolean; includesOld?: boolean; beganMs?: number } = {},
-  ) {
-    const { isLast = true, includesOld = false, beganMs = this.nowMs } = fields;
-    const notes = { objects, sweepStartMs: beganMs, isLast, graceMs: GRACE_MS, includesOld };
+  sweep(objects: readonly BlockMeta[], fields: { isLast?: boolean; beganMs?: number } = {}) {
+    const { isLast = true, beganMs = this.nowMs } = fields;
+    const notes = { objects, sweepStartMs: beganMs, isLast, graceMs: GRACE_MS };
     const result = this.apply(encodeNoteOrphans(notes, this.envelope));
     if (result.type !== "orphans-noted") throw new Error(JSON.stringify(result));
-    const { noted, removed, old } = result;
-    return { noted, removed, old };
+    const { noted, removed } = result;
+    return { noted, removed };
   }
 
   register(one: BlockMeta): readonly { reason: string }[] {
@@ -62,11 +58,8 @@ class Bench {
     return result.type === "blocks-added" ? result.refusals : [];
   }
 
-  poll(reports: Parameters<typeof create<typeof PollJobsRequestSchema>>[1] = {}): PollResult {
-    const request = create(PollJobsRequestSchema, { worker: "w", jobCapacity: 9, ...reports });
-    const result = this.apply(encodePollJobs(request, defaultCompactionSettings, this.envelope));
-    if (result.type !== "jobs-polled") throw new Error(JSON.stringify(result));
-    return result;
+  poll(fields: Parameters<typeof pollOf>[0] = {}): PollResult {
+    return applyPoll(this.state, pollOf({ worker: "w", jobCapacity: 9, ...fields }), nowAt(this.nowMs), this);
   }
 
   apply(command: Uint8Array): CommandResult {
@@ -99,59 +92,49 @@ class Bench {
   }
 }
 
-/**
- * Creates a test harness and advances its clock past the first grace period. This is necessary
- * because sweeps ignore objects that were created during that period.
- */
-function oldBench(): Bench {
-  const bench = new Bench();
-  bench.wait(GRACE_MS);
-  return bench;
-}
-
 const segmentAt = (ms: number, fields: Partial<BlockMeta> = {}): BlockMeta =>
   block(ulidAt(ms, random), fields);
 const mergedAt = (ms: number): BlockMeta => segmentAt(ms, { level: 1, tenant: "acme", shard: 3 });
 
 describe("an unknown object", () => {
   it("is noted, noted again, and removed once it was first noted long enough ago", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const [segment, merged] = [segmentAt(bench.nowMs), mergedAt(bench.nowMs)];
-    expect(bench.sweep([segment, merged])).toEqual({ noted: 2, removed: 0, old: 0 });
+    expect(bench.sweep([segment, merged])).toEqual({ noted: 2, removed: 0 });
     bench.wait(GRACE_MS - 1);
-    expect(bench.sweep([segment, merged])).toEqual({ noted: 0, removed: 0, old: 0 });
+    expect(bench.sweep([segment, merged])).toEqual({ noted: 0, removed: 0 });
     bench.wait(1);
     bench.restart();
-    expect(bench.sweep([segment, merged])).toEqual({ noted: 0, removed: 2, old: 0 });
+    expect(bench.sweep([segment, merged])).toEqual({ noted: 0, removed: 2 });
     expect(bench.candidates).toEqual([]);
     const places = [segment, merged].map(({ id, tenant, shard, level }) => ({ id, tenant, shard, level }));
     expect([...bench.state.compaction.tombstones.all()]).toEqual(
       places.map((place) => expect.objectContaining({ ...place, isOrphan: true, sinceMs: bench.nowMs })),
     );
-    expect(bench.sweep([segment, merged])).toEqual({ noted: 0, removed: 0, old: 0 });
+    expect(bench.sweep([segment, merged])).toEqual({ noted: 0, removed: 0 });
   });
 
   it("is not removed just because its id is old", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     bench.wait(9 * GRACE_MS);
     const segment = segmentAt(bench.nowMs - 8 * GRACE_MS);
-    expect(bench.sweep([segment])).toEqual({ noted: 1, removed: 0, old: 0 });
+    expect(bench.sweep([segment])).toEqual({ noted: 1, removed: 0 });
     bench.wait(MINUTE_MS);
-    expect(bench.sweep([segment])).toEqual({ noted: 0, removed: 0, old: 0 });
+    expect(bench.sweep([segment])).toEqual({ noted: 0, removed: 0 });
   });
 
   it("is not removed by the sweep that first found it, however often that sweep names it", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const beganMs = bench.nowMs;
     const segment = segmentAt(bench.nowMs);
     bench.wait(1);
     bench.sweep([segment, segment], { beganMs, isLast: false });
     bench.wait(GRACE_MS);
-    expect(bench.sweep([segment, segment], { beganMs })).toEqual({ noted: 0, removed: 0, old: 0 });
+    expect(bench.sweep([segment, segment], { beganMs })).toEqual({ noted: 0, removed: 0 });
   });
 
   it("is not removed by a sweep that started too early, however late its command is applied", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const segment = segmentAt(bench.nowMs);
     bench.sweep([segment]);
     const firstMs = bench.nowMs;
@@ -161,17 +144,17 @@ describe("an unknown object", () => {
   });
 
   it("is removed only once if a command names it twice", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const segment = segmentAt(bench.nowMs);
     bench.sweep([segment]);
     bench.wait(GRACE_MS);
-    expect(bench.sweep([segment, segment])).toEqual({ noted: 0, removed: 1, old: 0 });
+    expect(bench.sweep([segment, segment])).toEqual({ noted: 0, removed: 1 });
     bench.restart();
     expect(bench.state.compaction.tombstones.count).toBe(1);
   });
 
   it("is forgotten when a complete sweep does not name it, and starts over when a later one does", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const [one, other] = [segmentAt(bench.nowMs), segmentAt(bench.nowMs)];
     bench.sweep([one, other]);
     bench.wait(MINUTE_MS);
@@ -181,11 +164,11 @@ describe("an unknown object", () => {
     bench.sweep([one]);
     expect(bench.candidates).toEqual([one.id]);
     bench.wait(GRACE_MS);
-    expect(bench.sweep([one, other])).toEqual({ noted: 1, removed: 1, old: 0 });
+    expect(bench.sweep([one, other])).toEqual({ noted: 1, removed: 1 });
   });
 
   it("is kept if the same id was found under another key", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const segment = segmentAt(bench.nowMs);
     bench.sweep([segment]);
     bench.wait(GRACE_MS);
@@ -195,40 +178,40 @@ describe("an unknown object", () => {
   });
 
   it("is left to later sweeps if there are too many", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const many = Array.from({ length: MAX_CANDIDATES + 2 }, () => segmentAt(bench.nowMs));
-    const notes = { sweepStartMs: bench.nowMs, isLast: true, graceMs: GRACE_MS, includesOld: false };
+    const notes = { sweepStartMs: bench.nowMs, isLast: true, graceMs: GRACE_MS };
     const { compaction } = bench.state;
     expect(compaction.noteOrphans({ ...notes, objects: many }, bench.nowMs).noted).toBe(MAX_CANDIDATES);
     const [first, last] = [many[0]!, many.at(-1)!];
     const laterMs = bench.nowMs + GRACE_MS;
     const again = { ...notes, objects: [first, last], sweepStartMs: laterMs };
-    expect(compaction.noteOrphans(again, laterMs)).toEqual({ noted: 1, removed: 1, old: 0 });
+    expect(compaction.noteOrphans(again, laterMs)).toEqual({ noted: 1, removed: 1 });
     expect(compaction.orphans.count).toBe(1);
   });
 });
 
 describe("a registered block", () => {
   it("is not an orphan if it was registered before the sweep", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const segment = segmentAt(bench.nowMs);
     expect(bench.register(segment)).toEqual([]);
-    expect(bench.sweep([segment])).toEqual({ noted: 0, removed: 0, old: 0 });
+    expect(bench.sweep([segment])).toEqual({ noted: 0, removed: 0 });
   });
 
   it("stops being a candidate when it is registered", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const segment = segmentAt(bench.nowMs);
     bench.sweep([segment]);
     bench.wait(GRACE_MS);
     expect(bench.register(segment)).toEqual([]);
     expect(bench.candidates).toEqual([]);
-    expect(bench.sweep([segment])).toEqual({ noted: 0, removed: 0, old: 0 });
+    expect(bench.sweep([segment])).toEqual({ noted: 0, removed: 0 });
     expect(bench.state.index.has(segment.id)).toBe(true);
   });
 
   it("is refused if it was given up, before and after its object is removed", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const segment = segmentAt(bench.nowMs);
     bench.sweep([segment]);
     bench.wait(GRACE_MS);
@@ -249,7 +232,7 @@ describe("a registered block", () => {
   });
 
   it("that was compacted is acknowledged, and is not an orphan while its tombstone exists", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const segments = Array.from({ length: defaultCompactionSettings.levels[0]!.maxBlocks }, () =>
       segmentAt(bench.nowMs),
     );
@@ -261,14 +244,14 @@ describe("a registered block", () => {
       outcome: { case: "compacted" as const, value: { outputs } },
     };
     expect(bench.poll({ reports: [report] }).refusals).toEqual([]);
-    expect(bench.sweep(segments)).toEqual({ noted: 0, removed: 0, old: 0 });
+    expect(bench.sweep(segments)).toEqual({ noted: 0, removed: 0 });
     expect(bench.register(segments[0]!)).toEqual([]);
   });
 });
 
 describe("a report with outputs that were given up", () => {
   it("is refused, unlike one with registered outputs", () => {
-    const bench = oldBench();
+    const bench = new Bench();
     const output = mergedAt(bench.nowMs);
     bench.sweep([output]);
     bench.wait(GRACE_MS);
@@ -281,41 +264,23 @@ describe("a report with outputs that were given up", () => {
 
 describe("the start of the orphan watch", () => {
   it.each([
-    { name: "keeps older objects", atMs: START_MS - 1, want: { noted: 0, removed: 0, old: 1 } },
+    { name: "stays while both clocks run, however quiet the log is", stepMs: 0, moves: false },
+    { name: "stays after a small step of the wall clock", stepMs: MAX_STEP_MS, moves: false },
     {
-      name: "keeps objects from the first grace period",
-      atMs: START_MS + GRACE_MS - 1,
-      want: { noted: 0, removed: 0, old: 1 },
+      name: "moves after a downtime or a jump ahead, which clears the candidates",
+      stepMs: MAX_STEP_MS + 1,
+      moves: true,
     },
-    {
-      name: "lets later objects be noted",
-      atMs: START_MS + GRACE_MS,
-      want: { noted: 1, removed: 0, old: 0 },
-    },
-  ])("$name", ({ atMs, want }) => {
-    const bench = oldBench();
-    bench.wait(GRACE_MS);
-    expect(bench.sweep([segmentAt(atMs)])).toEqual(want);
-  });
-
-  it("has no effect if old objects are included", () => {
+    { name: "moves after a jump back", stepMs: -MAX_STEP_MS - 1, moves: true },
+  ])("$name", ({ stepMs, moves }) => {
     const bench = new Bench();
-    const segment = segmentAt(START_MS - 1);
-    expect(bench.sweep([segment], { includesOld: true })).toEqual({ noted: 1, removed: 0, old: 0 });
-    bench.wait(GRACE_MS);
-    expect(bench.sweep([segment], { includesOld: true })).toEqual({ noted: 0, removed: 1, old: 0 });
-  });
-
-  it("moves after a gap in log time, so that all earlier objects are kept", () => {
-    const bench = oldBench();
     const segment = segmentAt(bench.nowMs);
     bench.sweep([segment]);
-    bench.wait(GRACE_MS);
-    bench.nowMs += MAX_STEP_MS + 1;
-    expect(bench.sweep([segment])).toEqual({ noted: 0, removed: 0, old: 1 });
-    expect(bench.candidates).toEqual([]);
+    bench.nowMs += GRACE_MS;
+    bench.apply(encodeAddBlocks([], { ...bench.envelope, clockOffsetMs: stepMs }));
     bench.restart();
-    expect(bench.state.compaction.orphans.sinceMs).toBe(bench.nowMs);
+    expect(bench.candidates).toEqual(moves ? [] : [segment.id]);
+    expect(bench.state.compaction.orphans.sinceMs).toBe(moves ? bench.nowMs + stepMs : START_MS);
   });
 });
 
@@ -325,16 +290,16 @@ describe("the command for orphans", () => {
     { name: "an invalid tenant", object: { tenant: ".." } },
     { name: "an invalid shard", object: { shard: 0 } },
   ])("has no effect with $name", ({ object }) => {
-    const bench = oldBench();
+    const bench = new Bench();
     const before = bench.state.digest();
     const objects = [{ ...segmentAt(bench.nowMs), ...object }];
-    const notes = { objects, sweepStartMs: 1, isLast: true, graceMs: 1, includesOld: true };
+    const notes = { objects, sweepStartMs: 1, isLast: true, graceMs: 1 };
     expect(bench.state.apply(encodeNoteOrphans(notes, bench.envelope)).type).toBe("rejected");
     expect(bench.state.digest()).toBe(before);
   });
 
   it("does not exist in version 2", () => {
-    const notes = { objects: [], sweepStartMs: 0, isLast: true, graceMs: 0, includesOld: false };
+    const notes = { objects: [], sweepStartMs: 0, isLast: true, graceMs: 0 };
     const envelope = { ...new Bench().envelope, version: 2 };
     expect(() => encodeNoteOrphans(notes, envelope)).toThrow(/version=2/u);
   });

@@ -85,6 +85,15 @@ describe("a dead letter", () => {
     });
   });
 
+  it("outlasts one wrong answer that its block does not exist", async () => {
+    await put([segment, { key: letterKey, bytes: goodLetter }]);
+    expect(await recover([{ block: id, reason: OBJECT_GONE }])).toMatchObject({
+      letters: [letterKey],
+      statuses: [],
+    });
+    expect(await recover()).toMatchObject({ registered: [id], letters: [] });
+  });
+
   it("is registered and removed", async () => {
     await put([segment, { key: letterKey, bytes: goodLetter }]);
     expect(await recover()).toEqual({ registered: [id], letters: [], statuses: ["registered"], logged: [] });

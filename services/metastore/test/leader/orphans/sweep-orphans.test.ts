@@ -12,7 +12,7 @@ import { seededRandom, systemRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { CommandProposer } from "../../../src/leader/proposals/command-proposer.ts";
-import { STATE_VERSION, encodeExpireBlocks } from "../../../src/state/command-codec.ts";
+import { STATE_VERSION } from "../../../src/state/command-codec.ts";
 import { MetastoreStateMachine } from "../../../src/state/metastore-state-machine.ts";
 import { metastoreMetrics } from "../../../src/metrics/metrics.ts";
 import { hasTooManyUnknown, judgeOutput } from "../../../src/leader/orphans/judge-sweep.ts";
@@ -20,6 +20,8 @@ import { sweepOrphans } from "../../../src/leader/orphans/sweep-orphans.ts";
 import { sweepUntil } from "../../../src/leader/orphans/sweep-loop.ts";
 import { blockObject, putObjects, type BlockObject } from "../../support/block-objects.ts";
 import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../../support/blocks.ts";
+import { applyDecisions, dropsOf } from "../../support/planned-commands.ts";
+import { envelopeAt } from "../../../src/leader/proposals/leader-clock.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(5);
@@ -41,7 +43,7 @@ class Fixture {
     sleep: async () => {},
   };
   readonly bucket = new MemoryObjectStore({ clock: this.#clock });
-  objectStore: Pick<ObjectStore, "list" | "getRange"> = this.bucket;
+  objectStore: Pick<ObjectStore, "list" | "getRange" | "head"> = this.bucket;
 
   /**
    * Creates a fixture in which orphan tracking has already been running for a full grace period.
@@ -58,6 +60,7 @@ class Fixture {
     const { bucket: _, objectStore, stateMachine, metrics } = this;
     const clock = this.#clock;
     const log = {
+      status: () => ({ term: 1 }),
       propose: async (command: Uint8Array) => {
         this.commandCount++;
         const outcome = stateMachine.apply(command);
@@ -92,8 +95,8 @@ class Fixture {
 
   /** Expires all registered blocks. */
   expireAll(): void {
-    const cutoffs = new Map([["acme", START_MS * 2]]);
-    this.apply(encodeExpireBlocks({ cutoffs, maxBlocks: 10_000 }, this.envelope));
+    const { state } = this.stateMachine;
+    applyDecisions(state, dropsOf(state.index.places(), "expired"), state.now);
   }
 
   apply(command: Uint8Array): void {
@@ -125,6 +128,11 @@ class Fixture {
     return Array.from({ length: count }, () => this.segment());
   }
 
+  /** Creates segments from before the metastore's first command. */
+  earlierSegments(count: number): BlockObject[] {
+    return Array.from({ length: count }, () => blockObject(ulidAt(START_MS - 1, random)));
+  }
+
   /** Creates the block that a compaction job would produce from the given sources. */
   output(...sources: readonly BlockObject[]): BlockObject {
     const origin = { sources: sources.map(({ meta }) => meta.id), outputCount: 1 };
@@ -137,12 +145,11 @@ class Fixture {
   }
 
   get envelope() {
-    const stampNanos = BigInt(this.nowMs) * 1_000_000n;
-    return { version: STATE_VERSION, stampNanos };
+    return envelopeAt({ logMs: this.nowMs - START_MS, wallMs: this.nowMs }, STATE_VERSION);
   }
 }
 
-const NOTHING = { type: "complete", noted: 0, removed: 0, old: 0, unfinished: 0, unreadable: 0 };
+const NOTHING = { type: "complete", noted: 0, removed: 0, old: 0, needed: 0, unfinished: 0, unreadable: 0 };
 
 describe("a sweep", () => {
   it("notes objects that neither the index nor a dead letter knows, and has them removed after the grace period", async () => {
@@ -220,6 +227,7 @@ describe("a sweep", () => {
     const segment = fixture.segment();
     await fixture.put(segment);
     fixture.objectStore = {
+      head: fixture.bucket.head.bind(fixture.bucket),
       getRange: fixture.bucket.getRange.bind(fixture.bucket),
       async *list(prefix, options, stop) {
         yield* fixture.bucket.list(prefix, options, stop);
@@ -227,6 +235,48 @@ describe("a sweep", () => {
       },
     };
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 1 });
+    expect(fixture.candidates).toEqual([]);
+  });
+
+  it("removes the 110 segments that a hanging bucket has left, although they exceed the share", async () => {
+    const fixture = await Fixture.old();
+    await fixture.put(...fixture.segments(110));
+    expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 110, noted: 110 });
+    fixture.wait(GRACE_MS);
+    expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 110, removed: 110 });
+  });
+
+  it("keeps an object for as long as a block that may have replaced it is missing", async () => {
+    const fixture = await Fixture.old();
+    const source = fixture.segment();
+    const output = fixture.output(source);
+    fixture.register(output.meta);
+    fixture.wait(MINUTE_MS);
+    const later = fixture.segment();
+    await fixture.put(source, later);
+    expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 2, needed: 1, noted: 1 });
+    expect(fixture.candidates).toEqual([later.meta.id]);
+    await fixture.put(output);
+    expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 3, noted: 1 });
+  });
+
+  it.each([
+    { name: "keeps an object from before the watch", atMs: START_MS - 1, want: { old: 1 } },
+    { name: "notes an object from the start of the watch", atMs: START_MS, want: { noted: 1 } },
+    { name: "keeps an object from the future", atMs: START_MS + 2 * GRACE_MS, want: { old: 1 } },
+  ])("$name", async ({ atMs, want }) => {
+    const fixture = await Fixture.old();
+    await fixture.put(blockObject(ulidAt(atMs, random)));
+    expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 1, ...want });
+  });
+
+  it("keeps all earlier objects after the metastore was down", async () => {
+    const fixture = await Fixture.old();
+    await fixture.put(fixture.segment());
+    await fixture.sweep();
+    fixture.wait(GRACE_MS);
+    fixture.nowMs += 11 * MINUTE_MS;
+    expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 1, old: 1 });
     expect(fixture.candidates).toEqual([]);
   });
 
@@ -260,28 +310,29 @@ describe("a sweep", () => {
     const { commandCount } = fixture;
     const outcome = await fixture.sweep({ orphanMaxShare: 1 });
     expect(outcome).toEqual({ ...NOTHING, objectCount: 1_201, noted: 1_201 });
-    expect(fixture.commandCount - commandCount).toBe(3);
+    // The first command only brings the time up to date.
+    expect(fixture.commandCount - commandCount).toBe(1 + 3);
     expect(fixture.candidates).toHaveLength(1_201);
     expect(fixture.candidates).not.toContain(gone.meta.id);
   });
 });
 
 describe("a metastore that has lost its files", () => {
-  it("removes nothing from a full bucket, and reports that the index is lost", async () => {
+  it("removes nothing from a full bucket, even if old objects are included", async () => {
     const fixture = new Fixture();
-    await fixture.put(...fixture.segments(150));
+    await fixture.put(...fixture.earlierSegments(150));
     const refused = { type: "refused", objectCount: 150, unknownCount: 150 };
-    expect(await fixture.sweep()).toEqual(refused);
+    expect(await fixture.sweep({ orphanIncludesOld: true })).toEqual(refused);
     fixture.wait(9 * GRACE_MS);
-    expect(await fixture.sweep()).toEqual(refused);
-    expect(fixture.commandCount).toBe(0);
+    expect(await fixture.sweep({ orphanIncludesOld: true })).toEqual(refused);
+    expect(fixture.candidates).toEqual([]);
   });
 
-  it("removes nothing from a small bucket", async () => {
+  it.each([50, 150])("removes none of %i objects, and reports them as old", async (count) => {
     const fixture = new Fixture();
-    await fixture.put(...fixture.segments(50));
+    await fixture.put(...fixture.earlierSegments(count));
     for (let n = 0; n < 4; n++) {
-      expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 50, old: 50 });
+      expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: count, old: count });
       fixture.wait(GRACE_MS);
     }
     expect(fixture.stateMachine.state.compaction.tombstones.count).toBe(0);
@@ -289,7 +340,7 @@ describe("a metastore that has lost its files", () => {
 
   it("removes what a rebuild left out if that is requested", async () => {
     const fixture = new Fixture();
-    await fixture.put(...fixture.segments(50));
+    await fixture.put(...fixture.earlierSegments(50));
     await fixture.sweep({ orphanIncludesOld: true });
     fixture.wait(GRACE_MS);
     const outcome = await fixture.sweep({ orphanIncludesOld: true });
@@ -342,7 +393,14 @@ describe("the sweep loop", () => {
     };
     const clock = { ...fixture.deps.clock, sleep };
     const { metrics } = fixture;
-    const deps = { ...fixture.deps, clock, metrics, logger, mayCleanUp: async () => mayCleanUp };
+    const deps = {
+      ...fixture.deps,
+      clock,
+      metrics,
+      logger,
+      cutoffs: { waitMs: () => GRACE_MS },
+      mayCleanUp: async () => mayCleanUp,
+    };
     const looped = sweepUntil(deps, { ...settings, orphanSweepIntervalMs: 1 }, stop.signal);
     await expect(looped).rejects.toThrow(/abort/u);
     return { events, text: (await fixture.registry.expose()).body };
@@ -362,7 +420,7 @@ describe("the sweep loop", () => {
 
   it("reports after every sweep that the index must be rebuilt, and notes nothing", async () => {
     const fixture = await Fixture.old();
-    await fixture.put(...fixture.segments(101));
+    await fixture.put(...fixture.segments(101).map((source) => fixture.output(source)));
     const { events, text } = await run(fixture, 2);
     expect(events.map(({ level }) => level)).toEqual(["error", "error"]);
     expect(events[0]?.fields).toMatchObject({ command: expect.stringContaining("rebuild-index") });
@@ -372,7 +430,7 @@ describe("the sweep loop", () => {
 
   it("reports once that the bucket has old blocks that the index lacks", async () => {
     const fixture = new Fixture();
-    await fixture.put(...fixture.segments(20));
+    await fixture.put(...fixture.earlierSegments(20));
     const { events } = await run(fixture, 3);
     const warnings = events.filter(({ level }) => level === "warn");
     expect(warnings).toEqual([

@@ -60,6 +60,7 @@ async function startMetastore(
       logger: noopLogger,
       retentionMsOf: () => 1,
       tierAgesMsOf: () => ({}),
+      overriddenTenants: () => [],
       onFatal: (problem) => {
         throw new Error(problem);
       },
@@ -215,7 +216,7 @@ describe("a metastore whose bucket belongs to another one", () => {
       worker: "w",
       jobCapacity: 9,
       held: [claim],
-      reports: [{ claim }],
+      reports: [{ claim, outcome: { case: "returned", value: {} } }],
     });
     expect(order).toMatchObject({ compactions: [], deletions: [], revoked: [claim], refusals: [{ claim }] });
     // Every background loop checks who owns the bucket before it does anything. Waiting for many of

@@ -33,13 +33,13 @@ describe("mustBeLookedUp", () => {
   }>([
     { name: "a young block", wallMs: START_MS + HOUR_MS, want: false },
     { name: "an old block", wallMs: START_MS + HOUR_MS + 1, logMs: START_MS + HOUR_MS, want: true },
-    { name: "the log is hours ahead of the clock", logMs: START_MS + 2 * HOUR_MS, want: true },
+    { name: "the log time does not count", logMs: START_MS + 2 * HOUR_MS, want: false },
     { name: "nothing was logged for hours", wallMs: START_MS + 2 * HOUR_MS, want: true },
     {
       name: "a block of a writer whose clock is ahead",
       wallMs: START_MS - 9 * HOUR_MS,
       logMs: 0,
-      want: false,
+      want: true,
     },
     {
       name: "an old block that was just read",

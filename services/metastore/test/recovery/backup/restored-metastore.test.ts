@@ -94,6 +94,7 @@ function metastoreAt(dir: string, registry: MetricRegistry, settings: Partial<Me
       logger: noopLogger,
       retentionMsOf: () => 0,
       tierAgesMsOf: () => ({}),
+      overriddenTenants: () => [],
       onFatal: (problem) => {
         throw new Error(problem);
       },
@@ -140,7 +141,7 @@ describe("a metastore that starts from a copy of another one", () => {
     const [orphan, other] = blocks as [(typeof blocks)[number], (typeof blocks)[number]];
     const stampNanos = BigInt(START_MS) * 1_000_000n;
     const envelope = { version: STATE_VERSION, stampNanos };
-    const notes = { sweepStartMs: 0, isLast: true, graceMs: 1, includesOld: true };
+    const notes = { sweepStartMs: 0, isLast: true, graceMs: 1 };
     machine.apply(encodeNoteOrphans({ ...notes, objects: [orphan, other] }, envelope));
     expect(machine.state.compaction.orphans.count).toBe(2);
     const original = join(folder, "watched", "snapshots");

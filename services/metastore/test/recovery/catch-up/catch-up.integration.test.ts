@@ -1,4 +1,4 @@
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
@@ -147,6 +147,14 @@ describe("an older copy of a metastore's disk", () => {
       );
     },
   );
+
+  it("finds newer segments although its mark is from a clock that was ahead", async () => {
+    await store((await restart("disk")).nodes, early);
+    await running.disposeAsync();
+    await writeFile(join(folder, "disk", "0", "complete-until"), `${2 * START_MS}\n`, { flag: "r+" });
+    await putObjects(bucket, [late]);
+    expect(await firstFullAnswer(await restart("disk"))).toEqual(idsOf(segments));
+  });
 
   it("warns for as long as the bucket has a recent block of a newer format", async () => {
     await store((await restart("disk")).nodes, early);

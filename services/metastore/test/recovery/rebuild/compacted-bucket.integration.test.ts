@@ -1,12 +1,10 @@
 import { beforeEach, describe, expect, it } from "@jest/globals";
-import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, packBlockMeta, type BlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
-import { PollJobsRequestSchema, type JobReport } from "@hearth/proto/hearth/metastore/v1";
+import type { JobReport } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { defaultCompactionSettings } from "../../../src/compaction/compaction-settings.ts";
-import { encodePollJobs, STATE_VERSION } from "../../../src/state/command-codec.ts";
 import type { Refusal } from "../../../src/bucket/judge-object.ts";
 import type { RebuildCounts } from "../../../src/recovery/rebuild/progress.ts";
 import {
@@ -20,6 +18,7 @@ import { dataset, START_MS, ulidAt } from "../../support/blocks.ts";
 import { dumpIndex } from "../../support/dump-index.ts";
 import { mergedBlocks } from "../../support/merged-blocks.ts";
 import { RegisteringState } from "../../support/registering-state.ts";
+import { applyPoll, nowAt, pollOf } from "../../support/planned-commands.ts";
 
 const { signal } = new AbortController();
 const SOURCES = 4;
@@ -114,15 +113,9 @@ class CompactedBucket {
   }
 
   #poll(reports: JobReport[]): readonly { job: number; token: number }[] {
-    const request = create(PollJobsRequestSchema, {
-      worker: "w1",
-      jobCapacity: 100,
-      reports,
-    });
-    const stampNanos = BigInt(START_MS) * 1_000_000n;
-    const envelope = { version: STATE_VERSION, stampNanos };
-    const result = this.written.state.apply(encodePollJobs(request, settings, envelope));
-    if (result.type !== "jobs-polled" || result.refusals.length > 0) throw new Error(JSON.stringify(result));
+    const poll = pollOf({ worker: "w1", jobCapacity: 100, reports }, settings);
+    const result = applyPoll(this.written.state, poll, nowAt(START_MS));
+    if (result.refusals.length > 0) throw new Error(JSON.stringify(result));
     return result.assigned;
   }
 }

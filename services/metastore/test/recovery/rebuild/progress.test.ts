@@ -87,7 +87,7 @@ describe("the summary", () => {
       summary: { counts: { ...counts, refused }, elapsedMs: 3_000, outcome: "complete" as const },
       isComplete: false,
       text:
-        "The index is rebuilt: 9 of 12 objects registered in 3.0 s, 3 blocks/s.\n" +
+        "The index is only partly rebuilt: 9 of 12 objects registered in 3.0 s, 3 blocks/s.\n" +
         "Not registered: 2 damaged, 1 misplaced. Each is named above.\n",
     },
     {

@@ -25,6 +25,7 @@ import {
 import { blockObject, putObjects, type BlockObject } from "../../support/block-objects.ts";
 import { clockOfBlocks, dataset, START_MS, ulidAt } from "../../support/blocks.ts";
 import { mergedBlocks } from "../../support/merged-blocks.ts";
+import { isRebuilt, summaryText } from "../../../src/recovery/rebuild/progress.ts";
 
 const TENANTS = ["acme", "other"];
 const { signal } = new AbortController();
@@ -51,6 +52,7 @@ async function startMetastore(folder: string): Promise<MetastoreService> {
       logger: noopLogger,
       retentionMsOf: () => 0,
       tierAgesMsOf: () => ({}),
+      overriddenTenants: () => [],
       onFatal: (problem) => {
         throw new Error(problem);
       },
@@ -128,7 +130,7 @@ describe("a metastore whose index was rebuilt from the bucket", () => {
   });
 });
 
-describe("a rebuild of an index that is older than the last compaction", () => {
+describe("a rebuild of an index that is older or newer than the bucket", () => {
   // Use segments that belong to a single shard but span several partitions of the index.
   const segments = population().filter(({ meta }) => meta.shard === 1);
   const [sources, untouched] = [segments.slice(0, -2), segments.slice(-2)];
@@ -153,15 +155,15 @@ describe("a rebuild of an index that is older than the last compaction", () => {
   }
 
   /**
-   * Runs a rebuild against the restored index, and returns the IDs of all blocks in the resulting
-   * index.
+   * Runs a rebuild against the restored index, and returns its summary and the IDs of all blocks
+   * in the resulting index.
    */
   async function rebuild(
     restored: Awaited<ReturnType<typeof outdatedIndex>>,
     objectStore = bucket,
     removesMissing = true,
-  ): Promise<string[]> {
-    await rebuildIndex(
+  ) {
+    const summary = await rebuildIndex(
       {
         objectStore,
         pruning: restored,
@@ -174,21 +176,21 @@ describe("a rebuild of an index that is older than the last compaction", () => {
       signal,
     );
     const { blocks } = await restored.getBlocks({ ids: idsOf([...segments, ...outputs]) });
-    return blocks.map(({ id }) => id);
+    return { summary, ids: blocks.map(({ id }) => id) };
   }
 
   it.each([0, 20, sources.length])("replaces the sources, of which %i have been removed", async (count) => {
     await using metastore = await startMetastore("restored");
     const restored = await outdatedIndex(metastore);
     for (const { key } of sources.slice(0, count)) await bucket.delete(key, signal);
-    expect(await rebuild(restored)).toEqual(idsOf([...untouched, ...outputs]));
+    expect((await rebuild(restored)).ids).toEqual(idsOf([...untouched, ...outputs]));
   });
 
   it("never leaves sources beside their outputs, even if it is told to keep missing blocks", async () => {
     await using metastore = await startMetastore("restored");
     const restored = await outdatedIndex(metastore);
     await bucket.delete(untouched[0]!.key, signal);
-    expect(await rebuild(restored, bucket, false)).toEqual(idsOf([...untouched, ...outputs]));
+    expect((await rebuild(restored, bucket, false)).ids).toEqual(idsOf([...untouched, ...outputs]));
   });
 
   it("keeps the sources if the index has given up their outputs", async () => {
@@ -196,12 +198,66 @@ describe("a rebuild of an index that is older than the last compaction", () => {
     const restored = await outdatedIndex(metastore);
     await restored.addBlocks(wireOf(outputs));
     await restored.releaseBlocks({ blocks: idsOf(outputs), giveUp: true });
-    expect(await rebuild(restored)).toEqual(idsOf(segments));
+    expect((await rebuild(restored)).ids).toEqual(idsOf(segments));
+  });
+
+  const lose = ({ key }: BlockObject) => bucket.delete(key, signal);
+  it.each([
+    {
+      name: "leaves compacted sources out while their outputs are whole",
+      harm: async () => {},
+      want: [...untouched, ...outputs],
+      isOk: true,
+      text: "The index is rebuilt",
+    },
+    {
+      name: "revives the sources of missing outputs, and drops those",
+      harm: lose,
+      want: segments,
+      isOk: true,
+      text: "Dropped: 2.",
+    },
+    {
+      name: "revives nothing, and fails, if it has to keep missing blocks",
+      harm: lose,
+      removesMissing: false,
+      want: [...untouched, ...outputs],
+      isOk: false,
+      text: "Missing: 2.",
+    },
+    {
+      name: "revives the sources of damaged outputs, and fails",
+      harm: ({ key, bytes }: BlockObject) => putObjects(bucket, [{ key, bytes: bytes.subarray(0, -1) }]),
+      want: [...segments, ...outputs],
+      isOk: false,
+      text: "2 damaged",
+    },
+  ])("$name", async ({ harm, removesMissing = true, want, isOk, text }) => {
+    await using metastore = await startMetastore("restored");
+    const restored = await outdatedIndex(metastore);
+    // The first rebuild gives the sources tombstones, as a merge would.
+    expect((await rebuild(restored)).summary.outdatedCount).toBe(sources.length);
+    for (const output of outputs) await harm(output);
+    const { ids, summary } = await rebuild(restored, bucket, removesMissing);
+    expect([ids, isRebuilt(summary)]).toEqual([idsOf(want), isOk]);
+    expect(summaryText(summary)).toContain(text);
+  });
+
+  it("does not count a block that was given up as registered", async () => {
+    await using metastore = await startMetastore("restored");
+    const restored = await outdatedIndex(metastore);
+    await restored.releaseBlocks({ blocks: idsOf(untouched), giveUp: true });
+    expect((await rebuild(restored)).summary).toMatchObject({
+      discardedCount: untouched.length,
+      counts: { registered: outputs.length },
+    });
   });
 
   it("removes nothing if it is pointed at another bucket", async () => {
     await using metastore = await startMetastore("restored");
     const restored = await outdatedIndex(metastore);
-    expect(await rebuild(restored, new MemoryObjectStore({ clock: systemClock }))).toEqual(idsOf(segments));
+    expect((await rebuild(restored, new MemoryObjectStore({ clock: systemClock }))).ids).toEqual(
+      idsOf(segments),
+    );
   });
 });

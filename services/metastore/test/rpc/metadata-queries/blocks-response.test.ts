@@ -8,6 +8,7 @@ import { MetastoreState } from "../../../src/state/metastore-state.ts";
 import { block, START_MS, ulidAt } from "../../support/blocks.ts";
 import { deletionRequest } from "../../support/deletions.ts";
 import { withoutLabels } from "../../../src/block-index/without-labels.ts";
+import { applyDecisions, dropsOf, nowAt } from "../../support/planned-commands.ts";
 
 const random = seededRandom(1);
 const EVERYTHING = { tenants: ["acme"], startMs: 0, endMs: Infinity, predicates: [] };
@@ -15,14 +16,14 @@ const EVERYTHING = { tenants: ["acme"], startMs: 0, endMs: Infinity, predicates:
 function stateWith(count: number) {
   const state = new MetastoreState();
   const blocks = Array.from({ length: count }, (_, n) => block(ulidAt(START_MS + n, random)));
-  for (const one of blocks) state.compaction.addBlock(one, START_MS);
+  for (const one of blocks) state.compaction.addBlock(one, nowAt(START_MS));
   return { state, blocks, start: () => queryMetadata(state.index, state.deletions.scopes, EVERYTHING) };
 }
 
 describe("the response to a metadata query", () => {
   it("has the same blocks and deletions whether it is packed or not", () => {
     const { state, blocks, start } = stateWith(2);
-    state.deletions.request(deletionRequest({ startMs: START_MS + 500 }), START_MS + 2_000);
+    state.deletions.request(deletionRequest({ startMs: START_MS + 500 }), nowAt(START_MS + 2_000));
     const messages = atOnce(blocksResponse(atOnce(start()), new WireBlocks(2 ** 20)));
     const packed = atOnce(blocksResponse(atOnce(start()), new PackedBlockList()));
     expect(messages.blocks.map(blockMetaFromWire)).toEqual(blocks.map(withoutLabels));
@@ -38,12 +39,9 @@ describe("the response to a metadata query", () => {
     const steps = start();
     steps.next();
     steps.next();
-    state.compaction.addBlock(block(ulidAt(START_MS + 2_000, random)), START_MS);
-    state.compaction.giveUp(
-      blocks.map(({ id }) => id),
-      START_MS,
-    );
-    state.deletions.request(deletionRequest(), START_MS + 2_000);
+    state.compaction.addBlock(block(ulidAt(START_MS + 2_000, random)), nowAt(START_MS));
+    applyDecisions(state, dropsOf(blocks, "unwanted"), nowAt(START_MS));
+    state.deletions.request(deletionRequest(), nowAt(START_MS + 2_000));
     expect(state.index.partitions()[0]?.[1] === partition).toBe(false);
     const { packedBlocks, deletions } = atOnce(blocksResponse(atOnce(steps), new PackedBlockList()));
     expect([...readPackedBlocks(packedBlocks)]).toEqual(blocks.map(withoutLabels));

@@ -6,7 +6,9 @@
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
-import type { LabelMatcher, PollJobsRequest } from "./metastore_pb.ts";
+import type { BlockMeta } from "../../block/v1/block_pb.ts";
+import { file_hearth_block_v1_block } from "../../block/v1/block_pb.ts";
+import type { JobClaim, LabelMatcher, ObjectRef } from "./metastore_pb.ts";
 import { file_hearth_metastore_v1_metastore } from "./metastore_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -14,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/command.proto.
  */
 export const file_hearth_metastore_v1_command: GenFile = /*@__PURE__*/
-  fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEixQQKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxI7CgphZGRfYmxvY2tzGAQgASgLMiUuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NDb21tYW5kSAASOQoJcG9sbF9qb2JzGAUgASgLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsSm9ic0NvbW1hbmRIABJBCg1leHBpcmVfYmxvY2tzGAYgASgLMiguaGVhcnRoLm1ldGFzdG9yZS52MS5FeHBpcmVCbG9ja3NDb21tYW5kSAASPwoMbm90ZV9vcnBoYW5zGAcgASgLMicuaGVhcnRoLm1ldGFzdG9yZS52MS5Ob3RlT3JwaGFuc0NvbW1hbmRIABJDCg5yZWxlYXNlX2Jsb2NrcxgKIAEoCzIpLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc0NvbW1hbmRIABJHChByZXF1ZXN0X2RlbGV0aW9uGAggASgLMisuaGVhcnRoLm1ldGFzdG9yZS52MS5SZXF1ZXN0RGVsZXRpb25Db21tYW5kSAASOwoKcGxhbl90aWVycxgJIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGxhblRpZXJzQ29tbWFuZEgAEj8KDGNsYWltX2J1Y2tldBgLIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ2xhaW1CdWNrZXRDb21tYW5kSABCBgoEYm9keUoECAMQBCJIChBBZGRCbG9ja3NDb21tYW5kEhUKDXBhY2tlZF9ibG9ja3MYAiADKAwSFwoPZm9yZ290dGVuX2NvdW50GAMgASgESgQIARACIoMBCg9Qb2xsSm9ic0NvbW1hbmQSNQoHcmVxdWVzdBgBIAEoCzIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbEpvYnNSZXF1ZXN0EjkKCHNldHRpbmdzGAIgASgLMicuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uU2V0dGluZ3Mi7wEKEkNvbXBhY3Rpb25TZXR0aW5ncxI0CgZsZXZlbHMYASADKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLkNvbXBhY3Rpb25MZXZlbBIQCghsZWFzZV9tcxgCIAEoAxIUCgxtYXhfZmFpbHVyZXMYAyABKA0SGgoSdG9tYnN0b25lX2RlbGF5X21zGAQgASgDEhYKDmRlbGV0aW9uX2JhdGNoGAUgASgNEhgKEHJld3JpdGVfZGVsYXlfbXMYBiABKAMSGAoQZGVsZXRpb25fa2VlcF9tcxgHIAEoAxITCgtsb25lX2FnZV9tcxgIIAEoAyJMCg9Db21wYWN0aW9uTGV2ZWwSEgoKbWF4X2Jsb2NrcxgBIAEoDRIRCgltYXhfYnl0ZXMYAiABKAQSEgoKbWF4X2FnZV9tcxgDIAEoAyJdChNFeHBpcmVCbG9ja3NDb21tYW5kEjIKB2N1dG9mZnMYASADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLlRlbmFudEN1dG9mZhISCgptYXhfYmxvY2tzGAIgASgNIssBChBQbGFuVGllcnNDb21tYW5kEjAKB2N1dG9mZnMYASADKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLlRpZXJDdXRvZmYSEAoIbWF4X2pvYnMYAiABKA0SEgoKbWF4X2Jsb2NrcxgDIAEoDRIRCgltYXhfYnl0ZXMYBCABKAQSLwoGZ2F0aGVyGAUgASgLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5HYXRoZXJEYXlzEhsKE3N1bW1hcmllc19iZWZvcmVfbXMYBiABKAMieQoKR2F0aGVyRGF5cxIQCghzaW5jZV9tcxgBIAEoAxIRCgliZWZvcmVfbXMYAiABKAMSGQoRbWF4X2RhdGFzZXRfYnl0ZXMYAyABKAQSFwoPbWF4X2Jsb2NrX2J5dGVzGAQgASgEEhIKCm1pbl9ibG9ja3MYBSABKA0iPgoKVGllckN1dG9mZhIOCgZ0ZW5hbnQYASABKAkSDQoFbGV2ZWwYAiABKA0SEQoJYmVmb3JlX21zGAMgASgDIjcKFFJlbGVhc2VCbG9ja3NDb21tYW5kEg4KBmJsb2NrcxgBIAMoCRIPCgdnaXZlX3VwGAIgASgIIjEKDFRlbmFudEN1dG9mZhIOCgZ0ZW5hbnQYASABKAkSEQoJYmVmb3JlX21zGAIgASgDIpoBChJOb3RlT3JwaGFuc0NvbW1hbmQSMwoHb2JqZWN0cxgBIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuVW5rbm93bk9iamVjdBIWCg5zd2VlcF9iZWdhbl9tcxgCIAEoAxIPCgdpc19sYXN0GAMgASgIEhAKCGdyYWNlX21zGAQgASgDEhQKDGluY2x1ZGVzX29sZBgFIAEoCCI6ChJDbGFpbUJ1Y2tldENvbW1hbmQSEAoIb3duZXJfaWQYASABKAkSEgoKdGFrZXNfb3ZlchgCIAEoCCJRCg1Vbmtub3duT2JqZWN0Eg0KBWJsb2NrGAEgASgJEg4KBnRlbmFudBgCIAEoCRINCgVzaGFyZBgDIAEoDRISCgpzaXplX2J5dGVzGAQgASgEIpECChZSZXF1ZXN0RGVsZXRpb25Db21tYW5kEg4KBnRlbmFudBgBIAEoCRIzCghtYXRjaGVycxgCIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhUKDXN0YXJ0X3RpbWVfbXMYAyABKAMSEwoLZW5kX3RpbWVfbXMYBCABKAMSFAoMcmVxdWVzdGVkX2J5GAUgASgJEg4KBnJlYXNvbhgGIAEoCRISCgpyZXF1ZXN0X2lkGAcgASgMEhQKDG1heF9pbl9mb3JjZRgIIAEoDRIXCg9yZXN0b3JlZF9udW1iZXIYFCABKAQSHQoVcmVzdG9yZWRfcmVxdWVzdGVkX21zGBUgASgDYgZwcm90bzM", [file_hearth_metastore_v1_metastore]);
+  fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEivwMKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxIXCg9jbG9ja19vZmZzZXRfbXMYDCABKBISOwoKYWRkX2Jsb2NrcxgEIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzQ29tbWFuZEgAEj8KDG5vdGVfb3JwaGFucxgHIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuTm90ZU9ycGhhbnNDb21tYW5kSAASRwoQcmVxdWVzdF9kZWxldGlvbhgIIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVxdWVzdERlbGV0aW9uQ29tbWFuZEgAEj8KDGNsYWltX2J1Y2tldBgLIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ2xhaW1CdWNrZXRDb21tYW5kSAASRwoQcmVjb3JkX2RlY2lzaW9ucxgNIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVjb3JkRGVjaXNpb25zQ29tbWFuZEgAQgYKBGJvZHlKBAgDEARKBAgFEAZKBAgGEAdKBAgJEApKBAgKEAsiWQoQQWRkQmxvY2tzQ29tbWFuZBIVCg1wYWNrZWRfYmxvY2tzGAIgAygMEhcKD2ZvcmdvdHRlbl9jb3VudBgDIAEoBBIPCgdyZXZpdmVzGAQgASgISgQIARACIkoKFlJlY29yZERlY2lzaW9uc0NvbW1hbmQSMAoJZGVjaXNpb25zGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbiKpCwoIRGVjaXNpb24SNwoHYWRkX2pvYhgBIAEoCzIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uQWRkSm9iSAASOwoJbGVhc2Vfam9iGAIgASgLMiYuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5MZWFzZUpvYkgAEj8KC3JlbGVhc2Vfam9iGAMgASgLMiguaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5SZWxlYXNlSm9iSAASMwoKY2FuY2VsX2pvYhgEIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW1IABJBCgxjb21wbGV0ZV9qb2IYBSABKAsyKS5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkNvbXBsZXRlSm9iSAASPQoKbm90ZV9ibG9jaxgGIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTm90ZUJsb2NrSAASPQoKZHJvcF9ibG9jaxgHIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uRHJvcEJsb2NrSAASPAoKc3VtX3VwX2RheRgIIAEoCzImLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uU3VtVXBEYXlIABIWCgxlbmRfZGVsZXRpb24YCSABKARIABIaChBsb3dlcl93YXRlcm1hcmtzGAogASgESAASOAoOZGlzY2FyZF9vYmplY3QYCyABKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLk9iamVjdFJlZkgAGqgBCgZBZGRKb2ISDAoEd29yaxgBIAEoCRIOCgZibG9ja3MYAiADKAkSFAoMb3V0cHV0X2xldmVsGAMgASgNEjYKB3NldGJhY2sYBCABKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLlNldGJhY2sSMgoFbGVhc2UYBSABKAsyIy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkxlYXNlGmwKCExlYXNlSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRIyCgVsZWFzZRgCIAEoCzIjLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTGVhc2UahAEKClJlbGVhc2VKb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhAKCGZhaWx1cmVzGAIgASgNEjYKB3NldGJhY2sYAyABKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLlNldGJhY2saaAoLQ29tcGxldGVKb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEisKB291dHB1dHMYAiADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhGjgKCU5vdGVCbG9jaxINCgVibG9jaxgBIAEoCRIMCgRub3RlGAIgASgJEg4KBnJlYXNvbhgDIAEoCRopCglEcm9wQmxvY2sSDQoFYmxvY2sYASABKAkSDQoFY2F1c2UYAiABKAkaTAoIU3VtVXBEYXkSCwoDZGF5GAEgASgJEjMKBGpvYnMYAiADKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLlNvdXJjZXMaGQoHU291cmNlcxIOCgZibG9ja3MYASADKAkaKAoFTGVhc2USDgoGd29ya2VyGAEgASgJEg8KB2VuZHNfbXMYAiABKAQaOgoHU2V0YmFjaxINCgVjb3VudBgBIAEoDRIQCgh1bnRpbF9tcxgCIAEoBBIOCgZyZWFzb24YAyABKAlCBgoEa2luZCKKAQoSTm90ZU9ycGhhbnNDb21tYW5kEjMKB29iamVjdHMYASADKAsyIi5oZWFydGgubWV0YXN0b3JlLnYxLlVua25vd25PYmplY3QSFgoOc3dlZXBfYmVnYW5fbXMYAiABKAMSDwoHaXNfbGFzdBgDIAEoCBIQCghncmFjZV9tcxgEIAEoA0oECAUQBiI6ChJDbGFpbUJ1Y2tldENvbW1hbmQSEAoIb3duZXJfaWQYASABKAkSEgoKdGFrZXNfb3ZlchgCIAEoCCJRCg1Vbmtub3duT2JqZWN0Eg0KBWJsb2NrGAEgASgJEg4KBnRlbmFudBgCIAEoCRINCgVzaGFyZBgDIAEoDRISCgpzaXplX2J5dGVzGAQgASgEIqwCChZSZXF1ZXN0RGVsZXRpb25Db21tYW5kEg4KBnRlbmFudBgBIAEoCRIzCghtYXRjaGVycxgCIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhUKDXN0YXJ0X3RpbWVfbXMYAyABKAMSEwoLZW5kX3RpbWVfbXMYBCABKAMSFAoMcmVxdWVzdGVkX2J5GAUgASgJEg4KBnJlYXNvbhgGIAEoCRISCgpyZXF1ZXN0X2lkGAcgASgMEhQKDG1heF9pbl9mb3JjZRgIIAEoDRIXCg9yZXN0b3JlZF9udW1iZXIYFCABKAQSHQoVcmVzdG9yZWRfcmVxdWVzdGVkX21zGBUgASgDEhkKEXJlc3RvcmVkX3JlcGxhY2VzGBYgASgEYgZwcm90bzM", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * An entry in the replicated log. Applying a command always has a well-defined result, even if the
@@ -31,12 +33,19 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
   version: number;
 
   /**
-   * The time on the leader's clock when it proposed the command, in Unix nanoseconds. Each command
-   * in the log has a strictly later timestamp than the previous command.
+   * The log time at which the command was proposed, in nanoseconds. It counts the time for which
+   * the metastore has had a leader, and does not follow the wall clock.
    *
    * @generated from field: int64 stamp_nanos = 2;
    */
   stampNanos: bigint;
+
+  /**
+   * How far the wall clock was ahead of the log time.
+   *
+   * @generated from field: sint64 clock_offset_ms = 12;
+   */
+  clockOffsetMs: bigint;
 
   /**
    * @generated from oneof hearth.metastore.v1.Command.body
@@ -49,28 +58,10 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "addBlocks";
   } | {
     /**
-     * @generated from field: hearth.metastore.v1.PollJobsCommand poll_jobs = 5;
-     */
-    value: PollJobsCommand;
-    case: "pollJobs";
-  } | {
-    /**
-     * @generated from field: hearth.metastore.v1.ExpireBlocksCommand expire_blocks = 6;
-     */
-    value: ExpireBlocksCommand;
-    case: "expireBlocks";
-  } | {
-    /**
      * @generated from field: hearth.metastore.v1.NoteOrphansCommand note_orphans = 7;
      */
     value: NoteOrphansCommand;
     case: "noteOrphans";
-  } | {
-    /**
-     * @generated from field: hearth.metastore.v1.ReleaseBlocksCommand release_blocks = 10;
-     */
-    value: ReleaseBlocksCommand;
-    case: "releaseBlocks";
   } | {
     /**
      * @generated from field: hearth.metastore.v1.RequestDeletionCommand request_deletion = 8;
@@ -79,16 +70,16 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "requestDeletion";
   } | {
     /**
-     * @generated from field: hearth.metastore.v1.PlanTiersCommand plan_tiers = 9;
-     */
-    value: PlanTiersCommand;
-    case: "planTiers";
-  } | {
-    /**
      * @generated from field: hearth.metastore.v1.ClaimBucketCommand claim_bucket = 11;
      */
     value: ClaimBucketCommand;
     case: "claimBucket";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.RecordDecisionsCommand record_decisions = 13;
+     */
+    value: RecordDecisionsCommand;
+    case: "recordDecisions";
   } | { case: undefined; value?: undefined };
 };
 
@@ -117,6 +108,13 @@ export type AddBlocksCommand = Message<"hearth.metastore.v1.AddBlocksCommand"> &
    * @generated from field: uint64 forgotten_count = 3;
    */
   forgottenCount: bigint;
+
+  /**
+   * As in `AddBlocksRequest.revives`.
+   *
+   * @generated from field: bool revives = 4;
+   */
+  revives: boolean;
 };
 
 /**
@@ -127,343 +125,364 @@ export const AddBlocksCommandSchema: GenMessage<AddBlocksCommand> = /*@__PURE__*
   messageDesc(file_hearth_metastore_v1_command, 1);
 
 /**
- * Handles a poll from a compaction worker by applying the worker's job reports and assigning it new
- * jobs.
+ * Records what the leader has decided about jobs and blocks.
  *
- * @generated from message hearth.metastore.v1.PollJobsCommand
+ * @generated from message hearth.metastore.v1.RecordDecisionsCommand
  */
-export type PollJobsCommand = Message<"hearth.metastore.v1.PollJobsCommand"> & {
+export type RecordDecisionsCommand = Message<"hearth.metastore.v1.RecordDecisionsCommand"> & {
   /**
-   * @generated from field: hearth.metastore.v1.PollJobsRequest request = 1;
+   * @generated from field: repeated hearth.metastore.v1.Decision decisions = 1;
    */
-  request?: PollJobsRequest | undefined;
-
-  /**
-   * The leader's compaction settings. They are included in the command so that every node plans the
-   * same jobs.
-   *
-   * @generated from field: hearth.metastore.v1.CompactionSettings settings = 2;
-   */
-  settings?: CompactionSettings | undefined;
+  decisions: Decision[];
 };
 
 /**
- * Describes the message hearth.metastore.v1.PollJobsCommand.
- * Use `create(PollJobsCommandSchema)` to create a new message.
+ * Describes the message hearth.metastore.v1.RecordDecisionsCommand.
+ * Use `create(RecordDecisionsCommandSchema)` to create a new message.
  */
-export const PollJobsCommandSchema: GenMessage<PollJobsCommand> = /*@__PURE__*/
+export const RecordDecisionsCommandSchema: GenMessage<RecordDecisionsCommand> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_command, 2);
 
 /**
- * @generated from message hearth.metastore.v1.CompactionSettings
+ * `services/metastore/src/compaction/decision.ts` describes each kind. Times are log times in
+ * milliseconds, unless a field says otherwise.
+ *
+ * @generated from message hearth.metastore.v1.Decision
  */
-export type CompactionSettings = Message<"hearth.metastore.v1.CompactionSettings"> & {
+export type Decision = Message<"hearth.metastore.v1.Decision"> & {
   /**
-   * The settings for each compaction level. Entry `i` applies to jobs whose source blocks have
-   * level `i`.
-   *
-   * @generated from field: repeated hearth.metastore.v1.CompactionLevel levels = 1;
+   * @generated from oneof hearth.metastore.v1.Decision.kind
    */
-  levels: CompactionLevel[];
-
-  /**
-   * @generated from field: int64 lease_ms = 2;
-   */
-  leaseMs: bigint;
-
-  /**
-   * @generated from field: uint32 max_failures = 3;
-   */
-  maxFailures: number;
-
-  /**
-   * @generated from field: int64 tombstone_delay_ms = 4;
-   */
-  tombstoneDelayMs: bigint;
-
-  /**
-   * @generated from field: uint32 deletion_batch = 5;
-   */
-  deletionBatch: number;
-
-  /**
-   * How long to wait before rewriting a block to drop its deleted rows. If regular compaction
-   * merges the block in the meantime, the merge drops those rows and no rewrite is needed.
-   *
-   * @generated from field: int64 rewrite_delay_ms = 6;
-   */
-  rewriteDelayMs: bigint;
-
-  /**
-   * How long a deletion stays in force after its data has been removed, so that it also applies to
-   * data that arrives late.
-   *
-   * @generated from field: int64 deletion_keep_ms = 7;
-   */
-  deletionKeepMs: bigint;
-
-  /**
-   * The age at which a block is compacted on its own if there are no other blocks to merge it with.
-   * If 0, such a block keeps waiting.
-   *
-   * @generated from field: int64 lone_age_ms = 8;
-   */
-  loneAgeMs: bigint;
+  kind: {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.AddJob add_job = 1;
+     */
+    value: Decision_AddJob;
+    case: "addJob";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.LeaseJob lease_job = 2;
+     */
+    value: Decision_LeaseJob;
+    case: "leaseJob";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.ReleaseJob release_job = 3;
+     */
+    value: Decision_ReleaseJob;
+    case: "releaseJob";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.JobClaim cancel_job = 4;
+     */
+    value: JobClaim;
+    case: "cancelJob";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.CompleteJob complete_job = 5;
+     */
+    value: Decision_CompleteJob;
+    case: "completeJob";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.NoteBlock note_block = 6;
+     */
+    value: Decision_NoteBlock;
+    case: "noteBlock";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.DropBlock drop_block = 7;
+     */
+    value: Decision_DropBlock;
+    case: "dropBlock";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.SumUpDay sum_up_day = 8;
+     */
+    value: Decision_SumUpDay;
+    case: "sumUpDay";
+  } | {
+    /**
+     * The number of the deletion.
+     *
+     * @generated from field: uint64 end_deletion = 9;
+     */
+    value: bigint;
+    case: "endDeletion";
+  } | {
+    /**
+     * The highest time that a watermark keeps, in Unix milliseconds.
+     *
+     * @generated from field: uint64 lower_watermarks = 10;
+     */
+    value: bigint;
+    case: "lowerWatermarks";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.ObjectRef discard_object = 11;
+     */
+    value: ObjectRef;
+    case: "discardObject";
+  } | { case: undefined; value?: undefined };
 };
 
 /**
- * Describes the message hearth.metastore.v1.CompactionSettings.
- * Use `create(CompactionSettingsSchema)` to create a new message.
+ * Describes the message hearth.metastore.v1.Decision.
+ * Use `create(DecisionSchema)` to create a new message.
  */
-export const CompactionSettingsSchema: GenMessage<CompactionSettings> = /*@__PURE__*/
+export const DecisionSchema: GenMessage<Decision> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_command, 3);
 
 /**
- * @generated from message hearth.metastore.v1.CompactionLevel
+ * @generated from message hearth.metastore.v1.Decision.AddJob
  */
-export type CompactionLevel = Message<"hearth.metastore.v1.CompactionLevel"> & {
+export type Decision_AddJob = Message<"hearth.metastore.v1.Decision.AddJob"> & {
   /**
-   * @generated from field: uint32 max_blocks = 1;
-   */
-  maxBlocks: number;
-
-  /**
-   * @generated from field: uint64 max_bytes = 2;
-   */
-  maxBytes: bigint;
-
-  /**
-   * @generated from field: int64 max_age_ms = 3;
-   */
-  maxAgeMs: bigint;
-};
-
-/**
- * Describes the message hearth.metastore.v1.CompactionLevel.
- * Use `create(CompactionLevelSchema)` to create a new message.
- */
-export const CompactionLevelSchema: GenMessage<CompactionLevel> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 4);
-
-/**
- * Removes blocks from the index if all their data has expired.
- *
- * @generated from message hearth.metastore.v1.ExpireBlocksCommand
- */
-export type ExpireBlocksCommand = Message<"hearth.metastore.v1.ExpireBlocksCommand"> & {
-  /**
-   * The retention cutoff for each tenant whose data expires. A segment is shared between tenants,
-   * so it is removed only when the data of all its tenants has expired.
+   * "merge", "rewrite" or "removal".
    *
-   * @generated from field: repeated hearth.metastore.v1.TenantCutoff cutoffs = 1;
+   * @generated from field: string work = 1;
    */
-  cutoffs: TenantCutoff[];
+  work: string;
 
   /**
-   * Maximum number of blocks that this command removes.
-   *
-   * @generated from field: uint32 max_blocks = 2;
-   */
-  maxBlocks: number;
-};
-
-/**
- * Describes the message hearth.metastore.v1.ExpireBlocksCommand.
- * Use `create(ExpireBlocksCommandSchema)` to create a new message.
- */
-export const ExpireBlocksCommandSchema: GenMessage<ExpireBlocksCommand> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 5);
-
-/**
- * Creates jobs that merge blocks from past days into tiers, which are the compaction levels for
- * older data.
- *
- * @generated from message hearth.metastore.v1.PlanTiersCommand
- */
-export type PlanTiersCommand = Message<"hearth.metastore.v1.PlanTiersCommand"> & {
-  /**
-   * @generated from field: repeated hearth.metastore.v1.TierCutoff cutoffs = 1;
-   */
-  cutoffs: TierCutoff[];
-
-  /**
-   * The maximum number of tier jobs that may exist at once.
-   *
-   * @generated from field: uint32 max_jobs = 2;
-   */
-  maxJobs: number;
-
-  /**
-   * The maximum number of source blocks per job, and their maximum total size. The leader includes
-   * these limits in the command so that every node plans the same jobs.
-   *
-   * @generated from field: uint32 max_blocks = 3;
-   */
-  maxBlocks: number;
-
-  /**
-   * @generated from field: uint64 max_bytes = 4;
-   */
-  maxBytes: bigint;
-
-  /**
-   * Selects small blocks from past days to be merged without downsampling. If this field is not
-   * set, no such merges are planned.
-   *
-   * @generated from field: hearth.metastore.v1.GatherDays gather = 5;
-   */
-  gather?: GatherDays | undefined;
-
-  /**
-   * Changed UTC days that ended by this time, in Unix milliseconds, get summaries. 0 selects none.
-   *
-   * @generated from field: int64 summaries_before_ms = 6;
-   */
-  summariesBeforeMs: bigint;
-};
-
-/**
- * Describes the message hearth.metastore.v1.PlanTiersCommand.
- * Use `create(PlanTiersCommandSchema)` to create a new message.
- */
-export const PlanTiersCommandSchema: GenMessage<PlanTiersCommand> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 6);
-
-/**
- * Selects small blocks from past days to be merged into fewer blocks, without changing their rows.
- *
- * @generated from message hearth.metastore.v1.GatherDays
- */
-export type GatherDays = Message<"hearth.metastore.v1.GatherDays"> & {
-  /**
-   * A UTC day is selected if it ended after `since_ms` and no later than `before_ms`. Both times
-   * are in Unix milliseconds.
-   *
-   * @generated from field: int64 since_ms = 1;
-   */
-  sinceMs: bigint;
-
-  /**
-   * @generated from field: int64 before_ms = 2;
-   */
-  beforeMs: bigint;
-
-  /**
-   * The maximum amount of stored data that a job may merge for any one service. The limit exists
-   * because a query must read the service's whole dataset from the output block, even if the query
-   * covers only part of the day.
-   *
-   * @generated from field: uint64 max_dataset_bytes = 3;
-   */
-  maxDatasetBytes: bigint;
-
-  /**
-   * Blocks larger than this are not merged.
-   *
-   * @generated from field: uint64 max_block_bytes = 4;
-   */
-  maxBlockBytes: bigint;
-
-  /**
-   * The minimum number of source blocks per job.
-   *
-   * @generated from field: uint32 min_blocks = 5;
-   */
-  minBlocks: number;
-};
-
-/**
- * Describes the message hearth.metastore.v1.GatherDays.
- * Use `create(GatherDaysSchema)` to create a new message.
- */
-export const GatherDaysSchema: GenMessage<GatherDays> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 7);
-
-/**
- * Specifies which days of a tenant's data are old enough to be moved into a given tier.
- *
- * @generated from message hearth.metastore.v1.TierCutoff
- */
-export type TierCutoff = Message<"hearth.metastore.v1.TierCutoff"> & {
-  /**
-   * @generated from field: string tenant = 1;
-   */
-  tenant: string;
-
-  /**
-   * The compaction level of the target tier.
-   *
-   * @generated from field: uint32 level = 2;
-   */
-  level: number;
-
-  /**
-   * The cutoff, in Unix milliseconds. A UTC day is old enough if it ended at or before this time.
-   *
-   * @generated from field: int64 before_ms = 3;
-   */
-  beforeMs: bigint;
-};
-
-/**
- * Describes the message hearth.metastore.v1.TierCutoff.
- * Use `create(TierCutoffSchema)` to create a new message.
- */
-export const TierCutoffSchema: GenMessage<TierCutoff> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 8);
-
-/**
- * Releases blocks from quarantine.
- *
- * @generated from message hearth.metastore.v1.ReleaseBlocksCommand
- */
-export type ReleaseBlocksCommand = Message<"hearth.metastore.v1.ReleaseBlocksCommand"> & {
-  /**
-   * The IDs of the blocks to release. An empty list releases all quarantined blocks.
-   *
-   * @generated from field: repeated string blocks = 1;
+   * @generated from field: repeated string blocks = 2;
    */
   blocks: string[];
 
   /**
-   * If true, the listed blocks are discarded instead of released, whether or not they are
-   * quarantined. They are removed from the index, and their objects are removed from the bucket.
-   *
-   * @generated from field: bool give_up = 2;
+   * @generated from field: uint32 output_level = 3;
    */
-  giveUp: boolean;
+  outputLevel: number;
+
+  /**
+   * @generated from field: hearth.metastore.v1.Decision.Setback setback = 4;
+   */
+  setback?: Decision_Setback | undefined;
+
+  /**
+   * @generated from field: hearth.metastore.v1.Decision.Lease lease = 5;
+   */
+  lease?: Decision_Lease | undefined;
 };
 
 /**
- * Describes the message hearth.metastore.v1.ReleaseBlocksCommand.
- * Use `create(ReleaseBlocksCommandSchema)` to create a new message.
+ * Describes the message hearth.metastore.v1.Decision.AddJob.
+ * Use `create(Decision_AddJobSchema)` to create a new message.
  */
-export const ReleaseBlocksCommandSchema: GenMessage<ReleaseBlocksCommand> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 9);
+export const Decision_AddJobSchema: GenMessage<Decision_AddJob> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 0);
 
 /**
- * @generated from message hearth.metastore.v1.TenantCutoff
+ * @generated from message hearth.metastore.v1.Decision.LeaseJob
  */
-export type TenantCutoff = Message<"hearth.metastore.v1.TenantCutoff"> & {
+export type Decision_LeaseJob = Message<"hearth.metastore.v1.Decision.LeaseJob"> & {
   /**
-   * @generated from field: string tenant = 1;
+   * @generated from field: hearth.metastore.v1.JobClaim claim = 1;
    */
-  tenant: string;
+  claim?: JobClaim | undefined;
 
   /**
-   * The retention cutoff, in Unix milliseconds. Data from before this time has expired.
-   *
-   * @generated from field: int64 before_ms = 2;
+   * @generated from field: hearth.metastore.v1.Decision.Lease lease = 2;
    */
-  beforeMs: bigint;
+  lease?: Decision_Lease | undefined;
 };
 
 /**
- * Describes the message hearth.metastore.v1.TenantCutoff.
- * Use `create(TenantCutoffSchema)` to create a new message.
+ * Describes the message hearth.metastore.v1.Decision.LeaseJob.
+ * Use `create(Decision_LeaseJobSchema)` to create a new message.
  */
-export const TenantCutoffSchema: GenMessage<TenantCutoff> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 10);
+export const Decision_LeaseJobSchema: GenMessage<Decision_LeaseJob> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 1);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.ReleaseJob
+ */
+export type Decision_ReleaseJob = Message<"hearth.metastore.v1.Decision.ReleaseJob"> & {
+  /**
+   * @generated from field: hearth.metastore.v1.JobClaim claim = 1;
+   */
+  claim?: JobClaim | undefined;
+
+  /**
+   * @generated from field: uint32 failures = 2;
+   */
+  failures: number;
+
+  /**
+   * @generated from field: hearth.metastore.v1.Decision.Setback setback = 3;
+   */
+  setback?: Decision_Setback | undefined;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.ReleaseJob.
+ * Use `create(Decision_ReleaseJobSchema)` to create a new message.
+ */
+export const Decision_ReleaseJobSchema: GenMessage<Decision_ReleaseJob> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 2);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.CompleteJob
+ */
+export type Decision_CompleteJob = Message<"hearth.metastore.v1.Decision.CompleteJob"> & {
+  /**
+   * @generated from field: hearth.metastore.v1.JobClaim claim = 1;
+   */
+  claim?: JobClaim | undefined;
+
+  /**
+   * @generated from field: repeated hearth.block.v1.BlockMeta outputs = 2;
+   */
+  outputs: BlockMeta[];
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.CompleteJob.
+ * Use `create(Decision_CompleteJobSchema)` to create a new message.
+ */
+export const Decision_CompleteJobSchema: GenMessage<Decision_CompleteJob> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 3);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.NoteBlock
+ */
+export type Decision_NoteBlock = Message<"hearth.metastore.v1.Decision.NoteBlock"> & {
+  /**
+   * @generated from field: string block = 1;
+   */
+  block: string;
+
+  /**
+   * "solo", "quarantined" or "none".
+   *
+   * @generated from field: string note = 2;
+   */
+  note: string;
+
+  /**
+   * @generated from field: string reason = 3;
+   */
+  reason: string;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.NoteBlock.
+ * Use `create(Decision_NoteBlockSchema)` to create a new message.
+ */
+export const Decision_NoteBlockSchema: GenMessage<Decision_NoteBlock> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 4);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.DropBlock
+ */
+export type Decision_DropBlock = Message<"hearth.metastore.v1.Decision.DropBlock"> & {
+  /**
+   * @generated from field: string block = 1;
+   */
+  block: string;
+
+  /**
+   * "expired", "unwanted", "replaced" or "missing".
+   *
+   * @generated from field: string cause = 2;
+   */
+  cause: string;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.DropBlock.
+ * Use `create(Decision_DropBlockSchema)` to create a new message.
+ */
+export const Decision_DropBlockSchema: GenMessage<Decision_DropBlock> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 5);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.SumUpDay
+ */
+export type Decision_SumUpDay = Message<"hearth.metastore.v1.Decision.SumUpDay"> & {
+  /**
+   * @generated from field: string day = 1;
+   */
+  day: string;
+
+  /**
+   * @generated from field: repeated hearth.metastore.v1.Decision.Sources jobs = 2;
+   */
+  jobs: Decision_Sources[];
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.SumUpDay.
+ * Use `create(Decision_SumUpDaySchema)` to create a new message.
+ */
+export const Decision_SumUpDaySchema: GenMessage<Decision_SumUpDay> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 6);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.Sources
+ */
+export type Decision_Sources = Message<"hearth.metastore.v1.Decision.Sources"> & {
+  /**
+   * @generated from field: repeated string blocks = 1;
+   */
+  blocks: string[];
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.Sources.
+ * Use `create(Decision_SourcesSchema)` to create a new message.
+ */
+export const Decision_SourcesSchema: GenMessage<Decision_Sources> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 7);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.Lease
+ */
+export type Decision_Lease = Message<"hearth.metastore.v1.Decision.Lease"> & {
+  /**
+   * @generated from field: string worker = 1;
+   */
+  worker: string;
+
+  /**
+   * @generated from field: uint64 ends_ms = 2;
+   */
+  endsMs: bigint;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.Lease.
+ * Use `create(Decision_LeaseSchema)` to create a new message.
+ */
+export const Decision_LeaseSchema: GenMessage<Decision_Lease> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 8);
+
+/**
+ * @generated from message hearth.metastore.v1.Decision.Setback
+ */
+export type Decision_Setback = Message<"hearth.metastore.v1.Decision.Setback"> & {
+  /**
+   * @generated from field: uint32 count = 1;
+   */
+  count: number;
+
+  /**
+   * @generated from field: uint64 until_ms = 2;
+   */
+  untilMs: bigint;
+
+  /**
+   * @generated from field: string reason = 3;
+   */
+  reason: string;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.Setback.
+ * Use `create(Decision_SetbackSchema)` to create a new message.
+ */
+export const Decision_SetbackSchema: GenMessage<Decision_Setback> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 9);
 
 /**
  * Records the orphans found by a sweep of the bucket. An orphan is an object that is neither in the
@@ -500,14 +519,6 @@ export type NoteOrphansCommand = Message<"hearth.metastore.v1.NoteOrphansCommand
    * @generated from field: int64 grace_ms = 4;
    */
   graceMs: bigint;
-
-  /**
-   * Whether to also remove old orphans. An orphan is old if it was created before the metastore had
-   * been tracking orphans for `grace_ms`.
-   *
-   * @generated from field: bool includes_old = 5;
-   */
-  includesOld: boolean;
 };
 
 /**
@@ -515,7 +526,7 @@ export type NoteOrphansCommand = Message<"hearth.metastore.v1.NoteOrphansCommand
  * Use `create(NoteOrphansCommandSchema)` to create a new message.
  */
 export const NoteOrphansCommandSchema: GenMessage<NoteOrphansCommand> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 11);
+  messageDesc(file_hearth_metastore_v1_command, 4);
 
 /**
  * Sets the ID that identifies this metastore as the owner of its bucket. Once set, the ID never
@@ -544,7 +555,7 @@ export type ClaimBucketCommand = Message<"hearth.metastore.v1.ClaimBucketCommand
  * Use `create(ClaimBucketCommandSchema)` to create a new message.
  */
 export const ClaimBucketCommandSchema: GenMessage<ClaimBucketCommand> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 12);
+  messageDesc(file_hearth_metastore_v1_command, 5);
 
 /**
  * A block that exists in the bucket but not in the index. Its ID, tenant and shard are parsed from
@@ -581,7 +592,7 @@ export type UnknownObject = Message<"hearth.metastore.v1.UnknownObject"> & {
  * Use `create(UnknownObjectSchema)` to create a new message.
  */
 export const UnknownObjectSchema: GenMessage<UnknownObject> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 13);
+  messageDesc(file_hearth_metastore_v1_command, 6);
 
 /**
  * Deletes the rows that belong to a tenant and match the given labels and time range.
@@ -649,6 +660,13 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
    * @generated from field: int64 restored_requested_ms = 21;
    */
   restoredRequestedMs: bigint;
+
+  /**
+   * The number of the deletion that the restored one has replaced, or 0.
+   *
+   * @generated from field: uint64 restored_replaces = 22;
+   */
+  restoredReplaces: bigint;
 };
 
 /**
@@ -656,5 +674,5 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
  * Use `create(RequestDeletionCommandSchema)` to create a new message.
  */
 export const RequestDeletionCommandSchema: GenMessage<RequestDeletionCommand> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 14);
+  messageDesc(file_hearth_metastore_v1_command, 7);
 

@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/metastore.proto.
  */
 export const file_hearth_metastore_v1_metastore: GenFile = /*@__PURE__*/
-  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL21ldGFzdG9yZS5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSIZChdFeHBlZGl0ZVNlZ21lbnRzUmVxdWVzdCIaChhFeHBlZGl0ZVNlZ21lbnRzUmVzcG9uc2UiLQoWUGF1c2VDb21wYWN0aW9uUmVxdWVzdBITCgtkdXJhdGlvbl9tcxgBIAEoDSIZChdQYXVzZUNvbXBhY3Rpb25SZXNwb25zZSIcChpHZXRDb21wYWN0aW9uUmVwb3J0UmVxdWVzdCKAAwobR2V0Q29tcGFjdGlvblJlcG9ydFJlc3BvbnNlEhMKC2xvZ190aW1lX21zGAEgASgDEjAKBmxldmVscxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGV2ZWxSZXBvcnQSLAoEam9icxgDIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iU3RhdHVzEhEKCWpvYl9jb3VudBgEIAEoDRI6CgtxdWFyYW50aW5lZBgFIAMoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVhcmFudGluZWRCbG9jaxIZChFxdWFyYW50aW5lZF9jb3VudBgGIAEoDRI4Cgp0b21ic3RvbmVzGAcgASgLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Ub21ic3RvbmVSZXBvcnQSMgoHdGVuYW50cxgIIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50UmVwb3J0EhQKDHRlbmFudF9jb3VudBgJIAEoDSLCAQoLTGV2ZWxSZXBvcnQSDQoFbGV2ZWwYASABKA0SEwoLYmxvY2tfY291bnQYAiABKA0SEgoKc2l6ZV9ieXRlcxgDIAEoBBIbChN3YWl0aW5nX2Jsb2NrX2NvdW50GAQgASgNEhUKDXdhaXRpbmdfYnl0ZXMYBSABKAQSEwoLcXVldWVfY291bnQYBiABKA0SFwoPcmVhZHlfam9iX2NvdW50GAcgASgNEhkKEW9sZGVzdF93YWl0aW5nX21zGAggASgDIqoCCglKb2JTdGF0dXMSLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhMKC2lzX2RlbGV0aW9uGAIgASgIEg4KBnRlbmFudBgDIAEoCRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgtibG9ja19jb3VudBgGIAEoDRISCgpzaXplX2J5dGVzGAcgASgEEg4KBndvcmtlchgIIAEoCRIVCg1sZWFzZV9lbmRzX21zGAkgASgDEhAKCGZhaWx1cmVzGAogASgNEhQKDG91dHB1dF9sZXZlbBgLIAEoDRIYChBzZXRfYXNpZGVfcmVhc29uGAwgASgJEhoKEnNldF9hc2lkZV91bnRpbF9tcxgNIAEoAyJjChBRdWFyYW50aW5lZEJsb2NrEi0KBWJsb2NrGAEgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYSDgoGcmVhc29uGAIgASgJEhAKCHNpbmNlX21zGAMgASgDIm0KD1RvbWJzdG9uZVJlcG9ydBIUCgxzdG9yZWRfY291bnQYASABKA0SFAoMc3RvcmVkX2J5dGVzGAIgASgEEhcKD29sZGVzdF9zaW5jZV9tcxgDIAEoAxIVCg1kZWxldGVkX2NvdW50GAQgASgNIv8BCgxUZW5hbnRSZXBvcnQSDgoGdGVuYW50GAEgASgJEhIKCnNpemVfYnl0ZXMYAiABKAQSEwoLYmxvY2tfY291bnQYAyABKA0SHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgEIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAUgASgDEhQKDHJldGVudGlvbl9tcxgGIAEoAxIYChBleHBpcnlfYmVnaW5zX21zGAcgASgDEhYKDmV4cGlyeV9lbmRzX21zGAggASgDEi4KBXRpZXJzGAkgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRUaWVyIlYKClRlbmFudFRpZXISDQoFbGV2ZWwYASABKA0SEAoIYWZ0ZXJfbXMYAiABKAMSEwoLYmxvY2tfY291bnQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCI3ChRSZWxlYXNlQmxvY2tzUmVxdWVzdBIOCgZibG9ja3MYASADKAkSDwoHZ2l2ZV91cBgCIAEoCCIvChVSZWxlYXNlQmxvY2tzUmVzcG9uc2USFgoOcmVsZWFzZWRfY291bnQYASABKA0iLwoYRmluZE1pc3NpbmdCbG9ja3NSZXF1ZXN0EhMKC2FmdGVyX2Jsb2NrGAEgASgJIj8KGUZpbmRNaXNzaW5nQmxvY2tzUmVzcG9uc2USDgoGYmxvY2tzGAEgAygJEhIKCmxhc3RfYmxvY2sYAiABKAkiJgoISm9iQ2xhaW0SCwoDam9iGAEgASgEEg0KBXRva2VuGAIgASgEIsEBCg9Qb2xsSm9ic1JlcXVlc3QSDgoGd29ya2VyGAEgASgJEhQKDGpvYl9jYXBhY2l0eRgCIAEoDRIYChBqb2JfbWVtb3J5X2J5dGVzGAggASgEEisKBGhlbGQYBCADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEi8KB3JlcG9ydHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYlJlcG9ydEoECAMQBEoECAYQB0oECAcQCCKYAgoJSm9iUmVwb3J0EiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRI2Cgljb21wYWN0ZWQYAiABKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNvbXBhY3RlZEgAEjAKBmZhaWxlZBgDIAEoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iRmFpbGVkSAASMgoHZGVsZXRlZBgEIAEoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iRGVsZXRlZEgAEjQKCHJldHVybmVkGAUgASgLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JSZXR1cm5lZEgAQgkKB291dGNvbWUingEKDEpvYkNvbXBhY3RlZBIrCgdvdXRwdXRzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRIVCg1yZXBlYXRlZF9yb3dzGAIgASgEEjUKDGRlbGV0ZWRfcm93cxgDIAMoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50Um93cxITCgtzdW1tZWRfcm93cxgEIAEoBCIqCgpUZW5hbnRSb3dzEg4KBnRlbmFudBgBIAEoCRIMCgRyb3dzGAIgASgEIocBCglKb2JGYWlsZWQSDgoGcmVhc29uGAEgASgJEjAKBmZhdWx0cxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHQSOAoNZmFpbHVyZV9jbGFzcxgDIAEoDjIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuRmFpbHVyZUNsYXNzImAKC1NvdXJjZUZhdWx0Eg0KBWJsb2NrGAEgASgJEjIKBGtpbmQYAiABKA4yJC5oZWFydGgubWV0YXN0b3JlLnYxLlNvdXJjZUZhdWx0S2luZBIOCgZyZWFzb24YAyABKAkiDAoKSm9iRGVsZXRlZCINCgtKb2JSZXR1cm5lZCKOAgoQUG9sbEpvYnNSZXNwb25zZRI3Cgtjb21wYWN0aW9ucxgBIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ29tcGFjdGlvbkpvYhIzCglkZWxldGlvbnMYAiADKAsyIC5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0aW9uSm9iEi4KB3Jldm9rZWQYAyADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEjQKCHJlZnVzYWxzGAQgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5SZXBvcnRSZWZ1c2FsEhAKCGxlYXNlX21zGAUgASgDEhQKDGJsb2NrX2Zvcm1hdBgGIAEoDSJNCg1SZXBvcnRSZWZ1c2FsEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRIOCgZyZWFzb24YAiABKAkigwIKDUNvbXBhY3Rpb25Kb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEg0KBXNoYXJkGAIgASgNEg0KBWxldmVsGAMgASgNEisKB3NvdXJjZXMYBCADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhEjQKCWRlbGV0aW9ucxgFIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGF0YURlbGV0aW9uEhkKEWRlbGV0aW9uc19hcHBsaWVkGAYgASgEEhIKCmlzX3Jld3JpdGUYByABKAgSFAoMb3V0cHV0X2xldmVsGAggASgNIo8BCgxEYXRhRGVsZXRpb24SDgoGbnVtYmVyGAEgASgEEg4KBnRlbmFudBgCIAEoCRIzCghtYXRjaGVycxgDIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhUKDXN0YXJ0X3RpbWVfbXMYBCABKAMSEwoLZW5kX3RpbWVfbXMYBSABKAMiMgoOQmxvY2tEZWxldGlvbnMSDQoFYmxvY2sYASABKA0SEQoJZGVsZXRpb25zGAIgAygNImwKC0RlbGV0aW9uSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRIvCgdvYmplY3RzGAIgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYiSAoJT2JqZWN0UmVmEg0KBWJsb2NrGAEgASgJEg4KBnRlbmFudBgCIAEoCRINCgVzaGFyZBgDIAEoDRINCgVsZXZlbBgEIAEoDSJQChBBZGRCbG9ja3NSZXF1ZXN0EhkKEW9iamVjdHNfd2VyZV9yZWFkGAMgASgIEhUKDXBhY2tlZF9ibG9ja3MYBCADKAxKBAgBEAJKBAgCEAMiZAoRQWRkQmxvY2tzUmVzcG9uc2USMwoIcmVmdXNhbHMYASADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrUmVmdXNhbBIUCgxibG9ja19mb3JtYXQYAiABKA1KBAgDEAQiLQoMQmxvY2tSZWZ1c2FsEg0KBWJsb2NrGAEgASgJEg4KBnJlYXNvbhgCIAEoCSIXChVUYWtlT3ZlckJ1Y2tldFJlcXVlc3QiLQoWVGFrZU92ZXJCdWNrZXRSZXNwb25zZRITCgt3YXNfZm9yZWlnbhgBIAEoCCITChFHZXRDYXRjaFVwUmVxdWVzdCJGChJHZXRDYXRjaFVwUmVzcG9uc2USFQoNaGFzX2RlbGV0aW9ucxgBIAEoCBIZChFjb21wbGV0ZV91bnRpbF9tcxgCIAEoAyIfChBHZXRCbG9ja3NSZXF1ZXN0EgsKA2lkcxgBIAMoCSI/ChFHZXRCbG9ja3NSZXNwb25zZRIqCgZibG9ja3MYASADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhIlkKDExhYmVsTWF0Y2hlchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEiwKBHR5cGUYAyABKA4yHi5oZWFydGgubWV0YXN0b3JlLnYxLk1hdGNoVHlwZSK/AQoUUXVlcnlNZXRhZGF0YVJlcXVlc3QSDwoHdGVuYW50cxgBIAMoCRIVCg1zdGFydF90aW1lX21zGAIgASgDEhMKC2VuZF90aW1lX21zGAMgASgDEjMKCG1hdGNoZXJzGAQgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISFQoNZGF5X3N1bW1hcmllcxgGIAEoCBIYChBtYXhfbWVtb3J5X2J5dGVzGAcgASgESgQIBRAGIqYDChVRdWVyeU1ldGFkYXRhUmVzcG9uc2USKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRI0CglkZWxldGlvbnMYAiADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkRhdGFEZWxldGlvbhI8Cg9ibG9ja19kZWxldGlvbnMYAyADKAsyIy5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrRGVsZXRpb25zEhcKD25ld19ibG9ja3Nfd2FpdBgEIAEoCBIVCg1wYWNrZWRfYmxvY2tzGAUgASgMElwKEnRlbmFudHNfZGVsZXRlZF9tcxgGIAMoCzJALmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YVJlc3BvbnNlLlRlbmFudHNEZWxldGVkTXNFbnRyeRIUCgxtZW1vcnlfYnl0ZXMYByABKAQSEAoIaGFzX2VicGYYCCABKAgaNwoVVGVuYW50c0RlbGV0ZWRNc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAzoCOAEiowEKGlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXF1ZXN0Eg8KB3RlbmFudHMYASADKAkSFQoNc3RhcnRfdGltZV9tcxgCIAEoAxITCgtlbmRfdGltZV9tcxgDIAEoAxIzCghtYXRjaGVycxgEIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhMKC2xhYmVsX25hbWVzGAUgAygJIoEBChtRdWVyeU1ldGFkYXRhTGFiZWxzUmVzcG9uc2USMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQSFgoObWF5X2JlX2RlbGV0ZWQYAiABKAgSFwoPbmV3X2Jsb2Nrc193YWl0GAMgASgIIjoKCExhYmVsU2V0Ei4KBmxhYmVscxgBIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyIigKCUxhYmVsUGFpchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJIhMKEUdldFRlbmFudHNSZXF1ZXN0IiUKEkdldFRlbmFudHNSZXNwb25zZRIPCgd0ZW5hbnRzGAEgAygJIiIKEEdldFRlbmFudFJlcXVlc3QSDgoGdGVuYW50GAEgASgJIm0KFEdldEluZGV4VXNhZ2VSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRITCgtxdW90YV9ieXRlcxgCIAEoBBIwCgVuYW1lcxgDIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuSW5kZXhlZE5hbWVzIjsKDEluZGV4ZWROYW1lcxIUCgxzZXJ2aWNlX25hbWUYASABKAkSFQoNcHJvZmlsZV90eXBlcxgCIAMoCSJxChVHZXRJbmRleFVzYWdlUmVzcG9uc2USEgoKdXNlZF9ieXRlcxgBIAEoBBITCgtxdW90YV9ieXRlcxgCIAEoBBIvCgZzdGF0ZXMYAyADKA4yHy5oZWFydGgubWV0YXN0b3JlLnYxLk5hbWVzU3RhdGUiSwoTRGVsZXRlVGVuYW50UmVxdWVzdBIOCgZ0ZW5hbnQYASABKAkSFAoMcmVxdWVzdGVkX2J5GAIgASgJEg4KBnJlYXNvbhgDIAEoCSImChREZWxldGVUZW5hbnRSZXNwb25zZRIOCgZudW1iZXIYASABKAQisAEKEUdldFRlbmFudFJlc3BvbnNlEhUKDWRhdGFfaW5nZXN0ZWQYASABKAgSHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgCIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAMgASgDEhIKCnNpemVfYnl0ZXMYBCABKAQSEwoLYmxvY2tfY291bnQYBSABKAQSGwoTbGFzdF9pbmdlc3RfdGltZV9tcxgGIAEoAyqEAQoMRmFpbHVyZUNsYXNzEh0KGUZBSUxVUkVfQ0xBU1NfVU5TUEVDSUZJRUQQABIbChdGQUlMVVJFX0NMQVNTX1RSQU5TSUVOVBABEhsKF0ZBSUxVUkVfQ0xBU1NfVE9PX0xBUkdFEAISGwoXRkFJTFVSRV9DTEFTU19CQURfSU5QVVQQAypyCg9Tb3VyY2VGYXVsdEtpbmQSIQodU09VUkNFX0ZBVUxUX0tJTkRfVU5TUEVDSUZJRUQQABIdChlTT1VSQ0VfRkFVTFRfS0lORF9NSVNTSU5HEAESHQoZU09VUkNFX0ZBVUxUX0tJTkRfREFNQUdFRBACKmsKCU1hdGNoVHlwZRIUChBNQVRDSF9UWVBFX0VRVUFMEAASGAoUTUFUQ0hfVFlQRV9OT1RfRVFVQUwQARIUChBNQVRDSF9UWVBFX1JFR0VYEAISGAoUTUFUQ0hfVFlQRV9OT1RfUkVHRVgQAypwCgpOYW1lc1N0YXRlEhsKF05BTUVTX1NUQVRFX1VOU1BFQ0lGSUVEEAASEwoPTkFNRVNfU1RBVEVfTkVXEAESFQoRTkFNRVNfU1RBVEVfS05PV04QAhIZChVOQU1FU19TVEFURV9PVkVSR1JPV04QAzKYAwoMSW5kZXhTZXJ2aWNlElwKCUFkZEJsb2NrcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzUmVzcG9uc2UiABJcCglHZXRCbG9ja3MSJS5oZWFydGgubWV0YXN0b3JlLnYxLkdldEJsb2Nrc1JlcXVlc3QaJi5oZWFydGgubWV0YXN0b3JlLnYxLkdldEJsb2Nrc1Jlc3BvbnNlIgASawoOVGFrZU92ZXJCdWNrZXQSKi5oZWFydGgubWV0YXN0b3JlLnYxLlRha2VPdmVyQnVja2V0UmVxdWVzdBorLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGFrZU92ZXJCdWNrZXRSZXNwb25zZSIAEl8KCkdldENhdGNoVXASJi5oZWFydGgubWV0YXN0b3JlLnYxLkdldENhdGNoVXBSZXF1ZXN0GicuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDYXRjaFVwUmVzcG9uc2UiADL8AQoUTWV0YWRhdGFRdWVyeVNlcnZpY2USaAoNUXVlcnlNZXRhZGF0YRIpLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YVJlcXVlc3QaKi5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFSZXNwb25zZSIAEnoKE1F1ZXJ5TWV0YWRhdGFMYWJlbHMSLy5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXF1ZXN0GjAuaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhTGFiZWxzUmVzcG9uc2UiADKfAwoNVGVuYW50U2VydmljZRJfCgpHZXRUZW5hbnRzEiYuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRUZW5hbnRzUmVxdWVzdBonLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50c1Jlc3BvbnNlIgASXAoJR2V0VGVuYW50EiUuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRUZW5hbnRSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRUZW5hbnRSZXNwb25zZSIAEmgKDUdldEluZGV4VXNhZ2USKS5oZWFydGgubWV0YXN0b3JlLnYxLkdldEluZGV4VXNhZ2VSZXF1ZXN0GiouaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRJbmRleFVzYWdlUmVzcG9uc2UiABJlCgxEZWxldGVUZW5hbnQSKC5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlcXVlc3QaKS5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlc3BvbnNlIgAybgoRQ29tcGFjdGlvblNlcnZpY2USWQoIUG9sbEpvYnMSJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVxdWVzdBolLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbEpvYnNSZXNwb25zZSIAMtcEChZDb21wYWN0aW9uQWRtaW5TZXJ2aWNlEnoKE0dldENvbXBhY3Rpb25SZXBvcnQSLy5oZWFydGgubWV0YXN0b3JlLnYxLkdldENvbXBhY3Rpb25SZXBvcnRSZXF1ZXN0GjAuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDb21wYWN0aW9uUmVwb3J0UmVzcG9uc2UiABJoCg1SZWxlYXNlQmxvY2tzEikuaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzUmVxdWVzdBoqLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc1Jlc3BvbnNlIgASdAoRRmluZE1pc3NpbmdCbG9ja3MSLS5oZWFydGgubWV0YXN0b3JlLnYxLkZpbmRNaXNzaW5nQmxvY2tzUmVxdWVzdBouLmhlYXJ0aC5tZXRhc3RvcmUudjEuRmluZE1pc3NpbmdCbG9ja3NSZXNwb25zZSIAEm4KD1BhdXNlQ29tcGFjdGlvbhIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGF1c2VDb21wYWN0aW9uUmVxdWVzdBosLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGF1c2VDb21wYWN0aW9uUmVzcG9uc2UiABJxChBFeHBlZGl0ZVNlZ21lbnRzEiwuaGVhcnRoLm1ldGFzdG9yZS52MS5FeHBlZGl0ZVNlZ21lbnRzUmVxdWVzdBotLmhlYXJ0aC5tZXRhc3RvcmUudjEuRXhwZWRpdGVTZWdtZW50c1Jlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block]);
+  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL21ldGFzdG9yZS5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSIZChdFeHBlZGl0ZVNlZ21lbnRzUmVxdWVzdCIaChhFeHBlZGl0ZVNlZ21lbnRzUmVzcG9uc2UiLQoWUGF1c2VDb21wYWN0aW9uUmVxdWVzdBITCgtkdXJhdGlvbl9tcxgBIAEoDSIZChdQYXVzZUNvbXBhY3Rpb25SZXNwb25zZSIcChpHZXRDb21wYWN0aW9uUmVwb3J0UmVxdWVzdCKAAwobR2V0Q29tcGFjdGlvblJlcG9ydFJlc3BvbnNlEhMKC2xvZ190aW1lX21zGAEgASgDEjAKBmxldmVscxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGV2ZWxSZXBvcnQSLAoEam9icxgDIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iU3RhdHVzEhEKCWpvYl9jb3VudBgEIAEoDRI6CgtxdWFyYW50aW5lZBgFIAMoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVhcmFudGluZWRCbG9jaxIZChFxdWFyYW50aW5lZF9jb3VudBgGIAEoDRI4Cgp0b21ic3RvbmVzGAcgASgLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Ub21ic3RvbmVSZXBvcnQSMgoHdGVuYW50cxgIIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50UmVwb3J0EhQKDHRlbmFudF9jb3VudBgJIAEoDSLCAQoLTGV2ZWxSZXBvcnQSDQoFbGV2ZWwYASABKA0SEwoLYmxvY2tfY291bnQYAiABKA0SEgoKc2l6ZV9ieXRlcxgDIAEoBBIbChN3YWl0aW5nX2Jsb2NrX2NvdW50GAQgASgNEhUKDXdhaXRpbmdfYnl0ZXMYBSABKAQSEwoLcXVldWVfY291bnQYBiABKA0SFwoPcmVhZHlfam9iX2NvdW50GAcgASgNEhkKEW9sZGVzdF93YWl0aW5nX21zGAggASgDIqoCCglKb2JTdGF0dXMSLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhMKC2lzX2RlbGV0aW9uGAIgASgIEg4KBnRlbmFudBgDIAEoCRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgtibG9ja19jb3VudBgGIAEoDRISCgpzaXplX2J5dGVzGAcgASgEEg4KBndvcmtlchgIIAEoCRIVCg1sZWFzZV9lbmRzX21zGAkgASgDEhAKCGZhaWx1cmVzGAogASgNEhQKDG91dHB1dF9sZXZlbBgLIAEoDRIYChBzZXRfYXNpZGVfcmVhc29uGAwgASgJEhoKEnNldF9hc2lkZV91bnRpbF9tcxgNIAEoAyJjChBRdWFyYW50aW5lZEJsb2NrEi0KBWJsb2NrGAEgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYSDgoGcmVhc29uGAIgASgJEhAKCHNpbmNlX21zGAMgASgDIm0KD1RvbWJzdG9uZVJlcG9ydBIUCgxzdG9yZWRfY291bnQYASABKA0SFAoMc3RvcmVkX2J5dGVzGAIgASgEEhcKD29sZGVzdF9zaW5jZV9tcxgDIAEoAxIVCg1kZWxldGVkX2NvdW50GAQgASgNIv8BCgxUZW5hbnRSZXBvcnQSDgoGdGVuYW50GAEgASgJEhIKCnNpemVfYnl0ZXMYAiABKAQSEwoLYmxvY2tfY291bnQYAyABKA0SHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgEIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAUgASgDEhQKDHJldGVudGlvbl9tcxgGIAEoAxIYChBleHBpcnlfYmVnaW5zX21zGAcgASgDEhYKDmV4cGlyeV9lbmRzX21zGAggASgDEi4KBXRpZXJzGAkgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRUaWVyIlYKClRlbmFudFRpZXISDQoFbGV2ZWwYASABKA0SEAoIYWZ0ZXJfbXMYAiABKAMSEwoLYmxvY2tfY291bnQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCJMChRSZWxlYXNlQmxvY2tzUmVxdWVzdBIOCgZibG9ja3MYASADKAkSDwoHZ2l2ZV91cBgCIAEoCBITCgthcmVfbWlzc2luZxgDIAEoCCJIChVEaXNjYXJkT2JqZWN0c1JlcXVlc3QSLwoHb2JqZWN0cxgBIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuT2JqZWN0UmVmIjIKFkRpc2NhcmRPYmplY3RzUmVzcG9uc2USGAoQcmVnaXN0ZXJlZF9jb3VudBgBIAEoDSIvChVSZWxlYXNlQmxvY2tzUmVzcG9uc2USFgoOcmVsZWFzZWRfY291bnQYASABKA0iLwoYRmluZE1pc3NpbmdCbG9ja3NSZXF1ZXN0EhMKC2FmdGVyX2Jsb2NrGAEgASgJIj8KGUZpbmRNaXNzaW5nQmxvY2tzUmVzcG9uc2USDgoGYmxvY2tzGAEgAygJEhIKCmxhc3RfYmxvY2sYAiABKAkiJgoISm9iQ2xhaW0SCwoDam9iGAEgASgEEg0KBXRva2VuGAIgASgEIsEBCg9Qb2xsSm9ic1JlcXVlc3QSDgoGd29ya2VyGAEgASgJEhQKDGpvYl9jYXBhY2l0eRgCIAEoDRIYChBqb2JfbWVtb3J5X2J5dGVzGAggASgEEisKBGhlbGQYBCADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEi8KB3JlcG9ydHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYlJlcG9ydEoECAMQBEoECAYQB0oECAcQCCKYAgoJSm9iUmVwb3J0EiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRI2Cgljb21wYWN0ZWQYAiABKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNvbXBhY3RlZEgAEjAKBmZhaWxlZBgDIAEoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iRmFpbGVkSAASMgoHZGVsZXRlZBgEIAEoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iRGVsZXRlZEgAEjQKCHJldHVybmVkGAUgASgLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JSZXR1cm5lZEgAQgkKB291dGNvbWUingEKDEpvYkNvbXBhY3RlZBIrCgdvdXRwdXRzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRIVCg1yZXBlYXRlZF9yb3dzGAIgASgEEjUKDGRlbGV0ZWRfcm93cxgDIAMoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50Um93cxITCgtzdW1tZWRfcm93cxgEIAEoBCIqCgpUZW5hbnRSb3dzEg4KBnRlbmFudBgBIAEoCRIMCgRyb3dzGAIgASgEIocBCglKb2JGYWlsZWQSDgoGcmVhc29uGAEgASgJEjAKBmZhdWx0cxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHQSOAoNZmFpbHVyZV9jbGFzcxgDIAEoDjIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuRmFpbHVyZUNsYXNzImAKC1NvdXJjZUZhdWx0Eg0KBWJsb2NrGAEgASgJEjIKBGtpbmQYAiABKA4yJC5oZWFydGgubWV0YXN0b3JlLnYxLlNvdXJjZUZhdWx0S2luZBIOCgZyZWFzb24YAyABKAkiDAoKSm9iRGVsZXRlZCINCgtKb2JSZXR1cm5lZCKOAgoQUG9sbEpvYnNSZXNwb25zZRI3Cgtjb21wYWN0aW9ucxgBIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ29tcGFjdGlvbkpvYhIzCglkZWxldGlvbnMYAiADKAsyIC5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0aW9uSm9iEi4KB3Jldm9rZWQYAyADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEjQKCHJlZnVzYWxzGAQgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5SZXBvcnRSZWZ1c2FsEhAKCGxlYXNlX21zGAUgASgDEhQKDGJsb2NrX2Zvcm1hdBgGIAEoDSJNCg1SZXBvcnRSZWZ1c2FsEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRIOCgZyZWFzb24YAiABKAkigwIKDUNvbXBhY3Rpb25Kb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEg0KBXNoYXJkGAIgASgNEg0KBWxldmVsGAMgASgNEisKB3NvdXJjZXMYBCADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhEjQKCWRlbGV0aW9ucxgFIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGF0YURlbGV0aW9uEhkKEWRlbGV0aW9uc19hcHBsaWVkGAYgASgEEhIKCmlzX3Jld3JpdGUYByABKAgSFAoMb3V0cHV0X2xldmVsGAggASgNIo8BCgxEYXRhRGVsZXRpb24SDgoGbnVtYmVyGAEgASgEEg4KBnRlbmFudBgCIAEoCRIzCghtYXRjaGVycxgDIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhUKDXN0YXJ0X3RpbWVfbXMYBCABKAMSEwoLZW5kX3RpbWVfbXMYBSABKAMiMgoOQmxvY2tEZWxldGlvbnMSDQoFYmxvY2sYASABKA0SEQoJZGVsZXRpb25zGAIgAygNIqABCgtEZWxldGlvbkpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SLwoHb2JqZWN0cxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuT2JqZWN0UmVmEjIKCnN1Y2Nlc3NvcnMYAyADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLk9iamVjdFJlZiJcCglPYmplY3RSZWYSDQoFYmxvY2sYASABKAkSDgoGdGVuYW50GAIgASgJEg0KBXNoYXJkGAMgASgNEg0KBWxldmVsGAQgASgNEhIKCnNpemVfYnl0ZXMYBSABKAQiYQoQQWRkQmxvY2tzUmVxdWVzdBIZChFvYmplY3RzX3dlcmVfcmVhZBgDIAEoCBIVCg1wYWNrZWRfYmxvY2tzGAQgAygMEg8KB3Jldml2ZXMYBSABKAhKBAgBEAJKBAgCEAMiZAoRQWRkQmxvY2tzUmVzcG9uc2USMwoIcmVmdXNhbHMYASADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrUmVmdXNhbBIUCgxibG9ja19mb3JtYXQYAiABKA1KBAgDEAQiLQoMQmxvY2tSZWZ1c2FsEg0KBWJsb2NrGAEgASgJEg4KBnJlYXNvbhgCIAEoCSIXChVUYWtlT3ZlckJ1Y2tldFJlcXVlc3QiLQoWVGFrZU92ZXJCdWNrZXRSZXNwb25zZRITCgt3YXNfZm9yZWlnbhgBIAEoCCIQCg5HZXRUaW1lUmVxdWVzdCIiCg9HZXRUaW1lUmVzcG9uc2USDwoHdW5peF9tcxgBIAEoAyITChFHZXRDYXRjaFVwUmVxdWVzdCJGChJHZXRDYXRjaFVwUmVzcG9uc2USFQoNaGFzX2RlbGV0aW9ucxgBIAEoCBIZChFjb21wbGV0ZV91bnRpbF9tcxgCIAEoAyIfChBHZXRCbG9ja3NSZXF1ZXN0EgsKA2lkcxgBIAMoCSI/ChFHZXRCbG9ja3NSZXNwb25zZRIqCgZibG9ja3MYASADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhIlkKDExhYmVsTWF0Y2hlchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEiwKBHR5cGUYAyABKA4yHi5oZWFydGgubWV0YXN0b3JlLnYxLk1hdGNoVHlwZSK/AQoUUXVlcnlNZXRhZGF0YVJlcXVlc3QSDwoHdGVuYW50cxgBIAMoCRIVCg1zdGFydF90aW1lX21zGAIgASgDEhMKC2VuZF90aW1lX21zGAMgASgDEjMKCG1hdGNoZXJzGAQgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISFQoNZGF5X3N1bW1hcmllcxgGIAEoCBIYChBtYXhfbWVtb3J5X2J5dGVzGAcgASgESgQIBRAGIqYDChVRdWVyeU1ldGFkYXRhUmVzcG9uc2USKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRI0CglkZWxldGlvbnMYAiADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkRhdGFEZWxldGlvbhI8Cg9ibG9ja19kZWxldGlvbnMYAyADKAsyIy5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrRGVsZXRpb25zEhcKD25ld19ibG9ja3Nfd2FpdBgEIAEoCBIVCg1wYWNrZWRfYmxvY2tzGAUgASgMElwKEnRlbmFudHNfZGVsZXRlZF9tcxgGIAMoCzJALmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YVJlc3BvbnNlLlRlbmFudHNEZWxldGVkTXNFbnRyeRIUCgxtZW1vcnlfYnl0ZXMYByABKAQSEAoIaGFzX2VicGYYCCABKAgaNwoVVGVuYW50c0RlbGV0ZWRNc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAzoCOAEiowEKGlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXF1ZXN0Eg8KB3RlbmFudHMYASADKAkSFQoNc3RhcnRfdGltZV9tcxgCIAEoAxITCgtlbmRfdGltZV9tcxgDIAEoAxIzCghtYXRjaGVycxgEIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhMKC2xhYmVsX25hbWVzGAUgAygJIoEBChtRdWVyeU1ldGFkYXRhTGFiZWxzUmVzcG9uc2USMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQSFgoObWF5X2JlX2RlbGV0ZWQYAiABKAgSFwoPbmV3X2Jsb2Nrc193YWl0GAMgASgIIjoKCExhYmVsU2V0Ei4KBmxhYmVscxgBIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyIigKCUxhYmVsUGFpchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJIhMKEUdldFRlbmFudHNSZXF1ZXN0IiUKEkdldFRlbmFudHNSZXNwb25zZRIPCgd0ZW5hbnRzGAEgAygJIiIKEEdldFRlbmFudFJlcXVlc3QSDgoGdGVuYW50GAEgASgJIm0KFEdldEluZGV4VXNhZ2VSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRITCgtxdW90YV9ieXRlcxgCIAEoBBIwCgVuYW1lcxgDIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuSW5kZXhlZE5hbWVzIjsKDEluZGV4ZWROYW1lcxIUCgxzZXJ2aWNlX25hbWUYASABKAkSFQoNcHJvZmlsZV90eXBlcxgCIAMoCSJxChVHZXRJbmRleFVzYWdlUmVzcG9uc2USEgoKdXNlZF9ieXRlcxgBIAEoBBITCgtxdW90YV9ieXRlcxgCIAEoBBIvCgZzdGF0ZXMYAyADKA4yHy5oZWFydGgubWV0YXN0b3JlLnYxLk5hbWVzU3RhdGUiSwoTRGVsZXRlVGVuYW50UmVxdWVzdBIOCgZ0ZW5hbnQYASABKAkSFAoMcmVxdWVzdGVkX2J5GAIgASgJEg4KBnJlYXNvbhgDIAEoCSImChREZWxldGVUZW5hbnRSZXNwb25zZRIOCgZudW1iZXIYASABKAQisAEKEUdldFRlbmFudFJlc3BvbnNlEhUKDWRhdGFfaW5nZXN0ZWQYASABKAgSHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgCIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAMgASgDEhIKCnNpemVfYnl0ZXMYBCABKAQSEwoLYmxvY2tfY291bnQYBSABKAQSGwoTbGFzdF9pbmdlc3RfdGltZV9tcxgGIAEoAyqEAQoMRmFpbHVyZUNsYXNzEh0KGUZBSUxVUkVfQ0xBU1NfVU5TUEVDSUZJRUQQABIbChdGQUlMVVJFX0NMQVNTX1RSQU5TSUVOVBABEhsKF0ZBSUxVUkVfQ0xBU1NfVE9PX0xBUkdFEAISGwoXRkFJTFVSRV9DTEFTU19CQURfSU5QVVQQAypyCg9Tb3VyY2VGYXVsdEtpbmQSIQodU09VUkNFX0ZBVUxUX0tJTkRfVU5TUEVDSUZJRUQQABIdChlTT1VSQ0VfRkFVTFRfS0lORF9NSVNTSU5HEAESHQoZU09VUkNFX0ZBVUxUX0tJTkRfREFNQUdFRBACKmsKCU1hdGNoVHlwZRIUChBNQVRDSF9UWVBFX0VRVUFMEAASGAoUTUFUQ0hfVFlQRV9OT1RfRVFVQUwQARIUChBNQVRDSF9UWVBFX1JFR0VYEAISGAoUTUFUQ0hfVFlQRV9OT1RfUkVHRVgQAypwCgpOYW1lc1N0YXRlEhsKF05BTUVTX1NUQVRFX1VOU1BFQ0lGSUVEEAASEwoPTkFNRVNfU1RBVEVfTkVXEAESFQoRTkFNRVNfU1RBVEVfS05PV04QAhIZChVOQU1FU19TVEFURV9PVkVSR1JPV04QAzLwAwoMSW5kZXhTZXJ2aWNlElwKCUFkZEJsb2NrcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzUmVzcG9uc2UiABJcCglHZXRCbG9ja3MSJS5oZWFydGgubWV0YXN0b3JlLnYxLkdldEJsb2Nrc1JlcXVlc3QaJi5oZWFydGgubWV0YXN0b3JlLnYxLkdldEJsb2Nrc1Jlc3BvbnNlIgASawoOVGFrZU92ZXJCdWNrZXQSKi5oZWFydGgubWV0YXN0b3JlLnYxLlRha2VPdmVyQnVja2V0UmVxdWVzdBorLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGFrZU92ZXJCdWNrZXRSZXNwb25zZSIAEl8KCkdldENhdGNoVXASJi5oZWFydGgubWV0YXN0b3JlLnYxLkdldENhdGNoVXBSZXF1ZXN0GicuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDYXRjaFVwUmVzcG9uc2UiABJWCgdHZXRUaW1lEiMuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRUaW1lUmVxdWVzdBokLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGltZVJlc3BvbnNlIgAy/AEKFE1ldGFkYXRhUXVlcnlTZXJ2aWNlEmgKDVF1ZXJ5TWV0YWRhdGESKS5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFSZXF1ZXN0GiouaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhUmVzcG9uc2UiABJ6ChNRdWVyeU1ldGFkYXRhTGFiZWxzEi8uaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhTGFiZWxzUmVxdWVzdBowLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YUxhYmVsc1Jlc3BvbnNlIgAynwMKDVRlbmFudFNlcnZpY2USXwoKR2V0VGVuYW50cxImLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50c1JlcXVlc3QaJy5oZWFydGgubWV0YXN0b3JlLnYxLkdldFRlbmFudHNSZXNwb25zZSIAElwKCUdldFRlbmFudBIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVzcG9uc2UiABJoCg1HZXRJbmRleFVzYWdlEikuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRJbmRleFVzYWdlUmVxdWVzdBoqLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0SW5kZXhVc2FnZVJlc3BvbnNlIgASZQoMRGVsZXRlVGVuYW50EiguaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGVUZW5hbnRSZXF1ZXN0GikuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGVUZW5hbnRSZXNwb25zZSIAMm4KEUNvbXBhY3Rpb25TZXJ2aWNlElkKCFBvbGxKb2JzEiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsSm9ic1JlcXVlc3QaJS5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVzcG9uc2UiADLEBQoWQ29tcGFjdGlvbkFkbWluU2VydmljZRJ6ChNHZXRDb21wYWN0aW9uUmVwb3J0Ei8uaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDb21wYWN0aW9uUmVwb3J0UmVxdWVzdBowLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0Q29tcGFjdGlvblJlcG9ydFJlc3BvbnNlIgASaAoNUmVsZWFzZUJsb2NrcxIpLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc1JlcXVlc3QaKi5oZWFydGgubWV0YXN0b3JlLnYxLlJlbGVhc2VCbG9ja3NSZXNwb25zZSIAEmsKDkRpc2NhcmRPYmplY3RzEiouaGVhcnRoLm1ldGFzdG9yZS52MS5EaXNjYXJkT2JqZWN0c1JlcXVlc3QaKy5oZWFydGgubWV0YXN0b3JlLnYxLkRpc2NhcmRPYmplY3RzUmVzcG9uc2UiABJ0ChFGaW5kTWlzc2luZ0Jsb2NrcxItLmhlYXJ0aC5tZXRhc3RvcmUudjEuRmluZE1pc3NpbmdCbG9ja3NSZXF1ZXN0Gi4uaGVhcnRoLm1ldGFzdG9yZS52MS5GaW5kTWlzc2luZ0Jsb2Nrc1Jlc3BvbnNlIgASbgoPUGF1c2VDb21wYWN0aW9uEisuaGVhcnRoLm1ldGFzdG9yZS52MS5QYXVzZUNvbXBhY3Rpb25SZXF1ZXN0GiwuaGVhcnRoLm1ldGFzdG9yZS52MS5QYXVzZUNvbXBhY3Rpb25SZXNwb25zZSIAEnEKEEV4cGVkaXRlU2VnbWVudHMSLC5oZWFydGgubWV0YXN0b3JlLnYxLkV4cGVkaXRlU2VnbWVudHNSZXF1ZXN0Gi0uaGVhcnRoLm1ldGFzdG9yZS52MS5FeHBlZGl0ZVNlZ21lbnRzUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block]);
 
 /**
  * @generated from message hearth.metastore.v1.ExpediteSegmentsRequest
@@ -494,6 +494,14 @@ export type ReleaseBlocksRequest = Message<"hearth.metastore.v1.ReleaseBlocksReq
    * @generated from field: bool give_up = 2;
    */
   giveUp: boolean;
+
+  /**
+   * Set by a rebuild that gives blocks up because it did not find their objects. An object that
+   * turns up again is then not removed.
+   *
+   * @generated from field: bool are_missing = 3;
+   */
+  areMissing: boolean;
 };
 
 /**
@@ -502,6 +510,42 @@ export type ReleaseBlocksRequest = Message<"hearth.metastore.v1.ReleaseBlocksReq
  */
 export const ReleaseBlocksRequestSchema: GenMessage<ReleaseBlocksRequest> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 12);
+
+/**
+ * @generated from message hearth.metastore.v1.DiscardObjectsRequest
+ */
+export type DiscardObjectsRequest = Message<"hearth.metastore.v1.DiscardObjectsRequest"> & {
+  /**
+   * @generated from field: repeated hearth.metastore.v1.ObjectRef objects = 1;
+   */
+  objects: ObjectRef[];
+};
+
+/**
+ * Describes the message hearth.metastore.v1.DiscardObjectsRequest.
+ * Use `create(DiscardObjectsRequestSchema)` to create a new message.
+ */
+export const DiscardObjectsRequestSchema: GenMessage<DiscardObjectsRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 13);
+
+/**
+ * @generated from message hearth.metastore.v1.DiscardObjectsResponse
+ */
+export type DiscardObjectsResponse = Message<"hearth.metastore.v1.DiscardObjectsResponse"> & {
+  /**
+   * How many of the blocks were registered.
+   *
+   * @generated from field: uint32 registered_count = 1;
+   */
+  registeredCount: number;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.DiscardObjectsResponse.
+ * Use `create(DiscardObjectsResponseSchema)` to create a new message.
+ */
+export const DiscardObjectsResponseSchema: GenMessage<DiscardObjectsResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 14);
 
 /**
  * @generated from message hearth.metastore.v1.ReleaseBlocksResponse
@@ -518,7 +562,7 @@ export type ReleaseBlocksResponse = Message<"hearth.metastore.v1.ReleaseBlocksRe
  * Use `create(ReleaseBlocksResponseSchema)` to create a new message.
  */
 export const ReleaseBlocksResponseSchema: GenMessage<ReleaseBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 13);
+  messageDesc(file_hearth_metastore_v1_metastore, 15);
 
 /**
  * @generated from message hearth.metastore.v1.FindMissingBlocksRequest
@@ -537,7 +581,7 @@ export type FindMissingBlocksRequest = Message<"hearth.metastore.v1.FindMissingB
  * Use `create(FindMissingBlocksRequestSchema)` to create a new message.
  */
 export const FindMissingBlocksRequestSchema: GenMessage<FindMissingBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 14);
+  messageDesc(file_hearth_metastore_v1_metastore, 16);
 
 /**
  * @generated from message hearth.metastore.v1.FindMissingBlocksResponse
@@ -562,7 +606,7 @@ export type FindMissingBlocksResponse = Message<"hearth.metastore.v1.FindMissing
  * Use `create(FindMissingBlocksResponseSchema)` to create a new message.
  */
 export const FindMissingBlocksResponseSchema: GenMessage<FindMissingBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 15);
+  messageDesc(file_hearth_metastore_v1_metastore, 17);
 
 /**
  * Identifies one assignment of a job to a worker. The token increases every time the job is
@@ -587,7 +631,7 @@ export type JobClaim = Message<"hearth.metastore.v1.JobClaim"> & {
  * Use `create(JobClaimSchema)` to create a new message.
  */
 export const JobClaimSchema: GenMessage<JobClaim> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 16);
+  messageDesc(file_hearth_metastore_v1_metastore, 18);
 
 /**
  * @generated from message hearth.metastore.v1.PollJobsRequest
@@ -633,7 +677,7 @@ export type PollJobsRequest = Message<"hearth.metastore.v1.PollJobsRequest"> & {
  * Use `create(PollJobsRequestSchema)` to create a new message.
  */
 export const PollJobsRequestSchema: GenMessage<PollJobsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 17);
+  messageDesc(file_hearth_metastore_v1_metastore, 19);
 
 /**
  * @generated from message hearth.metastore.v1.JobReport
@@ -681,7 +725,7 @@ export type JobReport = Message<"hearth.metastore.v1.JobReport"> & {
  * Use `create(JobReportSchema)` to create a new message.
  */
 export const JobReportSchema: GenMessage<JobReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 18);
+  messageDesc(file_hearth_metastore_v1_metastore, 20);
 
 /**
  * @generated from message hearth.metastore.v1.JobCompacted
@@ -724,7 +768,7 @@ export type JobCompacted = Message<"hearth.metastore.v1.JobCompacted"> & {
  * Use `create(JobCompactedSchema)` to create a new message.
  */
 export const JobCompactedSchema: GenMessage<JobCompacted> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 19);
+  messageDesc(file_hearth_metastore_v1_metastore, 21);
 
 /**
  * @generated from message hearth.metastore.v1.TenantRows
@@ -746,7 +790,7 @@ export type TenantRows = Message<"hearth.metastore.v1.TenantRows"> & {
  * Use `create(TenantRowsSchema)` to create a new message.
  */
 export const TenantRowsSchema: GenMessage<TenantRows> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 20);
+  messageDesc(file_hearth_metastore_v1_metastore, 22);
 
 /**
  * @generated from message hearth.metastore.v1.JobFailed
@@ -773,7 +817,7 @@ export type JobFailed = Message<"hearth.metastore.v1.JobFailed"> & {
  * Use `create(JobFailedSchema)` to create a new message.
  */
 export const JobFailedSchema: GenMessage<JobFailed> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 21);
+  messageDesc(file_hearth_metastore_v1_metastore, 23);
 
 /**
  * Describes a source block that caused a job to fail.
@@ -802,7 +846,7 @@ export type SourceFault = Message<"hearth.metastore.v1.SourceFault"> & {
  * Use `create(SourceFaultSchema)` to create a new message.
  */
 export const SourceFaultSchema: GenMessage<SourceFault> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 22);
+  messageDesc(file_hearth_metastore_v1_metastore, 24);
 
 /**
  * Reports that an object removal job has removed all of its objects.
@@ -817,7 +861,7 @@ export type JobDeleted = Message<"hearth.metastore.v1.JobDeleted"> & {
  * Use `create(JobDeletedSchema)` to create a new message.
  */
 export const JobDeletedSchema: GenMessage<JobDeleted> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 23);
+  messageDesc(file_hearth_metastore_v1_metastore, 25);
 
 /**
  * @generated from message hearth.metastore.v1.JobReturned
@@ -830,7 +874,7 @@ export type JobReturned = Message<"hearth.metastore.v1.JobReturned"> & {
  * Use `create(JobReturnedSchema)` to create a new message.
  */
 export const JobReturnedSchema: GenMessage<JobReturned> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 24);
+  messageDesc(file_hearth_metastore_v1_metastore, 26);
 
 /**
  * @generated from message hearth.metastore.v1.PollJobsResponse
@@ -882,7 +926,7 @@ export type PollJobsResponse = Message<"hearth.metastore.v1.PollJobsResponse"> &
  * Use `create(PollJobsResponseSchema)` to create a new message.
  */
 export const PollJobsResponseSchema: GenMessage<PollJobsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 25);
+  messageDesc(file_hearth_metastore_v1_metastore, 27);
 
 /**
  * @generated from message hearth.metastore.v1.ReportRefusal
@@ -904,7 +948,7 @@ export type ReportRefusal = Message<"hearth.metastore.v1.ReportRefusal"> & {
  * Use `create(ReportRefusalSchema)` to create a new message.
  */
 export const ReportRefusalSchema: GenMessage<ReportRefusal> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 26);
+  messageDesc(file_hearth_metastore_v1_metastore, 28);
 
 /**
  * A job that merges blocks. A regular job produces one block per tenant at the next level, while a
@@ -972,7 +1016,7 @@ export type CompactionJob = Message<"hearth.metastore.v1.CompactionJob"> & {
  * Use `create(CompactionJobSchema)` to create a new message.
  */
 export const CompactionJobSchema: GenMessage<CompactionJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 27);
+  messageDesc(file_hearth_metastore_v1_metastore, 29);
 
 /**
  * Describes a deletion, which covers all rows that belong to a matching series and fall within the
@@ -1019,7 +1063,7 @@ export type DataDeletion = Message<"hearth.metastore.v1.DataDeletion"> & {
  * Use `create(DataDeletionSchema)` to create a new message.
  */
 export const DataDeletionSchema: GenMessage<DataDeletion> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 28);
+  messageDesc(file_hearth_metastore_v1_metastore, 30);
 
 /**
  * Lists the deletions that affect one block. The fields are indexes into the `blocks` and
@@ -1044,7 +1088,7 @@ export type BlockDeletions = Message<"hearth.metastore.v1.BlockDeletions"> & {
  * Use `create(BlockDeletionsSchema)` to create a new message.
  */
 export const BlockDeletionsSchema: GenMessage<BlockDeletions> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 29);
+  messageDesc(file_hearth_metastore_v1_metastore, 31);
 
 /**
  * A job that removes objects from the bucket. Despite its name, it is unrelated to `DataDeletion`.
@@ -1062,6 +1106,14 @@ export type DeletionJob = Message<"hearth.metastore.v1.DeletionJob"> & {
    * @generated from field: repeated hearth.metastore.v1.ObjectRef objects = 2;
    */
   objects: ObjectRef[];
+
+  /**
+   * The registered blocks that may have the profiles of `objects` now. The worker removes nothing
+   * unless all of them are in the bucket.
+   *
+   * @generated from field: repeated hearth.metastore.v1.ObjectRef successors = 3;
+   */
+  successors: ObjectRef[];
 };
 
 /**
@@ -1069,7 +1121,7 @@ export type DeletionJob = Message<"hearth.metastore.v1.DeletionJob"> & {
  * Use `create(DeletionJobSchema)` to create a new message.
  */
 export const DeletionJobSchema: GenMessage<DeletionJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 30);
+  messageDesc(file_hearth_metastore_v1_metastore, 32);
 
 /**
  * @generated from message hearth.metastore.v1.ObjectRef
@@ -1096,6 +1148,11 @@ export type ObjectRef = Message<"hearth.metastore.v1.ObjectRef"> & {
    * @generated from field: uint32 level = 4;
    */
   level: number;
+
+  /**
+   * @generated from field: uint64 size_bytes = 5;
+   */
+  sizeBytes: bigint;
 };
 
 /**
@@ -1103,7 +1160,7 @@ export type ObjectRef = Message<"hearth.metastore.v1.ObjectRef"> & {
  * Use `create(ObjectRefSchema)` to create a new message.
  */
 export const ObjectRefSchema: GenMessage<ObjectRef> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 31);
+  messageDesc(file_hearth_metastore_v1_metastore, 33);
 
 /**
  * @generated from message hearth.metastore.v1.AddBlocksRequest
@@ -1124,6 +1181,14 @@ export type AddBlocksRequest = Message<"hearth.metastore.v1.AddBlocksRequest"> &
    * @generated from field: repeated bytes packed_blocks = 4;
    */
   packedBlocks: Uint8Array[];
+
+  /**
+   * Set by a rebuild that has found registered blocks missing or damaged. A block is then
+   * registered even if it has been compacted, unless it has expired, or was deleted or given up.
+   *
+   * @generated from field: bool revives = 5;
+   */
+  revives: boolean;
 };
 
 /**
@@ -1131,7 +1196,7 @@ export type AddBlocksRequest = Message<"hearth.metastore.v1.AddBlocksRequest"> &
  * Use `create(AddBlocksRequestSchema)` to create a new message.
  */
 export const AddBlocksRequestSchema: GenMessage<AddBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 32);
+  messageDesc(file_hearth_metastore_v1_metastore, 34);
 
 /**
  * @generated from message hearth.metastore.v1.AddBlocksResponse
@@ -1159,7 +1224,7 @@ export type AddBlocksResponse = Message<"hearth.metastore.v1.AddBlocksResponse">
  * Use `create(AddBlocksResponseSchema)` to create a new message.
  */
 export const AddBlocksResponseSchema: GenMessage<AddBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 33);
+  messageDesc(file_hearth_metastore_v1_metastore, 35);
 
 /**
  * @generated from message hearth.metastore.v1.BlockRefusal
@@ -1181,7 +1246,7 @@ export type BlockRefusal = Message<"hearth.metastore.v1.BlockRefusal"> & {
  * Use `create(BlockRefusalSchema)` to create a new message.
  */
 export const BlockRefusalSchema: GenMessage<BlockRefusal> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 34);
+  messageDesc(file_hearth_metastore_v1_metastore, 36);
 
 /**
  * @generated from message hearth.metastore.v1.TakeOverBucketRequest
@@ -1194,7 +1259,7 @@ export type TakeOverBucketRequest = Message<"hearth.metastore.v1.TakeOverBucketR
  * Use `create(TakeOverBucketRequestSchema)` to create a new message.
  */
 export const TakeOverBucketRequestSchema: GenMessage<TakeOverBucketRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 35);
+  messageDesc(file_hearth_metastore_v1_metastore, 37);
 
 /**
  * @generated from message hearth.metastore.v1.TakeOverBucketResponse
@@ -1214,7 +1279,37 @@ export type TakeOverBucketResponse = Message<"hearth.metastore.v1.TakeOverBucket
  * Use `create(TakeOverBucketResponseSchema)` to create a new message.
  */
 export const TakeOverBucketResponseSchema: GenMessage<TakeOverBucketResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 36);
+  messageDesc(file_hearth_metastore_v1_metastore, 38);
+
+/**
+ * @generated from message hearth.metastore.v1.GetTimeRequest
+ */
+export type GetTimeRequest = Message<"hearth.metastore.v1.GetTimeRequest"> & {
+};
+
+/**
+ * Describes the message hearth.metastore.v1.GetTimeRequest.
+ * Use `create(GetTimeRequestSchema)` to create a new message.
+ */
+export const GetTimeRequestSchema: GenMessage<GetTimeRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 39);
+
+/**
+ * @generated from message hearth.metastore.v1.GetTimeResponse
+ */
+export type GetTimeResponse = Message<"hearth.metastore.v1.GetTimeResponse"> & {
+  /**
+   * @generated from field: int64 unix_ms = 1;
+   */
+  unixMs: bigint;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.GetTimeResponse.
+ * Use `create(GetTimeResponseSchema)` to create a new message.
+ */
+export const GetTimeResponseSchema: GenMessage<GetTimeResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 40);
 
 /**
  * @generated from message hearth.metastore.v1.GetCatchUpRequest
@@ -1227,7 +1322,7 @@ export type GetCatchUpRequest = Message<"hearth.metastore.v1.GetCatchUpRequest">
  * Use `create(GetCatchUpRequestSchema)` to create a new message.
  */
 export const GetCatchUpRequestSchema: GenMessage<GetCatchUpRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 37);
+  messageDesc(file_hearth_metastore_v1_metastore, 41);
 
 /**
  * @generated from message hearth.metastore.v1.GetCatchUpResponse
@@ -1254,7 +1349,7 @@ export type GetCatchUpResponse = Message<"hearth.metastore.v1.GetCatchUpResponse
  * Use `create(GetCatchUpResponseSchema)` to create a new message.
  */
 export const GetCatchUpResponseSchema: GenMessage<GetCatchUpResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 38);
+  messageDesc(file_hearth_metastore_v1_metastore, 42);
 
 /**
  * @generated from message hearth.metastore.v1.GetBlocksRequest
@@ -1271,7 +1366,7 @@ export type GetBlocksRequest = Message<"hearth.metastore.v1.GetBlocksRequest"> &
  * Use `create(GetBlocksRequestSchema)` to create a new message.
  */
 export const GetBlocksRequestSchema: GenMessage<GetBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 39);
+  messageDesc(file_hearth_metastore_v1_metastore, 43);
 
 /**
  * @generated from message hearth.metastore.v1.GetBlocksResponse
@@ -1290,7 +1385,7 @@ export type GetBlocksResponse = Message<"hearth.metastore.v1.GetBlocksResponse">
  * Use `create(GetBlocksResponseSchema)` to create a new message.
  */
 export const GetBlocksResponseSchema: GenMessage<GetBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 40);
+  messageDesc(file_hearth_metastore_v1_metastore, 44);
 
 /**
  * @generated from message hearth.metastore.v1.LabelMatcher
@@ -1317,7 +1412,7 @@ export type LabelMatcher = Message<"hearth.metastore.v1.LabelMatcher"> & {
  * Use `create(LabelMatcherSchema)` to create a new message.
  */
 export const LabelMatcherSchema: GenMessage<LabelMatcher> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 41);
+  messageDesc(file_hearth_metastore_v1_metastore, 45);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataRequest
@@ -1369,7 +1464,7 @@ export type QueryMetadataRequest = Message<"hearth.metastore.v1.QueryMetadataReq
  * Use `create(QueryMetadataRequestSchema)` to create a new message.
  */
 export const QueryMetadataRequestSchema: GenMessage<QueryMetadataRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 42);
+  messageDesc(file_hearth_metastore_v1_metastore, 46);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataResponse
@@ -1441,7 +1536,7 @@ export type QueryMetadataResponse = Message<"hearth.metastore.v1.QueryMetadataRe
  * Use `create(QueryMetadataResponseSchema)` to create a new message.
  */
 export const QueryMetadataResponseSchema: GenMessage<QueryMetadataResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 43);
+  messageDesc(file_hearth_metastore_v1_metastore, 47);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataLabelsRequest
@@ -1482,7 +1577,7 @@ export type QueryMetadataLabelsRequest = Message<"hearth.metastore.v1.QueryMetad
  * Use `create(QueryMetadataLabelsRequestSchema)` to create a new message.
  */
 export const QueryMetadataLabelsRequestSchema: GenMessage<QueryMetadataLabelsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 44);
+  messageDesc(file_hearth_metastore_v1_metastore, 48);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataLabelsResponse
@@ -1517,7 +1612,7 @@ export type QueryMetadataLabelsResponse = Message<"hearth.metastore.v1.QueryMeta
  * Use `create(QueryMetadataLabelsResponseSchema)` to create a new message.
  */
 export const QueryMetadataLabelsResponseSchema: GenMessage<QueryMetadataLabelsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 45);
+  messageDesc(file_hearth_metastore_v1_metastore, 49);
 
 /**
  * @generated from message hearth.metastore.v1.LabelSet
@@ -1536,7 +1631,7 @@ export type LabelSet = Message<"hearth.metastore.v1.LabelSet"> & {
  * Use `create(LabelSetSchema)` to create a new message.
  */
 export const LabelSetSchema: GenMessage<LabelSet> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 46);
+  messageDesc(file_hearth_metastore_v1_metastore, 50);
 
 /**
  * @generated from message hearth.metastore.v1.LabelPair
@@ -1558,7 +1653,7 @@ export type LabelPair = Message<"hearth.metastore.v1.LabelPair"> & {
  * Use `create(LabelPairSchema)` to create a new message.
  */
 export const LabelPairSchema: GenMessage<LabelPair> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 47);
+  messageDesc(file_hearth_metastore_v1_metastore, 51);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantsRequest
@@ -1571,7 +1666,7 @@ export type GetTenantsRequest = Message<"hearth.metastore.v1.GetTenantsRequest">
  * Use `create(GetTenantsRequestSchema)` to create a new message.
  */
 export const GetTenantsRequestSchema: GenMessage<GetTenantsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 48);
+  messageDesc(file_hearth_metastore_v1_metastore, 52);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantsResponse
@@ -1590,7 +1685,7 @@ export type GetTenantsResponse = Message<"hearth.metastore.v1.GetTenantsResponse
  * Use `create(GetTenantsResponseSchema)` to create a new message.
  */
 export const GetTenantsResponseSchema: GenMessage<GetTenantsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 49);
+  messageDesc(file_hearth_metastore_v1_metastore, 53);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantRequest
@@ -1607,7 +1702,7 @@ export type GetTenantRequest = Message<"hearth.metastore.v1.GetTenantRequest"> &
  * Use `create(GetTenantRequestSchema)` to create a new message.
  */
 export const GetTenantRequestSchema: GenMessage<GetTenantRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 50);
+  messageDesc(file_hearth_metastore_v1_metastore, 54);
 
 /**
  * @generated from message hearth.metastore.v1.GetIndexUsageRequest
@@ -1636,7 +1731,7 @@ export type GetIndexUsageRequest = Message<"hearth.metastore.v1.GetIndexUsageReq
  * Use `create(GetIndexUsageRequestSchema)` to create a new message.
  */
 export const GetIndexUsageRequestSchema: GenMessage<GetIndexUsageRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 51);
+  messageDesc(file_hearth_metastore_v1_metastore, 55);
 
 /**
  * @generated from message hearth.metastore.v1.IndexedNames
@@ -1658,7 +1753,7 @@ export type IndexedNames = Message<"hearth.metastore.v1.IndexedNames"> & {
  * Use `create(IndexedNamesSchema)` to create a new message.
  */
 export const IndexedNamesSchema: GenMessage<IndexedNames> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 52);
+  messageDesc(file_hearth_metastore_v1_metastore, 56);
 
 /**
  * @generated from message hearth.metastore.v1.GetIndexUsageResponse
@@ -1689,7 +1784,7 @@ export type GetIndexUsageResponse = Message<"hearth.metastore.v1.GetIndexUsageRe
  * Use `create(GetIndexUsageResponseSchema)` to create a new message.
  */
 export const GetIndexUsageResponseSchema: GenMessage<GetIndexUsageResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 53);
+  messageDesc(file_hearth_metastore_v1_metastore, 57);
 
 /**
  * @generated from message hearth.metastore.v1.DeleteTenantRequest
@@ -1718,7 +1813,7 @@ export type DeleteTenantRequest = Message<"hearth.metastore.v1.DeleteTenantReque
  * Use `create(DeleteTenantRequestSchema)` to create a new message.
  */
 export const DeleteTenantRequestSchema: GenMessage<DeleteTenantRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 54);
+  messageDesc(file_hearth_metastore_v1_metastore, 58);
 
 /**
  * @generated from message hearth.metastore.v1.DeleteTenantResponse
@@ -1737,7 +1832,7 @@ export type DeleteTenantResponse = Message<"hearth.metastore.v1.DeleteTenantResp
  * Use `create(DeleteTenantResponseSchema)` to create a new message.
  */
 export const DeleteTenantResponseSchema: GenMessage<DeleteTenantResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 55);
+  messageDesc(file_hearth_metastore_v1_metastore, 59);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantResponse
@@ -1786,7 +1881,7 @@ export type GetTenantResponse = Message<"hearth.metastore.v1.GetTenantResponse">
  * Use `create(GetTenantResponseSchema)` to create a new message.
  */
 export const GetTenantResponseSchema: GenMessage<GetTenantResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 56);
+  messageDesc(file_hearth_metastore_v1_metastore, 60);
 
 /**
  * Tells the metastore what to do about a failed job.
@@ -1992,6 +2087,16 @@ export const IndexService: GenService<{
     input: typeof GetCatchUpRequestSchema;
     output: typeof GetCatchUpResponseSchema;
   },
+  /**
+   * Returns the time on this node's own wall clock.
+   *
+   * @generated from rpc hearth.metastore.v1.IndexService.GetTime
+   */
+  getTime: {
+    methodKind: "unary";
+    input: typeof GetTimeRequestSchema;
+    output: typeof GetTimeResponseSchema;
+  },
 }> = /*@__PURE__*/
   serviceDesc(file_hearth_metastore_v1_metastore, 0);
 
@@ -2113,6 +2218,16 @@ export const CompactionAdminService: GenService<{
     methodKind: "unary";
     input: typeof ReleaseBlocksRequestSchema;
     output: typeof ReleaseBlocksResponseSchema;
+  },
+  /**
+   * Schedules the removal of objects whose profiles a rebuild has found in other registered blocks.
+   *
+   * @generated from rpc hearth.metastore.v1.CompactionAdminService.DiscardObjects
+   */
+  discardObjects: {
+    methodKind: "unary";
+    input: typeof DiscardObjectsRequestSchema;
+    output: typeof DiscardObjectsResponseSchema;
   },
   /**
    * Finds blocks that are in the index but whose objects are missing from the bucket. Each call

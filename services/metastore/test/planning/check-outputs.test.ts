@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import type { BlockMeta } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
-import { outputsRefusal } from "../../src/compaction/check-outputs.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";
+import { outputsRefusal } from "../../src/planning/check-outputs.ts";
 
 const random = seededRandom(1);
 const idAt = (second: number): string => ulidAt(START_MS + second * 1_000, random);

@@ -1,15 +1,15 @@
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import type { TouchedBlock, TouchedBlocks } from "../deletions/touched-blocks.ts";
-import type { JobTable } from "./job-table.ts";
-import type { BlockNotes } from "./block-notes.ts";
+import type { JobTable } from "../compaction/job-table.ts";
+import type { BlockNotes } from "../compaction/block-notes.ts";
 
 /** The state from which rewrites are planned. */
 export interface RewriteView {
   readonly touched: TouchedBlocks;
   readonly jobs: JobTable;
   readonly notes: BlockNotes;
-  /** The current log time. */
+  /** The time on the wall clock. */
   readonly nowMs: number;
   readonly rewriteDelayMs: number;
 }
@@ -30,16 +30,11 @@ const COVERED_BATCH = 500;
 export function dueRewrites(view: RewriteView): BlockPlace[] {
   const { touched } = view;
   if (touched.count === 0) return [];
-  const busy = view.jobs.blockIds();
   const due: BlockPlace[] = [];
   for (const block of touched.all()) {
-    if (isDue(block, view) && !busy.has(block.place.id)) due.push(block.place);
+    if (isDue(block, view) && !view.jobs.ofBlock(block.place.id)) due.push(block.place);
   }
   return due.sort((a, b) => a.level - b.level || (a.id < b.id ? -1 : 1));
-}
-
-export function hasDueRewrite(view: RewriteView): boolean {
-  return view.touched.count > 0 && dueRewrites(view).length > 0;
 }
 
 /** Returns up to {@link COVERED_BATCH} blocks that contain only deleted rows, sorted by ID. */
@@ -50,10 +45,8 @@ export function coveredBlocks(touched: TouchedBlocks): BlockPlace[] {
 }
 
 function isDue({ place, sinceMs }: TouchedBlock, { notes, nowMs, rewriteDelayMs }: RewriteView): boolean {
-  if (notes.isQuarantined(place.id) || nowMs - sinceMs < rewriteDelayMs) return false;
-  // Also wait until the block itself is `rewriteDelayMs` old, so that a normal merge has a chance
-  // to pick it up first. A negative age means that the block was written on a machine whose clock
-  // was ahead, in which case we do not wait.
-  const ageMs = nowMs - ulidTimeMs(place.id);
-  return ageMs < 0 || ageMs >= rewriteDelayMs;
+  // A time in the future comes from a clock that was ahead, and we do not wait for it.
+  const isOver = (startMs: number): boolean => startMs > nowMs || nowMs - startMs >= rewriteDelayMs;
+  // The block itself must be old enough too, so that a normal merge can pick it up first.
+  return !notes.isQuarantined(place.id) && isOver(sinceMs) && isOver(ulidTimeMs(place.id));
 }

@@ -51,7 +51,7 @@ const state = measured("registered", () => {
     tenants: Number(values.tenants),
     renamesDaily: values["renames-daily"],
   });
-  for (const block of blocks) fresh.compaction.addBlock(block, block.maxTimeMs);
+  for (const block of blocks) fresh.compaction.addBlock(block, { logMs: 0, wallMs: block.maxTimeMs });
   return fresh;
 });
 measured("via a snapshot", () => {

@@ -6,11 +6,11 @@
  * has to read the service's whole dataset.
  */
 import { TIERS } from "@hearth/block";
-import type { BlockNotes } from "./block-notes.ts";
-import { MAX_LEVEL } from "./compaction-settings.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
-import type { GatherRule, TierPlan } from "./tier-plan.ts";
+import type { BlockNotes } from "../compaction/block-notes.ts";
+import { MAX_LEVEL } from "../compaction/compaction-settings.ts";
+import type { GatherRule, TierPlan } from "../compaction/tier-plan.ts";
 
 /** The level of the tier that gathers a past day's blocks without summing their profiles. */
 export const GATHERED_LEVEL = TIERS.find(({ resolutionMs }) => resolutionMs === 0)!.level;

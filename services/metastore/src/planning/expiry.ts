@@ -1,7 +1,7 @@
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 
-/** The parameters of a command that removes expired blocks. */
+/** Says which blocks have expired. */
 export interface Expiry {
   /**
    * The retention cutoff for each tenant, in Unix milliseconds. Data older than the cutoff has
@@ -13,8 +13,7 @@ export interface Expiry {
 
 /**
  * Finds up to `maxBlocks` blocks whose data has fully expired. A segment qualifies only when the
- * data of every tenant in it has expired. The result is sorted by partition and then by ID, so
- * every node computes the same list.
+ * data of every tenant in it has expired. The result is sorted by partition and then by ID.
  */
 export function expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry): BlockPlace[] {
   const found: BlockPlace[] = [];

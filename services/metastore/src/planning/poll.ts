@@ -1,7 +1,7 @@
 import type { FailureClass } from "@hearth/errors";
 import type { CheckedBlock } from "../block-index/check-wire-block.ts";
-import type { CompactionSettings } from "./compaction-settings.ts";
-import type { JobClaim } from "./job-table.ts";
+import type { CompactionSettings } from "../compaction/compaction-settings.ts";
+import type { JobClaim } from "../compaction/job-table.ts";
 
 /** A request in which a compaction worker reports on its current jobs and asks for new ones. */
 export interface Poll {
@@ -60,6 +60,4 @@ export interface PollResult {
   readonly revoked: readonly JobClaim[];
   /** The job reports that were refused, each with the reason. */
   readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];
-  /** The sequence numbers of the deletions whose data is now gone from the bucket. */
-  readonly deletionsDone: readonly number[];
 }

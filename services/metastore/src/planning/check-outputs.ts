@@ -1,7 +1,7 @@
 import { type BlockMeta, dayOf, isDaySummary, tierOfLevel } from "@hearth/block";
 import type { BlockSummary } from "../block-index/block-place.ts";
-import type { CompactionJob } from "./job-table.ts";
 import type { DroppedRows } from "./poll.ts";
+import type { CompactionJob } from "../compaction/job-table.ts";
 
 /** What is compared between the sources and the outputs. */
 interface CheckedRows extends Omit<BlockSummary, "datasets"> {
@@ -26,10 +26,6 @@ export interface OutputTerms {
  * per tenant, and every source row must be accounted for: it either appears in an output, or was
  * dropped as a duplicate, deleted, or summed into another row by a tier job. The caller must
  * already have validated each output block.
- *
- * The returned message can end up in the replicated state as the reason for a quarantine, so
- * changing its wording requires a new `STATE_VERSION`.
- *
  * @returns the reason for refusing the outputs, or undefined if they are acceptable.
  */
 export function outputsRefusal(

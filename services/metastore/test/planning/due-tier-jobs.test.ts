@@ -4,9 +4,9 @@ import { BlockNotes } from "../../src/compaction/block-notes.ts";
 import { JobTable } from "../../src/compaction/job-table.ts";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
 import { DAY_MS } from "@hearth/block";
-import { dueTierJobs } from "../../src/compaction/due-tier-jobs.ts";
-import type { TierCutoff, TierPlan } from "../../src/compaction/tier-plan.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
+import { dueTierJobs } from "../../src/planning/due-tier-jobs.ts";
+import type { TierCutoff, TierPlan } from "../../src/compaction/tier-plan.ts";
 
 const HOUR_MS = 3_600_000;
 const random = seededRandom(2);

@@ -11,15 +11,17 @@
  * in the tier, so a day can end up with several blocks in one tier.
  */
 import { DAY_MS, dayOf } from "@hearth/block";
-import type { BlockNotes } from "./block-notes.ts";
-import { MAX_LEVEL } from "./compaction-settings.ts";
-import { isTierJob, type JobTable } from "./job-table.ts";
-import type { ReadyJob } from "./waiting-blocks.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import type { Partition } from "../block-index/partition.ts";
 import { GATHERED_LEVEL, gatheredTogether, isGatherable } from "./gather-days.ts";
-import type { GatherRule, TierCutoff, TierPlan } from "./tier-plan.ts";
+import type { BlockNotes } from "../compaction/block-notes.ts";
+import { MAX_LEVEL } from "../compaction/compaction-settings.ts";
+import { isTierJob, type JobTable } from "../compaction/job-table.ts";
+import type { ReadyJob } from "../compaction/waiting-blocks.ts";
+import type { Decision } from "../compaction/decision.ts";
+import type { MetastoreState } from "../state/metastore-state.ts";
+import type { GatherRule, TierCutoff, TierPlan } from "../compaction/tier-plan.ts";
 
 /** The metastore state that is needed to plan tier jobs. */
 export interface TierView {
@@ -34,10 +36,9 @@ export interface DueTierJob extends ReadyJob {
   readonly outputLevel: number;
 }
 
-/** Result of a `PlanTiers` command. */
-export interface TiersPlanned {
-  readonly jobCount: number;
-  /** True if all due jobs were created, or false if planning stopped at the job limit. */
+export interface TierDecisions {
+  readonly decisions: readonly Decision[];
+  /** False if planning stopped at a limit, so that more work is due. */
   readonly isComplete: boolean;
 }
 
@@ -52,9 +53,21 @@ interface DueGroup {
   readonly blocks: BlockPlace[];
 }
 
+/** Plans the jobs that gather or sum past days. They wait until a worker has nothing else to do. */
+export function planTierJobs({ index, compaction }: MetastoreState, plan: TierPlan): TierDecisions {
+  const { due, isComplete } = dueTierJobs({ index, jobs: compaction.jobs, notes: compaction.notes }, plan);
+  const decisions = due.map(({ blocks, outputLevel }): Decision => ({
+    type: "add-job",
+    work: "merge",
+    blocks: blocks.map(({ id }) => id),
+    outputLevel,
+  }));
+  return { decisions, isComplete };
+}
+
 /**
  * Returns the tier jobs that are due, staying within `plan.maxJobs`. The jobs are sorted by tenant,
- * day, shard and level, so every node computes the same list.
+ * day, shard and level.
  */
 export function dueTierJobs(
   view: TierView,
@@ -78,13 +91,12 @@ export function roomFor(jobs: JobTable, { maxJobs }: TierPlan): number {
 
 function dueGroups(view: TierView, { cutoffs, gather }: TierPlan): DueGroup[] {
   const byTenant = Map.groupBy(cutoffs, ({ tenant }) => tenant);
-  const busy = view.jobs.blockIds();
   const groups = new Map<string, DueGroup>();
   for (const [, partition] of view.index.partitions()) {
     for (const tenant of partition.tenants.keys()) {
       const ofTenant = byTenant.get(tenant) ?? [];
       if (ofTenant.length > 0 || gather)
-        addDue(groups, { partition, tenant, cutoffs: ofTenant, gather, busy, notes: view.notes });
+        addDue(groups, { partition, tenant, cutoffs: ofTenant, gather, ...view });
     }
   }
   return [...groups.values()].sort(compareGroups);
@@ -97,14 +109,14 @@ function addDue(
     tenant,
     cutoffs,
     gather,
-    busy,
+    jobs,
     notes,
   }: {
     partition: Partition;
     tenant: string;
     cutoffs: readonly TierCutoff[];
     gather: GatherRule | undefined;
-    busy: ReadonlySet<string>;
+    jobs: JobTable;
     notes: BlockNotes;
   },
 ): void {
@@ -121,7 +133,7 @@ function addDue(
       const { id, level } = block;
       const canGather = gather !== undefined && isGatherable(block, dayEndMs, gather);
       const outputLevel = dueLevel(level, dayEndMs, cutoffs) || (canGather ? GATHERED_LEVEL : 0);
-      if (outputLevel === 0 || busy.has(id) || notes.isQuarantined(id)) continue;
+      if (outputLevel === 0 || jobs.ofBlock(id) || notes.isQuarantined(id)) continue;
       const key = `${tenant}/${day}/${shard}/${level}`;
       const group = groups.get(key);
       if (group) group.blocks.push(block);

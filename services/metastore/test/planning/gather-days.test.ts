@@ -4,11 +4,11 @@ import { seededRandom } from "@hearth/runtime";
 import { BlockNotes } from "../../src/compaction/block-notes.ts";
 import { JobTable } from "../../src/compaction/job-table.ts";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
-import { GATHERED_LEVEL } from "../../src/compaction/gather-days.ts";
 import { DAY_MS } from "@hearth/block";
-import { dueTierJobs } from "../../src/compaction/due-tier-jobs.ts";
-import { tierPlanFromWire, tierPlanToWire, type TierPlan } from "../../src/compaction/tier-plan.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
+import { GATHERED_LEVEL } from "../../src/planning/gather-days.ts";
+import { dueTierJobs } from "../../src/planning/due-tier-jobs.ts";
+import type { TierPlan } from "../../src/compaction/tier-plan.ts";
 
 const HOUR_MS = 3_600_000;
 const random = seededRandom(5);
@@ -146,20 +146,5 @@ describe("small blocks of a past day", () => {
         }
       }),
     );
-  });
-});
-
-describe("a plan for gathering", () => {
-  const plan = { ...LIMITS, gather: RULE };
-
-  it("survives a round trip through the log", () => {
-    expect(tierPlanFromWire(tierPlanToWire(plan))).toEqual(plan);
-    expect(tierPlanFromWire(tierPlanToWire(LIMITS))).toEqual(LIMITS);
-  });
-
-  it("is invalid with a number out of range", () => {
-    const wire = tierPlanToWire(plan);
-    wire.gather!.maxDatasetBytes = 2n ** 60n;
-    expect(tierPlanFromWire(wire)).toMatch(/out of range/u);
   });
 });

@@ -1,13 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { Compaction } from "../../src/compaction/compaction.ts";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
-import { expiredBlocks } from "../../src/compaction/expiry.ts";
 import { checkCompaction } from "../support/compaction-invariants.ts";
-import { wantedCutoffs } from "../../src/leader/retention/retention.ts";
-import { Deletions } from "../../src/deletions/deletions.ts";
 import { BlockIndex } from "../../src/block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
+import { expiredBlocks } from "../../src/planning/expiry.ts";
+import { applyDecisions, applyPoll, dropsOf, nowAt } from "../support/planned-commands.ts";
+import { MetastoreState } from "../../src/state/metastore-state.ts";
 
 const HOUR_MS = 3_600_000;
 const random = seededRandom(3);
@@ -66,35 +65,15 @@ describe("expired data", () => {
   });
 });
 
-describe("the cutoff", () => {
-  const days: Record<string, number> = { acme: 1, globex: 30, umbrella: 0 };
-  const retentionMsOf = (tenant: string): number => (days[tenant] ?? 0) * 24 * HOUR_MS;
-
-  it("is set per tenant and includes the grace period; 0 keeps everything", () => {
-    const given = { nowMs: at(0), graceMs: HOUR_MS, retentionMsOf };
-    expect([...wantedCutoffs(["acme", "globex", "umbrella", "other"], given)]).toEqual([
-      ["acme", at(-25)],
-      ["globex", at(-24 * 30 - 1)],
-      ["umbrella", 0],
-      ["other", 0],
-    ]);
-  });
-
-  it("is 0 if the retention period reaches back before 1970", () => {
-    const cutoffs = wantedCutoffs(["acme"], { nowMs: HOUR_MS, graceMs: 0, retentionMsOf });
-    expect(cutoffs.get("acme")).toBe(0);
-  });
-});
-
 describe("an expired block", () => {
   it("leaves the index whether it is waiting, in a job, quarantined or final, and its object is removed", () => {
-    const index = new BlockIndex();
-    const deletions = new Deletions(index);
-    const compaction = new Compaction(index, deletions);
+    const state = new MetastoreState();
+    const { index, compaction, deletions } = state;
     const segments = Array.from({ length: 45 }, (_, n) => blockAt(n / 100, { acme: n < 30 ? 1 : 9 }));
     const final = blockAt(3, { acme: 1 }, 3);
-    for (const one of [...segments, final]) compaction.addBlock(one, 0);
-    compaction.poll(
+    for (const one of [...segments, final]) compaction.addBlock(one, nowAt(0));
+    applyPoll(
+      state,
       {
         worker: "w",
         jobCapacity: 2,
@@ -106,12 +85,13 @@ describe("an expired block", () => {
           levels: defaultCompactionSettings.levels.map((level) => ({ ...level, maxBlocks: 20 })),
         },
       },
-      at(10),
+      nowAt(at(10)),
     );
     compaction.notes.set(segments[44]!.id, { type: "solo" });
     expect(compaction.jobs.count).toBe(2);
-    const gone = compaction.expire({ cutoffs: new Map([["acme", at(5)]]), maxBlocks: 100 }, at(11));
-    expect(gone).toBe(31);
+    const gone = expiredBlocks(index, { cutoffs: new Map([["acme", at(5)]]), maxBlocks: 100 });
+    expect(gone).toHaveLength(31);
+    applyDecisions(state, dropsOf(gone, "expired"), nowAt(at(11)));
     expect(checkCompaction(index, { compaction, deletions })).toEqual([]);
     expect(Array.from(index.places(), ({ id }) => id).toSorted()).toEqual(
       segments

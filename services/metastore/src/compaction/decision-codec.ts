@@ -1,0 +1,172 @@
+import type {
+  Decision as WireDecision,
+  Decision_Lease,
+  Decision_Setback,
+  DecisionSchema,
+  JobClaim as WireClaim,
+  ObjectRef,
+} from "@hearth/proto/hearth/metastore/v1";
+import { InvalidArgumentError, assertNever } from "@hearth/errors";
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { blockMetaToWire } from "@hearth/block";
+import { isUlid } from "@hearth/runtime";
+import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision.ts";
+import type { JobClaim, Setback } from "./job-table.ts";
+import { checkWireBlock } from "../block-index/check-wire-block.ts";
+import type { BlockPlace } from "../block-index/block-place.ts";
+import { isTenant } from "../block-index/check-block.ts";
+
+export function decisionToWire(
+  decision: Decision,
+): NonNullable<MessageInitShape<typeof DecisionSchema>["kind"]> {
+  switch (decision.type) {
+    case "add-job": {
+      const { work, blocks, outputLevel, setback, lease } = decision;
+      const job = { work, blocks: [...blocks], outputLevel, setback: setbackToWire(setback) };
+      return { case: "addJob", value: { ...job, lease: lease && leaseToWire(lease) } };
+    }
+    case "lease-job":
+      return {
+        case: "leaseJob",
+        value: { claim: claimToWire(decision.claim), lease: leaseToWire(decision.lease) },
+      };
+    case "release-job": {
+      const { claim, failures, setback } = decision;
+      return {
+        case: "releaseJob",
+        value: { claim: claimToWire(claim), failures, setback: setbackToWire(setback) },
+      };
+    }
+    case "cancel-job":
+      return { case: "cancelJob", value: claimToWire(decision.claim) };
+    case "complete-job": {
+      const outputs = decision.outputs.map(blockMetaToWire);
+      return { case: "completeJob", value: { claim: claimToWire(decision.claim), outputs } };
+    }
+    case "note-block":
+      return { case: "noteBlock", value: decision };
+    case "drop-block":
+      return { case: "dropBlock", value: decision };
+    case "discard-object":
+      return { case: "discardObject", value: placeToWire(decision.place) };
+    case "sum-up-day": {
+      const jobs = decision.jobs.map((blocks) => ({ blocks: [...blocks] }));
+      return { case: "sumUpDay", value: { day: decision.day, jobs } };
+    }
+    case "end-deletion":
+      return { case: "endDeletion", value: BigInt(decision.number) };
+    case "lower-watermarks":
+      return { case: "lowerWatermarks", value: BigInt(decision.toMs) };
+    default:
+      return assertNever(decision);
+  }
+}
+
+/** @throws {InvalidArgumentError} if a field is missing or out of range. */
+export function decisionFromWire({ kind }: WireDecision): Decision {
+  switch (kind.case) {
+    case "addJob": {
+      const { work, blocks, outputLevel, setback, lease } = kind.value;
+      const job = { work: oneOf(WORKS, work), blocks, outputLevel, setback: setbackFromWire(setback) };
+      return { type: "add-job", ...job, lease: lease && leaseFromWire(lease) };
+    }
+    case "leaseJob":
+      return {
+        type: "lease-job",
+        claim: claimFromWire(kind.value.claim),
+        lease: leaseFromWire(kind.value.lease),
+      };
+    case "releaseJob": {
+      const { claim, failures, setback } = kind.value;
+      return {
+        type: "release-job",
+        claim: claimFromWire(claim),
+        failures,
+        setback: setbackFromWire(setback),
+      };
+    }
+    case "cancelJob":
+      return { type: "cancel-job", claim: claimFromWire(kind.value) };
+    case "completeJob": {
+      const outputs = kind.value.outputs.map(checkWireBlock).map((output) => {
+        if (output.type === "refused") throw new InvalidArgumentError(output.reason);
+        return output.block;
+      });
+      return { type: "complete-job", claim: claimFromWire(kind.value.claim), outputs };
+    }
+    case "noteBlock": {
+      const { block, note, reason } = kind.value;
+      return { type: "note-block", block, note: oneOf(NOTES, note), reason };
+    }
+    case "dropBlock":
+      return { type: "drop-block", block: kind.value.block, cause: oneOf(DROP_CAUSES, kind.value.cause) };
+    case "discardObject":
+      return { type: "discard-object", place: placeFromWire(kind.value) };
+    case "sumUpDay":
+      return { type: "sum-up-day", day: kind.value.day, jobs: kind.value.jobs.map(({ blocks }) => blocks) };
+    case "endDeletion":
+      return { type: "end-deletion", number: safeNumber(kind.value) };
+    case "lowerWatermarks":
+      return { type: "lower-watermarks", toMs: safeNumber(kind.value) };
+    case undefined:
+      throw new InvalidArgumentError("a decision has no kind");
+    default:
+      return assertNever(kind);
+  }
+}
+
+export function placeToWire({
+  id,
+  tenant,
+  shard,
+  level,
+  sizeBytes,
+}: BlockPlace): Omit<ObjectRef, "$typeName"> {
+  return { block: id, tenant, shard, level, sizeBytes: BigInt(sizeBytes) };
+}
+
+/** @throws {InvalidArgumentError} if no block can have this place. */
+export function placeFromWire({ block, tenant, shard, level, sizeBytes }: ObjectRef): BlockPlace {
+  if (!isUlid(block) || shard < 1 || !(level === 0 ? tenant === "" : isTenant(tenant)))
+    throw new InvalidArgumentError("the place of an object is invalid");
+  return { id: block, tenant, shard, level, sizeBytes: safeNumber(sizeBytes) };
+}
+
+export function claimToWire({ job, token }: JobClaim): { job: bigint; token: bigint } {
+  return { job: BigInt(job), token: BigInt(token) };
+}
+
+/** @throws {InvalidArgumentError} if the claim is missing or out of range. */
+export function claimFromWire(claim: WireClaim | undefined): JobClaim {
+  if (!claim) throw new InvalidArgumentError("a claim is missing");
+  return { job: safeNumber(claim.job), token: safeNumber(claim.token) };
+}
+
+/** @throws {InvalidArgumentError} if the unsigned `value` is above 2^53 - 1. */
+export function safeNumber(value: bigint): number {
+  if (value > Number.MAX_SAFE_INTEGER) throw new InvalidArgumentError(`a number is out of range: ${value}`);
+  return Number(value);
+}
+
+function leaseToWire({ worker, endsMs }: Lease) {
+  return { worker, endsMs: BigInt(endsMs) };
+}
+
+function leaseFromWire(lease: Decision_Lease | undefined): Lease {
+  if (!lease?.worker) throw new InvalidArgumentError("a lease has no worker");
+  return { worker: lease.worker, endsMs: safeNumber(lease.endsMs) };
+}
+
+function setbackToWire(setback: Setback | undefined) {
+  return setback && { ...setback, untilMs: BigInt(setback.untilMs) };
+}
+
+function setbackFromWire(wire: Decision_Setback | undefined): Setback | undefined {
+  return wire && { count: wire.count, untilMs: safeNumber(wire.untilMs), reason: wire.reason };
+}
+
+function oneOf<Word extends string>(words: readonly Word[], text: string): Word {
+  const word = words.find((each) => each === text);
+  if (word === undefined) throw new InvalidArgumentError(`expected one of: ${words.join(", ")}`);
+  return word;
+}

@@ -1,0 +1,77 @@
+/**
+ * The decisions that the leader writes to the log. Each names its jobs and blocks, so it means the
+ * same whichever policy chose them (see `planning/`). The state may change between planning and
+ * applying. A decision that no longer fits is then skipped, and the leader plans again later.
+ */
+import type { BlockMeta } from "@hearth/block";
+import type { JobClaim, Setback } from "./job-table.ts";
+import type { BlockPlace } from "../block-index/block-place.ts";
+
+export type Decision =
+  | ({ readonly type: "add-job" } & NewJob)
+  /** Gives a free job to a worker under a new token, or extends the lease of its holder. */
+  | { readonly type: "lease-job"; readonly claim: JobClaim; readonly lease: Lease }
+  /** Takes a job back from its worker. */
+  | {
+      readonly type: "release-job";
+      readonly claim: JobClaim;
+      readonly failures: number;
+      readonly setback?: Setback | undefined;
+    }
+  /** Ends a job without a result, which frees its blocks for other jobs. */
+  | { readonly type: "cancel-job"; readonly claim: JobClaim }
+  | { readonly type: "complete-job"; readonly claim: JobClaim; readonly outputs: readonly BlockMeta[] }
+  /** Sets or clears the note of a block that is in no job. Only a quarantine has a reason. */
+  | {
+      readonly type: "note-block";
+      readonly block: string;
+      readonly note: (typeof NOTES)[number];
+      readonly reason: string;
+    }
+  /** Takes a block out of the index, and cancels its job. */
+  | { readonly type: "drop-block"; readonly block: string; readonly cause: DropCause }
+  /** Gives a tombstone to an unknown object whose profiles are in registered blocks. */
+  | { readonly type: "discard-object"; readonly place: BlockPlace }
+  /** Replaces the summaries of a changed day with jobs that build new ones. */
+  | { readonly type: "sum-up-day"; readonly day: string; readonly jobs: readonly (readonly string[])[] }
+  /** Ends a deletion whose data is gone, or whose range was in the future. */
+  | { readonly type: "end-deletion"; readonly number: number }
+  | { readonly type: "lower-watermarks"; readonly toMs: number };
+
+export const WORKS = ["merge", "rewrite", "removal"] as const;
+export const NOTES = ["solo", "quarantined", "none"] as const;
+export const DROP_CAUSES = ["expired", "unwanted", "replaced", "missing"] as const;
+
+/**
+ * Why a block leaves the index:
+ *
+ * - `expired` by retention, or `unwanted` because it was deleted or given up: its profiles are
+ *   meant to go.
+ * - `replaced`: other blocks have its profiles. Its object is removed only while those exist.
+ * - `missing`: its object was not found. Nothing is removed, in case the object turns up again.
+ */
+export type DropCause = (typeof DROP_CAUSES)[number];
+
+export interface NewJob {
+  readonly work: (typeof WORKS)[number];
+  readonly blocks: readonly string[];
+  /** See `CompactionJob.outputLevel`. */
+  readonly outputLevel: number;
+  readonly setback?: Setback | undefined;
+  /** Without a lease, the job waits for a worker. */
+  readonly lease?: Lease | undefined;
+}
+
+export interface Lease {
+  readonly worker: string;
+  /** The log time at which the lease ends. */
+  readonly endsMs: number;
+}
+
+/** The result of applying a list of decisions. */
+export interface DecisionsRecorded {
+  /** The decisions that no longer fitted the state, by their position in the list. */
+  readonly skipped: readonly { readonly position: number; readonly reason: string }[];
+  /** The numbers of the deletions whose data is now gone from the bucket. */
+  readonly deletionsDone: readonly number[];
+}

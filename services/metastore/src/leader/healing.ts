@@ -1,0 +1,77 @@
+import { type Clock, type Random, mapAhead } from "@hearth/runtime";
+import { DAY_MS } from "@hearth/block";
+import type { Logger } from "@hearth/telemetry";
+import { type ObjectStore, blockObjectKey } from "@hearth/object-store";
+import type { BlockPlace } from "../block-index/block-place.ts";
+import type { CommandProposer } from "./proposals/command-proposer.ts";
+import type { Decision } from "../compaction/decision.ts";
+import type { MetastoreState } from "../state/metastore-state.ts";
+import { OBJECT_MISSING } from "../planning/poll-codec.ts";
+import { type ReadOutcome, readBlock } from "../bucket/read-block.ts";
+
+export interface HealingDeps {
+  readonly objectStore: Pick<ObjectStore, "getRange">;
+  readonly proposer: Pick<CommandProposer, "record">;
+  readonly state: () => MetastoreState;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** How many quarantined blocks and summaries one round reads. It starts at a random one. */
+const READS = { quarantined: 500, summaries: 20 };
+const CONCURRENT_READS = 8;
+
+/**
+ * Repairs what a fault has left behind in the index. Call this on the leader.
+ *
+ * - A block that was quarantined as missing is released once its object can be read.
+ * - The summary of a day whose object is lost or truncated is dropped, which has it built again.
+ * - Watermarks from a clock that was ahead are lowered once the clock has been steady for a day.
+ */
+export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void> {
+  const { logger, proposer } = deps;
+  const { compaction, index } = deps.state();
+  const decisions: Decision[] = [];
+  const missing = compaction.notes
+    .all()
+    .filter(([, note]) => note.type === "quarantined" && note.reason.startsWith(OBJECT_MISSING))
+    .flatMap(([id]) => index.place(id) ?? []);
+  for await (const { block, outcome } of readSome(deps, missing, READS.quarantined, signal)) {
+    if (outcome.type !== "read") continue;
+    logger.info("a quarantined block can be read again, and is released", { block });
+    decisions.push({ type: "note-block", block, note: "none", reason: "" });
+  }
+  for await (const { block, outcome } of readSome(
+    deps,
+    compaction.days.summaries(),
+    READS.summaries,
+    signal,
+  )) {
+    const isLost =
+      outcome.type === "gone" || (outcome.type === "refused" && outcome.refusal.kind === "damaged");
+    if (!isLost) continue;
+    logger.warn("the summary of a day is missing or damaged, and will be built again", { block });
+    decisions.push({ type: "drop-block", block, cause: "unwanted" });
+  }
+  const { wallMs } = deps.state().now;
+  // The watch for orphans starts over whenever the clock jumps.
+  const isSteady = wallMs - (compaction.orphans.sinceMs ?? wallMs) >= DAY_MS;
+  if (isSteady && [...compaction.tombstones.watermarks.all()].some(({ timeMs }) => timeMs > wallMs + DAY_MS))
+    decisions.push({ type: "lower-watermarks", toMs: wallMs });
+  if (decisions.length > 0) await proposer.record(decisions, signal);
+}
+
+function readSome(
+  deps: HealingDeps,
+  blocks: readonly BlockPlace[],
+  maxCount: number,
+  signal: AbortSignal,
+): AsyncIterable<{ block: string; outcome: ReadOutcome }> {
+  const start = Math.floor(deps.random.next() * blocks.length);
+  const chosen = [...blocks.slice(start), ...blocks.slice(0, start)].slice(0, maxCount);
+  return mapAhead(chosen, CONCURRENT_READS, async (place) => ({
+    block: place.id,
+    outcome: await readBlock(deps, { key: blockObjectKey(place), sizeBytes: place.sizeBytes }, signal),
+  }));
+}

@@ -1,0 +1,196 @@
+/**
+ * Everything that the metastore removes or coarsens because of its age gets its cutoff here, and so
+ * waits a day after a setting was shortened or the clock has jumped. The cutoffs are saved in the
+ * bucket, because such changes usually come with a restart, or even with a new index.
+ */
+import type { Logger } from "@hearth/telemetry";
+import * as z from "zod";
+import { METASTORE_RETENTION_KEY, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
+import { assertNever } from "@hearth/errors";
+import { isDeepStrictEqual } from "node:util";
+import type { CommandProposer } from "../proposals/command-proposer.ts";
+import { NEVER, type SteadyCutoff, advanceCutoff } from "./steady-cutoffs.ts";
+import type { Now } from "../../block-index/now.ts";
+import type { TierAges } from "../../compaction/tier-plan.ts";
+
+const TENANT_RULES = [
+  "retention_period",
+  "compaction_downsample_5m_after",
+  "compaction_downsample_1h_after",
+] as const;
+/** These are waits, so they are measured in log time. */
+const WAIT_RULES = ["orphan_grace_period", "deletion_keep_period"] as const;
+/** The cutoff of `clock` is the present time, for ages that no setting can change. */
+const RULES = ["clock", ...TENANT_RULES, ...WAIT_RULES] as const;
+
+export type Rule = (typeof RULES)[number];
+
+/** The limits that remove or coarsen the data of tenants. They may change at run time. */
+export interface AgeLimits {
+  /** Returns a tenant's retention period, or 0 if its data is kept forever. */
+  readonly retentionMsOf: (tenant: string) => number;
+  readonly tierAgesMsOf: TierAges;
+  /** Returns the tenants that have overrides. All others have the limits of the tenant "". */
+  readonly overriddenTenants: () => Iterable<string>;
+}
+
+export interface CutoffsDeps extends AgeLimits {
+  readonly objectStore: Pick<ObjectStore, "get" | "put">;
+  readonly proposer: Pick<CommandProposer, "now">;
+  readonly logger: Logger;
+}
+
+export interface CutoffsSettings {
+  readonly cleanupGraceMs: number;
+  readonly orphanGraceMs: number;
+  readonly deletionKeepMs: number;
+}
+
+const MAX_LOGGED = 20;
+
+const recordSchema = z.record(
+  z.string(),
+  z.object({
+    cutoffMs: z.number(),
+    held: z.object({ cutoffMs: z.number(), waitedMs: z.number() }).optional(),
+  }),
+);
+
+/** The keys are `<rule>/<tenant>`. A tenant has one only if it differs from the tenant "". */
+type CutoffRecord = Record<string, SteadyCutoff>;
+
+export class Cutoffs {
+  readonly #deps: CutoffsDeps;
+  readonly #settings: CutoffsSettings;
+  /** What this process has last saved, and the log time for which it was computed. */
+  #saved: { readonly record: CutoffRecord; readonly logMs: number } = { record: {}, logMs: 0 };
+
+  constructor(deps: CutoffsDeps, settings: CutoffsSettings) {
+    this.#deps = deps;
+    this.#settings = settings;
+  }
+
+  /** Returns the Unix time before which the rule applies to a tenant's data, or 0 if to none. */
+  beforeMs(rule: "clock" | (typeof TENANT_RULES)[number], tenant = ""): number {
+    const { cutoffMs } = cutoffIn(this.#saved.record, rule, tenant);
+    return Math.max(0, Math.min(cutoffMs, this.#wantedMs(rule, tenant, this.#deps.proposer.now())));
+  }
+
+  /** Returns the length of a wait. It is practically endless until the first {@link update}. */
+  waitMs(rule: (typeof WAIT_RULES)[number]): number {
+    const { record, logMs } = this.#saved;
+    return Math.min(logMs - cutoffIn(record, rule, "").cutoffMs, Number.MAX_SAFE_INTEGER);
+  }
+
+  /** Whether the saved cutoffs are in the future, so that they would let the clock jump there. */
+  get isClockSetBack(): boolean {
+    return this.#deps.proposer.now().wallMs < cutoffIn(this.#saved.record, "clock", "").cutoffMs;
+  }
+
+  /** Returns the number of cutoffs of each rule that are being held back. */
+  heldCounts(): [Rule, number][] {
+    const keys = heldKeys(this.#saved.record);
+    return RULES.map((rule) => [rule, keys.filter((key) => key.startsWith(`${rule}/`)).length]);
+  }
+
+  /**
+   * Advances the cutoffs, and saves them. Call this on the leader.
+   *
+   * @throws if the bucket fails. The cutoffs then stay as they are.
+   */
+  async update(signal: AbortSignal): Promise<void> {
+    const { logger, objectStore, proposer } = this.#deps;
+    const before = await readRecord(objectStore, signal);
+    const now = proposer.now();
+    const record = this.#advanced(before, now);
+    // One wrong "not found" must not make the bucket pass for a new one.
+    const options = before ? {} : ({ ifNoneMatch: "*" } as const);
+    await objectStore.put(
+      METASTORE_RETENTION_KEY,
+      Buffer.from(`${JSON.stringify(record)}\n`),
+      options,
+      signal,
+    );
+    const held = heldKeys(record).filter((key) => !this.#saved.record[key]?.held);
+    this.#saved = { record, logMs: now.logMs };
+    if (held.length === 0) return;
+    logger.warn(
+      "a period was shortened, the clock has jumped, or the metastore was off for long: what has become too old will be removed or summed in a day, unless this is corrected",
+      {
+        count: held.length,
+        held: held
+          .slice(0, MAX_LOGGED)
+          .map((key) => key.replace(/\/$/u, ""))
+          .join(),
+      },
+    );
+  }
+
+  /** @param before - undefined for a new bucket, whose first settings apply at once. */
+  #advanced(before: CutoffRecord | undefined, now: Now): CutoffRecord {
+    // We cannot tell the age of a record that another process has written.
+    const isOurs = isDeepStrictEqual(before, this.#saved.record);
+    const elapsedMs = isOurs ? Math.max(0, now.logMs - this.#saved.logMs) : 0;
+    const advance = (rule: Rule, tenant: string): SteadyCutoff => {
+      const wantedMs = this.#wantedMs(rule, tenant, now);
+      return before
+        ? advanceCutoff(cutoffIn(before, rule, tenant), wantedMs, elapsedMs)
+        : { cutoffMs: wantedMs };
+    };
+    const record = Object.fromEntries(RULES.map((rule) => [`${rule}/`, advance(rule, "")]));
+    const recorded = Object.keys(before ?? {}).map((key) => key.slice(key.indexOf("/") + 1));
+    for (const tenant of new Set([...this.#deps.overriddenTenants(), ...recorded])) {
+      for (const rule of TENANT_RULES) {
+        const cutoff = advance(rule, tenant);
+        if (!isDeepStrictEqual(cutoff, record[`${rule}/`])) record[`${rule}/${tenant}`] = cutoff;
+      }
+    }
+    return record;
+  }
+
+  #wantedMs(rule: Rule, tenant: string, { logMs, wallMs }: Now): number {
+    const { retentionMsOf, tierAgesMsOf } = this.#deps;
+    const ago = (ageMs = 0, graceMs = 0): number =>
+      ageMs > 0 ? Math.floor(wallMs - ageMs - graceMs) : NEVER;
+    switch (rule) {
+      case "clock":
+        return wallMs;
+      case "retention_period":
+        return ago(retentionMsOf(tenant), this.#settings.cleanupGraceMs);
+      case "compaction_downsample_5m_after":
+        return ago(tierAgesMsOf(tenant)["5m"]);
+      case "compaction_downsample_1h_after":
+        return ago(tierAgesMsOf(tenant)["1h"]);
+      case "orphan_grace_period":
+        return logMs - this.#settings.orphanGraceMs;
+      case "deletion_keep_period":
+        return logMs - this.#settings.deletionKeepMs;
+      default:
+        return assertNever(rule);
+    }
+  }
+}
+
+function cutoffIn(record: CutoffRecord, rule: Rule, tenant: string): SteadyCutoff {
+  return record[`${rule}/${tenant}`] ?? record[`${rule}/`] ?? { cutoffMs: NEVER };
+}
+
+function heldKeys(record: CutoffRecord): string[] {
+  return Object.keys(record).filter((key) => record[key]!.held);
+}
+
+/** Returns undefined if there is no record. A damaged one is empty, so that everything waits. */
+async function readRecord(
+  objectStore: Pick<ObjectStore, "get">,
+  signal: AbortSignal,
+): Promise<CutoffRecord | undefined> {
+  try {
+    return recordSchema.parse(
+      JSON.parse(Buffer.from(await objectStore.get(METASTORE_RETENTION_KEY, signal)).toString()),
+    );
+  } catch (error) {
+    if (error instanceof ObjectNotFoundError) return undefined;
+    if (error instanceof SyntaxError || error instanceof z.ZodError) return {};
+    throw error;
+  }
+}

@@ -1,0 +1,95 @@
+import { backoffMs } from "@hearth/runtime";
+import type { BlockNotes } from "../compaction/block-notes.ts";
+import { type CompactionJob, type Job, claimOf, isSummaryJob } from "../compaction/job-table.ts";
+import type { CompactionSettings } from "../compaction/compaction-settings.ts";
+import type { Decision, NewJob } from "../compaction/decision.ts";
+import type { JobOutcome } from "./poll.ts";
+import type { Now } from "../block-index/now.ts";
+
+/** The pauses of a job that is set aside. */
+const PAUSES = {
+  transient: { minBackoffMs: 5_000, maxBackoffMs: 60_000 },
+  too_large: { minBackoffMs: 5_000, maxBackoffMs: 600_000 },
+};
+
+type Failure = Omit<Extract<JobOutcome, { type: "failed" }>, "type">;
+
+/** Decides what becomes of a job that has failed. */
+export function planFailure(
+  job: Job,
+  failure: Failure,
+  { maxFailures }: CompactionSettings,
+  now: Now,
+): Decision[] {
+  return failure.failureClass === "bad_input" && job.type === "compaction"
+    ? blameSources(job, failure, maxFailures)
+    : setAside(job, failure, now);
+}
+
+/** Releases the given blocks from quarantine, or all quarantined blocks if `ids` is empty. */
+export function planReleases(notes: BlockNotes, ids: readonly string[]): Decision[] {
+  const wanted = ids.length > 0 ? [...new Set(ids)] : notes.all().map(([id]) => id);
+  return wanted
+    .filter((id) => notes.isQuarantined(id))
+    .map((block) => ({ type: "note-block", block, note: "none", reason: "" }));
+}
+
+/** Takes a job back from its worker, so that any worker can get it again. */
+export function releaseJob(job: Job): Decision {
+  return { type: "release-job", claim: claimOf(job), failures: job.failures, setback: job.setback };
+}
+
+/** Replaces a job with one job for each of the given lists of its blocks. */
+export function splitJob(job: Job, parts: readonly Pick<NewJob, "blocks" | "lease">[]): Decision[] {
+  const work = job.type === "removal" ? "removal" : "merge";
+  const outputLevel = job.type === "removal" ? 0 : job.outputLevel;
+  return [
+    { type: "cancel-job", claim: claimOf(job) },
+    ...parts.map((part): Decision => ({ type: "add-job", work, outputLevel, setback: job.setback, ...part })),
+  ];
+}
+
+/**
+ * Takes back a job whose failure is not the fault of its data. It waits for a pause that doubles
+ * each time. A merge that is too large is halved instead, and a job that failed for some of its
+ * blocks is parted from them, but not at its first failure, because the cause may pass quickly.
+ */
+function setAside(job: Job, { failureClass, reason, faults }: Failure, { logMs }: Now): Decision[] {
+  const count = job.setback?.count ?? 0;
+  const isTooLarge = failureClass === "too_large";
+  const parts = Map.groupBy(job.blocks, (id, i) =>
+    isTooLarge ? i < job.blocks.length / 2 : faults.some(({ block }) => block === id),
+  );
+  if (count > 0 && parts.size > 1) {
+    const lists = Array.from(parts.values(), (blocks) => ({ blocks }));
+    return splitJob({ ...job, setback: { count, untilMs: logMs, reason } }, lists);
+  }
+  const untilMs = logMs + backoffMs(isTooLarge ? PAUSES.too_large : PAUSES.transient, count);
+  return [releaseJob({ ...job, setback: { count: count + 1, untilMs, reason } })];
+}
+
+/**
+ * Handles bad input. If the worker identified faulty source blocks, they are quarantined.
+ * Otherwise the job is retried until it has failed `maxFailures` times, and is then split so that
+ * each source is compacted on its own. If the job has only one source, that block is quarantined
+ * instead.
+ *
+ * No block is quarantined for the sake of a summary. Its job goes on without the faulty sources,
+ * or is dropped.
+ */
+function blameSources(job: CompactionJob, { faults, reason }: Failure, maxFailures: number): Decision[] {
+  const own = faults.filter(({ block }) => job.blocks.includes(block));
+  const failures = job.failures + 1;
+  if (own.length === 0 && failures < maxFailures) return [releaseJob({ ...job, failures })];
+  if (isSummaryJob(job)) {
+    const blocks = job.blocks.filter((id) => !own.some(({ block }) => block === id));
+    return splitJob(job, own.length > 0 && blocks.length > 0 ? [{ blocks }] : []);
+  }
+  const note = own.length > 0 || job.blocks.length === 1 ? "quarantined" : "solo";
+  const noted =
+    own.length > 0 ? own : job.blocks.map((block) => ({ block, reason: note === "solo" ? "" : reason }));
+  return [
+    { type: "cancel-job", claim: claimOf(job) },
+    ...noted.map((fault): Decision => ({ type: "note-block", note, ...fault })),
+  ];
+}

@@ -1,0 +1,133 @@
+import { MergeMemory } from "@hearth/block";
+import type { Decision, Lease, NewJob } from "../compaction/decision.ts";
+import { type Job, claimOf, isSummaryJob, isTierJob } from "../compaction/job-table.ts";
+import type { MetastoreState } from "../state/metastore-state.ts";
+import type { Now } from "../block-index/now.ts";
+import type { Poll } from "./poll.ts";
+import { type ReadyJob, planView } from "../compaction/waiting-blocks.ts";
+import { dueRewrites } from "./rewrites.ts";
+import { splitJob } from "./failed-jobs.ts";
+
+/** Bounds the number of jobs while the bucket refuses all removals. */
+const MAX_SET_ASIDE_REMOVALS = 100;
+/** Jobs that are set aside get a turn after this many job numbers and tokens, or about 20 jobs. */
+const NUMBERS_PER_TURN = 40;
+
+/** Chooses the next jobs for a worker that has polled. It changes nothing. */
+export class JobScheduler {
+  readonly #state: MetastoreState;
+  readonly #poll: Poll;
+  readonly #now: Now;
+  readonly #lease: Lease;
+
+  constructor(state: MetastoreState, poll: Poll, now: Now) {
+    this.#state = state;
+    this.#poll = poll;
+    this.#now = now;
+    this.#lease = { worker: poll.worker, endsMs: now.logMs + poll.settings.leaseMs };
+  }
+
+  /** Returns the decisions that give the worker as many jobs as it has capacity for. */
+  assignJobs(): Decision[] {
+    const assignments: Decision[][] = [];
+    const offers = this.offers();
+    while (assignments.length < this.#poll.jobCapacity) {
+      const offer = offers.next();
+      if (offer.done) break;
+      assignments.push(offer.value);
+    }
+    return assignments.flat();
+  }
+
+  /**
+   * Yields the decisions for one job after another. Existing unassigned jobs come first, followed
+   * by new merges, rewrites, object removals, tier jobs, and finally the jobs that were set aside.
+   * Now and then one of those goes first, so that a steady load cannot starve them.
+   */
+  *offers(): Generator<Decision[], undefined> {
+    const { jobs, lastNumber } = this.#state.compaction;
+    const all = [...jobs.all()];
+    const waiting = all.filter((job) => job.worker === "" && !job.setback);
+    // The longest overdue comes first, so that jobs that keep failing take turns.
+    const overdue = all
+      .filter(({ worker, setback }) => worker === "" && setback && setback.untilMs <= this.#now.logMs)
+      .sort((a, b) => a.setback!.untilMs - b.setback!.untilMs);
+    const hadTurn = all.some(({ setback, token }) => setback && lastNumber - token < NUMBERS_PER_TURN);
+    const merged = new Set<string>();
+    if (!hadTurn) yield* this.#existing(overdue.splice(0, 1));
+    yield* this.#existing(waiting.filter((job) => !isTierJob(job)));
+    yield* this.#merges(merged);
+    yield* this.#rewrites(merged);
+    yield* this.#removal(all);
+    yield* this.#existing(waiting.filter(isTierJob));
+    yield* this.#existing(overdue);
+  }
+
+  /**
+   * The worker gets the part of a merge that fits into its memory. The rest becomes another job.
+   */
+  *#existing(jobs: readonly Job[]): Generator<Decision[]> {
+    const lease = this.#lease;
+    for (const job of jobs) {
+      const count = job.type === "removal" || isSummaryJob(job) ? Infinity : this.#fittingCount(job.blocks);
+      yield count < job.blocks.length
+        ? splitJob(job, [{ blocks: job.blocks.slice(0, count), lease }, { blocks: job.blocks.slice(count) }])
+        : [{ type: "lease-job", claim: claimOf(job), lease }];
+    }
+  }
+
+  /** Each queue gets one job before any gets a second. The chosen blocks are added to `merged`. */
+  *#merges(merged: Set<string>): Generator<Decision[]> {
+    const { waiting, notes } = this.#state.compaction;
+    const view = planView(notes, this.#poll.settings, this.#now.wallMs);
+    const further: ReadyJob[] = [];
+    for (const ready of [waiting.readyJobs(view), further]) {
+      for (const { blocks } of ready) {
+        const all = blocks.map(({ id }) => id);
+        const ids = all.slice(0, this.#fittingCount(all));
+        for (const id of ids) merged.add(id);
+        yield this.#newJob("merge", ids);
+        const next = waiting.readyJobAfter(blocks[ids.length - 1]!, view);
+        if (next) further.push(next);
+      }
+    }
+  }
+
+  /** A segment with deleted rows is merged rather than rewritten, which gives level 1 blocks. */
+  *#rewrites(merged: ReadonlySet<string>): Generator<Decision[]> {
+    const { jobs, notes } = this.#state.compaction;
+    const { touched } = this.#state.deletions;
+    const { rewriteDelayMs } = this.#poll.settings;
+    for (const { id, level } of dueRewrites({
+      touched,
+      jobs,
+      notes,
+      nowMs: this.#now.wallMs,
+      rewriteDelayMs,
+    }))
+      if (!merged.has(id)) yield this.#newJob(level > 0 ? "rewrite" : "merge", [id]);
+  }
+
+  *#removal(jobs: readonly Job[]): Generator<Decision[]> {
+    if (jobs.filter((job) => job.type === "removal" && job.setback).length >= MAX_SET_ASIDE_REMOVALS) return;
+    const { removalBatch, tombstoneDelayMs } = this.#poll.settings;
+    const blocks = this.#state.compaction.tombstones.due(removalBatch, this.#now.logMs - tombstoneDelayMs);
+    if (blocks.length > 0) yield this.#newJob("removal", blocks);
+  }
+
+  #newJob(work: NewJob["work"], blocks: readonly string[]): Decision[] {
+    return [{ type: "add-job", work, blocks, outputLevel: 0, lease: this.#lease }];
+  }
+
+  /**
+   * Returns how many of the first blocks can be merged in the worker's memory. That is at least
+   * one, since a block cannot be divided.
+   */
+  #fittingCount(blocks: readonly string[]): number {
+    const { jobMemoryBytes } = this.#poll;
+    if (jobMemoryBytes === 0) return blocks.length;
+    const memory = new MergeMemory();
+    const first = blocks.findIndex((id) => memory.add(this.#state.index.summary(id)!).bytes > jobMemoryBytes);
+    return first === -1 ? blocks.length : Math.max(1, first);
+  }
+}

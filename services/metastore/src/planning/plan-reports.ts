@@ -1,0 +1,163 @@
+/**
+ * A poll takes up to two commands. The first, which is planned here, records what the worker has
+ * reported. `JobScheduler` then plans the second on the new state, so that the output of a job can
+ * go straight into the next one.
+ */
+import type { BlockMeta } from "@hearth/block";
+import { assertNever } from "@hearth/errors";
+import {
+  type CompactionJob,
+  type Job,
+  type JobClaim,
+  claimOf,
+  isSummaryJob,
+} from "../compaction/job-table.ts";
+import type { CompactionSettings } from "../compaction/compaction-settings.ts";
+import type { Decision, DecisionsRecorded } from "../compaction/decision.ts";
+import { JOB_LOST } from "../compaction/compaction.ts";
+import type { JobOutcome, JobReport, Poll, PollResult } from "./poll.ts";
+import type { MetastoreState } from "../state/metastore-state.ts";
+import type { Now } from "../block-index/now.ts";
+import { coveredBlocks } from "./rewrites.ts";
+import { outputsRefusal, summariesRefusal } from "./check-outputs.ts";
+import { planFailure, releaseJob } from "./failed-jobs.ts";
+import { isFutureRange } from "../deletions/deletion-range.ts";
+
+export interface ReportPlan {
+  readonly decisions: readonly Decision[];
+  readonly refusals: PollResult["refusals"];
+}
+
+interface Verdict {
+  readonly decisions: readonly Decision[];
+  readonly refusal?: string;
+}
+
+/** Decides on a worker's reports, on all leases, and on the next steps of deletions. */
+export function planReports(state: MetastoreState, poll: Poll, now: Now): ReportPlan {
+  const verdicts = poll.reports.map((report) => ({ ...report, ...judgeReport(state, poll, report, now) }));
+  return {
+    decisions: [
+      ...verdicts.flatMap(({ decisions }) => decisions),
+      ...planLeases(state, poll, now),
+      ...planDeletions(state, poll.settings, now),
+    ],
+    refusals: verdicts.flatMap(({ claim, refusal }) =>
+      refusal === undefined ? [] : [{ claim, reason: refusal }],
+    ),
+  };
+}
+
+/**
+ * Returns the response to a poll whose commands have been applied.
+ *
+ * @param skipped - the decisions of `plan` that no longer fitted the state.
+ */
+export function pollResult(
+  state: MetastoreState,
+  poll: Poll,
+  plan: ReportPlan,
+  skipped: DecisionsRecorded["skipped"],
+): PollResult {
+  const overtaken = skipped.flatMap(({ position, reason }) => {
+    const decision = plan.decisions[position]!;
+    return decision.type === "complete-job" ? [{ claim: decision.claim, reason }] : [];
+  });
+  const named = new Set(poll.held.map(({ job }) => job));
+  const own = [...state.compaction.jobs.all()].filter(({ worker }) => worker === poll.worker);
+  return {
+    assigned: own.filter(({ number }) => !named.has(number)).map(claimOf),
+    revoked: poll.held.filter((claim) => !heldJob(state, claim, poll.worker)),
+    refusals: [...plan.refusals, ...overtaken],
+  };
+}
+
+function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobReport, now: Now): Verdict {
+  const job = heldJob(state, claim, poll.worker);
+  if (!job) return isRepeated(state, outcome) ? { decisions: [] } : { decisions: [], refusal: JOB_LOST };
+  switch (outcome.type) {
+    case "returned":
+      return { decisions: [releaseJob(job)] };
+    case "failed":
+      return { decisions: planFailure(job, outcome, poll.settings, now) };
+    case "removed":
+      if (job.type !== "removal") return { decisions: [], refusal: "the job does not remove objects" };
+      return { decisions: [{ type: "complete-job", claim, outputs: [] }] };
+    case "compacted": {
+      if (job.type !== "compaction") return { decisions: [], refusal: "the job does not compact blocks" };
+      const outputs = checkedOutputs(state, job, outcome);
+      if (typeof outputs !== "string") return { decisions: [{ type: "complete-job", claim, outputs }] };
+      const failure = { failureClass: "bad_input" as const, reason: outputs, faults: [] };
+      return { decisions: planFailure(job, failure, poll.settings, now), refusal: outputs };
+    }
+    default:
+      return assertNever(outcome);
+  }
+}
+
+/** If the outputs were registered, the worker resends its report because our response was lost. */
+function isRepeated({ compaction }: MetastoreState, outcome: JobOutcome): boolean {
+  const wasRegistered = (id: string): boolean =>
+    compaction.isKnown(id) && !compaction.tombstones.get(id)?.isOrphan;
+  const outputs = outcome.type === "compacted" ? outcome.outputs : [];
+  return (
+    outputs.length > 0 && outputs.every((output) => output.type === "valid" && wasRegistered(output.block.id))
+  );
+}
+
+/** Returns the outputs of a job, or the reason for refusing them. */
+function checkedOutputs(
+  { index, compaction, deletions }: MetastoreState,
+  job: CompactionJob,
+  { outputs, ...dropped }: Extract<JobOutcome, { type: "compacted" }>,
+): BlockMeta[] | string {
+  const valid: BlockMeta[] = [];
+  for (const output of outputs) {
+    if (output.type === "refused") return `output ${output.id}: ${output.reason}`;
+    valid.push(output.block);
+  }
+  if (valid.some(({ id }) => compaction.isKnown(id))) return "an output is known already";
+  const sources = job.blocks.flatMap((id) => index.summary(id) ?? []);
+  if (isSummaryJob(job)) return summariesRefusal(sources, valid) ?? valid;
+  const deletingTenants = new Set(
+    deletions.ofBlocks(job.blocks, job.deletionsUpTo).map(({ tenant }) => tenant),
+  );
+  return outputsRefusal(sources, valid, dropped, { job, deletingTenants }) ?? valid;
+}
+
+/** Renews the leases that the worker has named, and ends those of any worker that have run out. */
+function* planLeases(state: MetastoreState, poll: Poll, { logMs }: Now): Generator<Decision> {
+  const { worker, held, reports, settings } = poll;
+  const renewed = new Set(held.map((claim) => heldJob(state, claim, worker)));
+  const reported = new Set(reports.map(({ claim }) => heldJob(state, claim, worker)));
+  for (const job of state.compaction.jobs.all()) {
+    if (job.worker === "" || reported.has(job)) continue;
+    if (renewed.has(job)) {
+      yield { type: "lease-job", claim: claimOf(job), lease: { worker, endsMs: logMs + settings.leaseMs } };
+    } else if (job.leaseEndsMs < logMs) {
+      // The job may run again at once, but comes last, in case it is what kills its workers.
+      const setback = { count: job.setback?.count ?? 0, untilMs: logMs, reason: "its lease has expired" };
+      yield releaseJob({ ...job, setback });
+    }
+  }
+}
+
+function* planDeletions(
+  { deletions }: MetastoreState,
+  settings: CompactionSettings,
+  now: Now,
+): Generator<Decision> {
+  for (const { id } of coveredBlocks(deletions.touched))
+    yield { type: "drop-block", block: id, cause: "unwanted" };
+  for (const deletion of deletions.table.inForce()) {
+    const { number, goneMs, stageLogMs } = deletion;
+    // A range in the future has no late arrivals to wait for.
+    const keepMs = isFutureRange(deletion) ? 0 : settings.deletionKeepMs;
+    if (goneMs !== undefined && now.logMs - stageLogMs >= keepMs) yield { type: "end-deletion", number };
+  }
+}
+
+function heldJob({ compaction }: MetastoreState, claim: JobClaim, worker: string): Job | undefined {
+  const job = compaction.jobs.get(claim.job);
+  return job?.token === claim.token && job.worker === worker ? job : undefined;
+}

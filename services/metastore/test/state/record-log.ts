@@ -1,0 +1,108 @@
+/**
+ * Records the log for `recorded-log.test.ts`. Run it once for each new `STATE_VERSION`, and keep
+ * older recordings for as long as their versions are supported. It never overwrites a recording.
+ *
+ *   node scripts/launch.mjs services/metastore/test/state/record-log.ts
+ */
+import { writeFileSync } from "node:fs";
+import { type BlockMeta, DAY_MS, DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { seededRandom } from "@hearth/runtime";
+import { type Decision, DROP_CAUSES, type NewJob, NOTES } from "../../src/compaction/decision.ts";
+import { claimOf, type JobClaim } from "../../src/compaction/job-table.ts";
+import { encodeClaimBucket, encodeNoteOrphans, STATE_VERSION } from "../../src/state/command-codec.ts";
+import type { CommandResult } from "../../src/state/command-result.ts";
+import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
+import { DeletingState } from "../support/deleting-state.ts";
+import { mergedBlocks } from "../support/merged-blocks.ts";
+import { dropsOf } from "../support/planned-commands.ts";
+
+const lines: string[] = [];
+
+class Recorder extends DeletingState {
+  override apply(command: Uint8Array): CommandResult {
+    const result = super.apply(command);
+    lines.push(`${this.state.digest()} ${Buffer.from(command).toString("base64")}\n`);
+    this.nowMs += 1_000;
+    return result;
+  }
+}
+
+const random = seededRandom(1);
+const run = new Recorder();
+const { compaction } = run.state;
+const decide = (...decisions: Decision[]) => run.record(decisions);
+const lease = () => ({ worker: "w", endsMs: run.nowMs + 15_000 });
+const claimOn = ({ id }: BlockMeta): JobClaim => claimOf(compaction.jobs.ofBlock(id)!);
+
+function blockOf(level: number, timeMs = START_MS): BlockMeta {
+  const datasets = [dataset({ minTimeMs: timeMs, maxTimeMs: timeMs })];
+  return block(ulidAt(timeMs, random), { level, tenant: level > 0 ? "acme" : "", datasets });
+}
+
+function start(work: NewJob["work"], blocks: readonly { id: string }[], outputLevel = 0): void {
+  decide({ type: "add-job", work, blocks: blocks.map(({ id }) => id), outputLevel, lease: lease() });
+}
+
+function complete(source: BlockMeta, ...outputs: BlockMeta[]): void {
+  decide({ type: "complete-job", claim: claimOn(source), outputs });
+}
+
+run.clockOffsetMs = run.nowMs;
+run.nowMs = 0;
+run.apply(encodeClaimBucket({ ownerId: "ab".repeat(16), takesOver: false }, run.envelope));
+
+// A merge is renewed, fails, is reported too late, and succeeds.
+const [first, second] = [blockOf(0), blockOf(0, START_MS + 1)];
+run.register(first, second);
+start("merge", [first, second]);
+const claim = claimOn(first);
+decide({ type: "lease-job", claim, lease: lease() });
+decide({ type: "release-job", claim, failures: 1, setback: { count: 1, untilMs: 9, reason: "it failed" } });
+decide({ type: "lease-job", claim, lease: lease() }, { type: "complete-job", claim, outputs: [] });
+complete(first, ...mergedBlocks([first, second], random));
+
+// One source is revived once the lease for its removal has ended, and the other is removed.
+start("removal", [first, second]);
+run.revive(first);
+run.nowMs += 60_000;
+run.revive(first);
+start("removal", [second]);
+complete(second);
+decide({ type: "lower-watermarks", toMs: START_MS });
+for (const note of NOTES) decide({ type: "note-block", block: first.id, note, reason: "a bad crc" });
+
+// A day gets a summary, and then loses blocks for every cause.
+const kept = blockOf(3);
+const lost = DROP_CAUSES.map((cause) => ({ cause, meta: blockOf(3) }));
+run.register(kept, ...lost.map(({ meta }) => meta));
+decide({ type: "sum-up-day", day: compaction.days.all()[0]!, jobs: [[kept.id]] });
+decide({ type: "lease-job", claim: claimOn(kept), lease: lease() });
+complete(kept, blockOf(DAY_SUMMARY_LEVEL));
+for (const { cause, meta } of lost) decide(...dropsOf([meta], cause));
+
+decide({ type: "discard-object", place: blockOf(1) });
+
+// An orphan is noted, and given up.
+const sweep = { objects: [blockOf(0)], isLast: true, graceMs: 1_000 };
+for (let n = 0; n < 2; n++) run.apply(encodeNoteOrphans({ ...sweep, sweepStartMs: run.nowMs }, run.envelope));
+
+// A deletion overtakes a tier job while the clock is ahead, and is split after the correction.
+start("merge", [kept], 5);
+run.clockOffsetMs += DAY_MS;
+run.delete({ matchers: [{ name: "pod", operator: "=", value: "a" }] });
+complete(kept, blockOf(5));
+decide({ type: "cancel-job", claim: claimOn(kept) });
+start("rewrite", [kept]);
+run.clockOffsetMs -= DAY_MS;
+run.register(blockOf(0, run.now.wallMs));
+run.nowMs += 3_600_000;
+run.register(blockOf(0, run.now.wallMs));
+
+// A deletion is restored from its record. It ends when all objects have been removed.
+run.delete({ tenant: "other", endMs: START_MS, restored: { number: 7, requestedMs: START_MS, replaces: 0 } });
+start("removal", [...compaction.tombstones.all()]);
+complete(sweep.objects[0]!);
+run.nowMs += DAY_MS;
+decide({ type: "end-deletion", number: 7 });
+
+writeFileSync(new URL(`recorded-log-${STATE_VERSION}.txt`, import.meta.url), lines.join(""), { flag: "wx" });

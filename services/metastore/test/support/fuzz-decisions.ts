@@ -1,0 +1,55 @@
+import { type BlockMeta, DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { type Random, seededRandom } from "@hearth/runtime";
+import { MAX_LEVEL } from "../../src/compaction/compaction-settings.ts";
+import { type Decision, DROP_CAUSES, NOTES, WORKS } from "../../src/compaction/decision.ts";
+import { claimOf } from "../../src/compaction/job-table.ts";
+import type { MetastoreState } from "../../src/state/metastore-state.ts";
+import { block, dataset, START_MS, ulidAt } from "./blocks.ts";
+
+export function pick<T>(random: Random, from: readonly T[]): T {
+  return from[Math.floor(random.next() * from.length)]!;
+}
+
+/** Returns one of a small pool of blocks, so that it is often known already. */
+export function pooledBlock(random: Random): BlockMeta {
+  const own = seededRandom(Math.floor(random.next() * 150));
+  const level = pick(own, [0, 0, 1, 3, 3, 5, DAY_SUMMARY_LEVEL]);
+  const timeMs = START_MS + pick(own, [0, 1, 24.01, 24.1, 30]) * 3_600_000;
+  const datasets = [dataset({ minTimeMs: timeMs, maxTimeMs: timeMs })];
+  return block(ulidAt(timeMs, own), { level, tenant: level > 0 ? "acme" : "", datasets });
+}
+
+/**
+ * Returns a decision that no policy has planned. It usually names things that exist, whatever state
+ * they are in.
+ */
+export function arbitraryDecision(
+  { index, compaction, deletions, now }: MetastoreState,
+  random: Random,
+): Decision {
+  const any = <T>(...from: T[]): T => pick(random, from);
+  const work = any(...WORKS);
+  const known = work === "removal" ? compaction.tombstones.all() : index.places();
+  const places = [...known, pooledBlock(random)];
+  const some = (from = places): string[] => from.slice(0, any(0, 1, 1, 2, 3)).map(() => any(...from).id);
+  const current = any({ job: 1, token: 0 }, ...Array.from(compaction.jobs.all(), claimOf));
+  const claim = any(current, current, current, { ...current, token: any(0, current.token + 1) });
+  const lease = { worker: any("w", "other"), endsMs: any(1, now.logMs + 15_000) };
+  const setback = any(undefined, { count: 1, untilMs: now.logMs, reason: "it failed" });
+  const final = places.filter(({ level }) => level >= MAX_LEVEL);
+  const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, DAY_SUMMARY_LEVEL, 99), setback };
+  return any<Decision>(
+    { type: "add-job", ...job },
+    { type: "add-job", ...job, lease },
+    { type: "lease-job", claim, lease },
+    { type: "release-job", claim, failures: any(0, 9), setback },
+    { type: "cancel-job", claim },
+    { type: "complete-job", claim, outputs: some().map(() => pooledBlock(random)) },
+    { type: "note-block", block: any(...places).id, note: any(...NOTES), reason: "why" },
+    { type: "drop-block", block: any(...places).id, cause: any(...DROP_CAUSES) },
+    { type: "sum-up-day", day: any("no day", ...compaction.days.all()), jobs: some().map(() => some(final)) },
+    { type: "end-deletion", number: any(0, ...Array.from(deletions.table.all(), ({ number }) => number)) },
+    { type: "lower-watermarks", toMs: any(0, now.wallMs) },
+    { type: "discard-object", place: any(...places) },
+  );
+}

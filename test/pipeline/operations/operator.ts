@@ -1,0 +1,291 @@
+/**
+ * The second half of a seed: days in the life of one server, whose operator restores it from old
+ * copies, starts it with a wrong clock, lets it sleep, and mistypes its periods. The first half
+ * races many processes against each other. Here one thing happens at a time, but all of the
+ * leader's code is real, including catching up, rebuilding, retention and the sweep for orphans.
+ */
+
+import { DAY_MS } from "@hearth/block";
+import { DataDeletionService } from "@hearth/proto/hearth/metastore/v1";
+import type { MemoryObjectStore } from "@hearth/object-store/testing";
+import { atOnce } from "@hearth/runtime";
+import { conditionToWire } from "@hearth/block/deletions";
+import { createClient } from "@connectrpc/connect";
+import { defaultsOf } from "@hearth/config";
+import { settled } from "@hearth/testing";
+import { type BlockObject, TENANTS } from "../blocks.ts";
+import { Violation } from "../../../libs/raft-node/test/simulation/violation.ts";
+import type { Dice } from "../../../libs/raft-node/test/simulation/dice.ts";
+import { type IndexFiles, NO_FILES } from "./server.ts";
+import { Installation } from "./installation.ts";
+import { type MetastoreSettings, metastoreSettings } from "../../../services/metastore/src/config.ts";
+import { POD_LABEL, isCovered, podName, rowAt } from "../rows.ts";
+import { type Periods, ProfileBook } from "./profile-book.ts";
+import type { Sight } from "../seen.ts";
+import type { World } from "../world.ts";
+import { isRebuilt, summaryText } from "../../../services/metastore/src/recovery/rebuild/progress.ts";
+import { missingOf } from "../../../services/metastore/src/bucket/look-up.ts";
+import { queryMetadata } from "../../../services/metastore/src/state/metadata-query.ts";
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const STEPS = 30;
+/** The operator corrects all mistakes within the day for which the metastore waits. */
+const MISTAKES_MS = 20 * HOUR_MS;
+const MAX_SETTLING_STEPS = 100;
+const { signal } = new AbortController();
+
+/** Runs the days of one seed. Throws a {@link Violation} if a rule is broken. */
+export function operate(world: World): Promise<void> {
+  return new Operator(world).run();
+}
+
+class Operator {
+  readonly #world: World;
+  readonly #dice: Dice;
+  readonly #settings: MetastoreSettings;
+  readonly #meant: Periods;
+  readonly #site: Installation;
+  readonly #book: ProfileBook;
+  readonly #bucketCopies: ReturnType<MemoryObjectStore["copy"]>[] = [];
+  readonly #indexCopies: IndexFiles[] = [];
+  #periods: Periods;
+  #mistakesMs = 0;
+  #rowCount = 0;
+  /** Whether the clock has been wrong since the first start. */
+  #wasNeverRight = false;
+
+  constructor(world: World) {
+    const dice = world.streams.operator;
+    this.#world = world;
+    this.#dice = dice;
+    this.#meant = {
+      retentionMs: dice.pick([0, 2 * DAY_MS, 5 * DAY_MS]),
+      sumAfterMs: dice.pick([0, 0, DAY_MS, 60 * DAY_MS]),
+    };
+    this.#periods = this.#meant;
+    this.#settings = {
+      ...defaultsOf(metastoreSettings),
+      levels: [0, 1, 2].map(() => ({ maxblocks: dice.integer(2, 4), maxage: "10m" })),
+      loneAgeMs: dice.pick([MINUTE_MS, 3 * HOUR_MS]),
+      cleanupBatchSize: dice.pick([5, 100]),
+      orphanSweepIntervalMs: HOUR_MS,
+      orphanGraceMs: HOUR_MS,
+      takeoverWaitMs: 0,
+    };
+    this.#book = new ProfileBook(world, this.#meant);
+    this.#site = new Installation(world, {
+      retentionMsOf: () => this.#periods.retentionMs,
+      tierAgesMsOf: () => ({ "1h": this.#periods.sumAfterMs }),
+      overriddenTenants: () => [],
+    });
+  }
+
+  async run(): Promise<void> {
+    const dice = this.#dice;
+    const site = this.#site;
+    const mishaps = [
+      () => this.#restore(),
+      () => this.#setClock(),
+      () => this.#sleep(),
+      () => this.#mistype(),
+    ].filter(() => dice.chance(0.7));
+    this.#wasNeverRight = dice.chance(0.15);
+    if (this.#wasNeverRight) site.clock.aheadMs = 365 * DAY_MS;
+    await site.start(this.#settings, NO_FILES);
+    this.#copy();
+    for (let step = 0; step < STEPS; step++) {
+      await this.#pass(dice.pick([MINUTE_MS, 5 * MINUTE_MS, 5 * MINUTE_MS, 20 * MINUTE_MS, 5 * HOUR_MS]));
+      if (dice.chance(0.7)) await this.#push();
+      if (dice.chance(0.06)) await this.#delete();
+      await this.#compact();
+      if (dice.chance(0.3)) this.#copy();
+      if (dice.chance(0.3)) await this.#correct();
+      if (mishaps.length > 0 && dice.chance(0.25)) await dice.pick(mishaps)();
+    }
+    await this.#correct();
+    await this.#settle();
+    await site.server.stop();
+  }
+
+  /** Lets time pass, after which each of the leader's loops runs if it is due. */
+  async #pass(ms: number): Promise<void> {
+    if (this.#site.clock.aheadMs !== 0 || this.#periods !== this.#meant) this.#mistakesMs += ms;
+    if (this.#mistakesMs > MISTAKES_MS) await this.#correct();
+    this.#world.trace(() => `${ms / MINUTE_MS} minutes pass`);
+    this.#site.clock.jump(ms);
+    await settled();
+  }
+
+  async #push(): Promise<void> {
+    const { clock } = this.#site;
+    const isMisdated = clock.aheadMs !== 0;
+    // Nobody can tell whether such a profile is from before or after an earlier deletion.
+    if (clock.aheadMs < 0) this.#book.forgetDeletions();
+    const timeMs =
+      clock.nowMs() - (!isMisdated && this.#rowCount < 10 && this.#dice.chance(0.5) ? 3 * DAY_MS : 0);
+    const tenants = this.#dice
+      .shuffled([...TENANTS])
+      .slice(0, this.#dice.integer(1, 2))
+      .sort();
+    const rows = new Map(tenants.map((tenant) => [tenant, [rowAt(timeMs, ++this.#rowCount)]]));
+    if (!(await this.#site.push(rows))) throw new Violation("P7", "a push was refused");
+    for (const [tenant, [row]] of rows) this.#book.acknowledged(tenant, row!, isMisdated);
+  }
+
+  async #delete(): Promise<void> {
+    const { clock, server } = this.#site;
+    const tenant = this.#dice.pick(TENANTS);
+    const matchers = this.#dice.chance(0.5)
+      ? []
+      : [{ name: POD_LABEL, operator: "=" as const, value: podName(1) }];
+    await createClient(DataDeletionService, server.transport).requestDeletion({
+      tenant,
+      matchers: matchers.map(conditionToWire),
+    });
+    this.#book.deleted({ number: 0, tenant, matchers, startMs: 0, endMs: clock.trueMs + 1 });
+    await this.#checkVisible();
+  }
+
+  async #compact(): Promise<void> {
+    // A copy from the middle of a job has only some of its outputs.
+    await this.#site.compact(() => {
+      if (this.#dice.chance(0.05)) this.#copy();
+    });
+    this.#book.checkStored(await this.#site.storedBlocks(), this.#site.clock.trueMs);
+  }
+
+  #copy(): void {
+    this.#world.trace(() => `copy ${this.#bucketCopies.length} is made`);
+    this.#bucketCopies.push(this.#site.bucket.copy());
+    this.#indexCopies.push(this.#site.server.files());
+  }
+
+  /** Replaces the bucket, the index or both, and runs `rebuild-index -after-restore`. */
+  async #restore(): Promise<void> {
+    const dice = this.#dice;
+    const site = this.#site;
+    const index = dice.pick(["kept", "kept", "older", "older", "lost"] as const);
+    const anyCopy = (): number => Math.max(0, this.#bucketCopies.length - dice.pick([1, 1, 2, 5]));
+    await site.server.stop();
+    let files = index === "lost" ? NO_FILES : site.server.files();
+    if (index === "lost") this.#note("index lost");
+    if (index === "older") {
+      const copy = anyCopy();
+      this.#note("index replaced with an older copy", copy);
+      files = this.#indexCopies[copy]!;
+    }
+    if (index === "kept" || dice.chance(0.5)) {
+      const copy = anyCopy();
+      this.#note("bucket replaced with an older copy", copy);
+      site.bucket.replaceWith(this.#bucketCopies[copy]!);
+      this.#book.keepOnly(await site.storedBlocks());
+      if (index !== "kept") this.#book.forgetDeletions();
+      // Later copies belong to a history that has been abandoned.
+      this.#bucketCopies.length = this.#indexCopies.length = copy + 1;
+    }
+    await site.start(this.#settings, files);
+    // The operator may take hours to get to the rebuild, while compaction is already running.
+    for (let hours = dice.pick([0, 0, 4]); hours > 0; hours--) {
+      await this.#pass(HOUR_MS);
+      await this.#compact();
+    }
+    await this.#pass(MINUTE_MS);
+    const buried = Array.from(site.server.state.compaction.tombstones.all(), ({ id }) => id);
+    const summary = await site.rebuild();
+    this.#world.trace(() => summaryText(summary));
+    if (!isRebuilt(summary)) throw new Violation("P14", summaryText(summary));
+    if (buried.some((id) => site.server.state.index.has(id))) this.#note("compacted block came back");
+    await this.#checkVisible();
+  }
+
+  async #setClock(): Promise<void> {
+    const aheadMs = this.#dice.pick([-DAY_MS, 3 * HOUR_MS, 10 * DAY_MS, 365 * DAY_MS]);
+    this.#site.clock.aheadMs = aheadMs;
+    this.#note("start with a wrong clock", aheadMs);
+    await this.#restart();
+  }
+
+  async #sleep(): Promise<void> {
+    this.#site.clock.asleepMs += this.#dice.pick([8 * HOUR_MS, 2 * DAY_MS]);
+    this.#note("machine slept");
+  }
+
+  async #mistype(): Promise<void> {
+    this.#periods = { ...this.#meant, [this.#dice.pick(["retentionMs", "sumAfterMs"])]: 6 * MINUTE_MS };
+    this.#note("period mistyped");
+    if (this.#dice.chance(0.5)) await this.#restart();
+  }
+
+  async #correct(): Promise<void> {
+    if (this.#site.clock.aheadMs === 0 && this.#periods === this.#meant) return;
+    this.#world.trace(() => "the clock and the periods are corrected");
+    this.#site.clock.aheadMs = 0;
+    this.#periods = this.#meant;
+    if (this.#dice.chance(0.7)) await this.#restart();
+    if (!this.#wasNeverRight) return;
+    // A bucket that has never seen the right time cannot tell if the clock goes wrong again.
+    this.#wasNeverRight = false;
+    await this.#pass(MINUTE_MS);
+    this.#bucketCopies.length = this.#indexCopies.length = 0;
+    this.#copy();
+  }
+
+  async #restart(): Promise<void> {
+    await this.#site.server.stop();
+    await this.#site.start(this.#settings, this.#site.server.files());
+  }
+
+  /** Checks that all work ends by itself once the mistakes have been corrected (rule P7). */
+  async #settle(): Promise<void> {
+    for (let step = 0; ; step++) {
+      await this.#pass(step < 3 ? DAY_MS : 4 * HOUR_MS);
+      await this.#compact();
+      const problem = this.#unsettled();
+      if (problem === undefined) break;
+      if (step === MAX_SETTLING_STEPS) throw new Violation("P7", `not finished: ${problem}`);
+    }
+    await this.#checkVisible();
+    if ([...this.#site.server.state.deletions.table.all()].some(({ replaces }) => replaces > 0))
+      this.#note("deletion corrected");
+  }
+
+  #unsettled(): string | undefined {
+    const { compaction, deletions, index } = this.#site.server.state;
+    const { trueMs } = this.#site.clock;
+    const { retentionMs } = this.#meant;
+    if (compaction.jobs.count + compaction.tombstones.presentCount > 0) return "objects are not removed";
+    if ([...index.places()].some(({ level }) => level === 0)) return "segments are not merged";
+    if ([...deletions.table.inForce()].some(({ goneMs }) => goneMs === undefined))
+      return "a deletion is not done";
+    if ([...compaction.tombstones.watermarks.all()].some(({ timeMs }) => timeMs > trueMs + DAY_MS))
+      return "a watermark is in the future";
+    const isOverdue = (id: string): boolean => index.summary(id)!.maxTimeMs < trueMs - retentionMs - DAY_MS;
+    return retentionMs > 0 && [...index.places()].some(({ id }) => isOverdue(id))
+      ? "blocks do not expire"
+      : undefined;
+  }
+
+  async #checkVisible(): Promise<void> {
+    const { bucket, clock, contents, server } = this.#site;
+    const { index, deletions } = server.state;
+    const [missing] = await missingOf(bucket, [...index.places()], signal);
+    if (missing) throw new Violation("P3", `the registered block ${missing.id} has no object`);
+    const visible = TENANTS.flatMap((tenant) => {
+      const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
+      return atOnce(queryMetadata(index, deletions.scopes, query)).map((found): BlockObject => {
+        const block = contents.get(found.read().id)!;
+        const rows = block.rows
+          .get(tenant)!
+          .filter((row) => !found.deletions.some((one) => isCovered(row, one)));
+        return { ...block, rows: new Map([[tenant, rows]]) };
+      });
+    });
+    this.#book.checkVisible(visible, clock.trueMs, { mayRepeat: this.#site.hasDoubts });
+  }
+
+  #note(sight: Sight, detail: number | "" = ""): void {
+    this.#world.seen.note(sight);
+    this.#world.trace(() => `${sight} ${detail}`);
+  }
+}

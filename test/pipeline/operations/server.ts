@@ -1,0 +1,105 @@
+import { type Clock, type Random, TaskGroup } from "@hearth/runtime";
+import { type Logger, MetricRegistry } from "@hearth/telemetry";
+import type { ObjectStore } from "@hearth/object-store";
+import type { Transport } from "@connectrpc/connect";
+import { inProcessTransport } from "@hearth/rpc";
+import type { AgeLimits } from "../../../services/metastore/src/leader/retention/cutoffs.ts";
+import type { MetastoreSettings } from "../../../services/metastore/src/config.ts";
+import type { MetastoreState } from "../../../services/metastore/src/state/metastore-state.ts";
+import { MetastoreStateMachine } from "../../../services/metastore/src/state/metastore-state-machine.ts";
+import { type OpenNode, createComponents } from "../../../services/metastore/src/components.ts";
+import { STATE_VERSION } from "../../../services/metastore/src/state/command-codec.ts";
+import { metastoreMetrics } from "../../../services/metastore/src/metrics/metrics.ts";
+import { startLeaderLoops } from "../../../services/metastore/src/leader/leader-loops.ts";
+
+export interface ServerDeps extends AgeLimits {
+  readonly objectStore: ObjectStore;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** What a metastore keeps on its disk: the frames of a snapshot, and the file `complete-until`. */
+export interface IndexFiles {
+  readonly frames: readonly Uint8Array[];
+  readonly mark: Uint8Array;
+}
+
+export const NO_FILES: IndexFiles = {
+  frames: [...new MetastoreStateMachine().capture()],
+  mark: new Uint8Array(),
+};
+
+const metrics = metastoreMetrics(new MetricRegistry());
+
+/** The real components and loops of a metastore, on a log that applies each command at once. */
+export class Server {
+  readonly transport: Transport;
+  readonly #stateMachine = new MetastoreStateMachine();
+  readonly #tasks: TaskGroup;
+  #mark: Uint8Array;
+  #failure: unknown;
+
+  constructor(deps: ServerDeps, settings: MetastoreSettings, files: IndexFiles) {
+    const stateMachine = this.#stateMachine;
+    const restore = stateMachine.restore();
+    for (const frame of files.frames) restore.add(frame);
+    restore.finish();
+    this.#mark = files.mark;
+    const tasks = new TaskGroup((_, error) => (this.#failure = error));
+    this.#tasks = tasks;
+    const group = { log: this.#log(), commandVersion: STATE_VERSION };
+    const node = {
+      ...deps,
+      group,
+      stateMachine,
+      directory: this.#directory(),
+      metrics,
+      tasks,
+      peerNames: () => [],
+    };
+    const parts = createComponents(node as unknown as OpenNode, settings);
+    this.transport = inProcessTransport(parts.services, []);
+    const { catchUp, ownership } = parts;
+    const mayCleanUp = async (signal: AbortSignal) => (await ownership.confirm(signal)) && catchUp.hasBlocks;
+    startLeaderLoops(tasks, { ...deps, ...parts, metrics, stateMachine, mayCleanUp }, settings);
+    tasks.spawn("catch-up", async (stop) => {
+      await catchUp.start(this.state.now.wallMs, stop);
+      await ownership.confirm(stop);
+      await catchUp.keepUpUntil(stop);
+    });
+  }
+
+  get state(): MetastoreState {
+    if (this.#failure) throw this.#failure;
+    return this.#stateMachine.state;
+  }
+
+  files(): IndexFiles {
+    return { frames: [...this.#stateMachine.capture()], mark: this.#mark };
+  }
+
+  stop(): Promise<void> {
+    return this.#tasks.stop();
+  }
+
+  #log() {
+    return {
+      status: () => ({ role: "leader", term: 1 }),
+      node: { status: () => ({ leader: "self" }) },
+      readIndex: async () => {},
+      propose: async (command: Uint8Array) => this.state.apply(command),
+    };
+  }
+
+  /** Only the mark is read and written. */
+  #directory() {
+    const file = {
+      readAt: async () => this.#mark,
+      writeAt: async (_: number, bytes: Uint8Array) => void (this.#mark = bytes),
+      async sync() {},
+      async [Symbol.asyncDispose]() {},
+    };
+    return { open: async () => file, create: async () => file, async rename() {} };
+  }
+}

@@ -1,0 +1,65 @@
+import { COMPACTION, DELETIONS, LEADER, type PlantedBug, bug } from "./bug.ts";
+
+/** These bugs show only after a restore, with a wrong clock, or with a mistyped period. */
+export const OPERATION_BUGS: readonly PlantedBug[] = [
+  bug(
+    "restore: compacted blocks stay out of the index",
+    `${COMPACTION}/compaction.ts`,
+    "if (!revives || tombstone.isUnwanted)",
+    "if (true)",
+  ),
+  bug(
+    "restore: sources removed without their successors",
+    `services/compaction-worker/src/run/run-object-removal.ts`,
+    "if (missing.length > 0) return",
+    "if (false) return",
+  ),
+  bug(
+    "restore: forgotten sources removed as orphans",
+    `${LEADER}/orphans/sweep-orphans.ts`,
+    "await withoutNeeded(deps, orphans, signal)",
+    "orphans",
+  ),
+  bug(
+    "restore: a second merge reuses the ID of the first",
+    `${COMPACTION}/compaction.ts`,
+    "this.#deletions.table.lastNumber + 1",
+    "0",
+  ),
+  bug(
+    "restore: a rebuild leaves superseded objects behind",
+    `${COMPACTION}/compaction.ts`,
+    "this.tombstones.add(place, now.logMs);",
+    "",
+  ),
+  bug(
+    "clock: log time follows a clock that is ahead",
+    `${LEADER}/proposals/leader-clock.ts`,
+    "logMs: monotonicMs + this.#base.offsetMs,",
+    "logMs: Math.max(appliedMs, wallMs),",
+  ),
+  bug(
+    "clock: cutoffs follow every jump",
+    `${LEADER}/retention/steady-cutoffs.ts`,
+    "wantedMs <= cutoffMs + MAX_LEAP_MS",
+    "true",
+  ),
+  bug(
+    "clock: a deletion ends a minute early",
+    `${DELETIONS}/deletions.ts`,
+    "endOfRequest(request, this.#index, now.wallMs)",
+    "endOfRequest(request, this.#index, now.wallMs - 60_000)",
+  ),
+  bug(
+    "clock: a deletion swallows later profiles",
+    `${DELETIONS}/deletions.ts`,
+    "if (!ranges) continue;",
+    "continue;",
+  ),
+  bug(
+    "clock: watermarks stay in the future",
+    `${COMPACTION}/compaction.ts`,
+    "this.tombstones.watermarks.lower(decision.toMs);",
+    "",
+  ),
+];

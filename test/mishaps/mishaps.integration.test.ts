@@ -1,0 +1,114 @@
+import { cpSync, readFileSync, rmSync } from "node:fs";
+
+import { DAY_MS, dayOf } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
+import { expect, it, jest } from "@jest/globals";
+
+import { runRebuildCommand } from "../rebuild/rebuild-command.ts";
+import { OperatedServer } from "./operated-server.ts";
+
+const MINUTE_MS = 60_000;
+const PAUSED = "-compaction-worker.start-delay=1h";
+
+jest.setTimeout(240_000);
+
+/**
+ * Pushes two profiles of one past hour. The returned range has the first, unless they are summed.
+ */
+async function pushOldHour(server: OperatedServer): Promise<{ start: number; end: number }> {
+  const start = (dayOf(server.nowMs) - 3) * DAY_MS;
+  for (const minute of [1, 30]) await server.tenant.push("shop", "a", start + minute * MINUTE_MS);
+  await server.untilMerged();
+  return { start, end: start + 15 * MINUTE_MS };
+}
+
+it("keeps and restores the profiles in an older copy of the bucket, even if compaction runs first", async () => {
+  await using server = new OperatedServer();
+  await server.start(PAUSED);
+  for (const pod of ["a", "b"]) await server.tenant.push("shop", pod, server.nowMs);
+  await server.stop();
+  cpSync(server.path("bucket"), server.path("copy"), { recursive: true });
+  server.setCleanupDelay("1h");
+  await server.start();
+  await server.untilMerged();
+  await server.stop();
+  rmSync(server.path("bucket"), { recursive: true });
+  cpSync(server.path("copy"), server.path("bucket"), { recursive: true });
+
+  server.setCleanupDelay("1s");
+  await server.start();
+  await server.untilMetric(/queue_jobs\{.*set_aside/u);
+  expect(server.segments()).toHaveLength(2);
+  const beside = `-server-pid=${server.process.pid}`;
+  expect(await runRebuildCommand([beside])).toMatchObject({
+    exitCode: 3,
+    stdout: expect.stringContaining("Missing:"),
+  });
+  expect(await runRebuildCommand([beside, "-after-restore"])).toMatchObject({ exitCode: 0 });
+  await server.until("the segments are merged again", () => server.segments().length === 0);
+  expect(await server.profileCount()).toBe(2);
+});
+
+it("says that the bucket is an older copy, and gives nothing up, so the right one can be put back", async () => {
+  await using server = new OperatedServer();
+  server.setCleanupDelay("1h");
+  await server.start();
+  await server.tenant.push("shop", "a", server.nowMs);
+  await server.untilMerged();
+  await server.stop();
+  // The copy is from just before the last merge.
+  const filter = (path: string): boolean =>
+    !path.endsWith("block.bin") || readBlockMeta(readFileSync(path)).level < 3;
+  cpSync(server.path("bucket"), server.path("copy"), { recursive: true, filter });
+  server.setCleanupDelay("0s");
+  await server.start();
+  await server.untilMetric(/completed_jobs_total\{level=""\} 1/u);
+  await server.stop();
+
+  await server.start(`-storage.filesystem.dir=${server.path("copy")}`);
+  await server.until("it notices", () => server.process.logs.includes("seems to be an older copy"));
+  await server.start();
+  expect(await server.profileCount()).toBe(1);
+});
+
+it("takes no lasting harm from a start with a clock that is a year ahead", async () => {
+  await using server = new OperatedServer();
+  const flags = ["-compaction-downsample-1h-after=60d", "-retention-period=90d"];
+  await server.start(...flags);
+  const quarter = await pushOldHour(server);
+  await server.stop();
+  server.setClock(365 * DAY_MS);
+  await server.start(...flags);
+  await server.untilMetric(/cleanup_held\{setting="clock"\} 1/u);
+  await server.tenant.delete({ selector: '{pod="b"}', reason: "test" });
+  await server.stop();
+
+  server.setClock(0);
+  await server.start(...flags);
+  await server.tenant.push("shop", "b", server.nowMs);
+  await server.until("merged segments are removed", () => server.segments().length === 0);
+  expect([await server.profileCount(quarter), await server.profileCount()]).toEqual([1, 1]);
+});
+
+it("lets the operator correct 6m that was meant as six months", async () => {
+  await using server = new OperatedServer();
+  await server.start();
+  const quarter = await pushOldHour(server);
+  server.setOverrides({ retention_period: "6m", compaction_downsample_1h_after: "6m" });
+  await server.untilMetric(/cleanup_held\{setting="compaction_downsample_1h_after"\} 1/u);
+  server.setOverrides({});
+  await server.untilMetric(/cleanup_held\{setting="retention_period"\} 0/u);
+  expect(await server.profileCount(quarter)).toBe(1);
+});
+
+it("deletes up to the present after the machine has slept, and no further", async () => {
+  await using server = new OperatedServer();
+  await server.start(PAUSED);
+  await server.tenant.push("shop", "evening", server.nowMs);
+  server.setClock(8 * 60 * MINUTE_MS);
+  await server.tenant.push("shop", "morning", server.nowMs);
+  await server.tenant.delete({ reason: "test" }, "DeleteTenant");
+  expect(await server.profileCount()).toBe(0);
+  await server.tenant.push("shop", "later", server.nowMs);
+  expect(await server.profileCount()).toBe(1);
+});

@@ -119,7 +119,14 @@ export class Installation {
     await settled();
     const observer = { onRefusal() {}, onDoubt: () => void (this.hasDoubts = true), onProgress() {} };
     const settings = { ...defaultRebuildSettings, removesMissing: true };
-    return rebuildIndex({ ...this.#deps, ...rebuildClients(transport), observer }, settings, signal);
+    const rebuilding = rebuildIndex(
+      { ...this.#deps, ...rebuildClients(transport), observer },
+      settings,
+      signal,
+    );
+    // Time has to pass if the rebuild waits for the lease of a removal to end.
+    while (!(await Promise.race([rebuilding, settled()]))) this.clock.jump(2_000);
+    return rebuilding;
   }
 
   async storedBlocks(): Promise<BlockObject[]> {

@@ -16,6 +16,7 @@ it("repeats a run exactly for the same seed", async () => {
 });
 
 it.each([
+  { seed: 1375, name: "a rebuild registers segments that were deleted while the clock was behind" },
   { seed: 5105, name: "the index is lost right after a deletion was split" },
   { seed: 6256, name: "a copy of the bucket has the sources of an expired block" },
   { seed: 6413, name: "a copy of the bucket has an object whose removal is still remembered" },

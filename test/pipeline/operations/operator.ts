@@ -130,7 +130,8 @@ class Operator {
       .sort();
     const rows = new Map(tenants.map((tenant) => [tenant, [rowAt(timeMs, ++this.#rowCount)]]));
     if (!(await this.#site.push(rows))) throw new Violation("P7", "a push was refused");
-    for (const [tenant, [row]] of rows) this.#book.acknowledged(tenant, row!, isMisdated);
+    for (const [tenant, [row]] of rows)
+      this.#book.acknowledged(tenant, row!, { isMisdated, isLate: timeMs < clock.nowMs() });
   }
 
   async #delete(): Promise<void> {
@@ -143,7 +144,10 @@ class Operator {
       tenant,
       matchers: matchers.map(conditionToWire),
     });
-    this.#book.deleted({ number: 0, tenant, matchers, startMs: 0, endMs: clock.trueMs + 1 });
+    this.#book.deleted(
+      { number: 0, tenant, matchers, startMs: 0, endMs: clock.trueMs + 1 },
+      clock.aheadMs > 0,
+    );
     await this.#checkVisible();
   }
 

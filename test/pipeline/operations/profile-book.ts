@@ -24,7 +24,7 @@ interface Entry {
 export class ProfileBook {
   readonly #world: World;
   readonly #periods: Periods;
-  readonly #deletions: DataDeletion[] = [];
+  readonly #deletions: (DataDeletion & { readonly isMisdated: boolean })[] = [];
   #entries: Entry[] = [];
 
   constructor(world: World, periods: Periods) {
@@ -32,16 +32,23 @@ export class ProfileBook {
     this.#periods = periods;
   }
 
-  acknowledged(tenant: string, row: number, isMisdated: boolean): void {
+  acknowledged(
+    tenant: string,
+    row: number,
+    { isMisdated, isLate }: { isMisdated: boolean; isLate: boolean },
+  ): void {
+    // The true time of a misdated deletion is known only up to the time that the server has slept.
     const mayBeDeleted = this.#deletions.some(
-      (deletion) => deletion.tenant === tenant && (isMisdated || isCovered(row, deletion)),
+      (deletion) =>
+        deletion.tenant === tenant &&
+        (isMisdated || (isLate && deletion.isMisdated) || isCovered(row, deletion)),
     );
     this.#entries.push({ tenant, row, isMisdated, fate: mayBeDeleted ? "either" : "kept" });
   }
 
   /** @param deletion - its end is the true time of the request. */
-  deleted(deletion: DataDeletion): void {
-    this.#deletions.push(deletion);
+  deleted(deletion: DataDeletion, isMisdated: boolean): void {
+    this.#deletions.push({ ...deletion, isMisdated });
     for (const entry of this.#entries) {
       if (entry.tenant === deletion.tenant && isCovered(entry.row, { ...deletion, endMs: Infinity }))
         entry.fate = entry.isMisdated ? "either" : "deleted";

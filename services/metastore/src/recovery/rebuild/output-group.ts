@@ -17,7 +17,9 @@ export interface MergedBlock {
    * sources.
    */
   readonly origin: PackedOrigin | undefined;
-  /** See `BlockOrigin.deletionsApplied`. Of two runs of a job, the later never has a lower number. */
+  /**
+   * See `BlockOrigin.deletionsApplied`. Of two runs of a job, the later never has a lower number.
+   */
   readonly deletionsApplied?: number;
 }
 

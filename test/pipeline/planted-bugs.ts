@@ -188,10 +188,10 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "Date.now() - found.firstMs >= graceMs",
   ),
   bug(
-    "grace period by the time in the id",
+    "grace period from the start of the log",
     `${ORPHANS}/orphan-watch.ts`,
     "sweepStartMs - found.firstMs >= graceMs",
-    "sweepStartMs - ulidTimeMs(found.id) >= graceMs",
+    "sweepStartMs >= graceMs",
   ),
   bug(
     "candidate removed when noted again",

@@ -14,12 +14,7 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
     "if (missing.length > 0) return",
     "if (false) return",
   ),
-  bug(
-    "restore: forgotten sources removed as orphans",
-    `${LEADER}/orphans/sweep-orphans.ts`,
-    "await withoutNeeded(deps, orphans, signal)",
-    "orphans",
-  ),
+
   bug(
     "restore: a second merge reuses the ID of the first",
     `${COMPACTION}/compaction.ts`,

@@ -17,6 +17,9 @@ it("repeats a run exactly for the same seed", async () => {
 
 it.each([
   { seed: 1375, name: "a rebuild registers segments that were deleted while the clock was behind" },
+  { seed: 3497, name: "both a block and its rewrite were merged, which a rebuild must report" },
+  { seed: 4186, name: "a merge repeats an output that a rebuild has discarded" },
+  { seed: 4434, name: "a deletion from a clock that was behind is split" },
   { seed: 5105, name: "the index is lost right after a deletion was split" },
   { seed: 6256, name: "a copy of the bucket has the sources of an expired block" },
   { seed: 6413, name: "a copy of the bucket has an object whose removal is still remembered" },

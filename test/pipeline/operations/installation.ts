@@ -16,6 +16,7 @@ import {
   type JobReport,
   failure,
 } from "../../../services/compaction-worker/src/jobs/job.ts";
+import { DISCARDED } from "../../../services/metastore/src/planning/plan-reports.ts";
 import { type BlockObject, datasetOf, metaOf } from "../blocks.ts";
 import { Violation } from "../../../libs/raft-node/test/simulation/violation.ts";
 import type { AgeLimits } from "../../../services/metastore/src/leader/retention/cutoffs.ts";
@@ -107,7 +108,7 @@ export class Installation {
       reports.push({ claim: job.claim, outcome: await this.#run(job, onStored) });
     const [refusal] = reports.length > 0 ? (await poll(0, reports)).refusals : [];
     // Merging a doubtful block again can give an output that is registered already.
-    if (refusal && !this.hasDoubts)
+    if (refusal && refusal.reason !== DISCARDED && !this.hasDoubts)
       throw new Violation("P8", `the report of a sound job was refused: ${refusal.reason}`);
   }
 

@@ -334,12 +334,13 @@ export class Compaction {
   }
 
   #discard(place: BlockPlace, now: Now): string | undefined {
-    if (this.#index.has(place.id) || this.tombstones.isPresent(place.id)) return "the block is known";
+    if (this.#index.has(place.id)) return "the block is registered";
+    this.#renameOutputs();
+    if (this.tombstones.isPresent(place.id)) return undefined;
     // A copy of the bucket can bring back an object whose removal is still remembered.
     this.tombstones.delete(place.id);
     this.orphans.forget(place.id);
     this.tombstones.add(place, now.logMs);
-    this.#renameOutputs();
     return undefined;
   }
 

@@ -30,7 +30,10 @@ export type Decision =
     }
   /** Takes a block out of the index, and cancels its job. */
   | { readonly type: "drop-block"; readonly block: string; readonly cause: DropCause }
-  /** Gives a tombstone to an unknown object whose profiles are in registered blocks. */
+  /**
+   * Gives a tombstone to an unknown object whose profiles are in registered blocks. Later jobs give
+   * their outputs new IDs.
+   */
   | { readonly type: "discard-object"; readonly place: BlockPlace }
   /** Replaces the summaries of a changed day with jobs that build new ones. */
   | { readonly type: "sum-up-day"; readonly day: string; readonly jobs: readonly (readonly string[])[] }

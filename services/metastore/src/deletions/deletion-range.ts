@@ -38,9 +38,11 @@ export function splitAtRequest(
 ): Pick<Deletion, "startMs" | "endMs" | "requestedMs">[] | undefined {
   const { startMs, endMs } = deletion;
   const sinceRequestMs = now.logMs - deletion.requestedLogMs;
-  const requestedMs = Math.max(0, Math.min(deletion.requestedMs, now.wallMs - sinceRequestMs));
+  const requestedMs = isFutureRange(deletion)
+    ? deletion.requestedMs
+    : Math.max(0, now.wallMs - sinceRequestMs);
   // The range is over, and the clock has not gone back, so the segment is an old one.
-  if (endMs <= now.wallMs && requestedMs === deletion.requestedMs) return undefined;
+  if (endMs <= now.wallMs && requestedMs >= deletion.requestedMs) return undefined;
   const futureMs = now.wallMs + MAX_AHEAD_MS;
   const isLater = (timeMs: number): boolean => timeMs > requestedMs && timeMs < Math.min(endMs, futureMs);
   const hasLaterProfiles = segment.datasets.some(

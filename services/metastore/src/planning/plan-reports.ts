@@ -23,6 +23,8 @@ import { outputsRefusal, summariesRefusal } from "./check-outputs.ts";
 import { planFailure, releaseJob } from "./failed-jobs.ts";
 import { isFutureRange } from "../deletions/deletion-range.ts";
 
+export const DISCARDED = "an output has been discarded: the job must be repeated";
+
 export interface ReportPlan {
   readonly decisions: readonly Decision[];
   readonly refusals: PollResult["refusals"];
@@ -85,6 +87,13 @@ function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobR
       return { decisions: [{ type: "complete-job", claim, outputs: [] }] };
     case "compacted": {
       if (job.type !== "compaction") return { decisions: [], refusal: "the job does not compact blocks" };
+      // A rebuild has discarded the same output of an earlier run, which is no fault of the
+      // sources.
+      const [place] = outcome.outputs.flatMap((output) =>
+        output.type === "valid" ? (state.compaction.tombstones.get(output.block.id) ?? []) : [],
+      );
+      if (place)
+        return { decisions: [{ type: "discard-object", place }, releaseJob(job)], refusal: DISCARDED };
       const outputs = checkedOutputs(state, job, outcome);
       if (typeof outputs !== "string") return { decisions: [{ type: "complete-job", claim, outputs }] };
       const failure = { failureClass: "bad_input" as const, reason: outputs, faults: [] };

@@ -51,6 +51,7 @@
  * superseded. Following the rows downward must also end, because blocks at the lowest level have no
  * sources and are never orphaned.
  */
+import { ulidTimeMs } from "@hearth/runtime";
 import { CompactionGaps } from "./compaction-gaps.ts";
 import { groupOutputs } from "./group-outputs.ts";
 import { type MergedBlock, type OutputGroup } from "./output-group.ts";
@@ -148,6 +149,13 @@ class ShardPlanner {
     }
     for (const block of this.#blocks) {
       if (this.#isRegistered(block.id) && this.#gaps.mayHold(block)) this.#doubtful.add(block.id);
+    }
+    // A rewrite keeps the time in the ID. So two blocks with the same time may stem from a block and
+    // its rewrite, even if all that linked them is gone.
+    const registered = this.#blocks.filter(({ id }) => this.#isRegistered(id));
+    for (const twins of Map.groupBy(registered, ({ id, tenant }) => `${ulidTimeMs(id)}/${tenant}`).values()) {
+      if (twins.length > 1 && twins.some(({ deletionsApplied }) => deletionsApplied))
+        for (const { id } of twins) this.#doubtful.add(id);
     }
   }
 

@@ -24,6 +24,7 @@ it.each([
   { seed: 6256, name: "a copy of the bucket has the sources of an expired block" },
   { seed: 6413, name: "a copy of the bucket has an object whose removal is still remembered" },
   { seed: 6789, name: "a job is run again after a rebuild has discarded one of its outputs" },
+  { seed: 8235, name: "a rebuild meets an orphan that is about to be removed" },
 ])("breaks no rule if $name", async ({ seed }) => {
   await expect(operate(new World(seed, drawSwarm(seed)))).resolves.toBeUndefined();
 });

@@ -150,8 +150,8 @@ class ShardPlanner {
     for (const block of this.#blocks) {
       if (this.#isRegistered(block.id) && this.#gaps.mayHold(block)) this.#doubtful.add(block.id);
     }
-    // A rewrite keeps the time in the ID. So two blocks with the same time may stem from a block and
-    // its rewrite, even if all that linked them is gone.
+    // A rewrite keeps the time in the ID. So two blocks with the same time may stem from a block
+    // and its rewrite, even if all that linked them is gone.
     const registered = this.#blocks.filter(({ id }) => this.#isRegistered(id));
     for (const twins of Map.groupBy(registered, ({ id, tenant }) => `${ulidTimeMs(id)}/${tenant}`).values()) {
       if (twins.length > 1 && twins.some(({ deletionsApplied }) => deletionsApplied))

@@ -11,6 +11,7 @@ import { type PrunedIndex, findMissing, removeReplaced, dropMissing } from "./ou
 import { NOTHING_YET, type RebuildCounts, type RebuildSummary, type Repairs } from "./progress.ts";
 import { readBlock, type ReadBlock, type ReadOutcome } from "../../bucket/read-block.ts";
 import { expectSupported } from "../../bucket/check-formats.ts";
+import { GIVEN_UP } from "../../compaction/compaction.ts";
 
 export interface RebuildDeps {
   readonly objectStore: Pick<ObjectStore, "list" | "getRange">;
@@ -128,7 +129,9 @@ class Rebuild {
     this.#deps = deps;
     this.#settings = settings;
     const limits = { maxCount: settings.maxBatchBlocks, maxBytes: settings.maxBatchBytes };
-    const onAnswer = (block: ReadBlock, refusal: string | undefined): void => this.#settle(block, refusal);
+    // An orphan that is about to be removed is counted with the other blocks that have tombstones.
+    const onAnswer = (block: ReadBlock, refusal: string | undefined): void =>
+      this.#settle(block, refusal === GIVEN_UP ? undefined : refusal);
     this.#registration = new BlockRegistration(limits, { ...deps, onAnswer });
     this.#startMs = deps.clock.monotonicMs();
   }

@@ -17,6 +17,7 @@ it("repeats a run exactly for the same seed", async () => {
 
 it.each([
   { seed: 1375, name: "a rebuild registers segments that were deleted while the clock was behind" },
+  { seed: 2035, name: "an older index has a deletion that has since been split twice" },
   { seed: 3497, name: "both a block and its rewrite were merged, which a rebuild must report" },
   { seed: 4186, name: "a merge repeats an output that a rebuild has discarded" },
   { seed: 4434, name: "a deletion from a clock that was behind is split" },

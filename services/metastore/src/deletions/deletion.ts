@@ -17,7 +17,7 @@ export interface Deletion extends CompiledDeletion {
   readonly requestedLogMs: number;
   /** When `clearedMs` or `goneMs` was last set. */
   readonly stageLogMs: number;
-  /** The number of the deletion that this one corrects, or 0. See `splitAtRequest`. */
+  /** The number of the original deletion that this one corrects, or 0. See `splitAtRequest`. */
   readonly replaces: number;
   readonly requestedBy: string;
   readonly reason: string;

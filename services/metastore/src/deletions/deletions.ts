@@ -58,6 +58,11 @@ export class Deletions {
     if (restored) {
       if (this.table.get(restored.number)) return { type: "deletion-requested", number: restored.number };
       this.#withdraw(restored.replaces, now);
+      // An older index may also have an earlier correction of the same deletion.
+      for (const other of restored.replaces > 0 ? this.table.ofTenant(tenant) : []) {
+        const isSamePart = other.replaces === restored.replaces && other.startMs === request.startMs;
+        if (isSamePart && other.number < restored.number) this.#withdraw(other.number, now);
+      }
       return this.#enforce({ ...request, ...restored, requestedLogMs: now.logMs });
     }
     const known = this.table.findRequest(tenant, requestId);
@@ -96,7 +101,12 @@ export class Deletions {
       this.#withdraw(deletion.number, now);
       if (isSpent) continue;
       for (const range of ranges)
-        this.#enforce({ ...deletion, ...range, number: this.#nextNumber(now), replaces: deletion.number });
+        this.#enforce({
+          ...deletion,
+          ...range,
+          number: this.#nextNumber(now),
+          replaces: deletion.replaces || deletion.number,
+        });
     }
     return this.table.version !== version;
   }

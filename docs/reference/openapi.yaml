@@ -6248,8 +6248,8 @@ components:
             - string
             - integer
           format: int64
-          description: What the process's clock showed when it described itself, in Unix milliseconds. That
-            may have been half a minute ago.
+          description: The process read this time when it described itself, in Unix milliseconds. That may
+            have been half a minute ago.
     hearth.v1.ProcessState:
       type: string
       description: "- `PROCESS_STATE_UNREACHABLE`: The process does not respond. Only its name, parts and

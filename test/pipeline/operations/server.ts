@@ -19,7 +19,7 @@ export interface ServerDeps extends AgeLimits {
   readonly logger: Logger;
 }
 
-/** What a metastore keeps on its disk: the frames of a snapshot, and the file `complete-until`. */
+/** A metastore keeps the frames of a snapshot and the file `complete-until` on its disk. */
 export interface IndexFiles {
   readonly frames: readonly Uint8Array[];
   readonly mark: Uint8Array;

@@ -403,7 +403,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
 /**
  * Reads the log for the Raft core. It may be larger than the memory, for example after a rebuild.
- * Of commands that are too old for its cache, the core keeps only the size, so they share one blank
+ * The core keeps only the size of commands that are too old for its cache, so they share one blank
  * buffer. They are read again when they are applied or sent.
  */
 async function entriesAtStart({ log, start }: OpenStorage, cachedBytes: number): Promise<LogEntry[]> {

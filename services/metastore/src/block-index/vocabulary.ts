@@ -4,7 +4,7 @@ import type { Stepwise } from "@hearth/runtime";
 import type { SharedKind, SharedNames } from "./shared-names.ts";
 
 /**
- * What a vocabulary holds for one service of a tenant. Sizes are in terms of the tenant's quota.
+ * Lists the names of one service. The sizes count towards its tenant's quota.
  */
 export interface ServiceNames {
   readonly profileTypes: Set<string>;

@@ -62,7 +62,7 @@ type CutoffRecord = Record<string, SteadyCutoff>;
 export class Cutoffs {
   readonly #deps: CutoffsDeps;
   readonly #settings: CutoffsSettings;
-  /** What this process has last saved, and the log time for which it was computed. */
+  /** This process saved `record` last, and computed it at the log time `logMs`. */
   #saved: { readonly record: CutoffRecord; readonly logMs: number } = { record: {}, logMs: 0 };
 
   constructor(deps: CutoffsDeps, settings: CutoffsSettings) {

@@ -40,7 +40,7 @@ export interface RebuildCounts {
 }
 
 /**
- * What a rebuild has found out by comparing the index with the bucket. All are numbers of blocks.
+ * Counts the blocks in which a rebuild has found the index and the bucket to differ.
  */
 export interface Repairs {
   /** They have left the index, because other blocks have replaced them. */

@@ -118,7 +118,7 @@ export type Process = Message<"hearth.v1.Process"> & {
   damagedBlockCount: number;
 
   /**
-   * What the process's clock showed when it described itself, in Unix milliseconds. That may have
+   * The process read this time when it described itself, in Unix milliseconds. That may have
    * been half a minute ago.
    *
    * @generated from field: int64 time_ms = 10;

@@ -14,6 +14,7 @@ import {
   visitDatasets,
 } from "./block-record.ts";
 import { type KindPlace, KindStatistics } from "./kind-statistics.ts";
+import { PartitionTenants, type TenantRows } from "./partition-tenants.ts";
 import { RecordStore } from "./record-store.ts";
 import { RowList } from "./row-list.ts";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
@@ -33,31 +34,6 @@ export interface SearchRange {
   readonly endMs: number;
 }
 
-/** One tenant's rows in a partition, along with totals such as the block count and size. */
-export interface TenantRows {
-  readonly shards: Map<number, RowList>;
-  blockCount: number;
-  /**
-   * The total size of the tenant's own blocks, plus the size of its datasets in shared segments.
-   */
-  sizeBytes: number;
-  /**
-   * The time range of the tenant's data, both ends inclusive. These fields can be stale, so use
-   * {@link Partition.tenantTimes} to read them.
-   */
-  minTimeMs: number;
-  maxTimeMs: number;
-  /**
-   * Whether the time range may be out of date because a block was removed after the range was
-   * computed.
-   */
-  areTimesStale: boolean;
-  /** The time at which the tenant's most recent block was registered, in Unix milliseconds. */
-  lastIngestMs: number;
-  /** Hash of the tenant's name. */
-  readonly nameHash: HashWords;
-}
-
 /**
  * A point-in-time view of a partition. Rows and vocabulary entries are append-only, so they do not
  * need to be copied. We only record the number of rows and which of them were marked as removed.
@@ -72,8 +48,8 @@ export interface PartitionCapture {
 }
 
 const INITIAL_ROWS = 16;
-/** The measured memory of the objects of a partition, a tenant, a row list and a row in a list. */
-const BYTES = { partition: 3_500, tenant: 420, list: 290, listed: 6 } as const;
+/** The measured memory of the objects of a partition, and of a row in the list by ID. */
+const BYTES = { partition: 3_500, listed: 6 } as const;
 
 /** Buffers that are only used within one call, so all partitions can share them. */
 const recordWriter = new ByteWriter(1024);
@@ -88,7 +64,6 @@ const scratchWriter = new ByteWriter(1024);
  */
 export class Partition {
   readonly vocabulary: Vocabulary;
-  readonly tenants = new Map<string, TenantRows>();
   /**
    * The time range of the partition's data, both ends inclusive. It does not shrink when blocks are
    * removed.
@@ -107,10 +82,9 @@ export class Partition {
   #isRemoved = new Uint8Array(INITIAL_ROWS);
   #removedCount = 0;
   readonly #kinds = new KindStatistics();
-  /** The memory of the tenants' row lists. */
-  #listBytes = 0;
 
   readonly #compareRows = (a: number, b: number): number => this.compareRows(a, b);
+  readonly #tenants = new PartitionTenants(this.#digest, this.#compareRows);
   readonly #soughtId = new Uint32Array(ULID_WORDS);
   readonly #ownNames: NameReader = { kind: (bytes) => this.vocabulary.kind(bytes.integer()) };
   readonly #writeOwnKind: KindWriter = (kind, out) => out.integer(this.vocabulary.kindNumber(kind));
@@ -127,6 +101,10 @@ export class Partition {
     return this.#digest;
   }
 
+  get tenants(): ReadonlyMap<string, TenantRows> {
+    return this.#tenants.byName;
+  }
+
   /** The number of rows, including those whose blocks have been removed. */
   get rowCount(): number {
     return this.#records.count;
@@ -140,9 +118,8 @@ export class Partition {
   get sizeBytes(): number {
     return (
       BYTES.partition +
-      BYTES.tenant * this.tenants.size +
       BYTES.listed * this.rowCount +
-      this.#listBytes +
+      this.#tenants.sizeBytes +
       this.vocabulary.sizeBytes +
       this.#kinds.sizeBytes +
       this.#records.sizeBytes +
@@ -163,7 +140,7 @@ export class Partition {
     recordWriter.clear();
     encodeRecord(block, this.vocabulary, recordWriter, scratchWriter);
     for (const tenant of this.#append(this.#soughtId, recordWriter.written())) {
-      if (stampMs > tenant.lastIngestMs) this.#setLastIngest(tenant, stampMs);
+      if (stampMs > tenant.lastIngestMs) this.#tenants.setLastIngest(tenant, stampMs);
     }
     return true;
   }
@@ -353,7 +330,7 @@ export class Partition {
   }
 
   restoreLastIngest(tenant: string, lastIngestMs: number): void {
-    this.#setLastIngest(this.#rowsOf(tenant), lastIngestMs);
+    this.#tenants.setLastIngest(this.#tenants.rowsOf(tenant), lastIngestMs);
   }
 
   #now(): Pick<PartitionCapture, "rowCount" | "isRemoved"> {
@@ -394,7 +371,7 @@ export class Partition {
       const times = this.datasetTimes(row, bytes);
       this.#kinds.add(kind, times);
       bytes.integer();
-      const rows = this.#rowsOf(this.vocabulary.kind(kind).tenant);
+      const rows = this.#tenants.rowsOf(this.vocabulary.kind(kind).tenant);
       rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
       rows.maxTimeMs = Math.max(rows.maxTimeMs, times.maxTimeMs);
       if (head.level === 0) rows.sizeBytes += bytes.integer();
@@ -402,17 +379,9 @@ export class Partition {
       bytes.skip(end - bytes.offset);
     }
     this.#deletionsApplied[row] = bytes.isAtEnd ? 0 : bytes.integer();
-    for (const rows of tenants) this.#listRow(rows, row, head);
+    const createdMs = ulidWordsTimeMs(this.#ids, row * ULID_WORDS);
+    for (const rows of tenants) this.#tenants.list(rows, row, head, createdMs);
     return tenants;
-  }
-
-  #listRow(rows: TenantRows, row: number, head: { shard: number; level: number; sizeBytes: number }): void {
-    rows.blockCount++;
-    if (head.level > 0) rows.sizeBytes += head.sizeBytes;
-    let list = rows.shards.get(head.shard);
-    this.#listBytes += BYTES.listed + (list ? 0 : BYTES.list);
-    if (!list) rows.shards.set(head.shard, (list = new RowList()));
-    list.insert(row, ulidWordsTimeMs(this.#ids, row * ULID_WORDS), this.#compareRows);
   }
 
   /**
@@ -426,19 +395,11 @@ export class Partition {
       this.#kinds.remove(kind);
       this.datasetTimes(row, numbers);
       numbers.integer();
-      const rows = this.#rowsOf(this.vocabulary.kind(kind).tenant);
+      const rows = this.#tenants.rowsOf(this.vocabulary.kind(kind).tenant);
       if (head.level === 0) rows.sizeBytes -= numbers.integer();
       tenants.add(rows);
     });
-    for (const rows of tenants) {
-      rows.blockCount--;
-      rows.areTimesStale = true;
-      if (head.level > 0) rows.sizeBytes -= head.sizeBytes;
-      const list = rows.shards.get(head.shard);
-      list?.remove(row, this.#compareRows);
-      this.#listBytes -= BYTES.listed + (list?.count === 0 ? BYTES.list : 0);
-      if (list?.count === 0) rows.shards.delete(head.shard);
-    }
+    for (const rows of tenants) this.#tenants.unlist(rows, row, head);
   }
 
   #findTimes(tenant: string, rows: TenantRows): void {
@@ -456,35 +417,6 @@ export class Partition {
       }
     }
     rows.areTimesStale = false;
-  }
-
-  #rowsOf(tenant: string): TenantRows {
-    let rows = this.tenants.get(tenant);
-    if (!rows) {
-      rows = {
-        shards: new Map(),
-        blockCount: 0,
-        sizeBytes: 0,
-        minTimeMs: Infinity,
-        maxTimeMs: -Infinity,
-        areTimesStale: false,
-        lastIngestMs: 0,
-        nameHash: new ElementHash().begin(ELEMENT.lastIngest).text(tenant).end(),
-      };
-      this.tenants.set(tenant, rows);
-      this.#digest.add(this.#hashLastIngest(rows));
-    }
-    return rows;
-  }
-
-  #setLastIngest(rows: TenantRows, lastIngestMs: number): void {
-    this.#digest.subtract(this.#hashLastIngest(rows));
-    rows.lastIngestMs = lastIngestMs;
-    this.#digest.add(this.#hashLastIngest(rows));
-  }
-
-  #hashLastIngest({ nameHash, lastIngestMs }: TenantRows): HashWords {
-    return this.#hash.begin(ELEMENT.lastIngest).words(nameHash).integer(lastIngestMs).end();
   }
 
   /** Hashes the names of the kinds rather than their numbers, which differ between nodes. */

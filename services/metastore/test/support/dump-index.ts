@@ -1,5 +1,6 @@
 import type { BlockIndex } from "../../src/block-index/block-index.ts";
-import type { Partition, TenantRows } from "../../src/block-index/partition.ts";
+import type { Partition } from "../../src/block-index/partition.ts";
+import type { TenantRows } from "../../src/block-index/partition-tenants.ts";
 
 /**
  * Dumps the parts of the index that affect query results, so that tests can compare two indexes.

@@ -3,7 +3,8 @@
  *
  *   npm run bench -- log-memory [--entries 2000000] [--entry-bytes 512]
  *
- * The log has the default settings of a process with 512 MiB, and no index.
+ * The log has the caches of a process with 512 MiB, and no index. It is cut by the default numbers
+ * of entries alone. A server also limits it in bytes, so larger entries overstate its memory here.
  */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";

@@ -98,6 +98,8 @@ it("lets the operator correct 6m that was meant as six months", async () => {
   await server.untilMetric(/cleanup_held\{setting="compaction_downsample_1h_after"\} 1/u);
   server.setOverrides({});
   await server.untilMetric(/cleanup_held\{setting="retention_period"\} 0/u);
+  // A job that was wrongly planned meanwhile shows in queries only once it has finished.
+  await server.untilMerged();
   expect(await server.profileCount(quarter)).toBe(1);
 });
 

@@ -93,9 +93,13 @@ export class OperatedServer implements AsyncDisposable {
   }
 
   untilMerged(): Promise<void> {
-    return this.until("all blocks have reached level 3", async () => {
+    return this.until("all blocks have reached level 3, and no job is left", async () => {
       const page = await fetch(`${this.process.url}/compaction`, { headers: { accept: "application/json" } });
-      return ((await page.json()) as { levels: { level: number }[] }).levels.every(({ level }) => level >= 3);
+      const { levels, jobCount = 0 } = (await page.json()) as {
+        levels: { level: number }[];
+        jobCount?: number;
+      };
+      return jobCount === 0 && levels.length > 0 && levels.every(({ level }) => level >= 3);
     });
   }
 

@@ -20,10 +20,8 @@ export type Proposed =
  */
 export type About =
   | { readonly type: "blocks"; readonly ids: readonly string[] }
-  | {
-      readonly type: "orphans";
-      readonly ids: readonly string[];
-    } /** `worker` is the one whose poll has led to the decisions. */
+  | { readonly type: "orphans"; readonly ids: readonly string[] }
+  /** `worker` is the one whose poll has led to the decisions. */
   | { readonly type: "poll"; readonly worker: string; readonly decisions: readonly Decision[] }
   | { readonly type: "deletion" }
   | { readonly type: "tiers" };

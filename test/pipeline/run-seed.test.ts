@@ -15,6 +15,8 @@ it("repeats a run exactly for the same seed", async () => {
   expect(first?.lines.length).toBeGreaterThan(500);
 });
 
+// These seeds lead to the named situations only while `Operator` draws the same random numbers.
+// After changing its draws, search for new seeds.
 it.each([
   { seed: 1375, name: "a rebuild registers segments that were deleted while the clock was behind" },
   { seed: 2035, name: "an older index has a deletion that has since been split twice" },

@@ -386,7 +386,7 @@ describe("a tombstone of a segment whose writer's clock was hours ahead", () => 
 });
 
 describe("a poll", () => {
-  it("has no effect without a worker", () => {
+  it("is refused without a worker", () => {
     const bench = new Bench();
     bench.segments(2);
     expect(() => bench.poll({ worker: "" })).toThrow(/worker must not be empty/u);

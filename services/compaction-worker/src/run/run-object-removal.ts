@@ -75,6 +75,7 @@ export function keptForMissing(job: ObjectRemovalJob, missing: readonly BlockLoc
   );
 }
 
+/** Checks only the size of the object, so damage inside it goes unnoticed. */
 async function isWhole(
   block: ObjectRemovalJob["successors"][number],
   deps: ObjectRemovalDeps,

@@ -85,8 +85,8 @@ export class Compaction {
    *
    * The summary of a day gets a tombstone instead. It was found in the bucket, and nothing tells
    * whether its blocks are still there. They are summed up again when they are registered.
-   * @param revives - whether to register a block in spite of its tombstone, unless it is unwanted.
    *
+   * @param revives - whether to register a block in spite of its tombstone, unless it is unwanted.
    * @returns the reason for refusing the block, or undefined on success (including the no-op case).
    */
   addBlock(block: NewBlock, now: Now, revives = false): string | undefined {

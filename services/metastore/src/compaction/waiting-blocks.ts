@@ -109,7 +109,7 @@ export class WaitingBlocks {
   *readyJobs(view: PlanView): Generator<ReadyJob, undefined> {
     this.#planChanged(view);
     this.#ready.add(this.#later.takeLast(({ dueMs }) => dueMs <= view.nowMs));
-    // An earlier call may have had a later time, since reports ask with that of the last command.
+    // Metrics and status pages pass the time of the last command, which may precede the last poll.
     for (const job of this.#ready.items) if (job.dueMs <= view.nowMs) yield job;
   }
 

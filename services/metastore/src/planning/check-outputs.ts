@@ -26,6 +26,7 @@ export interface OutputTerms {
  * per tenant, and every source row must be accounted for: it either appears in an output, or was
  * dropped as a duplicate, deleted, or summed into another row by a tier job. The caller must
  * already have validated each output block.
+ *
  * @returns the reason for refusing the outputs, or undefined if they are acceptable.
  */
 export function outputsRefusal(

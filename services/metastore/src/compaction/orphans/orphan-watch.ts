@@ -48,6 +48,7 @@ export const MAX_STEP_MS = 10 * 60_000;
  * Tracks unregistered objects in the bucket. When a sweep first finds such an object, a grace
  * period starts, after which the object can be removed. By then its writer is no longer trying to
  * register it, because the clients have long since received an error or given up.
+ *
  * An object from before the start of this watch may have a registration that the index has lost, so
  * sweeps leave it out by default.
  */

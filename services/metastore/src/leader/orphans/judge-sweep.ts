@@ -22,9 +22,9 @@ export function isOld(id: string, sinceMs: number | undefined, wallMs: number): 
 /**
  * Returns whether a sweep found suspiciously many unregistered objects. If so, the index has
  * probably lost track of valid blocks, and none of the objects can safely be removed.
+ *
  * @param sweep.unknownCount - leaves out the segments from within the watch. None of those was
  *   acknowledged, and a bucket that hangs for a minute leaves hundreds of them.
- *
  * @param sweep.objectCount - the total number of block objects in the bucket.
  */
 export function hasTooManyUnknown(

@@ -52,9 +52,9 @@ export class DeletionRegistry {
   /**
    * Deletes the rows that match `request`. Once this call returns, new queries no longer see those
    * rows, even if the metastore loses all its files.
+   *
    * @param callerMs - the time on the caller's clock, or 0.
    * @throws {FailedPreconditionError} if clocks disagree about where the range ends.
-   *
    * @throws {InvalidArgumentError} if the request is invalid.
    * @throws {ResourceExhaustedError} if the tenant has too many deletions in force.
    * @throws {UnavailableError} if the request may not have been applied. The caller should retry
@@ -88,8 +88,8 @@ export class DeletionRegistry {
     const numbers = await listDeletionRecords(objectStore, signal);
     this.#recorded.clear();
     for (const number of numbers) this.#recorded.add(number);
-    // An older index may still have such a range, although profiles have arrived in it since it
-    // ended.
+    // The later range of a split deletion loses its record when it ends. An older index may still
+    // have that range in force, and would delete the profiles that have arrived in it since.
     for (const { number } of [...stateMachine.state.deletions.table.inForce()].filter(isFutureRange))
       if (!this.#recorded.has(number))
         await this.#deps.proposer.record([{ type: "end-deletion", number }], signal);

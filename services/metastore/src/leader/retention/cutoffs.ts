@@ -18,7 +18,10 @@ const TENANT_RULES = [
   "compaction_downsample_5m_after",
   "compaction_downsample_1h_after",
 ] as const;
-/** These are waits, so they are measured in log time. */
+/**
+ * These are waits, so they are measured in log time. An empty or older index has an earlier log
+ * time, so a wait that is shortened together with such a restore may apply at once.
+ */
 const WAIT_RULES = ["orphan_grace_period", "deletion_keep_period"] as const;
 /** The cutoff of `clock` is the present time, for ages that no setting can change. */
 const RULES = ["clock", ...TENANT_RULES, ...WAIT_RULES] as const;

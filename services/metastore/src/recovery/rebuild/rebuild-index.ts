@@ -165,8 +165,8 @@ class Rebuild {
     this.#count({ registered: this.#counts.registered - replaced.discardedCount });
     if (missingBefore.size === 0) return replaced;
     const missing = (await findMissing(deps, signal)).filter((id) => missingBefore.has(id));
-    // While a missing block is registered, its sources are safe, so it leaves only when all are
-    // back.
+    // A missing block protects its sources from removal for as long as it is registered. So it
+    // stays if any object, which may be such a source, could not be read or registered.
     const { refused } = this.#counts;
     if (!this.#settings.removesMissing || refused.has("unreadable") || refused.has("refused"))
       return { ...replaced, missingCount: missing.length };

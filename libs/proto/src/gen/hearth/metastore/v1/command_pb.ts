@@ -498,7 +498,7 @@ export type NoteOrphansCommand = Message<"hearth.metastore.v1.NoteOrphansCommand
   objects: UnknownObject[];
 
   /**
-   * The log time at which the sweep started, in Unix milliseconds.
+   * The log time at which the sweep started, in milliseconds.
    *
    * @generated from field: int64 sweep_began_ms = 2;
    */

@@ -114,3 +114,29 @@ it("deletes up to the present after the machine has slept, and no further", asyn
   await server.tenant.push("shop", "later", server.nowMs);
   expect(await server.profileCount()).toBe(1);
 });
+
+it("stores nothing for a tenant that is deleted into the future, until a push corrects that", async () => {
+  await using server = new OperatedServer();
+  server.setClock(365 * DAY_MS);
+  await server.start();
+  await server.tenant.delete({ reason: "test" }, "DeleteTenant");
+  await server.stop();
+  server.setClock(0);
+  await server.start();
+  const writes = Object.entries({
+    "settings.v1.SettingsService/Set": { setting: { name: "a", value: "b" } },
+    "adhocprofiles.v1.AdHocProfileService/Upload": {
+      name: "a.folded",
+      profile: btoa("main;work 1\nmain 2\n"),
+    },
+    "debuginfo.v1alpha1.DebuginfoService/ShouldInitiateUpload": {
+      file: { gnuBuildId: "aa11", name: "a", type: "TYPE_EXECUTABLE_FULL" },
+    },
+  });
+  for (const write of writes) await expect(server.tenant.call(...write)).rejects.toThrow("in the future");
+  await server.tenant.push("shop", "a", server.nowMs);
+  for (const write of writes) await server.tenant.call(...write);
+  expect(await server.tenant.call("adhocprofiles.v1.AdHocProfileService/List", {})).toMatchObject({
+    profiles: [{}],
+  });
+});

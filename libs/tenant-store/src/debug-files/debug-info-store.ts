@@ -18,6 +18,7 @@ import {
   USED,
   type UploadRecord,
 } from "./build-folder.ts";
+import { checkDeletionIsPast } from "../future-deletion.ts";
 import { readIndexState, type IndexState } from "./index-state.ts";
 import { QuotaShare, type QuotaScope } from "./quota.ts";
 import { decline, mayReplace, refusalOf } from "./replacement.ts";
@@ -81,6 +82,7 @@ export class DebugInfoStore {
     signal: AbortSignal,
   ): Promise<Claim> {
     const scope = await this.#scope(build, quotaBytes, signal);
+    checkDeletionIsPast(scope.tenantDeletedMs, this.#deps.clock.nowMs());
     const folder = new BuildFolder(scope.bucket, build, signal);
     if (await folder.isDeleted(scope.tenantDeletedMs)) await folder.remove(await folder.entries());
     // Check PENDING before FINISHED. `finish` creates FINISHED and then removes PENDING, so in the

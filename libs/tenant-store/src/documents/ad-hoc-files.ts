@@ -2,6 +2,7 @@ import { InvalidArgumentError, NotFoundError } from "@hearth/errors";
 import { listObjects, ObjectNotFoundError, tenantFolderPrefix } from "@hearth/object-store";
 import { isUlid, UlidFactory, ulidTimeMs } from "@hearth/runtime";
 
+import { checkDeletionIsPast } from "../future-deletion.ts";
 import type { TenantStoreDeps } from "./versioned-document.ts";
 
 export interface AdHocFile {
@@ -35,6 +36,10 @@ export class AdHocFiles {
   }
 
   async put(tenant: string, { id }: AdHocFile, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+    checkDeletionIsPast(
+      await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal),
+      this.#deps.clock.nowMs(),
+    );
     const bucket = await this.#deps.openObjectStore();
     await bucket.put(keyOf(tenant, id), bytes, {}, signal);
     // If a clock was wrong, the new file may look like the oldest.

@@ -22,6 +22,7 @@ import {
 import { nextRound, OwnerSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
 import * as z from "zod";
 
+import { checkDeletionIsPast } from "../future-deletion.ts";
 import type { TenantDeletions } from "./tenant-deletions.ts";
 
 /** Version `n` is removed only after version `n + KEPT_VERSIONS` has been written. */
@@ -97,6 +98,7 @@ export class VersionedDocument<Entry> {
       if (isLarge) await nextRound();
       const entries = change(latest.entries);
       if (entries === latest.entries) return entries;
+      checkDeletionIsPast(latest.tenantDeletedMs, this.#deps.clock.nowMs());
       if (isLarge) await nextRound();
       await this.#write(bucket, tenant, { ...latest, version: latest.version + 1, entries }, signal);
       return entries;

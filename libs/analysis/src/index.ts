@@ -69,7 +69,7 @@ export type { Owner } from "./names/known-code.ts";
 export type { OwnCode } from "./names/own-code.ts";
 export { stepFor } from "./usage/chart-step.ts";
 export { coverageOf, levelsOf } from "./usage/coverage.ts";
-export { isGauge } from "./usage/gauge.ts";
+export { isGauge, isRate } from "@hearth/labels/known-types";
 export { isWaiting } from "./usage/waiting.ts";
 export {
   reportLabelTotals,

@@ -14,5 +14,5 @@ export {
   type Usage,
 } from "./usage.ts";
 export { stepFor } from "./chart-step.ts";
-export { isGauge } from "./gauge.ts";
+export { isGauge, isRate } from "@hearth/labels/known-types";
 export { isWaiting } from "./waiting.ts";

@@ -12,7 +12,7 @@ import {
 
 import { compareText } from "../compare-text.ts";
 import { coverageOf } from "./coverage.ts";
-import { isGauge } from "./gauge.ts";
+import { isGauge } from "@hearth/labels/known-types";
 
 /** The JSON form of `hearth.v1.GetLabelTotalsResponse`, which documents the fields. */
 export interface LabelTotalsReport {

@@ -1,0 +1,40 @@
+import { expect, it } from "@jest/globals";
+
+import { idPattern, isGauge, isRate, KNOWN_TYPES } from "./known-types.ts";
+
+it.each([
+  ["process_cpu:cpu:nanoseconds:cpu:nanoseconds", "rate"],
+  ["process_cpu:cpu:microseconds::", "rate"],
+  ["wall:samples:count:wall:nanoseconds", "rate"],
+  ["offcpu:offcpu:nanoseconds::", "rate"],
+  ["memory:alloc_space:bytes:space:bytes", "rate"],
+  ["godeltaprof_mutex:delay:nanoseconds:contentions:count", "rate"],
+  ["process_cpu:lock_time:nanoseconds:cpu:nanoseconds", "rate"],
+  ["socket_read:size:bytes::", "rate"],
+  ["process_cpu:inuse-space:bytes:cpu:nanoseconds", "level"],
+  ["gpu:inuse_buffers:count::", "level"],
+  ["memory:live:count:objects:count", "level"],
+  ["memory:old_bytes:bytes:space:bytes", "level"],
+  ["goroutines:goroutine:count:goroutine:count", "level"],
+  ["memory:samples:bytes::", "unknown"],
+  ["binary:size:bytes::", "unknown"],
+  ["process_cpu:constructor:count::", "unknown"],
+  ["", "unknown"],
+])("classifies %s as %s", (id, want) => {
+  expect([isRate(id), isGauge(id)]).toEqual([want === "rate", want === "level"]);
+});
+
+it("has each spelling once", () => {
+  const all = Object.values(KNOWN_TYPES).flatMap(({ spellings }) => spellings.split(" "));
+  expect([...new Set(all)]).toEqual(all);
+});
+
+it.each([
+  ["memory:inuse_bytes:bytes::", true],
+  ["mutex:delay:nanoseconds:contentions:count", true],
+  ["mutex:delay:microseconds::", false],
+  ["block:delay:nanoseconds::", false],
+  ["memory:alloc_space:bytes:space:bytes", false],
+])("the pattern for the heap and locks matches %s: %s", (id, want) => {
+  expect(new RegExp(`^${idPattern([KNOWN_TYPES.heap, KNOWN_TYPES.mutex])}$`, "u").test(id)).toBe(want);
+});

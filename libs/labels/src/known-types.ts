@@ -1,0 +1,115 @@
+/*
+ * The table of the profile types whose meaning we know. Ingest, charts, rules and findings all ask
+ * it, so that they agree. It imports nothing, because the browser loads it too.
+ */
+
+export interface KnownType {
+  /**
+   * The spellings that profilers use, separated by spaces. Each is a sample type, or
+   * `name:sample_type` if the sample type alone says too little.
+   */
+  readonly spellings: string;
+  /**
+   * - `rate`: the value builds up during the profile's duration, so profiles can be added.
+   * - `level`: the value exists at one moment, so its sum over time has no meaning.
+   * - `total`: it is stored as a rate, but Go's runtime reports the total since its start.
+   */
+  readonly nature: "rate" | "level" | "total";
+  /** The usual unit. A profile may state another one, such as microseconds. */
+  readonly unit: "nanoseconds" | "bytes" | "count";
+  /**
+   * Says how samples become an estimate of the whole.
+   * - `period`: if a format has only counts, we multiply them by the sampling period.
+   * - `sender`: we store the values as they come, so any scaling is up to the profiler.
+   */
+  readonly scaling: "period" | "sender";
+  /** The `__name__` that a profile gets if its format has none. */
+  readonly profileName: string | undefined;
+  /** Types with the same title can stand in for each other. Others are named after their ID. */
+  readonly title: string | undefined;
+}
+
+/** The rows with a title are in the order of menus. */
+export const KNOWN_TYPES = {
+  cpu: row("cpu", "rate nanoseconds period", "process_cpu", "CPU"),
+  wall: row("wall", "rate nanoseconds period", "wall", "Wall time"),
+  goAlloc: row("alloc_space", "total bytes sender", "memory", "Allocated bytes"),
+  alloc: row("alloc_size alloc_bytes alloc_in_new_tlab_bytes", "rate bytes sender", "memory", "Allocated bytes"),
+  goAllocObjects: row("alloc_objects", "total count sender", "memory", "Allocated objects"),
+  allocObjects: row("alloc_samples alloc_in_new_tlab_objects", "rate count sender", "memory", "Allocated objects"),
+  heap: row("inuse_space inuse_bytes live_bytes space", "level bytes sender", "memory", "Live heap"),
+  heapObjects: row("inuse_objects live objects", "level count sender", "memory", "Live objects"),
+  goroutines: row("goroutine goroutines", "level count sender", "goroutine", "Goroutines"),
+  mutex: row("mutex:delay", "total nanoseconds sender", "mutex", "Lock wait time"),
+  dotnetMutex: row("lock_time", "rate nanoseconds sender", "mutex", "Lock wait time"),
+  mutexCount: row("mutex:contentions", "total count sender", "mutex", "Lock contentions"),
+  dotnetMutexCount: row("lock_count", "rate count sender", "mutex", "Lock contentions"),
+  block: row("block:delay", "total nanoseconds sender", "block", "Blocked time"),
+  blockCount: row("block:contentions", "total count sender", "block", "Blocking events"),
+  cpuSamples: row("process_cpu:samples cpu_samples", "rate count sender", "process_cpu", "CPU samples"),
+
+  // One Java recording can have these beside the types above, so they must not share a title.
+  cpuTime: row("cpu_time", "rate nanoseconds sender", "process_cpu"),
+  sampledAlloc: row("alloc_sample_bytes", "rate bytes sender", "memory"),
+  sampledAllocObjects: row("alloc_sample_objects", "rate count sender", "memory"),
+  otherAlloc: row("alloc_outside_tlab_bytes malloc_bytes datadog_alloc_bytes", "rate bytes sender", "memory"),
+  otherAllocObjects: row("alloc_outside_tlab_objects malloc_objects datadog_alloc_objects", "rate count sender", "memory"),
+  otherHeap: row("old_bytes datadog_live_bytes inuse_*", "level bytes sender"),
+  otherLevel: row("old_objects datadog_live_objects goroutineleak threadcreate", "level count sender"),
+
+  offCpu: row("off_cpu offcpu", "rate nanoseconds sender", "off_cpu"),
+  delay: row("delay", "total nanoseconds sender"),
+  contentions: row("contentions", "total count sender"),
+  time: row("wall_time wall:native fgprof:time duration", "rate nanoseconds sender"),
+  events: row("samples datadog_samples events exception exceptions exceptions:errors", "rate count sender"),
+  traffic: row("file_read:size file_write:size socket_read:size socket_write:size", "rate bytes sender"),
+} satisfies Record<string, KnownType>;
+
+const BY_SPELLING: ReadonlyMap<string, KnownType> = new Map(
+  Object.values(KNOWN_TYPES).flatMap((type) => type.spellings.split(" ").map((each) => [each, type])),
+);
+
+/** Looks up a profile type by its ID. */
+export function knownType(profileTypeId: string): KnownType | undefined {
+  const [name, sampleType = "", unit] = profileTypeId.split(":", 3);
+  const type = BY_SPELLING.get(`${name}:${sampleType}`) ?? knownSampleType(sampleType);
+  // For example, `samples:bytes` may be allocated or live memory.
+  return unit === "bytes" && type?.unit !== unit ? undefined : type;
+}
+
+/** Looks up the sample type of a profile that has no name yet. Hyphens count as underscores. */
+export function knownSampleType(sampleType: string): KnownType | undefined {
+  const spelling = sampleType.replaceAll("-", "_");
+  return BY_SPELLING.get(spelling) ?? (spelling.startsWith("inuse_") ? KNOWN_TYPES.otherHeap : undefined);
+}
+
+/** Tells whether a type is a level, such as the live heap. Levels are averaged over time. */
+export function isGauge(profileTypeId: string): boolean {
+  return knownType(profileTypeId)?.nature === "level";
+}
+
+/** Tells whether the stored values are known to build up during each profile's duration. */
+export function isRate(profileTypeId: string): boolean {
+  const nature = knownType(profileTypeId)?.nature;
+  return nature === "rate" || nature === "total";
+}
+
+/** Returns a regular expression for the whole IDs of these types in their usual unit. */
+export function idPattern(types: readonly KnownType[]): string {
+  const starts = types.flatMap(({ spellings, unit }) =>
+    spellings.split(" ").map((each) => `${each.includes(":") ? "" : "[^:]*:"}${each}:${unit}`),
+  );
+  return `(?:${starts.join("|")}):.*`;
+}
+
+type Traits = [KnownType["nature"], KnownType["unit"], KnownType["scaling"]];
+
+function row(
+  spellings: string,
+  traits: `${Traits[0]} ${Traits[1]} ${Traits[2]}`,
+  profileName?: string,
+  title?: string,
+): KnownType {
+  const [nature, unit, scaling] = traits.split(" ") as Traits;
+  return { spellings, nature, unit, scaling, profileName, title };
+}

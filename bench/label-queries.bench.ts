@@ -84,7 +84,11 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       merger: { overlaps: async () => [] },
       partialResults: new PartialResults(Infinity),
       damagedBlocks,
-      limitsFor: () => ({ symbolizerEnabled: true, symbolizerMaxUnresolvedLocations: 0 }),
+      limitsFor: () => ({
+        failIncompleteAnswers: false,
+        symbolizerEnabled: true,
+        symbolizerMaxUnresolvedLocations: 0,
+      }),
       clock: systemClock,
       metrics,
       logger: noopLogger,

@@ -12,6 +12,11 @@ export const PROGRAMS = {
     needs: "Linux",
     file: "bench/backlog/run.ts",
   },
+  charts: {
+    about: "Compares what Grafana's charts cost with and without an aggregation.",
+    needs: "Linux",
+    file: "bench/charts/run.ts",
+  },
   cluster: { about: "Compares one process with a cluster of 14.", file: "bench/cluster/run.ts" },
   findings: {
     about: "Measures the background checks for regressions against ingest, and the start page.",

@@ -62,7 +62,7 @@ it("all queries agree with a slow model, however the profiles are stored", async
     for (const exemplarType of [ExemplarType.NONE, ExemplarType.SPAN]) {
       const { series } = await client.selectSeries({ ...request, step: 15, exemplarType });
       const points = series.flatMap((each) => each.points);
-      expect(points.reduce((total, { value }) => total + value, 0)).toBe(Number(sum(kept)));
+      expect(points.reduce((total, { value }) => total + value, 0)).toBeCloseTo(Number(sum(kept)));
     }
   });
   await fc.assert(property, { numRuns: 30 });

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from "@jest/globals";
 import { metricOf } from "./cluster/cluster.ts";
 import { loadGoldenCase } from "./conformance/golden-case.ts";
 import { replayCase } from "./conformance/replay-case.ts";
-import { goldenFlags, ServerProcess } from "./support/server-process.ts";
+import { replayFlags, ServerProcess } from "./support/server-process.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 
 const cases = ["core-mini-cpu", "core-ingest-form", "core-ingest-raw", "core-otlp"].map(loadGoldenCase);
@@ -27,7 +27,7 @@ describe("-distributor.mirror.url", () => {
 
   function start(name: string, mirrorUrl: string): Promise<ServerProcess> {
     const flags = [
-      ...goldenFlags,
+      ...replayFlags,
       `-distributor.mirror.url=${mirrorUrl}`,
       "-distributor.mirror.timeout=25s",
       "-distributor.push.timeout=25s",

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from "@jest/globals";
 
 import { loadGoldenCase } from "./conformance/golden-case.ts";
 import { replayCase } from "./conformance/replay-case.ts";
-import { goldenFlags, ServerProcess } from "./support/server-process.ts";
+import { replayFlags, ServerProcess } from "./support/server-process.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 import { type ReceivedSpan, TraceCollector } from "./support/trace-collector.ts";
 
@@ -23,7 +23,7 @@ describe("spans sent to a collector", () => {
     await using collector = await TraceCollector.start();
     const env = { OTEL_EXPORTER_OTLP_ENDPOINT: collector.endpoint };
     const start = (target: string, ...flags: string[]): Promise<ServerProcess> =>
-      ServerProcess.start({ dir: folder.path, flags: [...goldenFlags, `-target=${target}`, ...flags], env });
+      ServerProcess.start({ dir: folder.path, flags: [...replayFlags, `-target=${target}`, ...flags], env });
     {
       await using storage = await start(STORAGE);
       await using edge = await start(

@@ -7615,6 +7615,8 @@ components:
             `start`, `start + step`, and so on.
         aggregation:
           $ref: "#/components/schemas/types.v1.TimeSeriesAggregationType"
+          description: If this is unset, a rate is spread over its duration, and a gauge is the mean of each
+            instance added up, unless the tenant has `series_as_pyroscope`.
         stackTraceSelector:
           $ref: "#/components/schemas/types.v1.StackTraceSelector"
         limit:

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 
 import { type Part, PARTS } from "../durability/parts.ts";
-import { goldenFlags, type ServerOptions, ServerProcess } from "../support/server-process.ts";
+import { replayFlags, type ServerOptions, ServerProcess } from "../support/server-process.ts";
 import { stablePorts } from "../support/stable-ports.ts";
 import { type NameServer, startNameServer } from "./name-server.ts";
 
@@ -157,7 +157,7 @@ export class Cluster implements AsyncDisposable {
     const member = await ServerProcess.launch({
       ...own,
       dir: join(this.#options.dir, `${part}-${index}`),
-      flags: [...goldenFlags, `-target=${part}`, ...addresses, ...raft, ...this.#options.flags, ...flags],
+      flags: [...replayFlags, `-target=${part}`, ...addresses, ...raft, ...this.#options.flags, ...flags],
       ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
       isTuned: this.#options.isTuned,
       build: this.#isStarted ? undefined : this.#options.earlierBuild,

@@ -82,6 +82,7 @@ export function serve(dir: string, flags: readonly string[] = []): Promise<Serve
       // The commands must print the same on a slow machine.
       "-query-frontend.check-time=50s",
       "-compaction-worker.start-delay=1h",
+      "-querier.series-as-pyroscope=true",
       ...flags,
     ],
   });

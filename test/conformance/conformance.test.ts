@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { realFileNames } from "../../libs/formats/test/real-files.ts";
-import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
+import { replayFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { differences } from "./differences.ts";
 import { loadGoldenCase, loadGoldenCases } from "./golden-case.ts";
@@ -31,7 +31,7 @@ describe("responses agree with those of Grafana Pyroscope", () => {
       running === undefined
         ? await ServerProcess.start({
             dir: folder.path,
-            flags: [...goldenFlags, ...longPushTimeouts, SHORT_SEGMENTS],
+            flags: [...replayFlags, ...longPushTimeouts, SHORT_SEGMENTS],
           })
         : { url: running, logs: "", [Symbol.asyncDispose]: () => Promise.resolve() };
   });

@@ -40,7 +40,12 @@ export class Tenant {
     const query = { ...range, profileTypeID: TYPE, labelSelector: `{service_name="${service}"}` };
     const selection = { ...range, matchers: [query.labelSelector] };
     const [series, flame, profile, values, sets, types] = (await Promise.all([
-      this.call("querier.v1.QuerierService/SelectSeries", { ...query, step: 60, groupBy: ["pod"] }),
+      this.call("querier.v1.QuerierService/SelectSeries", {
+        ...query,
+        step: 60,
+        aggregation: "TIME_SERIES_AGGREGATION_TYPE_SUM",
+        groupBy: ["pod"],
+      }),
       this.call("querier.v1.QuerierService/SelectMergeStacktraces", query),
       this.call("querier.v1.QuerierService/SelectMergeProfile", query),
       this.call("querier.v1.QuerierService/LabelValues", { ...selection, name: "pod" }),

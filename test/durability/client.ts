@@ -123,7 +123,12 @@ export async function queryStored(
     labelSelector: `{service_name="${service}"}`,
   };
   const responses = [
-    await call(url, "querier.v1.QuerierService/SelectSeries", { ...query, step: 1 }, options),
+    await call(
+      url,
+      "querier.v1.QuerierService/SelectSeries",
+      { ...query, step: 1, aggregation: "TIME_SERIES_AGGREGATION_TYPE_SUM" },
+      options,
+    ),
     await call(url, "querier.v1.QuerierService/SelectMergeStacktraces", query, options),
     await call(url, "querier.v1.QuerierService/SelectMergeProfile", query, options),
   ] as const;

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { loadGoldenCase } from "../conformance/golden-case.ts";
 import { replayCase } from "../conformance/replay-case.ts";
-import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
+import { replayFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { fuzzEndpoints } from "./fuzz-endpoints.ts";
 import { judgeAnswer, type Caller } from "./judge-answer.ts";
@@ -34,7 +34,7 @@ describe("a server that receives mutated requests", () => {
   let server: ServerProcess;
 
   beforeAll(async () => {
-    server = await ServerProcess.start({ dir: folder.path, flags: [...goldenFlags, ...longPushTimeouts] });
+    server = await ServerProcess.start({ dir: folder.path, flags: [...replayFlags, ...longPushTimeouts] });
   });
 
   afterAll(async () => {
@@ -70,7 +70,7 @@ describe("parts that receive mutated calls from other parts", () => {
   let server: ServerProcess;
 
   beforeAll(async () => {
-    const flags = [...goldenFlags, ...longPushTimeouts, INTERNAL_TARGETS];
+    const flags = [...replayFlags, ...longPushTimeouts, INTERNAL_TARGETS];
     server = await ServerProcess.start({ dir: folder.path, flags });
   });
 

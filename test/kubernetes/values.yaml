@@ -19,7 +19,14 @@ pyroscope:
       cleanupdelay: 1m
       raft: { snapshot_interval: 30s, snapshot_threshold: 200, trailing_logs: 400 }
     # The recorded conversations have fixed dates.
-    limits: { reject_older_than: 0s, reject_newer_than: 0s, max_query_lookback: 0s, max_query_length: 0s }
+    limits:
+      {
+        reject_older_than: 0s,
+        reject_newer_than: 0s,
+        max_query_lookback: 0s,
+        max_query_length: 0s,
+        series_as_pyroscope: true,
+      }
 # A ClusterRole would outlive the namespace. The scenario `scraping` turns this on.
 alloy: { enabled: false }
 # No controller has to serve these, but the API server validates them.

@@ -4,6 +4,7 @@ import { drawDiff, drawFlameGraph } from "@hearth/formats/output/flame-graph";
 import { encodeProfileColumns } from "@hearth/profile";
 import { type Profile, ProfileSchema } from "@hearth/proto/google/v1";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { ResponseLimit } from "@hearth/runtime";
 import { buildProfileColumns, encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
@@ -272,6 +273,7 @@ describe("with tiny pages and budgets, the answer equals that of the whole tree"
       const { series } = await querier.selectSeries({
         ...querierRequestOf({ labels, range }, 0),
         step: BLOCK_MS / 1000,
+        aggregation: TimeSeriesAggregationType.SUM,
         stackTraceSelector: { callSite: [...ROOT, WORK].map((name) => ({ name })) },
       });
       const byStep = Map.groupBy(stacks, ({ row }) => BigInt(Math.ceil(row.timeMs / BLOCK_MS) * BLOCK_MS));

@@ -7,6 +7,7 @@ import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { ScrapeService, type ListScrapeTargetsResponse } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
+import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { systemClock } from "@hearth/runtime";
 
 import { cleanEnvironment } from "../support/clean-environment.ts";
@@ -63,7 +64,13 @@ export class Reader {
 
   /** Returns the end of each second in which a profile of this type is stored, in Unix ms. */
   async times(profileTypeID: string, labelSelector: string): Promise<number[]> {
-    const query = { ...lastHour(), profileTypeID, labelSelector, step: 1 };
+    const query = {
+      ...lastHour(),
+      profileTypeID,
+      labelSelector,
+      step: 1,
+      aggregation: TimeSeriesAggregationType.SUM,
+    };
     const { series } = await this.#querier.selectSeries(query, this.#call);
     return series.flatMap(({ points }) => points.map(({ timestamp }) => Number(timestamp)));
   }

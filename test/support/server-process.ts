@@ -24,6 +24,9 @@ export const goldenFlags = [
   "-distributor.ingestion-burst-size-mb=10000",
 ] as const;
 
+/** The recorded answers have Pyroscope's time series, so a server that replays them needs this. */
+export const replayFlags = [...goldenFlags, "-querier.series-as-pyroscope=true"] as const;
+
 /** Flags that let a push wait for a disk that is busy with other tests, instead of failing. */
 export const longPushTimeouts = [
   "-distributor.push.timeout=60s",

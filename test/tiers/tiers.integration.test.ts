@@ -149,6 +149,7 @@ describe("days that are due for a tier", () => {
       const series = await summed.call("querier.v1.QuerierService/SelectSeries", {
         ...query,
         step: 60,
+        aggregation: "TIME_SERIES_AGGREGATION_TYPE_SUM",
         groupBy: ["pod"],
       });
       // The six original profiles have been summed into one point per pod and interval.

@@ -16,11 +16,10 @@ import { describeFactor, scalingOf } from "@hearth/wording/scaling";
 
 import { linePath } from "../src/chart/paths.ts";
 import {
-  blankPartialEnd,
+  blankPartialEnds,
   dropIncompleteSteps,
   limitSeries,
   limitVersions,
-  spreadSparse,
   stack,
 } from "../src/chart/series.ts";
 import { blend } from "../src/flame/colors.ts";
@@ -60,14 +59,6 @@ describe("charts", () => {
     expect(stepFor(hours * 3_600_000, intervalSeconds * 1000)).toBe(want * 1000);
   });
 
-  it("spreads sparse profiles over the time between them, but does not fill an outage", () => {
-    const sparse = [NaN, 4, NaN, 4, NaN, 6, NaN, 4];
-    expect(spreadSparse(sparse, false)).toEqual([2, 2, 2, 2, 3, 3, 2, 2]);
-    expect(spreadSparse(sparse, true)).toEqual([4, 4, 4, 4, 6, 6, 4, 4]);
-    const outage = [1, 1, 1, NaN, NaN, 1, 1, 1];
-    expect(spreadSparse(outage, false)).toEqual(outage);
-  });
-
   it("stacks versions in order, and leaves gaps open", () => {
     const overall = [3, NaN, 5];
     const parts = [
@@ -105,11 +96,12 @@ describe("charts", () => {
 
   it.each([
     ["blanks a low step in which the profiles end", [4, 4, 1, NaN], [4, 4, NaN, NaN]],
+    ["blanks a low step in which they begin", [NaN, 1, 4, 4], [NaN, NaN, 4, 4]],
     ["keeps a drop if the profiles go on", [4, 4, 1], [4, 4, 1]],
     ["keeps a peak just before the end", [4, 4, 9, NaN], [4, 4, 9, NaN]],
     ["keeps the only step with profiles", [NaN, NaN, 1, NaN], [NaN, NaN, 1, NaN]],
   ])("%s", (_, levels, want) => {
-    const chart = blankPartialEnd({ grid, series: [{ name: "a", color: "", levels }], overall: levels });
+    const chart = blankPartialEnds({ grid, series: [{ name: "a", color: "", levels }], overall: levels });
     expect([chart.overall, chart.series[0]!.levels]).toEqual([want, want]);
   });
 });

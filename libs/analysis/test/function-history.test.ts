@@ -3,7 +3,7 @@ import { expect, it } from "@jest/globals";
 import { reportHistory } from "../src/index.ts";
 
 const grid = { startMs: 0, stepMs: 60_000, stepCount: 2 };
-const whole = { grid, startMs: 0, endMs: 120_000, intervalMs: 15_000, coveredMs: 120_000 };
+const whole = { grid, startMs: 0, endMs: 120_000 };
 
 // The service always uses 1 per second, so each of its profiles holds 15.
 it.each([
@@ -14,10 +14,19 @@ it.each([
     counts: [2, 3],
     want: [1, 1],
   },
-  { name: "a cut shorter than a profile", times: { endMs: 60_001 }, counts: [4, 1], want: [1, 1] },
-  { name: "a recording shorter than a step", times: { coveredMs: 30_000 }, counts: [0, 2], want: [-1, 1] },
+
+  {
+    name: "a recording shorter than a step",
+    times: { startMs: 70_000, endMs: 100_000 },
+    counts: [0, 2],
+    want: [-1, 1],
+  },
 ])("a steady service has a steady level in $name", ({ times, counts, want }) => {
-  const profileCounts = Float64Array.from(counts);
-  const sums = { profileCounts, totals: profileCounts.map((count) => 15 * count), functions: [] };
+  const sums = {
+    hasProfiles: Uint8Array.from(counts, Math.sign),
+    instanceMs: new Float64Array(2),
+    totals: Float64Array.from(counts, (count) => 15 * count),
+    functions: [],
+  };
   expect(reportHistory(sums, { ...whole, ...times }, false).totalPoints).toEqual(want);
 });

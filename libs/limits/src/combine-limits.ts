@@ -13,6 +13,8 @@ export type QueryLimits = Pick<
   | "maxFlamegraphNodesMax"
   | "maxFlamegraphNodesOnSelectMergeProfile"
   | "maxAsyncQueryConcurrency"
+  | "seriesAsPyroscope"
+  | "failIncompleteAnswers"
   | "includeStrippedProfiles"
   | "symbolizerEnabled"
   | "symbolizerMaxUnresolvedLocations"
@@ -39,6 +41,8 @@ export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits
     // For this limit, 0 means "no async queries" rather than "unlimited", so we use `Math.min`
     // instead of `smallestPositive`.
     maxAsyncQueryConcurrency: Math.min(...tenants.map((limits) => limits.maxAsyncQueryConcurrency)),
+    seriesAsPyroscope: tenants.every((limits) => limits.seriesAsPyroscope),
+    failIncompleteAnswers: tenants.some((limits) => limits.failIncompleteAnswers),
     includeStrippedProfiles: tenants.every((limits) => limits.includeStrippedProfiles),
     symbolizerEnabled: tenants.every((limits) => limits.symbolizerEnabled),
     symbolizerMaxUnresolvedLocations: largestOrUnlimited(

@@ -394,6 +394,18 @@ const querying = {
     min: 0,
     doc: "Maximum number of asynchronous queries of a tenant that run at once, across all query frontends. 0: none are allowed.",
   }),
+  seriesAsPyroscope: setting.bool({
+    flag: "querier.series-as-pyroscope",
+    yaml: "limits.series_as_pyroscope",
+    default: false,
+    doc: "If a client names no aggregation, as Grafana does, SelectSeries adds up the profiles of each step, as Pyroscope does. Charts then change with the zoom. Hearth's own UI is not affected.",
+  }),
+  failIncompleteAnswers: setting.bool({
+    flag: "querier.fail-incomplete-answers",
+    yaml: "limits.fail_incomplete_answers",
+    default: false,
+    doc: "A query fails if stored profiles would be missing from its answer, for example because a block is damaged. Otherwise the answer has a warning header, which Grafana does not show.",
+  }),
   includeStrippedProfiles: setting.bool({
     flag: "query-backend.include-stripped-profiles",
     yaml: "limits.include_stripped_profiles",

@@ -1,5 +1,9 @@
-import { grown, heap, type Memory, ExactSums } from "@hearth/columns";
+import { copied, grown, heap, type Memory, ExactSums } from "@hearth/columns";
+import { labelValue } from "@hearth/labels";
+import { isGauge } from "@hearth/labels/known-types";
+import { Holds } from "./holds.ts";
 import type { ProfileRows, RowColumns, SampleColumns } from "./profile-columns.ts";
+import { profilesInRow } from "./profile-counter.ts";
 import { sumRowColumns } from "./row-sums.ts";
 import { compareProfiles, type SamplePage } from "./sample-page.ts";
 
@@ -17,7 +21,7 @@ export interface TimeSumSettings {
  *
  * Each output row takes the latest timestamp, the total duration and the largest period of its
  * input rows, and records how many profiles it stands for. Its profile ID is derived from the input
- * IDs; see `sumRowColumns`.
+ * IDs; see `sumRowColumns`. For a gauge, the duration is the sum of the profiles' holds.
  *
  * A busy service has too many values in a bucket to hold them all. So the caller goes through the
  * {@link batches}: it adds the samples of a batch's rows in any order, and then takes their sums.
@@ -54,7 +58,8 @@ export class TimeSums {
       timeFrom[to] = firstRow[to + 1]! - 1;
     }
     const periodOf = (row: number): number => Math.floor(rows.timeMs[row]! / resolutionMs);
-    const sums = sumRowColumns(input, { target, timeFrom, periodOf }, memory);
+    const held = { series: input.series, rows: { ...rows, durationNanos: withHolds(input, memory) } };
+    const sums = sumRowColumns(held, { target, timeFrom, periodOf }, memory);
     const series = timeFrom.map((row) => rows.series[row]!);
     this.rows = { ...sums, series, firstSample: memory.uint32(firstRow.length) };
     this.#sums = new StacktraceSums(stacktraceCount, memory);
@@ -114,6 +119,35 @@ export class TimeSums {
     this.rows.firstSample.set([0, samples.count], output);
     return { rows: this.rows, selected: Uint32Array.of(output), samples };
   }
+}
+
+/**
+ * Returns the durations of the rows, in which those of gauges are replaced by their holds. Once the
+ * times are summed away, nothing else could tell four workers from one that uploads more often.
+ */
+function withHolds({ series, rows }: ProfileRows, memory: Memory): Float64Array {
+  const types = series.map(({ labels }) => labelValue(labels, "__profile_type__"));
+  const gauges = new Map([...new Set(types)].filter(isGauge).map((type) => [type, [] as number[]]));
+  if (gauges.size === 0) return rows.durationNanos;
+  for (let row = 0; row < rows.count; row++) gauges.get(types[rows.series[row]!]!)?.push(row);
+  const durationNanos = copied(rows.durationNanos, memory);
+  for (const added of gauges.values()) {
+    const holds = new Holds();
+    holds.add(rows, Uint32Array.from(added), (number) => number);
+    for (const { rows: own, profileOf, holdsMs } of holds.sources()) {
+      // Earlier sums keep their holds, and late profiles that join them are taken to be alike.
+      const sum = added[own.find((row) => holds.profilesAt(row) > 1) ?? -1];
+      for (let i = 0; i < own.length; i++) {
+        const row = added[own[i]!]!;
+        if (sum === undefined) durationNanos[row] = holdsMs[profileOf?.[i] ?? i]! * 1e6;
+        else {
+          const share = profilesInRow(rows, row) / profilesInRow(rows, sum);
+          durationNanos[row] ||= Math.round(share * rows.durationNanos[sum]!);
+        }
+      }
+    }
+  }
+  return durationNanos;
 }
 
 /**

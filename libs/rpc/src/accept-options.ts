@@ -4,8 +4,12 @@
  *
  * - `allow-utf8-labelnames`: it accepts label names that do not match `[a-zA-Z_][a-zA-Z0-9_]*`.
  * - `prefer-sdk`: it wants no eBPF profiles of programs that an SDK or the scraper has recorded.
+ * - `hearth-charts`: it wants all time series spread over time, and gauges per instance.
  */
-export function acceptsOption(header: Headers, option: "allow-utf8-labelnames" | "prefer-sdk"): boolean {
+export function acceptsOption(
+  header: Headers,
+  option: "allow-utf8-labelnames" | "prefer-sdk" | "hearth-charts",
+): boolean {
   const accept = header.get("accept");
   return accept !== null && accept.split(",").some((mediaType) => hasOption(mediaType, option));
 }

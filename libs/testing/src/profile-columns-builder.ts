@@ -8,7 +8,9 @@ export interface RowSketch {
   readonly labels: Readonly<Record<string, string>>;
   readonly timeMs: number;
   readonly timeRestNanos?: number;
-  /** The last byte of the profile ID. The other bytes are zero. */
+  /** The default is 15 seconds. */
+  readonly durationMs?: number;
+  /** The last three bytes of the profile ID, whose others are zero. `sketchRows` returns one. */
   readonly id: number;
   readonly samples: readonly SampleOfRow[];
 }
@@ -42,13 +44,15 @@ export function buildProfileColumns(rows: readonly RowSketch[]): ProfileColumns 
       series: Uint32Array.from(keys, (key) => distinct.indexOf(key)),
       timeMs: Float64Array.from(rows, (row) => row.timeMs),
       timeRestNanos: Uint32Array.from(rows, (row) => row.timeRestNanos ?? 0),
-      profileId: Uint8Array.from(rows.flatMap((row) => [...Array<number>(15).fill(0), row.id])),
+      profileId: Uint8Array.from(
+        rows.flatMap((row) => [...Array<number>(13).fill(0), row.id >> 16, row.id >> 8, row.id]),
+      ),
       total: exactColumnFromBigInts(
         rows.map((row) => row.samples.reduce((sum, [, value]) => sum + value, 0n)),
       ),
       firstSample: firstSamples(rows),
       period: new Float64Array(rows.length).fill(1),
-      durationNanos: new Float64Array(rows.length).fill(15e9),
+      durationNanos: Float64Array.from(rows, ({ durationMs = 15_000 }) => durationMs * 1e6),
     },
     samples: {
       count: samples.length,

@@ -411,6 +411,9 @@ const WITHOUT_ROW: Readonly<Record<string, readonly Limit[]>> = {
     "maxFlamegraphNodesMax",
     "maxFlamegraphNodesOnSelectMergeProfile",
     "maxAsyncQueryConcurrency",
+    "failIncompleteAnswers",
+    // Its effect on stored times differs by protocol, and is tested with each.
+    "seriesAsPyroscope",
     "includeStrippedProfiles",
     "symbolizerEnabled",
     "symbolizerMaxSymbolSizeBytes",

@@ -36,6 +36,8 @@ export interface QueryCall extends QueryContext {
   /** The tenants to query, sorted and without duplicates. There is always at least one. */
   readonly tenants: readonly string[];
   readonly acceptsUtf8LabelNames: boolean;
+  /** Whether the caller wants time series as our own UI draws them. */
+  readonly wantsOwnCharts?: boolean;
   /** Who is calling. It is known only for RPCs, and only with authentication. */
   readonly identity?: Identity | undefined;
   /**

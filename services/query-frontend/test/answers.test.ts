@@ -198,8 +198,25 @@ describe("SelectSeries", () => {
     ]);
   });
 
-  it("reads one step before the range", async () => {
+  it("looks for sums in whole hours, but reads other blocks only as far as profiles can reach", async () => {
+    const lookbackMs = times.start - 915_000n;
+    test.metastore.blocks = [
+      [
+        blockMeta(),
+        blockMeta({ id: "01J2VJQPYDC160REPAD2VN88XP", minTimeMs: lookbackMs - 1n, maxTimeMs: lookbackMs }),
+      ],
+    ];
     await client.selectSeries(request);
+    expect(test.metastore.queries).toMatchObject([
+      { startTimeMs: times.start - 3_600_000n, endTimeMs: times.start + 3_599_999n },
+    ]);
+    expect(test.backend.requests).toMatchObject([
+      { startTimeMs: lookbackMs + 1n, endTimeMs: times.end, blocks: [{ id: blockMeta().id }] },
+    ]);
+  });
+
+  it("reads one step before the range for a sum", async () => {
+    await client.selectSeries({ ...request, aggregation: TimeSeriesAggregationType.SUM });
     expect(test.metastore.queries).toMatchObject([
       {
         startTimeMs: times.start - 15_000n,
@@ -218,7 +235,7 @@ describe("SelectSeries", () => {
     { name: "nothing if the range ends with a step", endMs: END_MS, readUntilMs: END_MS },
   ])("drops $name", async ({ endMs, readUntilMs }) => {
     await client.selectSeries({ ...request, end: BigInt(endMs) });
-    expect(test.metastore.queries).toMatchObject([{ endTimeMs: BigInt(readUntilMs) }]);
+    expect(test.backend.requests).toMatchObject([{ endTimeMs: BigInt(readUntilMs) }]);
   });
 
   it("averages over profiles if requested", async () => {

@@ -50,6 +50,8 @@ export const noLimits: QueryLimits = {
   maxFlamegraphNodesMax: 1_048_576,
   maxFlamegraphNodesOnSelectMergeProfile: false,
   maxAsyncQueryConcurrency: 5,
+  seriesAsPyroscope: false,
+  failIncompleteAnswers: false,
   includeStrippedProfiles: false,
 };
 

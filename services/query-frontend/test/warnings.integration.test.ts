@@ -1,8 +1,9 @@
 import { beforeEach, describe, expect, it } from "@jest/globals";
+import { UnavailableError } from "@hearth/errors";
 import { ProfileFormat } from "@hearth/proto/querier/v1";
 
 import { encodedColumns, timeSeriesReport, treeReport } from "./answers.ts";
-import { END_MS, querierClient, START_MS, type TestFrontend, testFrontend } from "./fakes.ts";
+import { blockMeta, END_MS, querierClient, START_MS, type TestFrontend, testFrontend } from "./fakes.ts";
 import { renderApp } from "./render-app.ts";
 
 const type = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
@@ -77,6 +78,26 @@ describe("an incomplete answer", () => {
 
   it.each(paths)("has a warning in the header: %s", async (path) => {
     expect(await warningOfPath(path)).toContain("the answer is incomplete");
+  });
+});
+
+describe("with fail_incomplete_answers", () => {
+  beforeEach(() => {
+    const { answer } = test.backend;
+    test = testFrontend({ failIncompleteAnswers: true });
+    test.backend.answer = answer;
+  });
+
+  it.each(calls)("only an incomplete answer is an error: $name", async ({ call }) => {
+    await call(querierClient(test), {});
+    test.metastore.blocks = [[blockMeta({ id: "01J2VJQPYDC160REPAD2VN88XP" })]];
+    test.backend.omissions = [{ block: 0, dataset: 0, reason: "damaged" }];
+    await expect(call(querierClient(test), {})).rejects.toThrow(/is incomplete.*fail-incomplete-answers/u);
+  });
+
+  it("profiles that the metastore has not registered yet ask for a retry", async () => {
+    test.metastore.newBlocksWait = true;
+    await expect(querierClient(test).selectSeries({ ...query, step: 15 })).rejects.toThrow(UnavailableError);
   });
 });
 

@@ -7,12 +7,11 @@ import { querier } from "../api/client.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";
 import { gridFor } from "./grid.ts";
 import {
-  blankPartialEnd,
+  blankPartialEnds,
   dropIncompleteSteps,
   limitSeries,
   limitVersions,
   MAX_SERIES,
-  spreadSparse,
   type ChartData,
   type NamedLevels,
 } from "./series.ts";
@@ -47,7 +46,7 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
   // A profile is stamped with its start time but arrives one interval later, so the data for the
   // last `intervalMs` before now is still incomplete.
   const chart = dropIncompleteSteps({ grid, series, overall }, Math.min(selection.toMs, nowMs - intervalMs));
-  return isGauge ? chart : blankPartialEnd(chart);
+  return isGauge ? chart : blankPartialEnds(chart);
 }
 
 /**
@@ -64,6 +63,9 @@ async function fetchLevels(
   const { startMs, stepMs, stepCount } = grid;
   // SelectSeries identifies each step by its last millisecond.
   const start = startMs + stepMs - 1;
+  // Without an aggregation, the server spreads profiles over time. A single short recording would
+  // then fill none of its steps, and show too low a rate in each.
+  const isBrief = !isGauge && coveredMs <= stepMs;
   const request = {
     ...selectionFields(selection),
     start,
@@ -71,17 +73,16 @@ async function fetchLevels(
     step: stepMs / 1000,
     groupBy,
     limit: isGauge || isVersion(groupBy[0]) ? MAX_CANDIDATES : MAX_SERIES + 1,
-    aggregation: `TIME_SERIES_AGGREGATION_TYPE_${isGauge ? "AVERAGE" : "SUM"}`,
+    ...(isBrief && { aggregation: "TIME_SERIES_AGGREGATION_TYPE_SUM" }),
   };
   const { series = [] } = await querier("selectSeries", request, signal);
-  // If the profiles cover less than one step, as a single short recording does, divide by the
-  // covered time. Dividing by the whole step would make the rate too low.
+
   const seconds = Math.min(stepMs, coveredMs) / 1000;
   return series.map(({ labels, points = [] }) => {
     const levels = emptyLevels(grid);
     for (const { timestamp, value = 0 } of points)
       levels[Math.round((Number(timestamp) - start) / stepMs)] = isGauge ? value : value / seconds;
-    return { name: labels?.[0]?.value ?? NO_VALUE, levels: spreadSparse(levels, isGauge) };
+    return { name: labels?.[0]?.value ?? NO_VALUE, levels };
   });
 }
 

@@ -36,25 +36,6 @@ export interface Layer extends Series {
 }
 
 /**
- * Fills the empty steps of a series whose profiles usually arrive several steps apart. Each profile
- * is spread over the steps since the previous profile: a rate is divided among those steps, and a
- * gauge is repeated. A pause of more than twice the usual distance remains a gap.
- */
-export function spreadSparse(levels: readonly number[], isGauge: boolean): number[] {
-  const filled = levels.flatMap((level, step) => (Number.isNaN(level) ? [] : step));
-  const distances = filled.slice(1).map((step, index) => step - filled[index]!);
-  const usual = distances.toSorted((a, b) => a - b)[Math.floor(distances.length * 0.7)] ?? 1;
-  const spread = [...levels];
-  if (filled.length < 4 || usual < 2) return spread;
-  filled.forEach((step, index) => {
-    const distance = distances[index - 1] ?? usual;
-    const width = distance > 2 * usual ? usual : distance;
-    spread.fill(levels[step]! / (isGauge ? 1 : width), Math.max(0, step + 1 - width), step + 1);
-  });
-  return spread;
-}
-
-/**
  * Keeps the largest series, and combines the rest into one. Gauges are ranked by their mean, so
  * that a large instance is shown even if it started only recently.
  *
@@ -125,18 +106,21 @@ export function dropIncompleteSteps(chart: ChartData, completeMs: number): Chart
 }
 
 /**
- * If the profiles end before the chart does, they fill only a part of their last step, so the cost
- * would seem to have dropped. That step is blanked, unless it shows a rise all the same.
+ * If the profiles begin or end within the chart, they fill only a part of their first or last step,
+ * so the cost would seem lower there. Such a step is blanked, unless it is the higher all the same.
  */
-export function blankPartialEnd(chart: ChartData): ChartData {
+export function blankPartialEnds(chart: ChartData): ChartData {
   const { series, overall } = chart;
-  const last = overall.findLastIndex(Number.isFinite);
-  const falls = overall[last]! < overall[last - 1]!;
-  if (!falls || last === overall.length - 1) return chart;
+  const [first, last] = [overall.findIndex(Number.isFinite), overall.findLastIndex(Number.isFinite)];
+  const isPartial = (step: number): boolean =>
+    (step === first && first > 0 && overall[first]! < overall[first + 1]!) ||
+    (step === last && last < overall.length - 1 && overall[last]! < overall[last - 1]!);
+  const blank = (levels: readonly number[]): number[] =>
+    levels.map((level, step) => (isPartial(step) ? NaN : level));
   return {
     ...chart,
-    series: series.map((each) => ({ ...each, levels: each.levels.with(last, NaN) })),
-    overall: overall.with(last, NaN),
+    series: series.map((each) => ({ ...each, levels: blank(each.levels) })),
+    overall: blank(overall),
   };
 }
 

@@ -3,7 +3,7 @@ import { NO_VALUE } from "@hearth/wording/names";
 import { profileType } from "@hearth/wording/profile-types";
 
 import { analysisService } from "../api/analysis.ts";
-import { spreadSparse, type ChartData, type Series } from "../chart/series.ts";
+import type { ChartData, Series } from "../chart/series.ts";
 import { filtersOf } from "../selection/sample-ids.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { levelsOn, topSeries, type History } from "./history.ts";
@@ -34,7 +34,7 @@ export async function fetchNarrowedChart(
   const fetchLevels = async (selector: string): Promise<number[]> => {
     const history = await fetchHistory(whole, { ...selection, selector }, [functionName || ANY_NAME], signal);
     const points = functionName ? history.functions?.[0]?.points : history.totalPoints;
-    return spreadSparse(levelsOn(grid, history, points), type.isGauge);
+    return levelsOn(grid, history, points);
   };
   const fetchPart = async (part: Series): Promise<Series> => {
     const filter = equals(whole.splitBy, part.name === NO_VALUE ? "" : part.name);
@@ -56,13 +56,12 @@ export async function fetchTopChart(
   signal: AbortSignal,
 ): Promise<SplitChart> {
   const { grid } = whole;
-  const spread = (levels: readonly number[]): number[] =>
-    spreadSparse(levels, profileType(selection.typeId).isGauge);
+
   const history = await fetchHistory(whole, selection, [], signal);
   return {
     grid,
-    series: topSeries(grid, history).map((each) => ({ ...each, levels: spread(each.levels) })),
-    overall: spread(levelsOn(grid, history, history.totalPoints)),
+    series: topSeries(grid, history),
+    overall: levelsOn(grid, history, history.totalPoints),
     splitBy: "",
     addsUp: true,
     ...(selection.filter && { whole: whole.overall }),

@@ -119,12 +119,15 @@ function amountsOf(
   if (/^(?:process_cpu|wall):cpu:nanoseconds:/u.test(profileTypeId))
     return { unit: "cores", scaleOf: () => 1 / (rangeMs * 1e6) };
   if (!isGauge(profileTypeId)) return { unit: "", scaleOf: () => 1000 / rangeMs };
-  // A profile of a gauge stands for the time until the next one. The largest part knows it best.
-  const intervalsMs = new Map(
-    usage
-      .toSorted((a, b) => a.profileCount - b.profileCount)
-      .map((part) => [part.labels["service_name"] ?? "", part.unsummedIntervalMs || part.intervalMs]),
-  );
+  // A profile of a gauge stands for the time until the next one.
+  const intervalsMs = new Map<string, number>();
+  for (const [service, parts] of Map.groupBy(usage, ({ labels }) => labels["service_name"] ?? "")) {
+    const held = parts.reduce(
+      (sum, part) => sum + part.total * (part.unsummedIntervalMs || part.intervalMs),
+      0,
+    );
+    intervalsMs.set(service, held / parts.reduce((sum, { total }) => sum + total, 0) || 0);
+  }
   return {
     unit: profileTypeId.split(":")[2] === "bytes" ? "bytes" : "",
     scaleOf: (service) => Math.min(1, (intervalsMs.get(service) ?? 0) / rangeMs),

@@ -1,3 +1,5 @@
+import { DEFAULT_INTERVAL_MS, latestInterval } from "@hearth/profile/cadence";
+
 /** A time range divided into equal steps. Step `i` starts at `startMs + i * stepMs`. */
 export interface TimeGrid {
   readonly startMs: number;
@@ -26,13 +28,12 @@ export interface LabelTally extends Tally {
 
 /** The totals of a group of series over time. */
 export interface Usage extends Readonly<Tally> {
-  /** The usual time between two profiles of one series. */
+  /** The usual time between two profiles of one process, or between two sums. */
   readonly intervalMs: number;
-  /**
-   * Where profiles were summed, as by downsampling, `intervalMs` is the time between the sums. This
-   * is then the time between the original profiles. Otherwise, it is absent or 0.
-   */
+  /** For a gauge, the mean time that one original profile stands for, weighted by the totals. */
   readonly unsummedIntervalMs?: number;
+  /** Whether some of the profiles were downsampled. */
+  readonly hasSums?: boolean;
   /** The value in each step of the grid. */
   readonly sums: readonly number[];
   /** The number of profiles in each step. A profile can be divided among several steps. */
@@ -49,6 +50,8 @@ export interface SeriesProfiles {
   readonly totals: readonly number[];
   /** How many profiles each entry stands for. By default, each stands for one. */
   readonly profileCounts?: readonly number[];
+  /** The interval that each entry was summed over, or 0. By default, none is a sum. */
+  readonly resolutionsMs?: readonly number[];
 }
 
 export interface Coverage {
@@ -56,12 +59,6 @@ export interface Coverage {
   /** How long profiles were being recorded, excluding gaps. */
   readonly coveredMs: number;
 }
-
-/**
- * Most SDKs upload at this interval. We assume it if the interval cannot be determined from the
- * profiles.
- */
-const DEFAULT_INTERVAL_MS = 15_000;
 
 export function emptyTally(): Tally {
   return { total: 0, profileCount: 0, firstMs: Infinity, lastMs: -Infinity };
@@ -85,21 +82,21 @@ export function tallyOf({ timesMs, totals, profileCounts }: SeriesProfiles): Tal
 }
 
 /**
- * Sums profiles on a grid. Each profile is spread over one profile interval. Otherwise, a steady
- * service would zigzag whenever the step is not a multiple of the interval.
+ * Sums profiles on a grid. Each profile is spread over one profile interval, and each sum over its
+ * own. Otherwise, a steady service would zigzag whenever the step is not a multiple of these.
  *
  * @param durationMs - the duration that the profiles state, or 0. It serves as the interval if no
  *   series has two profiles.
  */
 export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, durationMs = 0): Usage {
-  const intervalsMs = new Float64Array(series.flatMap(intervalsOf)).sort();
-  const intervalMs =
-    intervalsMs[intervalsMs.length >> 1] ?? (durationMs >= 1 ? durationMs : DEFAULT_INTERVAL_MS);
-  const width = intervalMs / grid.stepMs;
+  const intervalMs = usualInterval(series) ?? (durationMs >= 1 ? durationMs : DEFAULT_INTERVAL_MS);
+
   const [sums, counts] = [zeros(grid), zeros(grid)];
-  for (const { timesMs, totals, profileCounts } of series) {
+  for (const { timesMs, totals, profileCounts, resolutionsMs } of series) {
     for (let i = 0; i < timesMs.length; i++) {
-      const start = (timesMs[i]! - grid.startMs) / grid.stepMs;
+      const resolutionMs = resolutionsMs?.[i] ?? 0;
+      const width = (resolutionMs || intervalMs) / grid.stepMs;
+      const start = (timesMs[i]! - (resolutionMs && timesMs[i]! % resolutionMs) - grid.startMs) / grid.stepMs;
       const end = Math.min(start + width, grid.stepCount);
       for (let step = Math.max(0, Math.floor(start)); step < end; step++) {
         const part = (Math.min(end, step + 1) - Math.max(start, step)) / width;
@@ -109,14 +106,8 @@ export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, 
     }
   }
   const tally = series.map(tallyOf).reduce(addTally, emptyTally());
-  const hasSums = series.some(({ profileCounts }) => profileCounts?.some((count) => count > 1));
-  return {
-    ...tally,
-    intervalMs,
-    sums,
-    counts,
-    ...(hasSums && { unsummedIntervalMs: unsummedInterval(series, intervalMs) }),
-  };
+  const hasSums = series.some(({ resolutionsMs }) => resolutionsMs?.some(Boolean));
+  return { ...tally, intervalMs, sums, counts, ...(hasSums && { hasSums }) };
 }
 
 /**
@@ -142,34 +133,16 @@ export function levelOf(total: number, { profileCount, coveredMs }: Coverage, is
   return divisor > 0 ? total / divisor : 0;
 }
 
-/**
- * Only this many of a series' latest intervals are used to find the median interval. The limit
- * bounds the cost of sorting the intervals of all series.
- */
-const MAX_SAMPLED_INTERVALS = 64;
-
-function intervalsOf({ timesMs }: SeriesProfiles): number[] {
-  if (timesMs.length < 2) return [];
-  const sorted = new Float64Array(timesMs).sort().slice(-MAX_SAMPLED_INTERVALS - 1);
-  return Array.from(sorted.subarray(1), (timeMs, i) => timeMs - sorted[i]!).filter((ms) => ms > 0);
-}
-
-/**
- * A sum has the time of its last profile, so its profiles fill the time since the sum before it. A
- * lone sum is assumed to fill `intervalMs`.
- */
-function unsummedInterval(series: readonly SeriesProfiles[], intervalMs: number): number {
-  const entries = series.map(({ timesMs, profileCounts }) =>
-    timesMs
-      .map((timeMs, i) => ({ timeMs, count: profileCounts?.[i] ?? 1 }))
-      .sort((a, b) => a.timeMs - b.timeMs)
-      .slice(-MAX_SAMPLED_INTERVALS - 1),
-  );
-  const measured = entries
-    .flatMap((own) => own.slice(1).map(({ timeMs, count }, i) => (timeMs - own[i]!.timeMs) / count))
-    .filter((ms) => ms > 0);
-  const intervalsMs = measured.length > 0 ? measured : entries.flat().map(({ count }) => intervalMs / count);
-  return new Float64Array(intervalsMs).sort()[intervalsMs.length >> 1]!;
+/** Returns the median interval of the series, in which those with few profiles count less. */
+function usualInterval(series: readonly SeriesProfiles[]): number | undefined {
+  const measured = series.flatMap(({ timesMs, resolutionsMs }) => {
+    const unsummed = resolutionsMs ? timesMs.filter((_, i) => resolutionsMs[i] === 0) : timesMs;
+    const ms =
+      unsummed.length > 1 ? latestInterval(new Float64Array(unsummed).sort()) : resolutionsMs?.at(-1);
+    return ms ? [{ ms, weight: timesMs.length }] : [];
+  });
+  let left = measured.reduce((sum, { weight }) => sum + weight, 0) / 2;
+  return measured.sort((a, b) => a.ms - b.ms).find(({ weight }) => (left -= weight) < 0)?.ms;
 }
 
 function zeros({ stepCount }: TimeGrid): number[] {

@@ -1,3 +1,4 @@
+import { tierOfLevel } from "@hearth/block";
 import { namedAsAsked, selectSeries } from "@hearth/labels";
 import type { RowColumns } from "@hearth/profile";
 import type { DatasetResults, ResultSlot } from "./dataset-results.ts";
@@ -40,12 +41,13 @@ export async function readRows(
   const loadRows = (): Promise<RowColumns> => source.rows(signal);
   const series = spans ? await visibleSeries(matching, spans, meta, loadRows) : matching;
   if (series.length === 0) return undefined;
-  const head = { block, service: meta.service, index, series };
+  const resolutionMs = tierOfLevel(request.blocks[block]!.level)?.resolutionMs ?? 0;
+  const head = { block, service: meta.service, resolutionMs, index, series };
   if (!needs.rows) return { selection: { ...head, selected: NO_ROWS } };
   const rows = await loadRows();
   const inRange = selectRows(rows, series, index.count, request);
   const visible = spans ? visibleRows(rows, inRange, spans) : inRange;
-  const selection = { ...head, rows, selected: needs.chooseRows?.(rows, visible) ?? visible };
+  const selection = { ...head, rows, selected: needs.chooseRows?.(rows, visible, resolutionMs) ?? visible };
   if (selection.selected.length === 0 || !readsSamples(needs) || !stacks.isSmall(meta)) return { selection };
   const slot = await findResult(source, selection, plan, signal);
   if (slot?.found) return { selection, slot };

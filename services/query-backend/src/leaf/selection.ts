@@ -8,7 +8,9 @@ import type { CallTree } from "./call-table.ts";
 export interface Needs {
   readonly rows?: boolean;
   /** Thins out the selected rows before anything else is read. Only for a leaf with one query. */
-  readonly chooseRows?: ((rows: RowColumns, selected: Uint32Array) => Uint32Array) | undefined;
+  readonly chooseRows?:
+    | ((rows: RowColumns, selected: Uint32Array, resolutionMs: number) => Uint32Array)
+    | undefined;
   /** Whether the query reads samples. This is implied by `calls` and by `symbols`. */
   readonly samples?: boolean;
   /** Whether the query needs `Selection.calls`. */
@@ -47,6 +49,8 @@ export interface Selection {
   /** The position of the dataset's block in the request. */
   readonly block: number;
   readonly service: string;
+  /** The interval that the rows were summed over, or 0. */
+  readonly resolutionMs?: number | undefined;
   readonly index: SeriesIndex;
   /** The indexes of the matching series, in ascending order. */
   readonly series: Uint32Array;

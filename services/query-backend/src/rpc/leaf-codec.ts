@@ -25,6 +25,7 @@ import {
   type SampleSelector as WireSelector,
   type TreeQuery as WireTreeQuery,
   type UsageQuery as WireUsageQuery,
+  type Spread as WireSpread,
 } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 import type { LeafAnswer } from "../execute-leaf.ts";
@@ -37,6 +38,7 @@ import type {
   SampleSelector,
   TreeQuery,
   UsageReport,
+  Spread,
 } from "../leaf/leaf-request.ts";
 import { encodeTimeSeries } from "../queries/time-series/encode-time-series.ts";
 
@@ -124,6 +126,7 @@ function queryFromWire({ query }: Query): LeafQuery {
           query.value.pairRules ? Infinity : MAX_MARKED_GROUPS,
         ),
         rules: query.value.pairRules ? rulesFromWire(query.value.pairRules) : undefined,
+        spread: query.value.spread && spreadFromWire(query.value.spread),
       };
     case "heatmap":
       return {
@@ -190,10 +193,17 @@ function rulesFromWire(json: string): PairRules {
 }
 
 function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
-  const { startMs, stepMs, stepCount, groupBy, talliedType } = wire;
+  const { startMs, stepMs, stepCount, groupBy, talliedType, measuresHolds } = wire;
   if (!(stepMs > 0)) throw new InvalidArgumentError(`step_ms must be positive: got ${stepMs}`);
   const selector = selectorFromWire(wire.selector);
-  return { type: "usage", grid: { startMs, stepMs, stepCount }, groupBy, talliedType, selector };
+  return {
+    type: "usage",
+    grid: { startMs, stepMs, stepCount },
+    groupBy,
+    talliedType,
+    measuresHolds,
+    selector,
+  };
 }
 
 function cellsQueryFromWire(wire: WireCellsQuery): LeafQuery {
@@ -269,6 +279,12 @@ function reportToWire(report: LeafReport, limit: ResponseLimit): MessageInitShap
     default:
       return assertNever(report);
   }
+}
+
+function spreadFromWire({ kind: number, startMs, endMs }: WireSpread): Spread {
+  const kind = (["statedRate", "rate", "gauge"] as const)[number];
+  if (!kind) throw new InvalidArgumentError(`unknown kind of spread: kind=${number}`);
+  return { kind, startMs, endMs };
 }
 
 function encodeUsage({ groups, tallies, valueCount }: UsageReport): Uint8Array<ArrayBuffer> {

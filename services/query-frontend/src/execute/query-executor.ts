@@ -1,5 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { SectionKind } from "@hearth/proto/hearth/block/v1";
+
+import { DataLossError, UnavailableError } from "@hearth/errors";
 import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import {
   AllowedOmissions,
@@ -30,12 +31,11 @@ import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
 import { joinIndexIds, MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
 
-import { UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
+import { type AnswerWarnings, UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
 import type { DamagedBlocks } from "../damage/damaged-blocks.ts";
 import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
-import type { Matcher } from "../request/selectors.ts";
-import type { QueryRange } from "../request/time-range.ts";
+
 import { fetchOverlaps, type OverlapDeps } from "./fetch-overlaps.ts";
 import { hideOverlaps } from "./hide-overlaps.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
@@ -52,23 +52,9 @@ import {
 import { selectsWholeTypes, withSummaries } from "./planned-summaries.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
 import { QueryProgress } from "./query-progress.ts";
+import { boundsOf, isInScope, leafRange, outerRange, type QueryScope, wireRange } from "./query-scope.ts";
 import { RunningQueries } from "./running-queries.ts";
 import { spreadOrder } from "./time-estimate.ts";
-
-/** Selects the profiles that a query reads. */
-export interface QueryScope {
-  /** The tenants to query, in sorted order. There is always at least one. */
-  readonly tenants: readonly string[];
-  readonly range: QueryRange;
-  /** The label matchers. A profile is selected only if it satisfies all of them. */
-  readonly matchers: readonly Matcher[];
-  /** The sections that the query reads from each dataset. */
-  readonly sections: readonly SectionKind[];
-  /** Whether the query can read summaries in place of samples, including those of days. */
-  readonly summaries?: boolean;
-  /** A lower limit than usual on the number of leaves, for a query with large reports. */
-  readonly maxLeaves?: number;
-}
 
 /** Runs queries over a fixed set of blocks. */
 export interface PlanReader {
@@ -105,7 +91,10 @@ export interface QueryExecutorSettings extends PlanBounds {
  */
 const PARTIAL_RESULTS_FACTOR = 8;
 
-type SymbolizerLimits = Pick<QueryLimits, "symbolizerEnabled" | "symbolizerMaxUnresolvedLocations">;
+type ExecutorLimits = Pick<
+  QueryLimits,
+  "symbolizerEnabled" | "symbolizerMaxUnresolvedLocations" | "failIncompleteAnswers"
+>;
 
 export interface QueryExecutorDeps {
   readonly metadata: MetadataClient;
@@ -113,7 +102,7 @@ export interface QueryExecutorDeps {
   readonly damagedBlocks: DamagedBlocks;
   readonly merger: OverlapDeps["merger"];
   readonly partialResults: PartialResults;
-  readonly limitsFor: (tenants: readonly string[]) => SymbolizerLimits;
+  readonly limitsFor: (tenants: readonly string[]) => ExecutorLimits;
   readonly clock: Clock;
   readonly metrics: QueryFrontendMetrics;
   readonly logger: Logger;
@@ -218,12 +207,13 @@ export class QueryExecutor {
     scope: QueryScope,
     context: Planning,
   ): Promise<QueryPlan<PlannedBlock>> {
-    const maxLeaves = Math.min(this.#settings.maxLeaves, scope.maxLeaves ?? Infinity);
-    const plan = await this.#inTurns(planQuery(blocks, { ...this.#settings, maxLeaves }), context.signal);
+    const plan = await this.#inTurns(planQuery(blocks, boundsOf(scope, this.#settings)), context.signal);
     // Blocks can extend beyond the query's time range, so splitting them by time can produce leaves
     // that are entirely outside the range. Drop those leaves.
-    const { startMs, endMs } = scope.range;
-    const leaves = plan.leaves.filter(({ fromMs, beforeMs }) => fromMs <= endMs && beforeMs > startMs);
+    const leaves = plan.leaves.filter((leaf) => {
+      const { startTimeMs, endTimeMs } = leafRange(scope, leaf);
+      return startTimeMs <= endTimeMs;
+    });
     return { ...plan, leaves };
   }
 
@@ -251,7 +241,7 @@ export class QueryExecutor {
         "metastore",
         this.#deps.metadata.queryMetadataLabels(request, limit.signal),
       );
-      if (answer.newBlocksWait) warnings.add(UNREGISTERED_WARNING);
+      if (answer.newBlocksWait) this.#reportIncomplete(UNREGISTERED_WARNING, scope, warnings);
       return answer.mayBeDeleted ? undefined : answer.labelSets;
     } catch (error) {
       throw queryError(error, limit.signal);
@@ -298,21 +288,22 @@ export class QueryExecutor {
     scope: QueryScope,
     { signal, warnings, heldMetadata, tenantsDeletedMs }: Planning,
   ): Promise<{ blocks: readonly PlannedBlock[]; hasEbpf: boolean }> {
-    const { tenants, range, matchers, sections } = scope;
+    const { tenants, matchers, sections } = scope;
     const daySummaries = scope.summaries && selectsWholeTypes(matchers) && { daySummaries: true };
     const request = {
       tenants: [...tenants],
-      ...wireRange(range),
+      ...wireRange(outerRange(scope)),
       matchers: [...matchers],
       ...daySummaries,
       maxMemoryBytes: BigInt(this.#settings.maxMetadataBytes),
     };
     const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
     heldMetadata?.add(Number(response.memoryBytes));
-    if (response.newBlocksWait) warnings.add(UNREGISTERED_WARNING);
+    if (response.newBlocksWait) this.#reportIncomplete(UNREGISTERED_WARNING, scope, warnings);
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs)) tenantsDeletedMs?.set(tenant, ms);
-    const blocks = await this.#inTurns(plannedBlocks(response, sections), signal);
-    const metadataBytes = blocks.reduce((sum, { metaSizeBytes }) => sum + metaSizeBytes, 0);
+    const found = await this.#inTurns(plannedBlocks(response, sections), signal);
+    const blocks = found.filter((block) => isInScope(block, scope));
+    const metadataBytes = found.reduce((sum, { metaSizeBytes }) => sum + metaSizeBytes, 0);
     this.#countFetched(tenants, "metastore", metadataBytes);
     const { hasEbpf } = response;
     return {
@@ -361,7 +352,7 @@ export class QueryExecutor {
         attempt.warnings.add('debug information changed during the query, so some frames may be in "other"');
       }
       for (const [build, id] of indexes) earlier.set(build, joinIndexIds(earlier.get(build), id));
-      await this.#reportOmissions(omittedBlocks(plan, responses), attempt);
+      await this.#reportOmissions(omittedBlocks(plan, responses), scope, attempt);
       return responses.flatMap(({ reports }) => reports);
     };
     return { leafCount: plan.leaves.length, mostStacks: () => mostStacksOf(plan.leaves), read };
@@ -384,7 +375,7 @@ export class QueryExecutor {
     });
     const omitted = omittedBlocks(plan, responses);
     const services = omittedServices(query, scope.matchers, omitted);
-    await this.#reportOmissions(omitted, attempt, { isComplete: services !== undefined });
+    await this.#reportOmissions(omitted, scope, attempt, { isComplete: services !== undefined });
     return joinLabelLists([cache.union(known, fresh), services ?? [], ...uncached], this.#deps.clock);
   }
 
@@ -410,17 +401,17 @@ export class QueryExecutor {
       const deletedMs = tenantsDeletedMs.get(tenant);
       return symbolizerEnabled ? [{ tenant, maxLocations, ...(deletedMs && { deletedMs }) }] : [];
     });
-    const readLeaf = ({ blocks, ...part }: QueryLeaf<PlannedBlock>): Promise<InvokeResponse> =>
+    const readLeaf = (leaf: QueryLeaf<PlannedBlock>): Promise<InvokeResponse> =>
       withServiceName(
         "query backend",
         this.#deps.backend.invoke(
           {
             tenants: [...scope.tenants],
-            ...leafRange(scope.range, part),
+            ...leafRange(scope, leaf),
             matchers: [...scope.matchers],
             queries: [{ query }],
-            blocks: blocks.map(({ meta }) => meta),
-            ...leafDeletions(blocks),
+            blocks: leaf.blocks.map(({ meta }) => meta),
+            ...leafDeletions(leaf.blocks),
             allowedOmissions,
             maxResponseBytes: BigInt(maxResponseBytes),
             symbolizedTenants,
@@ -458,15 +449,22 @@ export class QueryExecutor {
    */
   async #reportOmissions(
     blocks: readonly OmittedBlock[],
+    scope: QueryScope,
     { signal, warnings }: QueryContext,
     { isComplete } = { isComplete: false },
   ): Promise<void> {
     if (blocks.length === 0) return;
-    if (!isComplete) {
-      warnings.add(omissionWarning(blocks));
-      this.#deps.metrics.incompleteQueries.inc();
-    }
     await Promise.all(blocks.map((block) => this.#deps.damagedBlocks.note(block, signal)));
+    if (isComplete) return;
+    this.#deps.metrics.incompleteQueries.inc();
+    this.#reportIncomplete(omissionWarning(blocks), scope, warnings);
+  }
+
+  /** Warns that profiles are missing, or fails if a tenant's clients cannot show warnings. */
+  #reportIncomplete(text: string, { tenants }: QueryScope, warnings: AnswerWarnings): void {
+    if (!this.#deps.limitsFor(tenants).failIncompleteAnswers) return warnings.add(text);
+    const message = `${text} (this is an error because of -querier.fail-incomplete-answers)`;
+    throw text === UNREGISTERED_WARNING ? new UnavailableError(message) : new DataLossError(message);
   }
 
   #countRead(
@@ -483,17 +481,4 @@ export class QueryExecutor {
     // A query that found nothing may name an invented tenant, which must not take a label value.
     if (sizeBytes > 0) this.#deps.metrics.fetchedBytes.inc({ tenant: shareOf(tenants), kind }, sizeBytes);
   }
-}
-
-/** Returns the intersection of the query's time range and the leaf's time range. */
-function leafRange(
-  { startMs, endMs }: QueryRange,
-  { fromMs, beforeMs }: Pick<QueryLeaf<PlannedBlock>, "fromMs" | "beforeMs">,
-): { startTimeMs: bigint; endTimeMs: bigint; wholeEndMs: true } {
-  const range = { startMs: Math.max(startMs, fromMs), endMs: Math.min(endMs, beforeMs - 1) };
-  return { ...wireRange(range), wholeEndMs: true };
-}
-
-function wireRange({ startMs, endMs }: QueryRange): { startTimeMs: bigint; endTimeMs: bigint } {
-  return { startTimeMs: BigInt(startMs), endTimeMs: BigInt(endMs) };
 }

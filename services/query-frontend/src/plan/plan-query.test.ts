@@ -37,6 +37,13 @@ function plan(blocks: readonly string[], overrides: Partial<PlanBounds> = {}): s
 }
 
 describe("planQuery", () => {
+  it("cuts a service only where both sides span the minimum, and never between its shards", () => {
+    const blocks = [0, 10, 20, 30, 40].map(
+      (start) => `s${1 + ((start / 10) % 2)} ${start}-${start + 9} 900B shop`,
+    );
+    expect(plan(blocks, { minLeafMs: 20 })).toEqual([blocks.slice(0, 2), blocks.slice(2)]);
+  });
+
   it("divides a chain of days only between their summaries", () => {
     const days = ["s1 0-29 10B", "s1 40-69 10B"].map((text) => ({ ...block(text), isWhole: true }));
     const chain = [0, 10, 20, 29, 40, 50, 60].map((start) =>

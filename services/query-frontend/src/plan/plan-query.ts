@@ -43,6 +43,11 @@ export interface PlanBounds {
    * rejected.
    */
   readonly maxReadBytes: number;
+  /**
+   * If set, a service is only divided by time, and only where both sides span at least this long.
+   * A backend that measures the intervals between profiles needs to see enough of them.
+   */
+  readonly minLeafMs?: number;
 }
 
 /** The blocks that one backend reads in one call. */
@@ -90,7 +95,7 @@ export function* planQuery<B extends BlockToRead>(
   const readBytes = readBytesOf(blocks, bounds);
   const groups: B[][] = [];
   for (const linked of yield* linkedShards(yield* byShard(blocks))) {
-    for (const group of overlapping(yield* mergedByStart(linked))) groups.push(group);
+    for (const group of overlapping(yield* mergedByStart(linked), bounds.minLeafMs)) groups.push(group);
     yield;
   }
   return { readBytes, leaves: yield* pack(groups, bounds, divided) };
@@ -148,28 +153,32 @@ function* mergedByStart<B extends BlockToRead>(lists: readonly B[][]): Stepwise<
 
 /**
  * Groups blocks whose time ranges overlap, either directly or through a chain of other blocks. The
- * input must be sorted by `minTimeMs`.
+ * input must be sorted by `minTimeMs`. A group that would span less than `minMs` joins its
+ * neighbor.
  */
-function overlapping<B extends BlockToRead>(blocks: readonly B[]): B[][] {
+function overlapping<B extends BlockToRead>(blocks: readonly B[], minMs = 0): B[][] {
   const groups: B[][] = [];
   let endMs = -Infinity;
   for (const block of blocks) {
     const group = groups.at(-1);
-    if (group && block.minTimeMs <= endMs) group.push(block);
+    if (group && (block.minTimeMs <= endMs || !leavesEnough(group[0]!.minTimeMs, block, blocks, minMs)))
+      group.push(block);
     else groups.push([block]);
     endMs = Math.max(endMs, block.maxTimeMs);
   }
   return groups;
 }
 
+/** Tells whether a cut before `block` is at least `minMs` away from `fromMs` and from the end. */
+function leavesEnough(fromMs: number, block: BlockToRead, all: readonly BlockToRead[], minMs = 0): boolean {
+  return minMs === 0 || Math.min(block.minTimeMs - fromMs, all.at(-1)!.maxTimeMs - block.minTimeMs) >= minMs;
+}
+
 function uncut<B extends BlockToRead>(blocks: readonly B[]): QueryLeaf<B> {
   return { blocks, fromMs: -Infinity, beforeMs: Infinity };
 }
 
-interface Size {
-  readonly leafBytes: number;
-  readonly blockCostBytes: number;
-}
+type Size = Pick<PlanBounds, "leafBytes" | "blockCostBytes" | "minLeafMs">;
 
 /**
  * The factor by which a leaf may exceed its target size in order to keep linked shards together.
@@ -182,7 +191,7 @@ const MAX_LINKED_GROWTH = 4;
 function* divided<B extends BlockToRead>(group: readonly B[], size: Size): Stepwise<QueryLeaf<B>[]> {
   const pieces = yield* cutTime(group, size);
   const fits = pieces.every(({ blocks }) => costOf(blocks, size) <= MAX_LINKED_GROWTH * size.leafBytes);
-  if (fits || group.every(({ shard }) => shard === group[0]?.shard)) return pieces;
+  if (fits || size.minLeafMs || group.every(({ shard }) => shard === group[0]?.shard)) return pieces;
   const units: QueryLeaf<B>[] = [];
   for (const ofShard of yield* byShard(group)) yield* addUnits(units, overlapping(ofShard), size, divided);
   return units;
@@ -233,7 +242,10 @@ function* cutTime<B extends BlockToRead>(group: readonly B[], size: Size): Stepw
     const blockBytes = block.readBytes + size.blockCostBytes;
     // Split only if this block starts later than the previous block. Otherwise, the previous block
     // would end up in a leaf whose time range contains none of its rows.
-    const maySplit = beforeMs > (blocks.at(-1)?.minTimeMs ?? beforeMs) && beforeMs > keptUntilMs;
+    const maySplit =
+      beforeMs > (blocks.at(-1)?.minTimeMs ?? beforeMs) &&
+      beforeMs > keptUntilMs &&
+      leavesEnough(Math.max(fromMs, group[0]!.minTimeMs), block, group, size.minLeafMs);
     if (block.isWhole) keptUntilMs = Math.max(keptUntilMs, block.maxTimeMs);
     if (maySplit && costBytes + blockBytes > nextSplitBytes) {
       yield;
@@ -262,14 +274,14 @@ function costOf(blocks: readonly BlockToRead[], { blockCostBytes }: Size): numbe
 
 function* pack<B extends BlockToRead>(
   groups: readonly (readonly B[])[],
-  { leafBytes, blockCostBytes, maxLeaves }: PlanBounds,
+  bounds: PlanBounds,
   divide?: Divide,
 ): Stepwise<QueryLeaf<B>[]> {
-  for (let size = { leafBytes, blockCostBytes }; ; size = { ...size, leafBytes: size.leafBytes * 2 }) {
+  for (let size = bounds; ; size = { ...size, leafBytes: size.leafBytes * 2 }) {
     const units: QueryLeaf<B>[] = [];
     yield* addUnits(units, groups, size, divide);
     const leaves = packInto(units, size);
-    if (leaves.length <= maxLeaves) return leaves;
+    if (leaves.length <= bounds.maxLeaves) return leaves;
     yield;
   }
 }

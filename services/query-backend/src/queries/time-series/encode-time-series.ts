@@ -16,7 +16,8 @@ const TWO_32 = 2 ** 32;
  */
 export function encodeTimeSeries(all: Iterable<TimeSeries>, limit: ResponseLimit): Uint8Array<ArrayBuffer> {
   const writer = new WireWriter(1024, limit.check);
-  for (const { labels, buckets, sums, counts, exemplars, functionSums = [] } of all) {
+  for (const series of all) {
+    const { labels, buckets, sums, counts, exemplars, functionSums = [] } = series;
     const start = writer.begin(TimeSeriesReportSchema.field.series.number);
     writeLabels(writer, labels);
     writeIntegers(writer, FIELDS.bucket.number, buckets);
@@ -24,6 +25,8 @@ export function encodeTimeSeries(all: Iterable<TimeSeries>, limit: ResponseLimit
     writeIntegers(writer, FIELDS.count.number, counts);
     for (const exemplar of exemplars) writer.bytes(FIELDS.exemplars.number, encodeExemplar(exemplar));
     writer.doubles(FIELDS.functionSum.number, functionSums);
+    writer.doubles(FIELDS.presentMs.number, series.presentMs ?? []);
+    writer.doubles(FIELDS.functionTotal.number, series.functionTotals ?? []);
     writer.end(start);
   }
   limit.check(writer.sizeBytes);

@@ -1,7 +1,7 @@
 import { ResourceExhaustedError } from "@hearth/errors";
 import type { HeatmapQuery, LeafReport, TimeSeries } from "../../leaf/leaf-request.ts";
 import { Observations } from "./observations.ts";
-import { timeBucket } from "./time-series-query.ts";
+import { timeBucket } from "./points.ts";
 import type { Accumulator } from "../../leaf/accumulator.ts";
 
 export function heatmapAccumulator(query: HeatmapQuery): Accumulator {

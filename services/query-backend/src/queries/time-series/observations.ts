@@ -27,6 +27,8 @@ const SERVICE_WORD = 7;
 export interface ObservedDataset {
   readonly index: SeriesIndex;
   readonly rows: RowColumns;
+  /** The interval that the rows were summed over, if they were. */
+  readonly resolutionMs?: number | undefined;
   /** The samples, which are required when observing spans or when `includes` is set. */
   readonly samples: SampleColumns | undefined;
   readonly includes: SamplePredicate;

@@ -14,9 +14,12 @@ export function rowReader(
   return {
     needs: { ...filter.needs, rows: true },
     add(selection) {
-      const { index, rows, samples } = selection;
+      const { index, rows, samples, resolutionMs } = selection;
       if (rows)
-        target.add({ index, rows, samples, includes: filter.samples(selection) }, filter.rows(selection));
+        target.add(
+          { index, rows, samples, resolutionMs, includes: filter.samples(selection) },
+          filter.rows(selection),
+        );
       return 0;
     },
   };

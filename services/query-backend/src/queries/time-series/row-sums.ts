@@ -59,11 +59,12 @@ export class RowReducer implements Reducer<RowSums[]> {
     return this.#pages.splice(0);
   }
 
-  add({ index, rows: stored }: Selection, pages: RowSums[]): number {
+  add({ index, rows: stored, resolutionMs }: Selection, pages: RowSums[]): number {
     const low = new Float64Array(stored!.count);
     const dataset = {
       index,
       rows: { ...stored!, total: { low, high: undefined } },
+      resolutionMs,
       samples: undefined,
       includes: undefined,
     };

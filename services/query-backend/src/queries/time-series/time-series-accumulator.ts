@@ -3,6 +3,7 @@ import type { TimeSeriesQuery } from "../../leaf/leaf-request.ts";
 import { ALL_SAMPLES, SampleFilter } from "../../leaf/sample-filter.ts";
 import type { SharedTables } from "../../leaf/shared-tables.ts";
 import { RowReducer } from "./row-sums.ts";
+import { rowsInReach } from "./spreader.ts";
 import { TimeSeriesSum } from "./time-series-query.ts";
 
 export function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Accumulator {
@@ -17,12 +18,15 @@ export function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTabl
       rows: true,
       samples: filter.dropsSamples || readsSpans,
       calls: filter.needs.calls || hasFunctions,
+      // This only saves reading the samples of rows that would add nothing.
+      chooseRows:
+        query.spread && (filter.dropsSamples || hasFunctions) ? rowsInReach(query.spread) : undefined,
     },
     ...((filter.dropsSamples || hasFunctions) && !readsSpans && { reducer }),
     add(selection) {
-      const { index, rows, samples, selected } = selection;
+      const { index, rows, samples, resolutionMs, selected } = selection;
       if (!rows || selected.length === 0) return 0;
-      const dataset = { index, rows, samples, includes: filter.samples(selection) };
+      const dataset = { index, rows, samples, resolutionMs, includes: filter.samples(selection) };
       sum.add(
         dataset,
         filter.rows(selection),

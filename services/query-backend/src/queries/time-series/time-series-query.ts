@@ -1,9 +1,10 @@
-import { grown } from "@hearth/columns";
 import { LabelSetTable, largestSeries } from "@hearth/labels/sets";
 import { ProfileCounter } from "@hearth/profile";
 import { PairInterner } from "@hearth/symbols";
 import type { TimeSeries, TimeSeriesQuery } from "../../leaf/leaf-request.ts";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
+import { Points } from "./points.ts";
+import { Spreader } from "./spreader.ts";
 
 /**
  * Builds time series by grouping rows by the query's `groupBy` labels and summing their values in
@@ -12,19 +13,13 @@ import { Observations, rowValue, type ObservedDataset } from "./observations.ts"
  */
 export class TimeSeriesSum {
   readonly #query: TimeSeriesQuery;
-  readonly #functionCount: number;
+
   /** Numbers the groups, and also the services. */
   readonly #labelSets = new LabelSetTable();
   /** The groups that have a row. */
   readonly #groups = new Set<number>();
-  /** The time buckets that have a row. They get small numbers, because they may exceed 32 bits. */
-  readonly #buckets: number[] = [];
-  readonly #bucketNumbers = new Map<number, number>();
-  /** A point is a pair of a group and the number of a time bucket. */
-  readonly #points = new PairInterner();
-  #sums = new Float64Array(0);
-  /** For each point in turn, the sum of each of the query's functions. */
-  #functionSums = new Float64Array(0);
+  readonly #points: Points;
+  readonly #spreader: Spreader | undefined;
   readonly #candidates: Observations | undefined;
   /** Profiles are counted separately for each pair of a point and a service. */
   readonly #scopes = new PairInterner();
@@ -34,7 +29,8 @@ export class TimeSeriesSum {
 
   constructor(query: TimeSeriesQuery) {
     this.#query = query;
-    this.#functionCount = query.functions?.length ?? 0;
+    this.#points = new Points(query);
+    this.#spreader = query.spread && new Spreader(query, query.spread, this.#points);
     if (query.exemplars) this.#candidates = new Observations(query.exemplars, query.groupBy);
   }
 
@@ -43,6 +39,10 @@ export class TimeSeriesSum {
     const { index, rows } = dataset;
     const { selector, groupBy, sumsOnly } = this.#query;
     const groupOf = this.#labelSets.numberer(index, groupBy);
+    if (this.#spreader) {
+      this.#candidates?.add(dataset, this.#spreader.rowsWithin(rows, selected));
+      return this.#spreader.add(dataset, selected, groupOf, functionSums);
+    }
     const serviceOf = this.#labelSets.numberer(index, sumsOnly ? [] : ["service_name"]);
     this.#candidates?.add(dataset, selected);
     // Rows are sorted by series, so the group rarely changes from one row to the next.
@@ -56,30 +56,33 @@ export class TimeSeriesSum {
       }
       const value = rowValue(dataset, row);
       if (value === 0 && !selector) continue;
-      const point = this.#pointAt(group, rows.timeMs[row]!);
-      this.#sums[point]! += value;
-      for (let i = 0, count = this.#functionCount; i < count; i++)
-        this.#functionSums[point * count + i]! += functionSums![position * count + i]!;
+      const point = this.#points.atTime(group, rows.timeMs[row]!);
+      this.#points.sums[point]! += value;
+      if (functionSums) this.#points.addFunctions(point, functionSums, position, 1);
       if (!sumsOnly)
         this.#pointOfSet[this.#profiles.add(rows, row, this.#scopes.intern(point, service))] = point;
     }
   }
 
   *report(): Generator<TimeSeries> {
-    const counts = new Float64Array(this.#points.count);
-    for (const [set, point] of this.#pointOfSet.entries()) counts[point]! += this.#profiles.profilesIn(set);
+    const all = this.#points;
+    this.#spreader?.finish();
     const exemplars = this.#chooseExemplars();
-    const pointsOf = this.#pointsByGroup();
-    const bucketOf = (point: number): number => this.#buckets[this.#points.second[point]!]!;
+    for (const [set, point] of this.#pointOfSet.entries())
+      all.counts[point]! += this.#profiles.profilesIn(set);
+    if (this.#spreader) for (let point = 0; point < all.count; point++) this.#groups.add(all.groupOf(point));
+    const pointsOf = all.byGroup(this.#labelSets.count);
+    const bucketOf = (point: number): number => all.bucketOf(point);
     for (const group of this.#reportedGroups()) {
       const points = pointsOf(group).sort((a, b) => bucketOf(a) - bucketOf(b));
       yield {
         labels: this.#labelSets.labelsOf(group),
         buckets: points.map(bucketOf),
-        sums: points.map((point) => this.#sums[point]!),
-        counts: points.map((point) => counts[point]!),
-        ...(this.#functionCount > 0 && {
-          functionSums: points.flatMap((point) => [...this.#functionSumsOf(point)]),
+        sums: points.map((point) => all.sums[point]!),
+        counts: points.map((point) => Math.round(all.counts[point]!)),
+        ...this.#spreader?.reportOf(group),
+        ...(all.functionCount > 0 && {
+          functionSums: points.flatMap((point) => [...all.functionSumsOf(point)]),
         }),
         exemplars: points
           .filter((point) => exemplars.has(point))
@@ -88,44 +91,12 @@ export class TimeSeriesSum {
     }
   }
 
-  #pointAt(group: number, timeMs: number): number {
-    const bucket = timeBucket(timeMs, this.#query);
-    let number = this.#bucketNumbers.get(bucket);
-    if (number === undefined) this.#bucketNumbers.set(bucket, (number = this.#buckets.push(bucket) - 1));
-    const point = this.#points.intern(group, number);
-    if (point === this.#sums.length) {
-      this.#sums = grown(this.#sums, point + 1);
-      this.#functionSums = grown(this.#functionSums, this.#sums.length * this.#functionCount);
-    }
-    return point;
-  }
-
-  #functionSumsOf(point: number): Float64Array {
-    return this.#functionSums.subarray(point * this.#functionCount, (point + 1) * this.#functionCount);
-  }
-
-  /** Links the points of each group, and returns a function that lists them. */
-  #pointsByGroup(): (group: number) => number[] {
-    const { first: groupOf, count } = this.#points;
-    const head = new Int32Array(this.#labelSets.count).fill(-1);
-    const next = new Int32Array(count);
-    for (let point = count - 1; point >= 0; point--) {
-      next[point] = head[groupOf[point]!]!;
-      head[groupOf[point]!] = point;
-    }
-    return (group) => {
-      const points: number[] = [];
-      for (let point = head[group]!; point >= 0; point = next[point]!) points.push(point);
-      return points;
-    };
-  }
-
   #reportedGroups(): Iterable<number> {
     const { maxSeries } = this.#query;
     if (maxSeries === 0 || this.#groups.size <= maxSeries) return this.#groups;
     const totals = new Float64Array(this.#labelSets.count);
     for (let point = 0; point < this.#points.count; point++)
-      totals[this.#points.first[point]!]! += this.#sums[point]!;
+      totals[this.#points.groupOf(point)]! += this.#points.sums[point]!;
     return largestSeries(
       Uint32Array.from(this.#groups),
       { totals, labelsOf: (group) => this.#labelSets.labelsOf(group) },
@@ -140,17 +111,9 @@ export class TimeSeriesSum {
     if (!candidates) return best;
     for (const candidate of candidates.values.keys()) {
       const group = this.#labelSets.numberOf(candidates.labelsOf(candidates.groupOf(candidate)));
-      const point = this.#pointAt(group, candidates.timeMsOf(candidate));
+      const point = this.#points.atTime(group, candidates.timeMsOf(candidate));
       best.set(point, candidates.better(best.get(point) ?? candidate, candidate));
     }
     return best;
   }
-}
-
-/** Returns the index of the time bucket that contains `timeMs`. */
-export function timeBucket(
-  timeMs: number,
-  { originMs, stepMs }: Pick<TimeSeriesQuery, "originMs" | "stepMs">,
-): number {
-  return Math.max(0, Math.ceil((timeMs - originMs) / stepMs));
 }

@@ -10,7 +10,7 @@ import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import { checkLabelListSize, labelListEntrySize, namedAsAsked } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
-import { ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
+import { Holds, meanDurationMs, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { groupSeries } from "../time-series/group-series.ts";
 import type { LabelSet, UsageQuery, UsageReport } from "../../leaf/leaf-request.ts";
 import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
@@ -30,6 +30,7 @@ export function usageAccumulator(query: UsageQuery, tables: SharedTables): Accum
 interface Rows {
   readonly timesMs: number[];
   readonly totals: number[];
+  readonly resolutionsMs: number[];
   /** Each row's set in the `ProfileCounter`, and its `profilesInRow`. */
   readonly sets: number[];
   readonly inRows: number[];
@@ -70,6 +71,7 @@ export class UsageSum {
   readonly #nextRows: number[] = [];
   readonly #profiles = new ProfileCounter();
   readonly #shared = new SharedProfiles();
+  readonly #holds = new Holds();
   readonly #tallies = new Map<string, LabelTally>();
   #talliesSize = 0;
   #valueCount = 0;
@@ -79,12 +81,12 @@ export class UsageSum {
   }
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
-    const { rows, includes } = dataset;
+    const { rows, includes, resolutionMs = 0 } = dataset;
     const seriesOf = this.#seriesIn(dataset);
     const known: (Series | undefined)[] = [];
     for (const row of selected) {
       const total = rowValue(dataset, row);
-      if (includes && total === 0) continue;
+      if (includes && total === 0 && !this.#query.measuresHolds) continue;
       const series = (known[rows.series[row]!] ??= seriesOf(row));
       const set = this.#profiles.add(rows, row, series.scope);
       this.#shared.link(series.number, set);
@@ -93,10 +95,14 @@ export class UsageSum {
       series.lastRow = position;
       this.#rows.timesMs.push(rows.timeMs[row]!);
       this.#rows.totals.push(total);
+      this.#rows.resolutionsMs.push(resolutionMs);
+
       this.#rows.sets.push(set);
       this.#rows.inRows.push(profilesInRow(rows, row));
       this.#valueCount += rows.firstSample[row + 1]! - rows.firstSample[row]!;
     }
+    if (this.#query.measuresHolds)
+      this.#holds.add(rows, selected, (series) => known[series]!.number, resolutionMs);
   }
 
   report(): UsageReport {
@@ -109,14 +115,29 @@ export class UsageSum {
           `limit=${Math.floor(MAX_REPORTED_STEPS / grid.stepCount)}; narrow the label selector`,
       );
     }
+    const holdsMs = this.#holds.byRow();
     const groups = Array.from(byGroup, ([key, series]) => {
       const sources = this.#sourcesOf(series).map((source) => this.#shareOf(this.#rowsOf(source)));
       const labels = JSON.parse(key) as Record<string, string>;
-      return { labels, ...measureUsage(sources, grid, series[0]!.durationMs) };
+      const usage = measureUsage(sources, grid, series[0]!.durationMs);
+      if (!this.#query.measuresHolds) return { labels, ...usage };
+      return {
+        labels,
+        ...usage,
+        unsummedIntervalMs: this.#weightedTotal(series, holdsMs) / usage.total || 0,
+      };
     });
     for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
       this.#tallySource(source);
     return { groups, tallies: [...this.#tallies.values()], valueCount: this.#valueCount };
+  }
+
+  #weightedTotal(series: readonly Series[], weights: Float64Array): number {
+    let sum = 0;
+    for (const { firstRow } of series)
+      for (let row = firstRow; row !== NO_ROW; row = this.#nextRows[row]!)
+        sum += weights[row]! * this.#rows.totals[row]!;
+    return sum;
   }
 
   /** Returns a function that finds or creates the series of a row. */
@@ -142,7 +163,7 @@ export class UsageSum {
       const series = {
         number: this.#series.size,
         labels: this.#groupLabels.get(group)!,
-        durationMs: rows.durationNanos[row]! / 1e6,
+        durationMs: meanDurationMs(rows, row),
         scope: scopeOf(position),
         tallied: isTallied(types?.values[types.valueOf[position]! - 1]) ? allOf(position) : undefined,
         firstRow: this.#nextRows.length,
@@ -155,12 +176,18 @@ export class UsageSum {
 
   /** Returns the rows of some series, in which those that belong to the same set are summed. */
   #rowsOf(series: readonly Series[]): Rows {
-    const { timesMs, totals, sets, inRows } = this.#rows;
+    const { timesMs, totals, resolutionsMs, sets, inRows } = this.#rows;
     const parts = series.map(({ firstRow }) => {
       const own = [firstRow];
       for (let row = this.#nextRows[firstRow]!; row !== NO_ROW; row = this.#nextRows[row]!) own.push(row);
       const pick = (column: readonly number[]): number[] => own.map((row) => column[row]!);
-      return { timesMs: pick(timesMs), totals: pick(totals), sets: pick(sets), inRows: pick(inRows) };
+      return {
+        timesMs: pick(timesMs),
+        totals: pick(totals),
+        resolutionsMs: pick(resolutionsMs),
+        sets: pick(sets),
+        inRows: pick(inRows),
+      };
     });
     return joinRows(parts);
   }
@@ -173,12 +200,12 @@ export class UsageSum {
    * Counts the profiles of a group. If sample labels put a profile into several groups, each gets a
    * share of it, because the frontend adds up the groups of a service.
    */
-  #shareOf({ timesMs, totals, sets, inRows }: Rows): SeriesProfiles {
+  #shareOf({ timesMs, totals, resolutionsMs, sets, inRows }: Rows): SeriesProfiles {
     const profiles = this.#profiles;
     const profileCounts = sets.map(
       (set, i) => profiles.profilesIn(set) * (inRows[i]! / profiles.addedTo(set)),
     );
-    return { timesMs, totals, profileCounts };
+    return { timesMs, totals, profileCounts, resolutionsMs };
   }
 
   #tallySource(source: readonly Series[]): void {
@@ -224,7 +251,7 @@ export class UsageSum {
 }
 
 function noRows(): Rows {
-  return { timesMs: [], totals: [], sets: [], inRows: [] };
+  return { timesMs: [], totals: [], resolutionsMs: [], sets: [], inRows: [] };
 }
 
 /** Sums the rows that belong to the same set. Each sum takes the latest time of its rows. */
@@ -232,12 +259,13 @@ function joinRows(parts: readonly Rows[]): Rows {
   if (parts.length === 1) return parts[0]!;
   const joined = noRows();
   const positions = new Map<number, number>();
-  for (const { timesMs, totals, sets, inRows } of parts) {
+  for (const { timesMs, totals, resolutionsMs, sets, inRows } of parts) {
     for (const [i, set] of sets.entries()) {
       let at = positions.get(set);
       if (at === undefined) positions.set(set, (at = joined.sets.push(set) - 1));
       joined.timesMs[at] = Math.max(joined.timesMs[at] ?? -Infinity, timesMs[i]!);
       joined.totals[at] = (joined.totals[at] ?? 0) + totals[i]!;
+      joined.resolutionsMs[at] = resolutionsMs[i]!;
       joined.inRows[at] = (joined.inRows[at] ?? 0) + inRows[i]!;
     }
   }

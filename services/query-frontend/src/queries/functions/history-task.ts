@@ -1,6 +1,7 @@
 import type { HistoryTimes } from "@hearth/analysis";
-import { mergeUsage, stepFor } from "@hearth/analysis/usage";
+import { isGauge, mergeUsage, stepFor } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
+import { Spread_Kind } from "@hearth/proto/hearth/query/v1";
 import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
 
 import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
@@ -18,6 +19,7 @@ import { NOT_STRIPPED, profileSelection } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
+import { spreadScope } from "../time-series/spread.ts";
 import { fetchUsage, halfOpenRange } from "../usage/usage-query.ts";
 
 const DEFAULT_TOP_FUNCTIONS = 7;
@@ -56,7 +58,8 @@ export async function fetchHistoryTask(
     names.length > 0
       ? { names }
       : await fetchLargest(frontend, selection, maxFunctions || DEFAULT_TOP_FUNCTIONS, call);
-  const reports = await fetchFunctionSums(frontend, selection, { ...followed, times }, call);
+  const kind = isGauge(profileTypeId) ? Spread_Kind.GAUGE : Spread_Kind.RATE;
+  const reports = await fetchFunctionSums(frontend, selection, { ...followed, times, kind }, call);
   return { type: "history", profileTypeId, times, names: followed.names, reports };
 }
 
@@ -89,14 +92,27 @@ async function fetchTimes(
   if (range) checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
   const [first, end] = [Math.floor(startMs / stepMs), Math.ceil(endMs / stepMs)];
   const grid = { startMs: first * stepMs, stepMs, stepCount: end - first };
-  return { grid, startMs, endMs, intervalMs, coveredMs: lastMs + intervalMs - firstMs };
+  // The steps in which the profiles begin and end would otherwise seem to have a lower rate.
+  const hasSums = groups.some((group) => group.hasSums);
+  if (hasSums || firstMs > lastMs) return { grid, startMs, endMs };
+  const isContinued = firstMs < startMs + intervalMs && stepMs < intervalMs;
+  return {
+    grid,
+    startMs: isContinued ? startMs : firstMs,
+    endMs: Math.min(endMs, Math.ceil(lastMs + intervalMs)),
+  };
 }
 
 /** Fetches encoded `TimeSeriesReport` messages, in which bucket `i` is step `i` of the grid. */
 async function fetchFunctionSums(
   frontend: QueryFrontend,
   { range, matchers, selector }: Selection,
-  { names, pairRules = "", times: { grid } }: Followed & { times: HistoryTimes },
+  {
+    names,
+    pairRules = "",
+    kind,
+    times: { grid, startMs, endMs },
+  }: Followed & { times: HistoryTimes; kind: Spread_Kind },
   call: QueryCall,
 ): Promise<Uint8Array[]> {
   if (!range) return [];
@@ -106,9 +122,15 @@ async function fetchFunctionSums(
     selector: selector ?? {},
     functions: names,
     pairRules,
+    spread: { kind, startMs, endMs },
   };
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS },
+    {
+      tenants: call.tenants,
+      ...spreadScope(query.spread),
+      matchers: [...matchers, NOT_STRIPPED],
+      sections: SAMPLE_SECTIONS,
+    },
     { case: "timeSeries", value: query },
     call,
   );

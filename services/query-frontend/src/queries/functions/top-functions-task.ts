@@ -41,6 +41,7 @@ export async function fetchTopFunctionsTask(
     matchers: [...matchers, NOT_STRIPPED],
     grid: oneStep(range),
     groupBy: [SERVICE_NAME_LABEL],
+    measuresHolds: true,
   };
   const [types, usage, prefixes] = await Promise.all([
     request.profileTypeId || !range

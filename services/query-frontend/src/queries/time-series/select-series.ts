@@ -1,4 +1,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { formatProfileType } from "@hearth/labels";
+import { isGauge, isRate } from "@hearth/labels/known-types";
+import { Spread_Kind } from "@hearth/proto/hearth/query/v1";
 import { type SelectSeriesRequest, SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { writtenAnswer } from "@hearth/rpc";
@@ -13,17 +16,18 @@ import { profileSelection } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
 
 /**
- * Returns time series in which each point is the sum or the average of the profiles in one step.
- * The values are not rates. To get a rate, the client must divide by the step duration.
+ * Returns time series in which each point stands for one step. To get a rate per second, the client
+ * must divide by the step. `docs/concepts/charts.md` explains what the points mean.
  */
 export async function selectSeries(
   frontend: QueryFrontend,
   request: SelectSeriesRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SelectSeriesResponseSchema>> {
-  const range = queriedRange(request, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  const limits = frontend.limitsFor(call.tenants);
+  const range = queriedRange(request, limits, frontend.clock.nowMs());
   if (!range) return {};
-  const { matchers } = profileSelection(request.profileTypeID, request.labelSelector);
+  const { matchers, profileType } = profileSelection(request.profileTypeID, request.labelSelector);
   const stepMs = queriedStepMs(request.step);
   const series = await fetchTimeSeries(
     frontend,
@@ -32,7 +36,9 @@ export async function selectSeries(
       matchers,
       stepMs,
       groupBy: request.groupBy,
-      aggregation: request.aggregation === TimeSeriesAggregationType.AVERAGE ? "average" : "sum",
+      ...(request.aggregation === undefined
+        ? defaultMethod(formatProfileType(profileType), limits.seriesAsPyroscope, call)
+        : { aggregation: request.aggregation === TimeSeriesAggregationType.AVERAGE ? "average" : "sum" }),
       callSite: callSite(request.stackTraceSelector),
       frameFilter: frameFilter(request.stackTraceSelector),
       exemplars: exemplarKind(request.exemplarType),
@@ -44,6 +50,19 @@ export async function selectSeries(
   const merge = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("timeSeries", { ...series, format }, call);
   return writtenAnswer(SelectSeriesResponseSchema, call, merge);
+}
+
+/** Chooses how to combine profiles if the client names no aggregation, as Grafana does. */
+function defaultMethod(
+  typeId: string,
+  seriesAsPyroscope: boolean,
+  { wantsOwnCharts }: QueryCall,
+): Pick<TimeSeriesQuery, "aggregation" | "spreadKind"> {
+  if (seriesAsPyroscope && !wantsOwnCharts) return { aggregation: "sum" };
+  if (isGauge(typeId))
+    return { aggregation: wantsOwnCharts ? "perInstance" : "allInstances", spreadKind: Spread_Kind.GAUGE };
+  if (wantsOwnCharts) return { aggregation: "sum", spreadKind: Spread_Kind.RATE };
+  return { aggregation: "sum", ...(isRate(typeId) && { spreadKind: Spread_Kind.STATED_RATE }) };
 }
 
 function exemplarKind(type: ExemplarType): TimeSeriesQuery["exemplars"] {

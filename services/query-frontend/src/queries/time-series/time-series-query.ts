@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "@hearth/errors";
+import type { Spread_Kind } from "@hearth/proto/hearth/query/v1";
 import type { StackFrameFilter } from "@hearth/proto/types/v1";
 
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
@@ -8,6 +9,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
+import { spreadScope } from "./spread.ts";
 
 /**
  * The maximum number of `group_by` labels. We limit them because each label has to be looked up in
@@ -22,6 +24,8 @@ export interface TimeSeriesQuery {
   readonly stepMs: number;
   readonly groupBy: readonly string[];
   readonly aggregation: Aggregation;
+  /** If set, each profile is divided among the steps of the time that it stands for. */
+  readonly spreadKind?: Spread_Kind;
   /**
    * A stack prefix, given as function names starting from the root. Only stacks that begin with
    * this prefix are counted. An empty list matches all stacks.
@@ -54,10 +58,15 @@ export async function fetchTimeSeries(
   checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const readsSamples = callSite.length > 0 || frameFilter !== undefined || exemplars === "span";
+  const spread =
+    query.spreadKind === undefined
+      ? undefined
+      : { kind: query.spreadKind, startMs: range.startMs - stepMs + 1, endMs: range.endMs + 1 };
   const reports = await frontend.executor.run(
     {
       tenants: call.tenants,
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
+      ...(spread && spreadScope(spread)),
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
       sections: readsSamples ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
@@ -75,6 +84,7 @@ export async function fetchTimeSeries(
         maxSeries:
           leafCount === 1 && aggregation === "sum" && limit > 0 ? Math.min(limit, MAX_UINT32) : maxReported,
         sumsOnly: aggregation === "sum",
+        spread,
       },
     }),
     call,

@@ -16,6 +16,8 @@ export interface UsageQuery {
   readonly grid?: TimeGrid;
   readonly groupBy?: readonly string[];
   readonly talliedType?: string;
+  /** See `UsageQuery` in `query.proto`. */
+  readonly measuresHolds?: boolean;
   /** If set, only the selected samples are measured, in the profiles that have any. */
   readonly selector?: Partial<SampleSelector> | undefined;
 }
@@ -42,13 +44,20 @@ export async function fetchUsage(
   query: UsageQuery,
   call: MergeCall,
 ): Promise<UsageParts> {
-  const { range, grid = gridOver(range), groupBy = [], talliedType = "", selector } = query;
+  const {
+    range,
+    grid = gridOver(range),
+    groupBy = [],
+    talliedType = "",
+    selector,
+    measuresHolds = false,
+  } = query;
   if (!range) return { reports: [], grid };
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const matchers = includeStrippedProfiles ? query.matchers : [...query.matchers, NOT_STRIPPED];
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers, sections: sectionsFor(selector) },
-    { case: "usage", value: { ...grid, groupBy: [...groupBy], talliedType, selector } },
+    { tenants: call.tenants, range, matchers, sections: sectionsFor(selector), keepsRows: measuresHolds },
+    { case: "usage", value: { ...grid, groupBy: [...groupBy], talliedType, selector, measuresHolds } },
     call,
   );
   return { reports: reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : [])), grid };

@@ -545,6 +545,9 @@ export type SelectSeriesRequest = Message<"querier.v1.SelectSeriesRequest"> & {
   step: number;
 
   /**
+   * If this is unset, a rate is spread over its duration, and a gauge is the mean of each instance
+   * added up, unless the tenant has `series_as_pyroscope`.
+   *
    * @generated from field: optional types.v1.TimeSeriesAggregationType aggregation = 7;
    */
   aggregation?: TimeSeriesAggregationType | undefined;

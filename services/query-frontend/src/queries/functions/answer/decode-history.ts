@@ -8,15 +8,18 @@ export function decodeHistory(
   names: readonly string[],
   stepCount: number,
 ): StepSums {
-  const [profileCounts, totals] = [new Float64Array(stepCount), new Float64Array(stepCount)];
-  const functions = names.map((name) => ({ name, sums: new Float64Array(stepCount) }));
+  const hasProfiles = new Uint8Array(stepCount);
+  const [instanceMs, totals] = [new Float64Array(stepCount), new Float64Array(stepCount)];
+  const functions = names.map((name) => ({ name, total: 0, sums: new Float64Array(stepCount) }));
   const series = reports.flatMap((report) => fromBinary(TimeSeriesReportSchema, report).series);
-  for (const { bucket, sum, count, functionSum } of series) {
+  for (const { bucket, sum, count, functionSum, functionTotal } of series) {
+    for (const [i, total] of functionTotal.entries()) functions[i]!.total += total;
     for (const [point, step] of bucket.map(Number).entries()) {
-      profileCounts[step]! += Number(count[point]);
+      hasProfiles[step] = 1;
+      instanceMs[step]! += Number(count[point]);
       totals[step]! += sum[point]!;
       for (const [i, { sums }] of functions.entries()) sums[step]! += functionSum[point * names.length + i]!;
     }
   }
-  return { profileCounts, totals, functions };
+  return { hasProfiles, instanceMs, totals, functions };
 }

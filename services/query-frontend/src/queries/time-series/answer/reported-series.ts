@@ -11,6 +11,7 @@ const LABELS = bytesTag(TimeSeriesSchema.field.labels.number);
 const BUCKETS = bytesTag(TimeSeriesSchema.field.bucket.number);
 const SUMS = bytesTag(TimeSeriesSchema.field.sum.number);
 const COUNTS = bytesTag(TimeSeriesSchema.field.count.number);
+const PRESENT = bytesTag(TimeSeriesSchema.field.presentMs.number);
 
 /** The words of a part: its report, its start and end there, and the series' next part or 0. */
 const PART_WORDS = 4;
@@ -23,6 +24,8 @@ export interface ReportedPoints {
   readonly buckets: number[];
   readonly sums: number[];
   readonly counts: number[];
+  /** Pairs of start and end, which may overlap. See `TimeSeries` in `query.proto`. */
+  readonly presentMs: number[];
 }
 
 /**
@@ -67,7 +70,7 @@ export class ReportedSeries {
   }
 
   pointsOf(series: number): ReportedPoints {
-    const points: ReportedPoints = { buckets: [], sums: [], counts: [] };
+    const points: ReportedPoints = { buckets: [], sums: [], counts: [], presentMs: [] };
     for (let part = this.#firstParts[series]!; part !== 0; part = this.#parts[part * PART_WORDS + NEXT]!) {
       const { reader, view, end } = this.#open(part);
       while (reader.position < end) {
@@ -75,6 +78,7 @@ export class ReportedSeries {
         if (tag === BUCKETS) readIntegers(reader, reader.nestedEnd(end), points.buckets);
         else if (tag === COUNTS) readIntegers(reader, reader.nestedEnd(end), points.counts);
         else if (tag === SUMS) readDoubles(reader, view, reader.nestedEnd(end), points.sums);
+        else if (tag === PRESENT) readDoubles(reader, view, reader.nestedEnd(end), points.presentMs);
         else reader.skip(tag, end);
       }
       while (points.counts.length < points.buckets.length) points.counts.push(0);

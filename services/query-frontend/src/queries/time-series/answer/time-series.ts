@@ -6,8 +6,11 @@ import type { ResponseLimit } from "@hearth/runtime";
 import { labelKey } from "../../labels/answer/label-sets.ts";
 import { type ReportedPoints, ReportedSeries } from "./reported-series.ts";
 
-/** How the values of several profiles are combined into one point. */
-export type Aggregation = "sum" | "average";
+/**
+ * How the values of several profiles are combined into one point. The last two are for spread
+ * gauges: the mean of one instance, and the mean of all instances added up.
+ */
+export type Aggregation = "sum" | "average" | "perInstance" | "allInstances";
 
 export interface TimeSeriesOptions {
   /** The end time of bucket 0, in Unix milliseconds. Bucket `k` ends `k` steps later. */
@@ -72,10 +75,10 @@ export function mergeTimeSeries(
   let isCut = false;
   for (const series of numbers) {
     const points = reported.pointsOf(series);
+    const { values } = mergePoints(points, options);
     // A profile total that overflows is clamped to 2^63 - 1, which rounds to 2^63 as a double. Any
     // sum that large may therefore include a clamped total.
-    isCut ||= points.sums.some((sum) => sum >= 2 ** 63);
-    const { values } = mergePoints(points, options.aggregation);
+    isCut ||= (options.aggregation === "average" ? points.sums : values).some((sum) => sum >= 2 ** 63);
     totals[series] = values.reduce((total, value) => total + value, 0);
     pointCounts[series] = values.length;
   }
@@ -100,13 +103,14 @@ const POINT_BYTES = 48;
 /** Sums the points that have the same bucket, and returns their values in the order of time. */
 function mergePoints(
   points: ReportedPoints,
-  aggregation: Aggregation,
+  { aggregation, originMs, stepMs }: TimeSeriesOptions,
 ): { buckets: number[]; values: number[] } {
   const order = points.buckets
     .map((_, index) => index)
     .sort((a, b) => points.buckets[a]! - points.buckets[b]!);
   const buckets: number[] = [];
   const values: number[] = [];
+  const presentWithin = presenceMeter(points.presentMs);
   let [sum, count] = [0, 0];
   for (const [position, index] of order.entries()) {
     sum += points.sums[index] ?? 0;
@@ -114,14 +118,37 @@ function mergePoints(
     const next = order[position + 1];
     if (next !== undefined && points.buckets[next] === points.buckets[index]) continue;
     buckets.push(points.buckets[index]!);
-    values.push(aggregation === "average" && count > 0 ? sum / count : sum);
+    // A step in which the service starts or stops must not show a lower level.
+    const endMs = originMs + points.buckets[index]! * stepMs + 1;
+    if (aggregation === "allInstances") count = presentWithin(endMs - stepMs, endMs);
+    values.push(aggregation !== "sum" && count > 0 ? sum / count : sum);
     [sum, count] = [0, 0];
   }
   return { buckets, values };
 }
 
+/**
+ * Returns a function that measures how much of `[startMs, endMs)` the pairs of start and end cover.
+ * It must be called for one range after another, in the order of time.
+ */
+function presenceMeter(pairsMs: readonly number[]): (startMs: number, endMs: number) => number {
+  const order = Array.from({ length: pairsMs.length / 2 }, (_, pair) => 2 * pair);
+  order.sort((a, b) => pairsMs[a]! - pairsMs[b]!);
+  let next = 0;
+  return (startMs, endMs) => {
+    let [coveredMs, reachedMs] = [0, startMs];
+    for (; next < order.length; next++) {
+      const [fromMs, untilMs] = [pairsMs[order[next]!]!, pairsMs[order[next]! + 1]!];
+      coveredMs += Math.max(0, Math.min(untilMs, endMs) - Math.max(fromMs, reachedMs));
+      if (untilMs > endMs) break;
+      reachedMs = Math.max(reachedMs, untilMs);
+    }
+    return coveredMs;
+  };
+}
+
 function buildSeries(reported: ReportedSeries, series: number, options: TimeSeriesOptions): MergedSeries {
-  const { buckets, values } = mergePoints(reported.pointsOf(series), options.aggregation);
+  const { buckets, values } = mergePoints(reported.pointsOf(series), options);
   const parts = reported.partsOf(series);
   const annotations = Map.groupBy(
     parts.flatMap((part) => part.annotations),

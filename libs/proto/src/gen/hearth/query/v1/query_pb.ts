@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiTQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDRISCgpkZWxldGVkX21zGAMgASgDIrcECgVRdWVyeRI3CgtsYWJlbF9uYW1lcxgBIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUXVlcnlIABI5CgxsYWJlbF92YWx1ZXMYAiABKAsyIS5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNRdWVyeUgAEi4KBnNlcmllcxgDIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5TZXJpZXNRdWVyeUgAEjcKC3RpbWVfc2VyaWVzGAQgASgLMiAuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXNRdWVyeUgAEioKBHRyZWUYBSABKAsyGi5oZWFydGgucXVlcnkudjEuVHJlZVF1ZXJ5SAASLAoFcHByb2YYBiABKAsyGy5oZWFydGgucXVlcnkudjEuUHByb2ZRdWVyeUgAEiwKBXVzYWdlGAcgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlVzYWdlUXVlcnlIABIwCgdoZWF0bWFwGAogASgLMh0uaGVhcnRoLnF1ZXJ5LnYxLkhlYXRtYXBRdWVyeUgAEiwKBWNlbGxzGAsgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUXVlcnlIABIyCghwcm9maWxlcxgMIAEoCzIeLmhlYXJ0aC5xdWVyeS52MS5Qcm9maWxlc1F1ZXJ5SAASLAoFbGluZXMYDSABKAsyGy5oZWFydGgucXVlcnkudjEuTGluZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAkiuAIKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCRISCgpwYWlyX3J1bGVzGAsgASgJEjAKDGZyYW1lX2ZpbHRlchgMIAEoCzIaLnR5cGVzLnYxLlN0YWNrRnJhbWVGaWx0ZXIiWAoNUHJvZmlsZXNRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIUCgxtYXhfcHJvZmlsZXMYAiABKA0ifAoMSGVhdG1hcFF1ZXJ5EhEKCW9yaWdpbl9tcxgBIAEoAxIPCgdzdGVwX21zGAIgASgDEhAKCGdyb3VwX2J5GAMgAygJEhEKCWV4ZW1wbGFycxgEIAEoCBINCgVzcGFucxgFIAEoCBIUCgxsb3dlcl9ib3VuZHMYBiADKAEiJgoKVmFsdWVSYW5nZRILCgNtaW4YASABKAESCwoDbWF4GAIgASgBItkBCg5TYW1wbGVTZWxlY3RvchIQCghzcGFuX2lkcxgBIAMoDBIRCgl0cmFjZV9pZHMYAiADKAwSEwoLcHJvZmlsZV9pZHMYAyADKAwSEQoJY2FsbF9zaXRlGAQgAygJEhYKDndpdGhfZnVuY3Rpb25zGAUgAygJEhkKEXdpdGhvdXRfZnVuY3Rpb25zGAYgAygJEhUKDWlkc19pbl9sYWJlbHMYByABKAgSMAoMZnJhbWVfZmlsdGVyGAggASgLMhoudHlwZXMudjEuU3RhY2tGcmFtZUZpbHRlciKeAQoKVXNhZ2VRdWVyeRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhIKCnN0ZXBfY291bnQYAyABKA0SEAoIZ3JvdXBfYnkYBCADKAkSFAoMdGFsbGllZF90eXBlGAUgASgJEjEKCHNlbGVjdG9yGAYgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIoUCCglUcmVlUXVlcnkSEQoJbWF4X25vZGVzGAEgASgDEjEKCHNlbGVjdG9yGAIgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEicKBHZpZXcYAyABKA4yGS5oZWFydGgucXVlcnkudjEuVHJlZVZpZXcSDAoEcGF0aBgEIAMoCRIUCgxyZXBvcnRfbm9kZXMYBSABKA0SIwoEcGlucxgGIAEoCzIVLmhlYXJ0aC5xdWVyeS52MS5QaW5zEhIKCmJ5X3NlcnZpY2UYByABKAgSLAoGdG90YWxzGAggASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlRvdGFsc1F1ZXJ5IjQKBFBpbnMSDAoEdHJlZRgBIAEoDBIPCgdjbGVhcmVkGAIgASgMEg0KBXdpZHRoGAMgASgBIqIBCgtUb3RhbHNRdWVyeRI/CgpwYWlyX3J1bGVzGAEgAygLMisuaGVhcnRoLnF1ZXJ5LnYxLlRvdGFsc1F1ZXJ5LlBhaXJSdWxlc0VudHJ5EhAKCHByZWZpeGVzGAIgAygJEg4KBnNlYXJjaBgDIAEoCRowCg5QYWlyUnVsZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIqYBCgpQcHJvZlF1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhIKCm1heF9zdGFja3MYAiABKA0SFQoLd2l0aGluX3RyZWUYAyABKAxIABIYCg5sYXN0X2xvY2F0aW9ucxgEIAEoDUgAEhIKCGJpbmFyaWVzGAUgASgISABCDAoKc2hvcnRlbmluZyJoCgpMaW5lc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhAKCGdyb3VwX2J5GAIgAygJEhUKDWZ1bmN0aW9uX25hbWUYAyABKAki7gEKCkNlbGxzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISLgoGc2FtcGxlGAIgASgLMh4uaGVhcnRoLnF1ZXJ5LnYxLlByb2ZpbGVTYW1wbGUSGQoRb3B0aW9uYWxfZ3JvdXBfYnkYAyADKAkSGwoTbWF4X29wdGlvbmFsX3ZhbHVlcxgEIAEoDRIPCgdieV9zbG90GAUgASgIEg8KB3N0ZXBfbXMYBiABKAMSEQoJbWF4X2NlbGxzGAcgASgNEhAKCG1heF9zdW1zGAggASgNIkQKDVByb2ZpbGVTYW1wbGUSEQoJcGVyaW9kX21zGAEgASgBEhEKCXdpbmRvd19tcxgCIAEoARINCgVzaGFyZRgDIAEoASKDAgoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uEhAKCHdhcm5pbmdzGAUgAygJEiwKBm5hbWluZxgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZRIOCgZydW5fbXMYByABKAESHAoUdW5yZWFkYWJsZV9zdW1tYXJpZXMYCCADKAlKBAgEEAUi5QIKC05hbWluZ1VzYWdlEjoKB2luZGV4ZXMYASADKAsyKS5oZWFydGgucXVlcnkudjEuTmFtaW5nVXNhZ2UuSW5kZXhlc0VudHJ5Eg8KB3NlY29uZHMYAiABKAESFAoMbGltaXRfZXJyb3JzGAMgASgNEhMKC3JlYWRfZXJyb3JzGAQgASgNEg0KBXBhZ2VzGAUgASgNEhQKDGxvYWRlZF9wYWdlcxgGIAEoDRJPChJ1bnJlYWRhYmxlX2luZGV4ZXMYByADKAsyMy5oZWFydGgucXVlcnkudjEuTmFtaW5nVXNhZ2UuVW5yZWFkYWJsZUluZGV4ZXNFbnRyeRouCgxJbmRleGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ARo4ChZVbnJlYWRhYmxlSW5kZXhlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiTgoIT21pc3Npb24SDQoFYmxvY2sYASABKA0SDwoHZGF0YXNldBgCIAEoDRISCgppc19taXNzaW5nGAMgASgIEg4KBnJlYXNvbhgEIAEoCSKmAwoGUmVwb3J0EjgKC2xhYmVsX25hbWVzGAEgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNSZXBvcnRIABI6CgxsYWJlbF92YWx1ZXMYAiABKAsyIi5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNSZXBvcnRIABIQCgZzZXJpZXMYAyABKAxIABIVCgt0aW1lX3NlcmllcxgEIAEoDEgAEisKBHRyZWUYBSABKAsyGy5oZWFydGgucXVlcnkudjEuVHJlZVJlcG9ydEgAEi0KBXBwcm9mGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUmVwb3J0SAASDwoFdXNhZ2UYByABKAxIABIyCgt2YWx1ZV9yYW5nZRgKIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5WYWx1ZVJhbmdlSAASLQoFY2VsbHMYCyABKAsyHC5oZWFydGgucXVlcnkudjEuQ2VsbHNSZXBvcnRIABISCghwcm9maWxlcxgMIAEoDEgAEg8KBWxpbmVzGA0gASgMSABCCAoGcmVwb3J0IjMKEExhYmVsTmFtZXNSZXBvcnQSDQoFbmFtZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iNQoRTGFiZWxWYWx1ZXNSZXBvcnQSDgoGdmFsdWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIkEKDFNlcmllc1JlcG9ydBIxCgpsYWJlbF9zZXRzGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFNldCI/ChBUaW1lU2VyaWVzUmVwb3J0EisKBnNlcmllcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzIt4BCgpUaW1lU2VyaWVzEi4KBmxhYmVscxgBIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg4KBmJ1Y2tldBgCIAMoAxILCgNzdW0YAyADKAESDQoFY291bnQYBCADKAMSMAoLYW5ub3RhdGlvbnMYBSADKAsyGy5oZWFydGgucXVlcnkudjEuQW5ub3RhdGlvbhIsCglleGVtcGxhcnMYBiADKAsyGS5oZWFydGgucXVlcnkudjEuRXhlbXBsYXISFAoMZnVuY3Rpb25fc3VtGAcgAygBIlgKDlByb2ZpbGVzUmVwb3J0Ei8KCHByb2ZpbGVzGAEgAygLMh0uaGVhcnRoLnF1ZXJ5LnYxLkZvdW5kUHJvZmlsZRIVCg1wcm9maWxlX2NvdW50GAIgASgBIogBCgxGb3VuZFByb2ZpbGUSEgoKcHJvZmlsZV9pZBgBIAEoDBIPCgd0aW1lX21zGAIgASgBEg0KBXZhbHVlGAMgASgBEi4KBmxhYmVscxgEIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhQKDHN1bW1lZF9jb3VudBgFIAEoASI4CgpBbm5vdGF0aW9uEg4KBmJ1Y2tldBgBIAEoAxILCgNrZXkYAiABKAkSDQoFdmFsdWUYAyABKAkioQEKCEV4ZW1wbGFyEg4KBmJ1Y2tldBgBIAEoAxIPCgd0aW1lX21zGAIgASgDEhIKCnByb2ZpbGVfaWQYAyABKAwSDQoFdmFsdWUYBCABKAESLgoGbGFiZWxzGAUgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDwoHc3Bhbl9pZBgGIAEoDBIQCgh0cmFjZV9pZBgHIAEoDCI6CgpUcmVlUmVwb3J0EgwKBHRyZWUYASABKAwSDgoGYm91bmRzGAIgASgMEg4KBnRvdGFscxgDIAEoDCJ9CgtVc2FnZVJlcG9ydBIrCgZncm91cHMYASADKAsyGy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZRIsCgd0YWxsaWVzGAIgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVGFsbHkSEwoLdmFsdWVfY291bnQYAyABKAEijgIKCkdyb3VwVXNhZ2USNwoGbGFiZWxzGAEgAygLMicuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2UuTGFiZWxzRW50cnkSDQoFdG90YWwYAiABKAESFQoNcHJvZmlsZV9jb3VudBgDIAEoARIQCghmaXJzdF9tcxgEIAEoARIPCgdsYXN0X21zGAUgASgBEhMKC2ludGVydmFsX21zGAYgASgBEgwKBHN1bXMYByADKAESDgoGY291bnRzGAggAygBEhwKFHVuc3VtbWVkX2ludGVydmFsX21zGAkgASgBGi0KC0xhYmVsc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiiAEKCkxhYmVsVGFsbHkSDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCRINCgV0b3RhbBgDIAEoARIVCg1wcm9maWxlX2NvdW50GAQgASgBEhAKCGZpcnN0X21zGAUgASgBEg8KB2xhc3RfbXMYBiABKAESFAoMc2hhcmVkX2NvdW50GAcgASgBIjcKC1Bwcm9mUmVwb3J0Eg8KB2NvbHVtbnMYASABKAwSFwoPZXhjZWVkZWRfc3RhY2tzGAIgASgNIn4KC0NlbGxzUmVwb3J0Eg8KB2NvbHVtbnMYASABKAwSNwoPb3B0aW9uYWxfdmFsdWVzGAIgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISEgoKY2VsbF9jb3VudBgDIAEoDRIRCglzdW1fY291bnQYBCABKA0iSwoFVXNhZ2USFQoNZmV0Y2hlZF9ieXRlcxgBIAEoBBIVCg1wcm9maWxlX2NvdW50GAIgASgEEhQKDHNhbXBsZV9jb3VudBgDIAEoBCp3ChBBbGxvd2VkT21pc3Npb25zEhoKFkFMTE9XRURfT01JU1NJT05TX05PTkUQABIdChlBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEEAESKAokQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRF9PUl9NSVNTSU5HEAIqpQEKCFRyZWVWaWV3EhMKD1RSRUVfVklFV19OQU1FUxAAEhQKEFRSRUVfVklFV19GUkFNRVMQARIXChNUUkVFX1ZJRVdfRlVOQ1RJT05TEAISFQoRVFJFRV9WSUVXX0NBTExFRVMQAxIVChFUUkVFX1ZJRVdfQ0FMTEVSUxAEEhIKDlRSRUVfVklFV19OT05FEAUSEwoPVFJFRV9WSUVXX05BTUVEEAYyYgoTUXVlcnlCYWNrZW5kU2VydmljZRJLCgZJbnZva2USHi5oZWFydGgucXVlcnkudjEuSW52b2tlUmVxdWVzdBofLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXNwb25zZSIAYgZwcm90bzM", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore, file_types_v1_types]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiTQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDRISCgpkZWxldGVkX21zGAMgASgDIrcECgVRdWVyeRI3CgtsYWJlbF9uYW1lcxgBIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUXVlcnlIABI5CgxsYWJlbF92YWx1ZXMYAiABKAsyIS5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNRdWVyeUgAEi4KBnNlcmllcxgDIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5TZXJpZXNRdWVyeUgAEjcKC3RpbWVfc2VyaWVzGAQgASgLMiAuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXNRdWVyeUgAEioKBHRyZWUYBSABKAsyGi5oZWFydGgucXVlcnkudjEuVHJlZVF1ZXJ5SAASLAoFcHByb2YYBiABKAsyGy5oZWFydGgucXVlcnkudjEuUHByb2ZRdWVyeUgAEiwKBXVzYWdlGAcgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlVzYWdlUXVlcnlIABIwCgdoZWF0bWFwGAogASgLMh0uaGVhcnRoLnF1ZXJ5LnYxLkhlYXRtYXBRdWVyeUgAEiwKBWNlbGxzGAsgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUXVlcnlIABIyCghwcm9maWxlcxgMIAEoCzIeLmhlYXJ0aC5xdWVyeS52MS5Qcm9maWxlc1F1ZXJ5SAASLAoFbGluZXMYDSABKAsyGy5oZWFydGgucXVlcnkudjEuTGluZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAki4QIKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCRISCgpwYWlyX3J1bGVzGAsgASgJEjAKDGZyYW1lX2ZpbHRlchgMIAEoCzIaLnR5cGVzLnYxLlN0YWNrRnJhbWVGaWx0ZXISJwoGc3ByZWFkGA0gASgLMhcuaGVhcnRoLnF1ZXJ5LnYxLlNwcmVhZCKTAQoGU3ByZWFkEioKBGtpbmQYASABKA4yHC5oZWFydGgucXVlcnkudjEuU3ByZWFkLktpbmQSEAoIc3RhcnRfbXMYAiABKAESDgoGZW5kX21zGAMgASgBIjsKBEtpbmQSFAoQS0lORF9TVEFURURfUkFURRAAEg0KCUtJTkRfUkFURRABEg4KCktJTkRfR0FVR0UQAiJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEi2QEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkSFQoNaWRzX2luX2xhYmVscxgHIAEoCBIwCgxmcmFtZV9maWx0ZXIYCCABKAsyGi50eXBlcy52MS5TdGFja0ZyYW1lRmlsdGVyIrYBCgpVc2FnZVF1ZXJ5EhAKCHN0YXJ0X21zGAEgASgBEg8KB3N0ZXBfbXMYAiABKAESEgoKc3RlcF9jb3VudBgDIAEoDRIQCghncm91cF9ieRgEIAMoCRIUCgx0YWxsaWVkX3R5cGUYBSABKAkSMQoIc2VsZWN0b3IYBiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISFgoObWVhc3VyZXNfaG9sZHMYFCABKAgihQIKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISJwoEdmlldxgDIAEoDjIZLmhlYXJ0aC5xdWVyeS52MS5UcmVlVmlldxIMCgRwYXRoGAQgAygJEhQKDHJlcG9ydF9ub2RlcxgFIAEoDRIjCgRwaW5zGAYgASgLMhUuaGVhcnRoLnF1ZXJ5LnYxLlBpbnMSEgoKYnlfc2VydmljZRgHIAEoCBIsCgZ0b3RhbHMYCCABKAsyHC5oZWFydGgucXVlcnkudjEuVG90YWxzUXVlcnkiNAoEUGlucxIMCgR0cmVlGAEgASgMEg8KB2NsZWFyZWQYAiABKAwSDQoFd2lkdGgYAyABKAEiogEKC1RvdGFsc1F1ZXJ5Ej8KCnBhaXJfcnVsZXMYASADKAsyKy5oZWFydGgucXVlcnkudjEuVG90YWxzUXVlcnkuUGFpclJ1bGVzRW50cnkSEAoIcHJlZml4ZXMYAiADKAkSDgoGc2VhcmNoGAMgASgJGjAKDlBhaXJSdWxlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEipgEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEgoKbWF4X3N0YWNrcxgCIAEoDRIVCgt3aXRoaW5fdHJlZRgDIAEoDEgAEhgKDmxhc3RfbG9jYXRpb25zGAQgASgNSAASEgoIYmluYXJpZXMYBSABKAhIAEIMCgpzaG9ydGVuaW5nImgKCkxpbmVzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEAoIZ3JvdXBfYnkYAiADKAkSFQoNZnVuY3Rpb25fbmFtZRgDIAEoCSLuAQoKQ2VsbHNRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIuCgZzYW1wbGUYAiABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZVNhbXBsZRIZChFvcHRpb25hbF9ncm91cF9ieRgDIAMoCRIbChNtYXhfb3B0aW9uYWxfdmFsdWVzGAQgASgNEg8KB2J5X3Nsb3QYBSABKAgSDwoHc3RlcF9tcxgGIAEoAxIRCgltYXhfY2VsbHMYByABKA0SEAoIbWF4X3N1bXMYCCABKA0iRAoNUHJvZmlsZVNhbXBsZRIRCglwZXJpb2RfbXMYASABKAESEQoJd2luZG93X21zGAIgASgBEg0KBXNoYXJlGAMgASgBIoMCCg5JbnZva2VSZXNwb25zZRIoCgdyZXBvcnRzGAEgAygLMhcuaGVhcnRoLnF1ZXJ5LnYxLlJlcG9ydBIlCgV1c2FnZRgCIAEoCzIWLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZRIsCglvbWlzc2lvbnMYAyADKAsyGS5oZWFydGgucXVlcnkudjEuT21pc3Npb24SEAoId2FybmluZ3MYBSADKAkSLAoGbmFtaW5nGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLk5hbWluZ1VzYWdlEg4KBnJ1bl9tcxgHIAEoARIcChR1bnJlYWRhYmxlX3N1bW1hcmllcxgIIAMoCUoECAQQBSLlAgoLTmFtaW5nVXNhZ2USOgoHaW5kZXhlcxgBIAMoCzIpLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZS5JbmRleGVzRW50cnkSDwoHc2Vjb25kcxgCIAEoARIUCgxsaW1pdF9lcnJvcnMYAyABKA0SEwoLcmVhZF9lcnJvcnMYBCABKA0SDQoFcGFnZXMYBSABKA0SFAoMbG9hZGVkX3BhZ2VzGAYgASgNEk8KEnVucmVhZGFibGVfaW5kZXhlcxgHIAMoCzIzLmhlYXJ0aC5xdWVyeS52MS5OYW1pbmdVc2FnZS5VbnJlYWRhYmxlSW5kZXhlc0VudHJ5Gi4KDEluZGV4ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBGjgKFlVucmVhZGFibGVJbmRleGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASJOCghPbWlzc2lvbhINCgVibG9jaxgBIAEoDRIPCgdkYXRhc2V0GAIgASgNEhIKCmlzX21pc3NpbmcYAyABKAgSDgoGcmVhc29uGAQgASgJIqYDCgZSZXBvcnQSOAoLbGFiZWxfbmFtZXMYASABKAsyIS5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1JlcG9ydEgAEjoKDGxhYmVsX3ZhbHVlcxgCIAEoCzIiLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFZhbHVlc1JlcG9ydEgAEhAKBnNlcmllcxgDIAEoDEgAEhUKC3RpbWVfc2VyaWVzGAQgASgMSAASKwoEdHJlZRgFIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5UcmVlUmVwb3J0SAASLQoFcHByb2YYBiABKAsyHC5oZWFydGgucXVlcnkudjEuUHByb2ZSZXBvcnRIABIPCgV1c2FnZRgHIAEoDEgAEjIKC3ZhbHVlX3JhbmdlGAogASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlZhbHVlUmFuZ2VIABItCgVjZWxscxgLIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1JlcG9ydEgAEhIKCHByb2ZpbGVzGAwgASgMSAASDwoFbGluZXMYDSABKAxIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMiigIKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhchIUCgxmdW5jdGlvbl9zdW0YByADKAESEgoKcHJlc2VudF9tcxgIIAMoARIWCg5mdW5jdGlvbl90b3RhbBgJIAMoASJYCg5Qcm9maWxlc1JlcG9ydBIvCghwcm9maWxlcxgBIAMoCzIdLmhlYXJ0aC5xdWVyeS52MS5Gb3VuZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASKIAQoMRm91bmRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAwSDwoHdGltZV9tcxgCIAEoARINCgV2YWx1ZRgDIAEoARIuCgZsYWJlbHMYBCADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIUCgxzdW1tZWRfY291bnQYBSABKAEiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiOgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMEg4KBmJvdW5kcxgCIAEoDBIOCgZ0b3RhbHMYAyABKAwifQoLVXNhZ2VSZXBvcnQSKwoGZ3JvdXBzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2USLAoHdGFsbGllcxgCIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFRhbGx5EhMKC3ZhbHVlX2NvdW50GAMgASgBIqACCgpHcm91cFVzYWdlEjcKBmxhYmVscxgBIAMoCzInLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlLkxhYmVsc0VudHJ5Eg0KBXRvdGFsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoARITCgtpbnRlcnZhbF9tcxgGIAEoARIMCgRzdW1zGAcgAygBEg4KBmNvdW50cxgIIAMoARIcChR1bnN1bW1lZF9pbnRlcnZhbF9tcxgJIAEoARIQCghoYXNfc3VtcxgUIAEoCBotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIogBCgpMYWJlbFRhbGx5EgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSDQoFdG90YWwYAyABKAESFQoNcHJvZmlsZV9jb3VudBgEIAEoARIQCghmaXJzdF9tcxgFIAEoARIPCgdsYXN0X21zGAYgASgBEhQKDHNoYXJlZF9jb3VudBgHIAEoASI3CgtQcHJvZlJlcG9ydBIPCgdjb2x1bW5zGAEgASgMEhcKD2V4Y2VlZGVkX3N0YWNrcxgCIAEoDSJ+CgtDZWxsc1JlcG9ydBIPCgdjb2x1bW5zGAEgASgMEjcKD29wdGlvbmFsX3ZhbHVlcxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhIKCmNlbGxfY291bnQYAyABKA0SEQoJc3VtX2NvdW50GAQgASgNIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACKqUBCghUcmVlVmlldxITCg9UUkVFX1ZJRVdfTkFNRVMQABIUChBUUkVFX1ZJRVdfRlJBTUVTEAESFwoTVFJFRV9WSUVXX0ZVTkNUSU9OUxACEhUKEVRSRUVfVklFV19DQUxMRUVTEAMSFQoRVFJFRV9WSUVXX0NBTExFUlMQBBISCg5UUkVFX1ZJRVdfTk9ORRAFEhMKD1RSRUVfVklFV19OQU1FRBAGMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore, file_types_v1_types]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -364,6 +364,13 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
    * @generated from field: types.v1.StackFrameFilter frame_filter = 12;
    */
   frameFilter?: StackFrameFilter | undefined;
+
+  /**
+   * If set, each profile is divided among the buckets of the time that it stands for.
+   *
+   * @generated from field: hearth.query.v1.Spread spread = 13;
+   */
+  spread?: Spread | undefined;
 };
 
 /**
@@ -372,6 +379,74 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
  */
 export const TimeSeriesQuerySchema: GenMessage<TimeSeriesQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 6);
+
+/**
+ * @generated from message hearth.query.v1.Spread
+ */
+export type Spread = Message<"hearth.query.v1.Spread"> & {
+  /**
+   * @generated from field: hearth.query.v1.Spread.Kind kind = 1;
+   */
+  kind: Spread_Kind;
+
+  /**
+   * Only the time `[start_ms, end_ms)` is reported. The request's own range is wider, because
+   * profiles from outside this time can reach into it.
+   *
+   * @generated from field: double start_ms = 2;
+   */
+  startMs: number;
+
+  /**
+   * @generated from field: double end_ms = 3;
+   */
+  endMs: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.Spread.
+ * Use `create(SpreadSchema)` to create a new message.
+ */
+export const SpreadSchema: GenMessage<Spread> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 7);
+
+/**
+ * @generated from enum hearth.query.v1.Spread.Kind
+ */
+export const Spread_Kind = {
+  /**
+   * A value is divided over its stated duration. Without one, it stays in a single bucket.
+   *
+   * @generated from enum value: KIND_STATED_RATE = 0;
+   */
+  STATED_RATE: 0,
+
+  /**
+   * As above, but a value without a duration is divided over the time until the next profile.
+   *
+   * @generated from enum value: KIND_RATE = 1;
+   */
+  RATE: 1,
+
+  /**
+   * A value holds until the next profile is due. Sums are values times milliseconds, and counts
+   * are instances times milliseconds.
+   *
+   * @generated from enum value: KIND_GAUGE = 2;
+   */
+  GAUGE: 2,
+} as const;
+
+/**
+ * @generated from enum hearth.query.v1.Spread.Kind
+ */
+export type Spread_Kind = (typeof Spread_Kind)[keyof typeof Spread_Kind] | UnknownEnum;
+
+/**
+ * Describes the enum hearth.query.v1.Spread.Kind.
+ */
+export const Spread_KindSchema: GenEnum<Spread_Kind> = /*@__PURE__*/
+  enumDesc(file_hearth_query_v1_query, 7, 0);
 
 /**
  * Lists the profiles that have a selected sample.
@@ -397,7 +472,7 @@ export type ProfilesQuery = Message<"hearth.query.v1.ProfilesQuery"> & {
  * Use `create(ProfilesQuerySchema)` to create a new message.
  */
 export const ProfilesQuerySchema: GenMessage<ProfilesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 7);
+  messageDesc(file_hearth_query_v1_query, 8);
 
 /**
  * Counts profiles or spans by time and value. A heatmap takes two rounds, so that no report grows
@@ -449,7 +524,7 @@ export type HeatmapQuery = Message<"hearth.query.v1.HeatmapQuery"> & {
  * Use `create(HeatmapQuerySchema)` to create a new message.
  */
 export const HeatmapQuerySchema: GenMessage<HeatmapQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 8);
+  messageDesc(file_hearth_query_v1_query, 9);
 
 /**
  * The smallest and largest value. If there are no values, `min` is greater than `max`.
@@ -473,7 +548,7 @@ export type ValueRange = Message<"hearth.query.v1.ValueRange"> & {
  * Use `create(ValueRangeSchema)` to create a new message.
  */
 export const ValueRangeSchema: GenMessage<ValueRange> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 9);
+  messageDesc(file_hearth_query_v1_query, 10);
 
 /**
  * Restricts a query to a subset of the samples.
@@ -546,7 +621,7 @@ export type SampleSelector = Message<"hearth.query.v1.SampleSelector"> & {
  * Use `create(SampleSelectorSchema)` to create a new message.
  */
 export const SampleSelectorSchema: GenMessage<SampleSelector> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 10);
+  messageDesc(file_hearth_query_v1_query, 11);
 
 /**
  * Measures groups of series over time, together with the interval between their profiles.
@@ -589,6 +664,13 @@ export type UsageQuery = Message<"hearth.query.v1.UsageQuery"> & {
    * @generated from field: hearth.query.v1.SampleSelector selector = 6;
    */
   selector?: SampleSelector | undefined;
+
+  /**
+   * Whether to report `unsummed_interval_ms`. The query must select a single gauge.
+   *
+   * @generated from field: bool measures_holds = 20;
+   */
+  measuresHolds: boolean;
 };
 
 /**
@@ -596,7 +678,7 @@ export type UsageQuery = Message<"hearth.query.v1.UsageQuery"> & {
  * Use `create(UsageQuerySchema)` to create a new message.
  */
 export const UsageQuerySchema: GenMessage<UsageQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 11);
+  messageDesc(file_hearth_query_v1_query, 12);
 
 /**
  * Sums the samples by function, and reports a sketch of that tree. See
@@ -663,7 +745,7 @@ export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
  * Use `create(TreeQuerySchema)` to create a new message.
  */
 export const TreeQuerySchema: GenMessage<TreeQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 12);
+  messageDesc(file_hearth_query_v1_query, 13);
 
 /**
  * See `Pins` in `@hearth/tree`.
@@ -692,7 +774,7 @@ export type Pins = Message<"hearth.query.v1.Pins"> & {
  * Use `create(PinsSchema)` to create a new message.
  */
 export const PinsSchema: GenMessage<Pins> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 13);
+  messageDesc(file_hearth_query_v1_query, 14);
 
 /**
  * Sums the samples of each service by function and by call pair.
@@ -726,7 +808,7 @@ export type TotalsQuery = Message<"hearth.query.v1.TotalsQuery"> & {
  * Use `create(TotalsQuerySchema)` to create a new message.
  */
 export const TotalsQuerySchema: GenMessage<TotalsQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 14);
+  messageDesc(file_hearth_query_v1_query, 15);
 
 /**
  * Sums the samples by stack trace.
@@ -784,7 +866,7 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
  * Use `create(PprofQuerySchema)` to create a new message.
  */
 export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 15);
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * Splits the cost of a function by line, in groups of series.
@@ -815,7 +897,7 @@ export type LinesQuery = Message<"hearth.query.v1.LinesQuery"> & {
  * Use `create(LinesQuerySchema)` to create a new message.
  */
 export const LinesQuerySchema: GenMessage<LinesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * Sums the samples of each stack trace in cells. A cell holds the profiles that have the same
@@ -881,7 +963,7 @@ export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
  * Use `create(CellsQuerySchema)` to create a new message.
  */
 export const CellsQuerySchema: GenMessage<CellsQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * See `ProfileSample` in `@hearth/analysis`.
@@ -910,7 +992,7 @@ export type ProfileSample = Message<"hearth.query.v1.ProfileSample"> & {
  * Use `create(ProfileSampleSchema)` to create a new message.
  */
 export const ProfileSampleSchema: GenMessage<ProfileSample> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * @generated from message hearth.query.v1.InvokeResponse
@@ -972,7 +1054,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 20);
 
 /**
  * How a backend has named native frames.
@@ -1032,7 +1114,7 @@ export type NamingUsage = Message<"hearth.query.v1.NamingUsage"> & {
  * Use `create(NamingUsageSchema)` to create a new message.
  */
 export const NamingUsageSchema: GenMessage<NamingUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 21);
 
 /**
  * A dataset that could not be read.
@@ -1070,7 +1152,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -1166,7 +1248,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -1196,7 +1278,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -1223,7 +1305,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -1240,7 +1322,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -1257,7 +1339,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 26);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -1304,6 +1386,20 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
    * @generated from field: repeated double function_sum = 7;
    */
   functionSum: number[];
+
+  /**
+   * For a spread gauge, the times in which the series had an instance, as pairs of start and end.
+   *
+   * @generated from field: repeated double present_ms = 8;
+   */
+  presentMs: number[];
+
+  /**
+   * For a spread query, the sum of each function over the profiles whose own time is reported.
+   *
+   * @generated from field: repeated double function_total = 9;
+   */
+  functionTotal: number[];
 };
 
 /**
@@ -1311,7 +1407,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 27);
+  messageDesc(file_hearth_query_v1_query, 28);
 
 /**
  * @generated from message hearth.query.v1.ProfilesReport
@@ -1337,7 +1433,7 @@ export type ProfilesReport = Message<"hearth.query.v1.ProfilesReport"> & {
  * Use `create(ProfilesReportSchema)` to create a new message.
  */
 export const ProfilesReportSchema: GenMessage<ProfilesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 28);
+  messageDesc(file_hearth_query_v1_query, 29);
 
 /**
  * @generated from message hearth.query.v1.FoundProfile
@@ -1378,7 +1474,7 @@ export type FoundProfile = Message<"hearth.query.v1.FoundProfile"> & {
  * Use `create(FoundProfileSchema)` to create a new message.
  */
 export const FoundProfileSchema: GenMessage<FoundProfile> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 29);
+  messageDesc(file_hearth_query_v1_query, 30);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -1405,7 +1501,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 30);
+  messageDesc(file_hearth_query_v1_query, 31);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -1454,7 +1550,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 31);
+  messageDesc(file_hearth_query_v1_query, 32);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -1485,7 +1581,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 32);
+  messageDesc(file_hearth_query_v1_query, 33);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -1514,7 +1610,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 33);
+  messageDesc(file_hearth_query_v1_query, 34);
 
 /**
  * See `Usage` in `@hearth/analysis/usage`.
@@ -1563,9 +1659,18 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
   counts: number[];
 
   /**
+   * For a gauge, the mean time that a profile stands for, weighted by the profiles' totals.
+   *
    * @generated from field: double unsummed_interval_ms = 9;
    */
   unsummedIntervalMs: number;
+
+  /**
+   * Whether some of the profiles were downsampled.
+   *
+   * @generated from field: bool has_sums = 20;
+   */
+  hasSums: boolean;
 };
 
 /**
@@ -1573,7 +1678,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 34);
+  messageDesc(file_hearth_query_v1_query, 35);
 
 /**
  * The profiles that have one value of one label.
@@ -1624,7 +1729,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 35);
+  messageDesc(file_hearth_query_v1_query, 36);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -1651,7 +1756,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 36);
+  messageDesc(file_hearth_query_v1_query, 37);
 
 /**
  * @generated from message hearth.query.v1.CellsReport
@@ -1691,7 +1796,7 @@ export type CellsReport = Message<"hearth.query.v1.CellsReport"> & {
  * Use `create(CellsReportSchema)` to create a new message.
  */
 export const CellsReportSchema: GenMessage<CellsReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 37);
+  messageDesc(file_hearth_query_v1_query, 38);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -1718,7 +1823,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 38);
+  messageDesc(file_hearth_query_v1_query, 39);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions

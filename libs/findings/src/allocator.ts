@@ -2,11 +2,13 @@
  * The garbage collector is rarely to blame for its own work. If it is a cause of a finding, the
  * allocations of the same two sides show which function produces the garbage.
  */
+import { idPattern, KNOWN_TYPES, withEquivalents } from "@hearth/labels/known-types";
+
 import type { Finding } from "./regressions/finding.ts";
 import { inBackticks } from "./verdicts.ts";
 
 /** Matches the IDs of the profile types that measure allocated bytes. */
-export const ALLOCATION_TYPES = "[^:]*:alloc_(space|size|in_new_tlab_bytes):bytes:.*";
+export const ALLOCATION_TYPES = idPattern(withEquivalents(KNOWN_TYPES.alloc));
 
 export function blamesCollector({ verdict, causes }: Finding): boolean {
   return verdict === "slower" && causes.some(({ isCollector }) => isCollector);

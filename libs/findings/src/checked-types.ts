@@ -2,12 +2,14 @@
  * The profile types that are checked unless a request names one. This module is small, so that the
  * query frontend's main thread can load it without the statistics.
  */
+import { idPattern, KNOWN_TYPES, withEquivalents, type KnownType } from "@hearth/labels/known-types";
+
 export { isWaiting } from "@hearth/analysis/usage";
 
 export interface CheckedKind {
   /** How a sentence calls the kind. */
   readonly noun: string;
-  /** Matches the start of the IDs of the kind's profile types. */
+  /** Matches the whole IDs of the kind's profile types. */
   readonly pattern: string;
   /**
    * Every release is checked. This field says what else we look for:
@@ -18,14 +20,14 @@ export interface CheckedKind {
   readonly betweenReleases: "all" | "growth" | "nothing";
 }
 
-function kind(noun: string, pattern: string, betweenReleases: CheckedKind["betweenReleases"]): CheckedKind {
-  return { noun, pattern, betweenReleases };
+function kind(noun: string, type: KnownType, betweenReleases: CheckedKind["betweenReleases"]): CheckedKind {
+  return { noun, pattern: idPattern(withEquivalents(type)), betweenReleases };
 }
 
-export const GOROUTINES = kind("the number of goroutines", "[^:]*:goroutines?:count:", "growth");
-export const HEAP = kind("the live heap", "[^:]*:inuse_space:bytes:", "all");
-export const CPU_TIME = kind("CPU time", "[^:]*:cpu:nanoseconds:", "all");
-export const LOCKS = kind("lock waits", "mutex:delay:nanoseconds:", "nothing");
+export const GOROUTINES = kind("the number of goroutines", KNOWN_TYPES.goroutines, "growth");
+export const HEAP = kind("the live heap", KNOWN_TYPES.heap, "all");
+export const CPU_TIME = kind("CPU time", KNOWN_TYPES.cpu, "all");
+export const LOCKS = kind("lock waits", KNOWN_TYPES.mutex, "nothing");
 
 /** If several kinds show one cause, the earlier one says more about it. */
 export const CHECKED_KINDS: readonly CheckedKind[] = [
@@ -33,12 +35,12 @@ export const CHECKED_KINDS: readonly CheckedKind[] = [
   HEAP,
   CPU_TIME,
   LOCKS,
-  kind("blocked time", "block:delay:nanoseconds:", "nothing"),
-  kind("wall time", "[^:]*:wall:nanoseconds:", "nothing"),
+  kind("blocked time", KNOWN_TYPES.block, "nothing"),
+  kind("wall time", KNOWN_TYPES.wall, "nothing"),
 ];
 
 /** A regular expression for the whole ID of every type that is checked by default. */
-export const CHECKED_TYPES = CHECKED_KINDS.map(({ pattern }) => `${pattern}.*`).join("|");
+export const CHECKED_TYPES = CHECKED_KINDS.map(({ pattern }) => pattern).join("|");
 
 const MATCHERS = CHECKED_KINDS.map(({ pattern }) => new RegExp(`^${pattern}`, "u"));
 

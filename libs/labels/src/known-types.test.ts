@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { expect, it } from "@jest/globals";
 
 import { idPattern, isGauge, isRate, KNOWN_TYPES } from "./known-types.ts";
@@ -37,4 +38,15 @@ it.each([
   ["memory:alloc_space:bytes:space:bytes", false],
 ])("the pattern for the heap and locks matches %s: %s", (id, want) => {
   expect(new RegExp(`^${idPattern([KNOWN_TYPES.heap, KNOWN_TYPES.mutex])}$`, "u").test(id)).toBe(want);
+});
+
+it("is the table that the manual shows", () => {
+  const page = readFileSync(new URL("../../../docs/concepts/profile-types.md", import.meta.url), "utf8");
+  const section = page.split("\n## ").find((text) => text.startsWith("Known types"))!;
+  const shown = section.split("\n").filter((line) => line.startsWith("| `"));
+  expect(shown.map((line) => line.match(/[\w:*]+/gu)!.join(" "))).toEqual(
+    Object.values(KNOWN_TYPES).map(
+      ({ spellings, nature, unit, scaling }) => `${spellings} ${nature} ${unit} ${scaling}`,
+    ),
+  );
 });

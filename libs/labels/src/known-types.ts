@@ -108,6 +108,19 @@ export function isRate(profileTypeId: string): boolean {
   return nature === "rate" || nature === "total";
 }
 
+/**
+ * Returns the profile name that goes with a type's values. The ID may start with another one: for
+ * example, the .NET SDK sends its locks and allocations as `process_cpu`.
+ */
+export function usualName(profileTypeId: string): string {
+  return knownType(profileTypeId)?.profileName ?? profileTypeId.split(":", 1)[0]!;
+}
+
+/** Returns a type together with those that can stand in for it. */
+export function withEquivalents(type: KnownType): KnownType[] {
+  return type.title ? Object.values(KNOWN_TYPES).filter(({ title }) => title === type.title) : [type];
+}
+
 /** Returns a regular expression for the whole IDs of these types in their usual unit. */
 export function idPattern(types: readonly KnownType[]): string {
   const starts = types.flatMap(({ spellings, unit }) =>

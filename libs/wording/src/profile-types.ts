@@ -1,4 +1,4 @@
-import { isGauge as isGaugeType } from "@hearth/analysis";
+import { isGauge as isGaugeType, KNOWN_TYPES, knownType } from "@hearth/labels/known-types";
 
 import { compareNames } from "./names.ts";
 import { formatBytes, formatCount, formatNanos, formatNumber, type Format } from "./numbers.ts";
@@ -25,22 +25,7 @@ export interface ProfileType {
   readonly levelUnit: string;
 }
 
-/** Display names in menu order. Patterns match the start of a type's ID: `name:sample_type`. */
-const NAMES: readonly (readonly [RegExp, string])[] = [
-  [/^process_cpu:cpu$/u, "CPU"],
-  [/:cpu$/u, "CPU"],
-  [/:wall$/u, "Wall time"],
-  [/:alloc_(?:space|size|in_new_tlab_bytes)$/u, "Allocated bytes"],
-  [/:alloc_(?:objects|samples|in_new_tlab_objects)$/u, "Allocated objects"],
-  [/:(?:inuse_space|live_bytes)$/u, "Live heap"],
-  [/:(?:inuse_objects|live)$/u, "Live objects"],
-  [/:goroutines?$/u, "Goroutines"],
-  [/^mutex:delay$/u, "Lock wait time"],
-  [/^mutex:contentions$/u, "Lock contentions"],
-  [/^block:delay$/u, "Blocked time"],
-  [/^block:contentions$/u, "Blocking events"],
-  [/^process_cpu:samples$/u, "CPU samples"],
-];
+const MENU = [...new Set(Object.values(KNOWN_TYPES).flatMap(({ title }) => title ?? []))];
 
 const NANOS_PER_UNIT = new Map([
   ["nanoseconds", 1],
@@ -51,7 +36,7 @@ const NANOS_PER_UNIT = new Map([
 
 export function profileType(id: string): ProfileType {
   const [group = "", sampleType = "", unit = ""] = id.split(":");
-  const name = NAMES[rankOf(id)]?.[1] ?? [...new Set([group, sampleType])].join(" ").replaceAll("_", " ");
+  const name = knownType(id)?.title ?? [...new Set([group, sampleType])].join(" ").replaceAll("_", " ");
   const isGauge = isGaugeType(id);
   const formatTotal = formatterFor(unit);
   const nanos = isGauge ? undefined : NANOS_PER_UNIT.get(unit);
@@ -104,7 +89,7 @@ export function typeParam(id: string): string {
 }
 
 function rankOf(id: string): number {
-  const key = id.split(":", 2).join(":");
-  const index = NAMES.findIndex(([pattern]) => pattern.test(key));
-  return index < 0 ? NAMES.length : index;
+  if (id.startsWith("process_cpu:cpu:")) return -1;
+  const title = knownType(id)?.title;
+  return title === undefined ? MENU.length : MENU.indexOf(title);
 }

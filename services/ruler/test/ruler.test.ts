@@ -390,3 +390,12 @@ it("records again once a clock that was a year ahead is corrected", async () => 
   expect(minutesOf(cluster)).toEqual(expect.arrayContaining([3, 4, 5]));
   expect(cluster.receiver.violations).toEqual([]);
 });
+
+it("warns that a rule for a level adds up snapshots", async () => {
+  await using cluster = await clusterWithRule();
+  await cluster.addRule("acme", { id: "heap", profileType: "memory:inuse_space:bytes:space:bytes" });
+  expect(await cluster.statuses("acme")).toMatchObject([
+    { warning: "" },
+    { warning: expect.stringContaining("snapshots") },
+  ]);
+});

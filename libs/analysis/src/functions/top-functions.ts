@@ -1,6 +1,7 @@
+import { isGauge } from "@hearth/labels/known-types";
+
 import { compareText } from "../compare-text.ts";
 import type { Owner } from "../names/known-code.ts";
-import { isGauge } from "@hearth/labels/known-types";
 import type { LabeledUsage } from "../usage/usage.ts";
 import { type FunctionTotals, ownValues } from "./function-totals.ts";
 import type { ServiceTotals } from "./totals-codec.ts";

@@ -1,3 +1,5 @@
+import { isGauge } from "@hearth/labels/known-types";
+
 import {
   addTally,
   type Coverage,
@@ -12,7 +14,6 @@ import {
 
 import { compareText } from "../compare-text.ts";
 import { coverageOf } from "./coverage.ts";
-import { isGauge } from "@hearth/labels/known-types";
 
 /** The JSON form of `hearth.v1.GetLabelTotalsResponse`, which documents the fields. */
 export interface LabelTotalsReport {

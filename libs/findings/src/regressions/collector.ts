@@ -4,6 +4,7 @@
  * the collector's settings.
  */
 import { largest, sum } from "@hearth/analysis/statistics";
+import { usualName } from "@hearth/labels/known-types";
 
 import { RUNTIME } from "./attribution.ts";
 import { mapSides, NO_COLUMN, sumColumns } from "./cell-table.ts";
@@ -27,7 +28,7 @@ const COLLECTOR = new RegExp(
 
 /** Returns the collector as a cause, if it clearly works harder for the same work. */
 export function testCollector(measurement: Measurement, profileTypeId: string): FindingCause | undefined {
-  if (!/^process_cpu:|:cpu:/u.test(profileTypeId)) return undefined;
+  if (usualName(profileTypeId) !== "process_cpu") return undefined;
   const { attribution, rows, self, tests, steadyLoad, isSideBySide } = measurement;
   const { lines, functions, parts, partOf } = attribution;
   const isRoot = functions.names.map((name) => COLLECTOR.test(name));

@@ -1,3 +1,5 @@
+import { usualName } from "@hearth/labels/known-types";
+
 import { asWord, inBackticks } from "../verdicts.ts";
 import { type Build, runtimeChangeOf } from "./builds.ts";
 import type { Sides } from "./cell-table.ts";
@@ -161,8 +163,8 @@ function describeLine({ functionName, file, line }: SourceLine): string {
 }
 
 function resourceOf(profileTypeId: string): string {
-  const [name = "", sampleType = "", unit = ""] = profileTypeId.split(":");
-  if (sampleType === "cpu" || name === "process_cpu") return "CPU";
+  const [, sampleType = "", unit = ""] = profileTypeId.split(":");
+  if (usualName(profileTypeId) === "process_cpu") return "CPU";
   if (unit === "bytes") return "memory";
   if (unit.endsWith("seconds")) return "time";
   if (sampleType.startsWith("goroutine")) return "goroutines";

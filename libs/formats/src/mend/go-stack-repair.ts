@@ -1,4 +1,5 @@
 import type { Memory } from "@hearth/columns";
+import { knownSampleType } from "@hearth/labels/known-types";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { WorkingProfile } from "./working-profile.ts";
 
@@ -25,8 +26,6 @@ const MIN_DEPTH = WINDOW + MAX_SHIFT;
  * is the maximum number of extensions per stack.
  */
 const MAX_HOPS = 56;
-
-const HEAP_TYPES = new Set(["alloc_objects", "alloc_space", "inuse_objects", "inuse_space"]);
 
 /** A group of samples whose stacks share the first `MIN_DEPTH` frames, counting from the root. */
 interface Group {
@@ -75,7 +74,7 @@ function mayBeTruncated(profile: WorkingProfile): boolean {
   for (let sample = 0; sample < stackEnd.length; sample++) {
     deepest = Math.max(deepest, stackEnd[sample]! - stackStart[sample]!);
   }
-  const isHeap = types.some((type) => HEAP_TYPES.has(type));
+  const isHeap = types.some((type) => knownSampleType(type)?.profileName === "memory");
   return (isHeap && deepest >= 28 && deepest <= 32) || (types.includes("cpu") && deepest >= 60);
 }
 

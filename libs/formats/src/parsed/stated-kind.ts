@@ -2,6 +2,8 @@
  * The folded, tree and trie formats do not say what their values measure. The sender states that
  * with a suffix on the application name, as in `shop.alloc_space`.
  */
+import { knownSampleType } from "@hearth/labels/known-types";
+
 import type { ProfileKind } from "./parsed-profile.ts";
 
 const DEFAULT_SAMPLE_RATE_HZ = 100;
@@ -48,12 +50,13 @@ export function splitKindSuffix(name: string): { service: string; suffix?: strin
 export function kindOf(stated: StatedKind): ProfileKind {
   const { suffix = "cpu", sampleRateHz = DEFAULT_SAMPLE_RATE_HZ } = stated;
   const [name = "", type = "", unit = ""] = TYPE_OF_SUFFIX.get(suffix)!.split(":");
-  if (sampleRateHz === 0 || (name !== "process_cpu" && name !== "wall"))
-    return { name, sampleTypes: [{ type, unit }] };
+  const measured = name === "process_cpu" ? "cpu" : name;
+  const known = knownSampleType(measured);
+  if (sampleRateHz === 0 || known?.scaling !== "period") return { name, sampleTypes: [{ type, unit }] };
   const period = Math.floor(1e9 / sampleRateHz);
   return {
     name,
-    sampleTypes: [{ type: name === "wall" ? "wall" : "cpu", unit: "nanoseconds", scale: period }],
+    sampleTypes: [{ type: measured, unit: known.unit, scale: period }],
     periodType: { type: "cpu", unit: "nanoseconds" },
     period,
   };

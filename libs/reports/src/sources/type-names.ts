@@ -1,18 +1,19 @@
+import { KNOWN_TYPES, knownType, withEquivalents, type KnownType } from "@hearth/labels/known-types";
 import { isEquivalentType, profileType, sortTypeIds, type ProfileType } from "@hearth/wording/profile-types";
 
 import { NoDataError, quote, quoteIfOdd } from "./no-data.ts";
 
 /** Short names for the profile types that every SDK calls something else. */
-const SHORT_NAMES: Readonly<Record<string, RegExp>> = {
-  cpu: /^[^:]*:cpu(?:_time)?:/u,
-  wall: /^[^:]*:wall:/u,
-  alloc: /^[^:]*:alloc_(?:space|size|in_new_tlab_bytes|sample_bytes):/u,
-  "alloc-objects": /^[^:]*:alloc_(?:objects|samples|in_new_tlab_objects|sample_objects):/u,
-  inuse: /^[^:]*:(?:inuse_space|live_bytes):/u,
-  "inuse-objects": /^[^:]*:(?:inuse_objects|live):/u,
-  goroutines: /^[^:]*:goroutines?:/u,
-  mutex: /^mutex:delay:/u,
-  block: /^block:delay:/u,
+const SHORT_NAMES: Readonly<Record<string, readonly KnownType[]>> = {
+  cpu: [KNOWN_TYPES.cpu, KNOWN_TYPES.cpuTime],
+  wall: [KNOWN_TYPES.wall],
+  alloc: [...withEquivalents(KNOWN_TYPES.alloc), KNOWN_TYPES.sampledAlloc],
+  "alloc-objects": [...withEquivalents(KNOWN_TYPES.allocObjects), KNOWN_TYPES.sampledAllocObjects],
+  inuse: withEquivalents(KNOWN_TYPES.heap),
+  "inuse-objects": withEquivalents(KNOWN_TYPES.heapObjects),
+  goroutines: [KNOWN_TYPES.goroutines],
+  mutex: withEquivalents(KNOWN_TYPES.mutex),
+  block: [KNOWN_TYPES.block],
 };
 
 /** Naming a type searches all others, and a service may have a thousand. */
@@ -62,9 +63,9 @@ export function nameTypes(typeIds: readonly string[]): string[] {
 
 function findType(wanted: string, sorted: readonly string[]): string | undefined {
   const name = wanted === "heap" ? "inuse" : wanted;
-  const pattern = Object.hasOwn(SHORT_NAMES, name) ? SHORT_NAMES[name] : undefined;
+  const types = Object.hasOwn(SHORT_NAMES, name) ? SHORT_NAMES[name] : undefined;
   return (
-    sorted.find((id) => id === name || pattern?.test(id)) ??
+    sorted.find((id) => id === name || types?.some((type) => type === knownType(id))) ??
     sorted.find((id) => id.includes(name) && id.split(":")[1] === name) ??
     sorted.find((id) => id.startsWith(`${name}:`)) ??
     sorted.find((id) => name.includes(":") && isEquivalentType(id, name))

@@ -4,9 +4,9 @@
  * to its period.
  */
 import { exactToBigInt } from "@hearth/columns";
-import { isGauge } from "@hearth/analysis/usage";
 import { shorten } from "@hearth/errors";
 import type { PprofProfile } from "@hearth/formats/pprof";
+import { knownSampleType } from "@hearth/labels/known-types";
 
 import { ScrapeError } from "../problem.ts";
 import type { NewSamples } from "./rewrite-pprof.ts";
@@ -66,7 +66,7 @@ function recordedMsOf({ durationNanos }: PprofProfile): number {
 }
 
 function checkNoLevel(type: string): void {
-  if (!isGauge(`:${type}:`)) return;
+  if (knownSampleType(type)?.nature !== "level") return;
   throw new ScrapeError({
     reason: "configuration",
     message: `the profile was requested with seconds, so it has only the change of ${shorten(type)}`,

@@ -6,6 +6,7 @@ import { exactToBigInt } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { PprofProfile } from "@hearth/formats/pprof";
 import { fingerprint } from "@hearth/labels";
+import { knownSampleType } from "@hearth/labels/known-types";
 
 import type { NewSamples } from "./rewrite-pprof.ts";
 import { sampleKeys } from "./sample-keys.ts";
@@ -26,7 +27,6 @@ export interface Subtraction extends NewSamples {
   readonly outcome: "delta" | "first" | "restart";
 }
 
-const CUMULATIVE_TYPES = new Set(["alloc_objects", "alloc_space", "contentions", "delay"]);
 /** A running program's totals never fall, so this share of them cannot be an accident. */
 const RESTART_SHARE = 1 / 4;
 const MAX_SAMPLE_TYPES = 64;
@@ -44,7 +44,7 @@ export function subtract(profile: PprofProfile, previous: Baseline | undefined):
   const { samples } = profile;
   const types = profile.sampleTypes.map(({ type }) => textOf(profile, type));
   const all = [...types.keys()];
-  const cumulative = all.filter((column) => CUMULATIVE_TYPES.has(types[column]!));
+  const cumulative = all.filter((column) => knownSampleType(types[column]!)?.nature === "total");
   if (cumulative.length === 0) return undefined;
 
   const { baseline, firstSamples } = baselineOf(profile, cumulative, types);

@@ -1,3 +1,4 @@
+import { knownSampleType } from "@hearth/labels/known-types";
 import type { TypeAndUnit } from "@hearth/profile";
 import { asyncProfilerTypes } from "./async-profiler.ts";
 
@@ -29,27 +30,8 @@ const NAMES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Maps a sample type to a profile name, for sample types that occur in only one kind of profile.
- */
-const NAME_OF_TYPE: ReadonlyMap<string, string> = new Map([
-  ["cpu", "process_cpu"],
-  ["off_cpu", "off_cpu"],
-  ["wall", "wall"],
-  ["goroutine", "goroutine"],
-  ["goroutines", "goroutine"],
-  ["alloc_objects", "memory"],
-  ["alloc_space", "memory"],
-  ["alloc_bytes", "memory"],
-  ["inuse_objects", "memory"],
-  ["inuse_space", "memory"],
-  ["inuse_bytes", "memory"],
-  ["objects", "memory"],
-  ["space", "memory"],
-]);
-
-/**
- * Maps a period type to a profile name. This is the fallback for profiles whose sample type is not
- * in `NAME_OF_TYPE`.
+ * Maps a period type to a profile name. This is the fallback for profiles whose sample type does
+ * not imply a name.
  */
 const NAME_OF_PERIOD_TYPE: ReadonlyMap<string, string> = new Map([
   ["cpu", "process_cpu"],
@@ -103,6 +85,6 @@ function isCountedCpu(sampleType: TypeAndUnit, periodType: TypeAndUnit | undefin
 
 function nameOf(sampleType: string, periodType: string): string {
   if (NAMES.has(periodType)) return periodType;
-  const known = NAME_OF_TYPE.get(sampleType) ?? NAME_OF_PERIOD_TYPE.get(periodType);
+  const known = knownSampleType(sampleType)?.profileName ?? NAME_OF_PERIOD_TYPE.get(periodType);
   return known ?? (periodType === "" ? sampleType : periodType);
 }

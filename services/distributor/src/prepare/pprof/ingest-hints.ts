@@ -22,7 +22,10 @@ const DEFAULT_DISPLAY_NAMES: ReadonlyMap<string, string> = new Map([
   ["delay", "mutex_duration"],
 ]);
 
-/** The rules for deriving a profile name from a sample type. The first matching rule wins. */
+/**
+ * The rules for deriving a profile name from a sample type. The first matching rule wins. They are
+ * Pyroscope's and not those of the known types, because dashboards depend on the resulting IDs.
+ */
 const PROFILE_NAMES: readonly { readonly name: string; readonly matches: (type: string) => boolean }[] = [
   { name: "process_cpu", matches: (type) => type.includes("cpu") },
   {

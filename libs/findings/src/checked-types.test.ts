@@ -1,0 +1,14 @@
+import { expect, it } from "@jest/globals";
+
+import { isWaiting, kindOf } from "./checked-types.ts";
+
+it.each([
+  ["memory:inuse_bytes:bytes::", "the live heap", false],
+  ["memory:live_bytes:bytes:objects:count", "the live heap", false],
+  ["process_cpu:lock_time:nanoseconds:cpu:nanoseconds", "lock waits", true],
+  ["wall:cpu:nanoseconds:wall:nanoseconds", "CPU time", false],
+  ["wall:samples:count:wall:nanoseconds", undefined, true],
+  ["offcpu:offcpu:nanoseconds::", undefined, true],
+])("checks %s as %s", (id, noun, waits) => {
+  expect([kindOf(id)?.noun, isWaiting(id)]).toEqual([noun, waits]);
+});

@@ -14,6 +14,7 @@ import { beforeAll, describe, expect, it } from "@jest/globals";
 import { build, stop } from "esbuild";
 
 import { realFile, realFileNames } from "../libs/formats/test/real-files.ts";
+import { profileNames } from "../services/distributor/src/prepare/profile-names.ts";
 import { testBench } from "../services/distributor/test/support/fakes.ts";
 import { upload } from "../services/distributor/test/support/upload.ts";
 import { CallTable } from "../services/query-backend/src/leaf/call-table.ts";
@@ -39,7 +40,8 @@ describe("a real file", () => {
   it.each(realFileNames(/^perf-/u))("differs only in the raw stacks of ad hoc profiles: %s", async (name) => {
     const file = realFile(name);
     const stored = await ingested(file);
-    expect(await inBrowser(file)).toEqual(stored);
+    // One file has mangled names, so the reader gets a demangler, as it does in the command.
+    expect(await inBrowser(file, { demangle: profileNames.demangler() })).toEqual(stored);
     const counts = adHoc(file).map(totalOf);
     expect(counts).not.toEqual([]);
     expect(stored.map(totalOf)).toEqual(expect.arrayContaining(counts));
@@ -82,6 +84,11 @@ describe("a profile that needs repairs", () => {
     ],
   ])("gets the same ones on every path: %s", async (_name, file, want) => {
     expect([await ingested(file), adHoc(file), await inBrowser(file)]).toEqual([[want], [want], [want]]);
+  });
+
+  it("gets demangled names on the server", async () => {
+    const file = cpu([["_ZN4shop5priceEv"], 1], [["_ZN4shop5priceEi"], 2]);
+    expect([await ingested(file), adHoc(file)]).toEqual([[{ "shop::price": 3 }], [{ "shop::price": 3 }]]);
   });
 
   it("keeps its stacks if the browser exports it from the server", async () => {
@@ -169,8 +176,8 @@ function adHoc(bytes: Uint8Array): Stacks[] {
   );
 }
 
-async function inBrowser(bytes: Uint8Array): Promise<Stacks[]> {
-  const { profiles } = await browser.readFile(new Blob([Uint8Array.from(bytes)]));
+async function inBrowser(bytes: Uint8Array, options?: LocalFiles.FileOptions): Promise<Stacks[]> {
+  const { profiles } = await browser.readFile(new Blob([Uint8Array.from(bytes)]), options);
   return comparable(
     profiles.map(({ tree }) => {
       // The browser keeps functions of the same name apart if their files differ.

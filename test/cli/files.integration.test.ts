@@ -55,9 +55,15 @@ describe("get, as folded stacks", () => {
   /** The first of these that a file has is its main type. */
   const EVENTS = ["jdk.ExecutionSample", "cpu-clock", "cpu-clock:u", "cpu-clock:pppH"];
 
-  /** The independent readers write Java's classes with dots, and keep their generated parts. */
+  /**
+   * The independent readers write Java's classes with dots, and keep their generated parts. They
+   * also leave one C++ name mangled.
+   */
   const comparable = (stack: string): string =>
-    stack.replaceAll("/", ".").replaceAll(/\$\$Lambda[^;]*\.|[.+]0x[\da-f.]+(?=\.)|(?<=Secret)_/gu, "");
+    stack
+      .replace("_Z4betav", "beta")
+      .replaceAll("/", ".")
+      .replaceAll(/\$\$Lambda[^;]*\.|[.+]0x[\da-f.]+(?=\.)|(?<=Secret)_/gu, "");
 
   /** Returns the value of each stack, the largest first. */
   async function get(name: string, ...flags: string[]): Promise<[string, number][]> {

@@ -1,12 +1,18 @@
-import { openAsBlob, statSync, type Stats } from "node:fs";
+import { openAsBlob, readFileSync, statSync, type Stats } from "node:fs";
 import { readdir, readFile as readBytes } from "node:fs/promises";
+import { createRequire } from "node:module";
 import { basename, join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { DEMANGLER_FILE, ProfileNames } from "@hearth/elf/names";
 import { DomainError, FailedPreconditionError, NotFoundError } from "@hearth/errors";
 import type { FileFormat } from "@hearth/formats/table";
 import { NoDataError, parseCoverage, type LocalFile } from "@hearth/reports";
 import { compareNames } from "@hearth/wording/names";
 import { UsageError } from "../command.ts";
+
+const profileNames = new ProfileNames(() =>
+  readFileSync(createRequire(import.meta.url).resolve(DEMANGLER_FILE)),
+);
 
 const PROFILE_NAME =
   /(?:\.(?:pprof|prof|pb|pgo|jfr|cpuprofile|heapprofile|folded|collapsed|speedscope\.json|perf)|\b(?:cpu|mem|heap)\.out)(?:\.gz)?$/u;
@@ -59,7 +65,7 @@ export async function parseFile(path: string, file: File, format?: FileFormat): 
   const { readFile } = await import("@hearth/formats/local-file");
   if (file.size === 0) throw new NoDataError(`the file ${path} is empty`);
   try {
-    return { path, content: await readFile(file, { format }) };
+    return { path, content: await readFile(file, { format, demangle: profileNames.demangler() }) };
   } catch (cause) {
     if (!(cause instanceof DomainError || cause instanceof DOMException)) throw cause;
     // The parsers' advice is worded for the parameters of /ingest.

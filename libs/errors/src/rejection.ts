@@ -13,6 +13,7 @@ const GENERAL_REMEDIES = {
   unsupported_media_type: CORRECT_REQUEST,
   no_tenant: "send a valid tenant ID",
   malformed_profile: "check that the profile is complete and in the stated format",
+  ambiguous_values: CORRECT_REQUEST,
   invalid_labels: "correct the application name or the labels in the sender's configuration",
   missing_labels: CORRECT_REQUEST,
   duplicate_label_names: CORRECT_REQUEST,

@@ -365,7 +365,9 @@ const provoked = CASES.flatMap((each) =>
 
 describe("a rejection", () => {
   it("has a case for every reason of a push", () => {
-    const reasons = REJECTION_REASONS.filter((reason) => reason !== "query_too_slow");
+    const reasons = REJECTION_REASONS.filter(
+      (reason) => reason !== "query_too_slow" && reason !== "ambiguous_values",
+    );
     expect(new Set(provoked.map(({ reason }) => reason))).toEqual(new Set(reasons));
   });
 
@@ -398,6 +400,17 @@ describe("a rejection", () => {
       expect(otlp.errorOf(await server.newTenant().send({ ...otlp.encode({}), headers }))).toBeUndefined();
     },
   );
+
+  it("is a partial success for ambiguous values, even if nothing else is stored", async () => {
+    const otlp = PROTOCOLS.find(({ name }) => name === "OTLP over HTTP in JSON")!;
+    const { status, body } = await server
+      .newTenant()
+      .send(otlp.encode({ sampleType: "delay", periodType: "contentions" }));
+    expect([status, JSON.parse(Buffer.from(body).toString())]).toMatchObject([
+      200,
+      { partialSuccess: { errorMessage: expect.stringMatching(/^1 of 1 .* since .* scrape the program$/u) } },
+    ]);
+  });
 
   it("names the rate if the request would fit into the burst", async () => {
     const tenant = server.newTenant({

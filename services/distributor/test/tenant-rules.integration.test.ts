@@ -449,6 +449,19 @@ describe("Push, /ingest and OTLP", () => {
     });
   });
 
+  it.each([push, ingest, otlp])("demangle names: $name", async (protocol) => {
+    const profiles = [{ samples: [{ stack: "_Run;_ZN4shop5price17h1750949c47c0c154E", value: 5 }] }];
+    const { stored } = await observe(server, protocol, { limits: {}, profiles, isWriterDown: false });
+    expect(stored).toEqual([sample("", "_Run;shop::price=5")]);
+  });
+
+  it("count a total since the start as discarded in OTLP", async () => {
+    const profiles = [{ sampleType: "delay", periodType: "contentions" }];
+    expect(await observe(server, otlp, { limits: {}, profiles, isWriterDown: false })).toEqual(
+      wanted(dropped("ambiguous_values")),
+    );
+  });
+
   const limitsOfRows = ROWS.flatMap((row) => Object.keys(row.limits).map((limit) => ({ row, limit })));
   it.each(limitsOfRows)("depend on $limit in the row: $row.rule", async ({ row, limit }) => {
     const protocol = limit.startsWith("otlp") ? otlp : push;

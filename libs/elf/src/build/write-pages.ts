@@ -3,11 +3,11 @@ import { PairInterner } from "@hearth/symbols";
 import type { CodeMap } from "../code-map.ts";
 import type { EncodedPage } from "../format/index-header.ts";
 import { PageWriter } from "../format/index-page.ts";
+import { MAX_NAME_LENGTH } from "../names/short-names.ts";
 
 /** A page ends at either size. Small pages let a query decode little more than its hot code. */
 const PAGE_ROWS = 4096;
 const PAGE_BYTES = 256 << 10;
-const MAX_NAME_LENGTH = 1024;
 const UNNAMED_CALL = "[inlined]";
 
 /** How much an index knows about a binary. */

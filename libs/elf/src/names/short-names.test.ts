@@ -72,3 +72,7 @@ it("reads a name of unfinished substitutions in one pass", () => {
   const crafted = `_ZN1aI${"S".repeat(300_000)}`;
   expect(new ShortNames(() => undefined).of(crafted)).toBe(crafted);
 });
+
+it("gives up on a name that takes an exponential time to parse", () => {
+  expect(demangle(Buffer.from(`_Z${"cvT_I".repeat(24)}`))).toBeUndefined();
+});

@@ -16,6 +16,8 @@ const QUALIFIERS = /(?: (?:const|volatile|restrict|&&?))*/uy;
 const ANONYMOUS = "(anonymous namespace)";
 /** Each failure takes a while, so a file with many crafted names keeps the rest mangled. */
 const MAX_FAILURES = 8;
+/** Names are cut to this length before they are stored. */
+export const MAX_NAME_LENGTH = 1024;
 /** No index keeps this much of a name. */
 const MAX_SHORT_LENGTH = 2048;
 

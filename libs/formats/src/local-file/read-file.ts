@@ -1,6 +1,7 @@
 import { NotFoundError } from "@hearth/errors";
 
 import type { FileFormat } from "../formats.ts";
+import type { Demangle } from "../mend/mangled-names.ts";
 import { readProfileFile, type ProfileFile } from "../read-profile-file.ts";
 import { callTreesOf, type TypedCallTree } from "../stacks/call-trees.ts";
 import { pushedProfiles } from "./push-body.ts";
@@ -11,6 +12,7 @@ export interface FileOptions {
   readonly format?: FileFormat | undefined;
   /** Whether the file came from this server, and must keep the stacks that its flame graph has. */
   readonly isQueryResult?: boolean;
+  readonly demangle?: Demangle;
 }
 
 export interface FileContent {
@@ -30,7 +32,7 @@ export interface FileContent {
  */
 export async function readFile(
   blob: Blob,
-  { format, isQueryResult }: FileOptions = {},
+  { format, isQueryResult, demangle }: FileOptions = {},
 ): Promise<FileContent> {
   const content = await unwrap(blob);
   const warnings: string[] = [];
@@ -45,7 +47,7 @@ export async function readFile(
         if (kind === "loss") losses.push(message);
       },
     });
-  const { trees, warnings: omissions } = callTreesOf(file, { isQueryResult });
+  const { trees, warnings: omissions } = callTreesOf(file, { isQueryResult, demangle });
   warnings.push(...omissions);
   if (trees.length === 0) throw new NotFoundError(warnings[0] ?? "There are no samples.");
   return { format: file.format, profiles: trees, warnings, losses };

@@ -3,6 +3,7 @@ import { detectLanguage } from "./detect-language.ts";
 import { removeGoShapes } from "./go-shapes.ts";
 import { repairGoStacks } from "./go-stack-repair.ts";
 import { stabilizeJavaNames } from "./java-names.ts";
+import { demangleNames, type Demangle } from "./mangled-names.ts";
 import { mendFrames } from "./mend-frames.ts";
 import { repairStrings } from "./repair-strings.ts";
 import { truncateStrings } from "./truncate-strings.ts";
@@ -18,6 +19,8 @@ export interface MendOptions {
    * and repairing the merged stacks again could attach them to the wrong callers.
    */
   readonly isQueryResult?: boolean | undefined;
+  /** Without this function, C++ and Rust names stay mangled. */
+  readonly demangle?: Demangle | undefined;
 }
 
 /** The findings and changes of {@link mendPprof}. */
@@ -36,8 +39,8 @@ export interface Mended {
  * @throws {InvalidPprofError} if the profile's meaning is unclear.
  */
 export function mendPprof(profile: WorkingProfile, options: MendOptions = {}): Mended {
-  const { maxStringBytes = 0, spyName = "", isQueryResult = false } = options;
-  const truncatedStrings = truncateStrings(profile, maxStringBytes);
+  const { maxStringBytes = 0, spyName = "", isQueryResult = false, demangle } = options;
+  let truncatedStrings = truncateStrings(profile, maxStringBytes);
   checkForm(profile);
   const repairedStrings = repairStrings(profile);
   const danglingReferences = mendFrames(profile);
@@ -45,5 +48,7 @@ export function mendPprof(profile: WorkingProfile, options: MendOptions = {}): M
   if (language === "go") removeGoShapes(profile);
   const repairedStacks = language === "go" && !isQueryResult ? repairGoStacks(profile) : 0;
   stabilizeJavaNames(profile);
+  if (demangle && demangleNames(profile, demangle))
+    truncatedStrings += truncateStrings(profile, maxStringBytes);
   return { language, truncatedStrings, repairedStrings, danglingReferences, repairedStacks };
 }

@@ -8,6 +8,7 @@ import {
   type RejectedProfile,
 } from "./pprof/index.ts";
 import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
+import { profileNames } from "./profile-names.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
 
 /** A set of profiles from one tenant, prepared together by a worker thread. */
@@ -47,9 +48,10 @@ export function profilePreparer(
   const judge = metering && judgeOf(metering);
   // The distributor checks the whole push. This budget stops a single task before it fills memory.
   const budget = new ExpansionBudget();
+  const demangle = profileNames.demangler();
   return (input) => {
     arena.reset();
-    const outcome = preparePprof(input, relabeling, { memory: arena, judge });
+    const outcome = preparePprof(input, relabeling, { memory: arena, judge, demangle });
     if (outcome.type === "rejected") return outcome;
     const { services, ...profile } = outcome;
     const batches = encodeBatches(services);

@@ -36,6 +36,7 @@ type LabelValues = Readonly<Record<string, string>>;
 export interface Sketch {
   readonly service?: string;
   readonly sampleType?: string;
+  readonly periodType?: string;
   /** The labels of the whole profile, which are resource attributes in OTLP. */
   readonly labels?: LabelValues;
   readonly timeNanos?: bigint;
@@ -63,6 +64,7 @@ export interface Protocol {
 const DEFAULTS: Required<Sketch> = {
   service: "api",
   sampleType: "cpu",
+  periodType: "cpu",
   labels: {},
   timeNanos: NOW_NANOS,
   samples: [{ stack: "main;work", value: 5 }],
@@ -141,10 +143,10 @@ function pushAs(name: string, type: string, errorOf: Protocol["errorOf"]): Proto
 }
 
 export function pprofOf(sketch: Sketch): Uint8Array {
-  const { sampleType, timeNanos, samples } = { ...DEFAULTS, ...sketch };
+  const { sampleType, periodType, timeNanos, samples } = { ...DEFAULTS, ...sketch };
   return buildPprof({
     sampleTypes: [[sampleType, "nanoseconds"]],
-    periodType: ["cpu", "nanoseconds"],
+    periodType: [periodType, "nanoseconds"],
     period: 10,
     timeNanos,
     samples: samples.map(({ stack, value, labels = {} }) => ({
@@ -156,7 +158,7 @@ export function pprofOf(sketch: Sketch): Uint8Array {
 }
 
 function exportOf(sketch: Sketch): ExportProfilesServiceRequest {
-  const { service, sampleType, labels, timeNanos, samples } = { ...DEFAULTS, ...sketch };
+  const { service, sampleType, periodType, labels, timeNanos, samples } = { ...DEFAULTS, ...sketch };
   const strings = [""];
   const indexOf = (text: string): number =>
     strings.includes(text) ? strings.indexOf(text) : strings.push(text) - 1;
@@ -165,7 +167,7 @@ function exportOf(sketch: Sketch): ExportProfilesServiceRequest {
   const attributeTable: { keyStrindex?: number; value?: ReturnType<typeof valueOf> }[] = [{}];
   const profile = {
     sampleType: { typeStrindex: indexOf(sampleType), unitStrindex: indexOf("nanoseconds") },
-    periodType: { typeStrindex: indexOf("cpu"), unitStrindex: indexOf("nanoseconds") },
+    periodType: { typeStrindex: indexOf(periodType), unitStrindex: indexOf("nanoseconds") },
     period: 10n,
     timeUnixNano: timeNanos,
     samples: samples.map((sample, index) => ({

@@ -1,4 +1,7 @@
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { gzipSync } from "node:zlib";
+import { DEMANGLER_FILE, ProfileNames } from "@hearth/elf/names";
 import { InvalidArgumentError } from "@hearth/errors";
 import {
   detectFormat,
@@ -14,6 +17,10 @@ import { type Tree, TreeBuilder } from "@hearth/tree";
 
 import { decodeBundle, encodeBundle, isBundle } from "./pprof-bundle.ts";
 import { isFlamebearer, readFlamebearer } from "./read-flamebearer.ts";
+
+const profileNames = new ProfileNames(() =>
+  readFileSync(createRequire(import.meta.url).resolve(DEMANGLER_FILE)),
+);
 
 export interface NamedFile {
   readonly name: string;
@@ -78,7 +85,10 @@ function groupByType(
 ): Map<string, FileProfile> {
   const profiles = new Map<string, FileProfile>();
   let partCount = 0;
-  for (const part of measurementsOf(parts, { maxStringBytes: MAX_TEXT_BYTES })) {
+  for (const part of measurementsOf(parts, {
+    maxStringBytes: MAX_TEXT_BYTES,
+    demangle: profileNames.demangler(),
+  })) {
     if (++partCount > MAX_PARTS) throw tooLarge(`${MAX_PARTS} profiles (not configurable)`);
     const { kind } = part;
     const [type, unit] = isCounted && part.unit === "count" ? [file.name, ""] : [part.type, part.unit];

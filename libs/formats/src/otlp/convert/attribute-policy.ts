@@ -47,6 +47,8 @@ const DENIED_BY_DEFAULT = [
   "span id",
   "local root span id",
   "trace id",
+  // Go's heap profiles have the size of the objects in this numeric pprof label.
+  "bytes",
   MAIN_CONTAINER_KEY,
 ];
 

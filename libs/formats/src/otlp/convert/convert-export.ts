@@ -1,6 +1,7 @@
 import { shorten } from "@hearth/errors";
 import type { Label, Labels } from "@hearth/labels";
 import { excessiveTotal } from "@hearth/profile";
+import type { Demangle } from "../../mend/mangled-names.ts";
 import { hasOnlyPayload } from "../export/layout-error.ts";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
 import { withoutThreadId } from "./async-profiler.ts";
@@ -30,11 +31,13 @@ import { ScopeLabels } from "./scope-labels.ts";
 import { countLongStrings } from "./string-converter.ts";
 import { SymbolsConverter } from "./symbols-converter.ts";
 import { withoutNumbers } from "./thread-names.ts";
+import { TranslatedPprof, type ProfileOrigin } from "./translated-pprof.ts";
 
 export interface ConvertOptions {
   /** The default timestamp, used for profiles that do not specify a time. */
   readonly nowNanos: bigint;
   readonly limits: ConvertLimits;
+  readonly demangle?: Demangle;
   readonly attributes?: AttributePolicy;
   /** Attributes that apply to every resource. A resource's own attribute with the same key wins. */
   readonly defaultAttributes?: readonly Label[] | undefined;
@@ -84,6 +87,7 @@ class ExportConverter {
   readonly #filter: AttributeFilter;
   readonly #defaultAttributes: readonly TextAttribute[];
   readonly #kinds: KindReader;
+  readonly #translated: TranslatedPprof;
   readonly #symbols: SymbolsConverter;
   readonly #links: LinkConverter;
   /** Other senders keep the numbers of their threads, as they do in Pyroscope. */
@@ -111,7 +115,8 @@ class ExportConverter {
       value,
     }));
     this.#kinds = new KindReader(dictionary.strings, this.#reader);
-    this.#symbols = new SymbolsConverter(dictionary, this.#reader, options.limits);
+    this.#translated = new TranslatedPprof(exported, this.#reader);
+    this.#symbols = new SymbolsConverter(dictionary, this.#reader, options.limits, options.demangle);
     this.#links = new LinkConverter(dictionary.links);
     this.#sampleAttributes = {
       ebpf: new SampleAttributes(this.#reader, this.#filter, withoutNumbers),
@@ -152,16 +157,16 @@ class ExportConverter {
         prepareLabels: this.#options.prepareLabels ?? ((set) => set),
       },
     );
-    for (const profile of scope.profiles) this.#convertOrReject(profile, labels);
+    for (const profile of scope.profiles) this.#convertOrReject(profile, { resource, scope }, labels);
     this.#counts.trimmedLabels += labels.trimmedCount;
   }
 
-  #convertOrReject(profile: OtlpProfile, labels: ScopeLabels): void {
+  #convertOrReject(profile: OtlpProfile, origin: ProfileOrigin, labels: ScopeLabels): void {
     const index = this.#counts.receivedProfiles++;
     const { relabelDroppedSamples } = this.#counts;
     const { serviceName } = labels;
     try {
-      const converted = this.#convertProfile(profile, labels, index);
+      const converted = this.#convertProfile(profile, origin, labels, index);
       const why =
         this.#counts.relabelDroppedSamples > relabelDroppedSamples ? "dropped_by_relabel_rules" : "empty";
       if (converted === "skipped") return;
@@ -179,6 +184,7 @@ class ExportConverter {
   /** Converts one profile. It returns `undefined` if the profile has no samples to store. */
   #convertProfile(
     profile: OtlpProfile,
+    origin: ProfileOrigin,
     labels: ScopeLabels,
     index: number,
   ): ConvertedProfile | "skipped" | undefined {
@@ -188,10 +194,11 @@ class ExportConverter {
     // senders leave the name and unit empty.
     const isEmpty = profile.firstSample === profile.endSample;
     if (isEmpty && profile.sampleType !== undefined) return undefined;
-    const kind = this.#kinds.read(profile);
+    const kind = this.#translated.refine(this.#kinds.read(profile), profile, origin);
     const timeNanos = this.#timeOf(profile);
     const fates = this.#judge(profile, { index, kind, labels });
     if (fates?.skipsAll) return "skipped";
+    this.#translated.check(kind, profile, origin);
     const groups = this.#groupSamples(profile, kind, labels, fates);
     const [firstGroup] = groups;
     if (firstGroup === undefined) return undefined;

@@ -1,4 +1,5 @@
 import { GENERATED_NAME_MARK, stableJavaName, type StringColumn } from "@hearth/symbols";
+import { mayBeMangled, type Demangle } from "../../mend/mangled-names.ts";
 import type { OtlpStrings } from "../export/otlp-export.ts";
 
 /**
@@ -67,10 +68,13 @@ export class StringIndexes {
   readonly #bytes: Buffer;
   readonly #addedIndexes = new Map([["", 0]]);
   readonly #functionNames = new Map<number, number>();
+  readonly #demangle: Demangle | undefined;
+  readonly #demangledNames = new Map<number, number>();
   readonly #mayHaveGeneratedNames: boolean;
   readonly #firstString: number;
 
-  constructor(strings: OtlpStrings) {
+  constructor(strings: OtlpStrings, demangle?: Demangle) {
+    this.#demangle = demangle;
     this.#strings = strings;
     this.#bytes = Buffer.from(strings.bytes.buffer, strings.bytes.byteOffset, strings.bytes.length);
     this.#mayHaveGeneratedNames = GENERATED_NAME_MARK.test(this.#bytes.toString("latin1"));
@@ -103,6 +107,19 @@ export class StringIndexes {
       this.#functionNames.set(index, (stableIndex = stable === name ? index : this.add(stable)));
     }
     return stableIndex;
+  }
+
+  /** Takes the converted index of a function's name, and returns that of its demangled form. */
+  demangled(index: number): number {
+    const own = index === this.#firstString ? 0 : index;
+    if (index === 0 || own >= this.#ownCount || !mayBeMangled(this.#bytes, this.#strings.offsets[own]!))
+      return index;
+    if (!this.#demangledNames.has(index)) {
+      const symbol = this.#ownText(own);
+      const name = this.#demangle?.(symbol) ?? symbol;
+      this.#demangledNames.set(index, name === symbol ? index : this.add(name));
+    }
+    return this.#demangledNames.get(index)!;
   }
 
   get #ownCount(): number {

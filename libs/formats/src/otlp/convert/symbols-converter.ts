@@ -6,6 +6,7 @@ import {
   type StringColumn,
   type Symbols,
 } from "@hearth/symbols";
+import type { Demangle } from "../../mend/mangled-names.ts";
 import type { OtlpDictionary } from "../export/otlp-export.ts";
 import type { AttributeReader } from "./attribute-reader.ts";
 import { indexOutOfRange, malformed, type ConvertLimits } from "./converted-export.ts";
@@ -61,10 +62,15 @@ export class SymbolsConverter {
   /** Content hash of each stack trace. */
   readonly #stacktraceHashes = new Uint32List();
 
-  constructor(dictionary: OtlpDictionary, reader: AttributeReader, limits: ConvertLimits) {
+  constructor(
+    dictionary: OtlpDictionary,
+    reader: AttributeReader,
+    limits: ConvertLimits,
+    demangle?: Demangle,
+  ) {
     this.#dictionary = dictionary;
     this.#maxDepth = limits.maxStacktraceDepth === 0 ? Number.POSITIVE_INFINITY : limits.maxStacktraceDepth;
-    const strings = new StringIndexes(dictionary.strings);
+    const strings = new StringIndexes(dictionary.strings, demangle);
     this.#functions = convertFunctions(dictionary, strings);
     const binaries = binaryNames(dictionary, strings);
     this.#converted = convertLocations(dictionary, this.#functions, binaries);
@@ -272,9 +278,10 @@ function convertFunctions({ functions, strings }: OtlpDictionary, indexes: Strin
   for (let i = 0; i < functions.count; i++) {
     const systemName = indexes.functionName(textIndex(strings, functions.systemName[i]!));
     const filename = textIndex(strings, functions.filename[i]!);
-    columns.name[i + 1] =
-      indexes.functionName(indexes.required(functions.name[i]!)) || systemName || filename;
-    columns.systemName[i + 1] = systemName;
+    const symbol = indexes.functionName(indexes.required(functions.name[i]!)) || systemName;
+    const name = indexes.demangled(symbol);
+    columns.name[i + 1] = name || filename;
+    columns.systemName[i + 1] = systemName || (name === symbol ? 0 : symbol);
     columns.filename[i + 1] = filename;
     columns.startLine[i + 1] = functions.startLine[i]!;
   }

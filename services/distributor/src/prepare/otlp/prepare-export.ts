@@ -22,6 +22,7 @@ import { ProfileRejectedError } from "../pprof/rejection.ts";
 import { checkLabels, fitSampleLabels } from "../pprof/split-samples.ts";
 import { checkTime } from "../pprof/validate-profile.ts";
 import { encodeBatches, type PreparedBatch } from "../prepared-batch.ts";
+import { profileNames } from "../profile-names.ts";
 import { relabelingOf, type RelabelConfig } from "../relabeling.ts";
 import { decodeExport, type ExportEncoding } from "./decode-export.ts";
 import { decompressExport, type ExportCompression } from "./decompress-export.ts";
@@ -102,6 +103,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
     limits: convertLimits(task.limits),
+    demangle: profileNames.demangler(),
     attributes: task.attributes,
     defaultAttributes: task.defaultAttributes,
     judge: judge.hasRules ? (part) => judge.judge(part) : undefined,

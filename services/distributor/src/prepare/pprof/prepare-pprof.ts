@@ -1,6 +1,13 @@
 import { heap, type Memory } from "@hearth/columns";
 import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/labels";
-import { checkNotEmpty, mendPprof, openPprof, type Mended, type WorkingProfile } from "@hearth/formats/mend";
+import {
+  checkNotEmpty,
+  mendPprof,
+  openPprof,
+  type Demangle,
+  type Mended,
+  type WorkingProfile,
+} from "@hearth/formats/mend";
 import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
 import { allowance, releaseBytes } from "@hearth/runtime";
@@ -36,6 +43,7 @@ export interface PrepareOptions {
    * undefined if the tenant has no usage groups.
    */
   readonly judge?: SeriesJudge | undefined;
+  readonly demangle?: Demangle;
 }
 
 /**
@@ -51,7 +59,7 @@ export interface PrepareOptions {
 export function preparePprof(
   input: PrepareInput,
   relabeling: Relabeling = {},
-  { memory = heap, judge }: PrepareOptions = {},
+  { memory = heap, judge, demangle }: PrepareOptions = {},
 ): PrepareOutcome {
   let decompressedSizeBytes = 0;
   let metering: MeteringVerdict | undefined;
@@ -64,6 +72,7 @@ export function preparePprof(
       labels,
       payload,
       memory,
+      demangle,
       judge: (named) => (metering = judge?.(named)),
     });
   } catch (error) {
@@ -109,13 +118,14 @@ interface Decompressed {
   readonly labels: Labels;
   readonly payload: Uint8Array;
   readonly memory: Memory;
+  readonly demangle: Demangle | undefined;
   readonly judge: (labels: Labels) => MeteringVerdict | undefined;
 }
 
 function prepare(
   input: PrepareInput,
   relabeling: Relabeling,
-  { labels, payload, memory, judge }: Decompressed,
+  { labels, payload, memory, demangle, judge }: Decompressed,
 ): PreparedProfile {
   const { limits, ingest } = input;
   const profile = openPprof(payload, { repairFunctionIds: ingest !== undefined && isDotnet(ingest), memory });
@@ -127,7 +137,7 @@ function prepare(
   const named = labelsToStore(receivedLabels, metering);
   if (named === undefined) return leftOut(metering, { labels: receivedLabels, pprof, payload });
   if (metering?.fate === "strip") stripSamples(profile);
-  const { timeNanos, ...mended } = checkAndMend(profile, named, input);
+  const { timeNanos, ...mended } = checkAndMend(profile, named, input, demangle);
 
   const types = storedTypes(profile, named, relabeling.sampleType);
   checkTotals(profile, types);
@@ -193,6 +203,7 @@ function checkAndMend(
   profile: WorkingProfile,
   labels: Labels,
   { ingest, limits, nowNanos }: PrepareInput,
+  demangle: Demangle | undefined,
 ): Mended & { readonly timeNanos: bigint; readonly truncatedStacks: number } {
   const { timeNanos: statedNanos } = profile.pprof;
   checkNotEmpty(profile);
@@ -205,6 +216,7 @@ function checkAndMend(
   const mended = mendPprof(profile, {
     maxStringBytes: limits.maxProfileSymbolValueLengthBytes,
     spyName: labelValue(labels, "pyroscope_spy"),
+    demangle,
   });
   return { timeNanos, truncatedStacks, ...mended };
 }

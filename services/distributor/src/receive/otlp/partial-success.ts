@@ -11,7 +11,7 @@ export interface PartialSuccess {
  * Builds the `partial_success` field of an export response, or returns undefined if all profiles
  * were accepted without warnings. OTLP sends warnings as a message with no rejected profiles.
  *
- * @throws {RejectedError} if all profiles were rejected.
+ * @throws {RejectedError} if all profiles were rejected, unless the export itself is valid.
  */
 export function partialSuccessOf({
   receivedProfiles,
@@ -23,14 +23,17 @@ export function partialSuccessOf({
   if (!first)
     return warnings.length === 0 ? undefined : { rejectedProfiles: 0, errorMessage: warnings.join("; ") };
   const rejected = rejections.length + unlistedRejections;
-  if (receivedProfiles === 1) throw new RejectedError(first);
+  const isAll = rejected === receivedProfiles;
+  // A sender of valid OTLP gets the same status however its profiles happen to be batched.
+  const isInvalid = isAll && rejections.some(({ reason }) => reason !== "ambiguous_values");
+  if (isInvalid && receivedProfiles === 1) throw new RejectedError(first);
   const counted = inContext(
     `${rejected} of ${receivedProfiles} profiles were refused; profile ${first.index}: `,
     first,
   );
-  if (rejected === receivedProfiles) throw new RejectedError(counted);
+  if (isInvalid) throw new RejectedError(counted);
   return {
     rejectedProfiles: rejected,
-    errorMessage: [counted.message, "the others are stored", ...warnings].join("; "),
+    errorMessage: [counted.message, ...(isAll ? [] : ["the others are stored"]), ...warnings].join("; "),
   };
 }

@@ -1,0 +1,2 @@
+export { DEMANGLER_FILE } from "./demangler.ts";
+export { ProfileNames } from "./profile-names.ts";

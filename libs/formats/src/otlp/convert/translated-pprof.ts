@@ -1,0 +1,133 @@
+/*
+ * The Collector's pprof receiver turns each sample type of a pprof profile into an OTLP profile.
+ * It changes no values, and does not say which endpoint they came from. We work out what they mean
+ * from their content, since pipelines can rename the scope. Unlike the scraper, we cannot subtract
+ * the previous profile: exports do not identify their process, and may reach any distributor.
+ */
+import { knownSampleType } from "@hearth/labels/known-types";
+import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
+import type { AttributeReader } from "./attribute-reader.ts";
+import { RejectedProfile } from "./converted-export.ts";
+import type { ProfileKind } from "./profile-kind.ts";
+
+export interface ProfileOrigin {
+  readonly resource: OtlpResource;
+  readonly scope: OtlpScope;
+}
+
+const RECEIVER_SCOPE = "pprofreceiver";
+const SCRAPER_SCOPE = "pprofreceiver/httpclientscraper";
+/** Go's mutex and block profiles both have this period type, and the same sample types. */
+const CONTENTIONS = "contentions";
+/** Other senders use the sample types of Go's totals too, but with other period types. */
+const GO_PERIOD_TYPES = new Set(["space", CONTENTIONS]);
+/** Go's mutex profile blames the code that releases a lock, and its block profile the waiter. */
+const RELEASES = /^(?:(?:internal\/)?sync\.\(\*\w{1,20}\)\.R?Unlock|runtime\.(?:unlock|_LostContended))/u;
+const WAITS = /^(?:(?:internal\/)?sync\.\(\*\w{1,20}\)\.(?:R?Lock|Wait)|runtime\.(?:chan|select|block))/u;
+const MAX_LEAF_LINES = 8;
+
+export class TranslatedPprof {
+  readonly #exported: OtlpExport;
+  readonly #reader: AttributeReader;
+  readonly #resourceKeys = new Map<OtlpResource, string>();
+  /** The recordings for which the export has CPU time, and not just sample counts. */
+  readonly #timedRecordings = new Set<string>();
+
+  constructor(exported: OtlpExport, reader: AttributeReader) {
+    this.#exported = exported;
+    this.#reader = reader;
+    for (const resource of exported.resources) {
+      for (const profile of resource.scopes.flatMap(({ profiles }) => profiles)) {
+        const { type = 0, unit = 0 } = profile.sampleType ?? {};
+        if (reader.text(type) === "cpu" && reader.text(unit) === "nanoseconds")
+          this.#timedRecordings.add(this.#recordingKey(profile, resource));
+      }
+    }
+  }
+
+  /** Corrects a kind that was derived from the profile's types alone. */
+  refine(kind: ProfileKind, profile: OtlpProfile, { resource, scope }: ProfileOrigin): ProfileKind {
+    if (this.#periodType(profile) === CONTENTIONS) return { ...kind, name: this.#contentionName(profile) };
+    if (!kind.isScaledByPeriod || kind.name !== "process_cpu") return kind;
+    // Batching can put the receiver's counts and its time into different exports.
+    const hasTime =
+      scope.name.includes(RECEIVER_SCOPE) ||
+      (this.#timedRecordings.size > 0 && this.#timedRecordings.has(this.#recordingKey(profile, resource)));
+    return hasTime
+      ? { ...kind, sampleType: { type: "samples", unit: "count" }, isScaledByPeriod: false }
+      : kind;
+  }
+
+  /** @throws {RejectedProfile} if the values would not mean what their type says. */
+  check({ name }: ProfileKind, profile: OtlpProfile, { scope }: ProfileOrigin): void {
+    const { firstSample, endSample, durationNanos } = profile;
+    const { value, timestampCount } = this.#exported.samples;
+    // This is the type as it was sent, because async-profiler's are not totals.
+    const type = this.#reader.text(profile.sampleType!.type)!;
+    const nature = knownSampleType(type)?.nature;
+    const isFromGo = GO_PERIOD_TYPES.has(this.#periodType(profile));
+    if (nature === "total" && isFromGo && durationNanos === 0n && timestampCount[firstSample] === 0)
+      throw ambiguous(
+        `${type} has no duration, so it counts as a total since the program started, which cannot be added up`,
+        "add ?seconds= to the endpoint of the pprof receiver, set duration_nano",
+      );
+    if (
+      nature === "level" &&
+      durationNanos > 0n &&
+      (scope.name.includes(SCRAPER_SCOPE) || value.subarray(firstSample, endSample).some((each) => each < 0))
+    )
+      throw ambiguous(
+        `${type} has only the change during the profile, and not the amount that exists`,
+        "request it without ?seconds=",
+      );
+    if (isFromGo && name === CONTENTIONS)
+      throw ambiguous(
+        `the stacks of ${type} do not tell whether this is a mutex or a block profile`,
+        "set the period type to mutex or block",
+      );
+  }
+
+  #periodType({ periodType }: OtlpProfile): string {
+    return this.#reader.text(periodType?.type ?? 0) ?? "";
+  }
+
+  /** The profiles from one pprof profile have the same resource, time and stacks. */
+  #recordingKey({ timeUnixNanos, firstSample, endSample }: OtlpProfile, resource: OtlpResource): string {
+    let key = this.#resourceKeys.get(resource);
+    if (key === undefined) {
+      const attributes = resource.attributes.flatMap((each) => this.#reader.resolve(each) ?? []);
+      this.#resourceKeys.set(resource, (key = this.#reader.identityOf(attributes).join()));
+    }
+    const stacks = this.#exported.samples.stack.subarray(firstSample, endSample);
+    return `${key} ${timeUnixNanos} ${stacks.length} ${stacks.reduce((sum, stack) => sum + stack, 0)}`;
+  }
+
+  #contentionName({ firstSample, endSample }: OtlpProfile): string {
+    const stacks = this.#exported.samples.stack.subarray(firstSample, endSample);
+    const leaves = [...new Set(stacks)].flatMap((stack) => this.#leafNames(stack));
+    const isMutex = leaves.some((leaf) => RELEASES.test(leaf));
+    if (isMutex === leaves.some((leaf) => WAITS.test(leaf))) return CONTENTIONS;
+    return isMutex ? "mutex" : "block";
+  }
+
+  /** Returns all functions at a stack's last address, since the receiver reorders inlined calls. */
+  #leafNames(stack: number): string[] {
+    const { stacks, locations, functions } = this.#exported.dictionary;
+    const [location = -1] = listAt(stack, stacks.firstLocation, stacks.location);
+    const lines = listAt(location, locations.firstLine, locations.lineFunction).subarray(0, MAX_LEAF_LINES);
+    return Array.from(lines, (index) => this.#reader.text(functions.name[index] ?? 0) ?? "");
+  }
+}
+
+/** The indexes are not validated yet. A list that does not exist is returned as an empty one. */
+function listAt(index: number, offsets: Uint32Array, items: Uint32Array): Uint32Array {
+  return items.subarray(offsets[index] ?? 0, offsets[index + 1] ?? 0);
+}
+
+function ambiguous(problem: string, remedy: string): RejectedProfile {
+  return new RejectedProfile({
+    reason: "ambiguous_values",
+    problem,
+    remedy: `${remedy}, or let Hearth scrape the program`,
+  });
+}

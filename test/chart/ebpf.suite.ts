@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { CONTAINER_LABELS, NAMESPACE_LABELS, POD_LABELS } from "@hearth/labels/identity";
 import { describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
@@ -18,7 +19,13 @@ interface Profiler {
   /** Returns the profiler's object of a kind, or another object if a name is given. */
   readonly find: (kind: string, name?: string) => Manifest | undefined;
   readonly pod: object;
-  readonly config: { readonly exporters: { readonly otlp_http: { readonly headers: object } } };
+  readonly config: {
+    readonly processors: {
+      readonly "resource/claims": { attributes: [{ action: string; pattern: string }] };
+      readonly k8s_attributes: { extract: { annotations: { tag_name: string }[] } };
+    };
+    readonly exporters: { readonly otlp_http: { readonly headers: object } };
+  };
 }
 
 async function renderProfiler(values = "", ...flags: string[]): Promise<Profiler> {
@@ -45,6 +52,25 @@ describe("the eBPF profiler", () => {
     const env = [{ name: "NODE_NAME", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }];
     expect(pod).toMatchObject({ spec: { serviceAccountName: "hearth-ebpf", containers: [{ env }] } });
     expect(config).toHaveProperty("processors.k8s_attributes.filter.node_from_env_var", "NODE_NAME");
+  });
+
+  it("lets neither a pod nor its processes say where they run", async () => {
+    const { config } = await renderProfiler();
+    expect(config).toHaveProperty("service.pipelines.profiles.processors.0", "resource/claims");
+    const { extract } = config.processors.k8s_attributes;
+    const [{ action, pattern }] = config.processors["resource/claims"].attributes;
+    const survives = (key: string): boolean => action !== "delete" || !new RegExp(pattern, "u").test(key);
+    const places = [...NAMESPACE_LABELS, ...POD_LABELS, ...CONTAINER_LABELS, "k8s.deployment.name"];
+    const own = ["service.name", "service.version", "container.id"];
+    // The service's namespace counts only where there is none from Kubernetes.
+    expect([...places, ...own].filter(survives)).toEqual(["service.namespace", "service_namespace", ...own]);
+    expect(extract).not.toHaveProperty("otel_annotations");
+    expect(extract.annotations.map((rule) => rule.tag_name)).toEqual([
+      "service.name",
+      "service.version",
+      "deployment.environment.name",
+      "k8s.pod.default_container",
+    ]);
   });
 
   it.each([

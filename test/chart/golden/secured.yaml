@@ -229,6 +229,15 @@ data:
         extract:
           annotations:
           - from: pod
+            key: resource.opentelemetry.io/service.name
+            tag_name: service.name
+          - from: pod
+            key: resource.opentelemetry.io/service.version
+            tag_name: service.version
+          - from: pod
+            key: resource.opentelemetry.io/deployment.environment.name
+            tag_name: deployment.environment.name
+          - from: pod
             key: kubectl.kubernetes.io/default-container
             tag_name: k8s.pod.default_container
           metadata:
@@ -246,7 +255,6 @@ data:
           - container.image.tags
           - container.image.repo_digests
           - service.version
-          otel_annotations: true
         filter:
           node_from_env_var: NODE_NAME
         pod_association:
@@ -260,6 +268,10 @@ data:
         - action: insert
           key: k8s.node.name
           value: ${env:NODE_NAME}
+      resource/claims:
+        attributes:
+        - action: delete
+          pattern: ^(k8s[._]|kubernetes_|(namespace|pod|pod_name|container)$)
     receivers:
       profiling: {}
     service:
@@ -268,6 +280,7 @@ data:
           exporters:
           - otlp_http
           processors:
+          - resource/claims
           - k8s_attributes
           - resource
           receivers:
@@ -581,7 +594,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 9a95fd621eab48f5a0995f4af3b1b2568b21daf0827153c3c0e3586585e649c1
+        checksum/config: ca56f523830d1470c6e459e12b3e0b226fadc5fc08e00ed3fd20f749dd501825
     spec:
       serviceAccountName: hearth-ebpf
       automountServiceAccountToken: true

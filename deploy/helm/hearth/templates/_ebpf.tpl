@@ -19,6 +19,10 @@ component that accepts profiles.
 receivers:
   profiling: {}
 processors:
+  # A process can claim any attribute in OTEL_RESOURCE_ATTRIBUTES, and k8s_attributes overwrites
+  # none. Only Kubernetes may say where it runs. The profiler takes container.id from the kernel.
+  resource/claims:
+    attributes: [{ action: delete, pattern: '^(k8s[._]|kubernetes_|(namespace|pod|pod_name|container)$)' }]
   k8s_attributes:
     filter: { node_from_env_var: NODE_NAME }
     # Otherwise, the first exports after each start would be named after executables.
@@ -26,7 +30,6 @@ processors:
     wait_for_metadata_timeout: 1m
     pod_association: [{ sources: [{ from: resource_attribute, name: container.id }] }]
     extract:
-      otel_annotations: true
       # All of these come from the pod itself. We leave out service.name, because the processor
       # would take it from app.kubernetes.io/instance, which names a whole Helm release.
       metadata:
@@ -46,7 +49,11 @@ processors:
         # Hearth takes the version from the digest if the tag is latest.
         - container.image.repo_digests
         - service.version
+      # With otel_annotations, a pod could replace any of the above, including its namespace.
       annotations:
+        {{- range list "service.name" "service.version" "deployment.environment.name" }}
+        - { from: pod, key: resource.opentelemetry.io/{{ . }}, tag_name: {{ . }} }
+        {{- end }}
         - { from: pod, key: kubectl.kubernetes.io/default-container, tag_name: k8s.pod.default_container }
   # Processes outside of pods, such as the kubelet, belong to the node too.
   resource:
@@ -73,7 +80,7 @@ exporters:
     {{- end }}
 service:
   pipelines:
-    profiles: { receivers: [profiling], processors: [k8s_attributes, resource], exporters: [otlp_http] }
+    profiles: { receivers: [profiling], processors: [resource/claims, k8s_attributes, resource], exporters: [otlp_http] }
 {{- end }}
 
 {{- define "hearth.ebpfProblems" -}}

@@ -203,6 +203,25 @@ describe("the programs of a node", () => {
     expect(summariesOf(await changes("added"))).toEqual([]);
   });
 
+  it("keep the eBPF profiles of an SDK's gaps, of other programs and of other namespaces", async () => {
+    const others = [{}, { "process.executable.name": "gzip" }, { "k8s.namespace.name": "staging" }];
+    for (const [i, labels] of others.entries())
+      await push("unique", "web", steady({ sampled: (i + 1) * MINUTE_MS }, { ...EBPF, ...labels }));
+    for (const fromMinute of [0, 20, 58])
+      await push("unique", "web", steady(ONE_CORE), { fromMinute, toMinute: fromMinute + 2 });
+    expect(await coresOf("unique")).toEqual({ cores: 6, omitsEbpf: true });
+  });
+
+  it("count once in a service with hundreds of pods", async () => {
+    const at: History["at"] = (_, pod) => ({
+      costs: ONE_SAMPLED_CORE,
+      labels: { ...EBPF, "k8s.pod.name": `pod-${pod}` },
+    });
+    await push("many", "web", at, { podCount: 210, toMinute: 2 });
+    await push("many", "web", steady(ONE_CORE), { podCount: 205, toMinute: 2 });
+    expect(await coresOf("many")).toEqual({ cores: 7, omitsEbpf: true });
+  });
+
   it("alert once under the scraper's name, and are still found by the workload's", async () => {
     await push("names", "web", slowRelease(EBPF));
     await push("names", "shop/app", slowRelease({ namespace: "shop" }));

@@ -1,3 +1,4 @@
+export { joinRuns, limitGaps, PAUSE_MS, recordedMs, type Recording, type Run } from "./runs.ts";
 export {
   addTally,
   emptyTally,

@@ -1,5 +1,5 @@
 import type { LineSums, PairRules, ProfileSample } from "@hearth/analysis";
-import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/analysis/usage";
+import type { LabeledUsage, LabelTally, Recording, TimeGrid } from "@hearth/analysis/usage";
 import type { BlockMeta } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { LabelMatcher } from "@hearth/labels";
@@ -156,9 +156,12 @@ export interface UsageQuery {
   readonly measuresHolds?: boolean;
   /** If set, only the selected samples are measured, in the profiles that have any. */
   readonly selector?: SampleSelector;
+  /** If set, the report has nothing but `recordings`. */
+  readonly asRecordings?: boolean;
 }
 
 export interface UsageReport {
+  readonly recordings?: Recording[];
   readonly groups: readonly LabeledUsage[];
   readonly tallies: readonly LabelTally[];
   readonly valueCount: number;

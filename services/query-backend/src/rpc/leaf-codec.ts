@@ -193,7 +193,7 @@ function rulesFromWire(json: string): PairRules {
 }
 
 function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
-  const { startMs, stepMs, stepCount, groupBy, talliedType, measuresHolds } = wire;
+  const { startMs, stepMs, stepCount, groupBy, talliedType, measuresHolds, asRecordings } = wire;
   if (!(stepMs > 0)) throw new InvalidArgumentError(`step_ms must be positive: got ${stepMs}`);
   const selector = selectorFromWire(wire.selector);
   return {
@@ -202,6 +202,7 @@ function usageQueryFromWire(wire: WireUsageQuery): LeafQuery {
     groupBy,
     talliedType,
     measuresHolds,
+    asRecordings,
     selector,
   };
 }
@@ -287,11 +288,12 @@ function spreadFromWire({ kind: number, startMs, endMs }: WireSpread): Spread {
   return { kind, startMs, endMs };
 }
 
-function encodeUsage({ groups, tallies, valueCount }: UsageReport): Uint8Array<ArrayBuffer> {
+function encodeUsage({ groups, tallies, valueCount, recordings = [] }: UsageReport): Uint8Array<ArrayBuffer> {
   const report = create(UsageReportSchema, {
     groups: groups.map((group) => ({ ...group, sums: [...group.sums], counts: [...group.counts] })),
     tallies: [...tallies],
     valueCount,
+    recordings,
   });
   return toBinary(UsageReportSchema, report);
 }

@@ -1,19 +1,16 @@
 import { EBPF } from "@hearth/labels/identity";
-import type { SectionKind } from "@hearth/proto/hearth/block/v1";
+
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Report } from "@hearth/proto/hearth/query/v1";
 
 import type { QueryContext } from "../answer-warnings.ts";
 import { TIME_SERIES_SECTIONS } from "./planned-blocks.ts";
 import { type Matcher, PROFILE_TYPE_LABEL } from "../request/selectors.ts";
-import type { QueryRange } from "../request/time-range.ts";
-import { type Overlap, OVERLAP_GROUPS } from "./find-overlaps.ts";
+import type { QueryScope } from "./query-scope.ts";
+import type { Overlap } from "./find-overlaps.ts";
+import { OVERLAP_GROUPS } from "./match-recorders.ts";
 
-interface Selection {
-  readonly tenants: readonly string[];
-  readonly range: QueryRange;
-  readonly matchers: readonly Matcher[];
-}
+type Selection = Pick<QueryScope, "tenants" | "range" | "matchers">;
 
 export interface OverlapDeps {
   readonly merger: {
@@ -23,8 +20,8 @@ export interface OverlapDeps {
     ): Promise<Overlap[]>;
   };
   readonly read: (
-    scope: Selection & { readonly sections: readonly SectionKind[] },
-    query: { case: "usage"; value: { startMs: number; stepMs: number; stepCount: 1; groupBy: string[] } },
+    scope: QueryScope,
+    query: { case: "usage"; value: { stepMs: number; groupBy: string[]; asRecordings: true } },
   ) => Promise<Report[]>;
 }
 
@@ -50,8 +47,8 @@ export async function fetchOverlaps(
     const scope = { tenants, range: { startMs, endMs }, matchers: [...programs, CPU_TIME, ofSource] };
     const groupBy = [...OVERLAP_GROUPS[source]];
     const reports = await read(
-      { ...scope, sections: TIME_SERIES_SECTIONS },
-      { case: "usage", value: { startMs, stepMs: endMs + 1 - startMs, stepCount: 1, groupBy } },
+      { ...scope, sections: TIME_SERIES_SECTIONS, wholeSums: true },
+      { case: "usage", value: { stepMs: endMs + 1 - startMs, groupBy, asRecordings: true } },
     );
     return reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : []));
   };

@@ -1,7 +1,7 @@
-import type { LabeledUsage } from "@hearth/analysis/usage";
+import type { Recording } from "@hearth/analysis/usage";
 import { describe, expect, it } from "@jest/globals";
 
-import { findOverlaps } from "./find-overlaps.ts";
+import { findOverlaps, type Overlap } from "./find-overlaps.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -9,21 +9,31 @@ interface Sketch {
   readonly labels: Readonly<Record<string, string>>;
   readonly minutes?: readonly [from: number, to: number];
   readonly cores?: number;
+  readonly share?: number;
 }
 
-function usageOf({ labels, minutes: [from, to] = [0, 60], cores = 1 }: Sketch): LabeledUsage {
-  const [firstMs, lastMs] = [from * MINUTE_MS, to * MINUTE_MS - 10_000];
-  const total = cores * (to - from);
+function usageOf({ labels, minutes: [from, to] = [0, 60], cores = 1, share = 1 }: Sketch): Recording {
   return {
     labels: { service_name: "web", ...labels },
-    total,
-    profileCount: 1,
-    firstMs,
-    lastMs,
+    total: cores * (to - from) * share,
     intervalMs: 10_000,
-    sums: [total],
-    counts: [1],
+    runs: [{ startMs: from * MINUTE_MS, endMs: to * MINUTE_MS, share }],
   };
+}
+
+const overlapsOf = (ebpf: Sketch[], preferred: Sketch[]): Overlap[] =>
+  findOverlaps({ ebpf: ebpf.map(usageOf), preferred: preferred.map(usageOf) });
+
+/** Applies the overlaps as a backend does, and returns the hidden minutes of each eBPF sketch. */
+function hiddenMinutes(ebpf: Sketch[], preferred: Sketch[]): number[] {
+  const overlaps = overlapsOf(ebpf, preferred);
+  return ebpf.map(usageOf).map(({ labels, runs: [run] }) =>
+    overlaps
+      .filter((each) => Object.entries(each.labels).every(([name, value]) => (labels[name] ?? "") === value))
+      .filter(({ except }) => except.every(({ name, value }) => (labels[name] ?? "") !== value))
+      .map(({ startMs, endMs }) => Math.min(endMs, run!.endMs) - Math.max(startMs, run!.startMs))
+      .reduce((sum, ms) => sum + Math.max(0, ms) / MINUTE_MS, 0),
+  );
 }
 
 const inPod = (pod: string, container = "app", more: Partial<Sketch> = {}): Sketch => ({
@@ -66,13 +76,13 @@ describe("findOverlaps", () => {
       name: "only the pods that have an SDK are covered",
       ebpf: [inPod("a"), inPod("b")],
       preferred: [{ labels: { pod: "a" } }, { labels: { pod: "c" } }],
-      want: ["web app a"],
+      want: ["web app -b"],
     },
     {
       name: "a host name is the pod's name",
       ebpf: [inPod("a"), inPod("b")],
       preferred: [{ labels: { hostname: "b" } }, { labels: { hostname: "c" } }],
-      want: ["web app b"],
+      want: ["web app -a"],
     },
     {
       name: "a host name that is no pod says nothing",
@@ -101,24 +111,127 @@ describe("findOverlaps", () => {
   ])("$name", ({ ebpf, preferred, want }) => {
     const overlaps = findOverlaps({ ebpf: ebpf.map(usageOf), preferred: preferred.map(usageOf) });
     expect(
-      overlaps.map(({ serviceName, labels, isWhole }) =>
-        [serviceName, labels["k8s.container.name"], labels["k8s.pod.name"], isWhole && "whole"]
+      overlaps.map(({ serviceName, labels, except, isWhole }) =>
+        [
+          serviceName,
+          labels["k8s.container.name"],
+          labels["k8s.pod.name"],
+          ...except.map(({ value }) => `-${value}`),
+          isWhole && "whole",
+        ]
           .filter(Boolean)
           .join(" "),
       ),
     ).toEqual(want);
   });
 
-  it("covers only the times at which the other source ran", () => {
-    const preferred: Sketch[] = [
-      { labels: { instance: "x" }, minutes: [10, 20] },
-      { labels: { instance: "y" }, minutes: [20, 30] },
-      { labels: { instance: "z" }, minutes: [50, 60] },
-    ];
-    const overlaps = findOverlaps({ ebpf: [usageOf(inPod("a"))], preferred: preferred.map(usageOf) });
-    expect(overlaps.map(({ startMs, endMs }) => [startMs / MINUTE_MS, endMs / MINUTE_MS])).toEqual([
-      [9.5, 30.5],
-      [49.5, 60.5],
-    ]);
+  const sdk = (more: Partial<Sketch> = {}): Sketch => ({ ...more, labels: { pod: "a", ...more.labels } });
+  const program = (name: string, cores: number, more: Partial<Sketch> = {}): Sketch =>
+    inPod("a", "app", { cores, labels: { "process.executable.name": name }, ...more });
+  const staging = (cores: number): Sketch =>
+    inPod("a", "app", { cores, labels: { "k8s.namespace.name": "staging" } });
+
+  it.each<[name: string, ebpf: Sketch[], preferred: Sketch[], want: number[]]>([
+    [
+      "nothing in gaps",
+      [inPod("a")],
+      [sdk({ minutes: [0, 1] }), sdk({ minutes: [1.25, 9.25] }), sdk({ minutes: [50, 55] })],
+      [14],
+    ],
+    [
+      "nothing in one pod's gap",
+      [inPod("a"), inPod("b")],
+      [sdk({ minutes: [0, 50] }), sdk({ labels: { pod: "b" } })],
+      [50, 60],
+    ],
+    ["the seconds around an SDK's life", [inPod("a")], [sdk({ minutes: [0.25, 59.75] })], [60]],
+    [
+      "no busier helper",
+      [program("ffmpeg", 2), program("server", 1)],
+      [sdk({ labels: { container: "app" } })],
+      [0, 60],
+    ],
+    ["no small helper", [program("sh", 0.05), program("server", 0.9)], [sdk()], [0, 60]],
+    [
+      "the SDK's runtime",
+      [program("ffmpeg", 1), program("python3", 2)],
+      [sdk({ labels: { pyroscope_spy: "pyspy" } })],
+      [0, 60],
+    ],
+    ["the executable with the service's name", [program("gzip", 1), program("web", 1)], [sdk()], [0, 60]],
+    [
+      "all forked workers",
+      [program("gzip", 1), program("ruby", 2)],
+      ["1", "2"].map((instance) => sdk({ labels: { instance } })),
+      [0, 60],
+    ],
+    ["no workers if only their parent has an SDK", [program("ruby", 4)], [sdk({ cores: 0.01 })], [0]],
+    [
+      "two programs with an SDK each",
+      [program("x", 1), program("y", 1)],
+      [sdk(), sdk({ labels: { service_name: "jobs" } })],
+      [60, 60],
+    ],
+    [
+      "a renamed executable",
+      [program("v1", 1, { minutes: [0, 55] }), program("v2", 1, { minutes: [55, 60] })],
+      [sdk()],
+      [55, 5],
+    ],
+    ["no namesake with other CPU time", [inPod("a"), staging(2)], [sdk({ cores: 2.1 })], [0, 60]],
+    ["one of two equal namesakes", [inPod("a"), staging(1)], [sdk()], [60, 0]],
+    [
+      "the named namespace",
+      [inPod("a"), staging(1)],
+      [sdk({ labels: { k8s_namespace_name: "staging" } })],
+      [0, 60],
+    ],
+    ["both namesakes if both have the SDK", [inPod("a"), staging(0.2)], [sdk({ cores: 1.2 })], [60, 60]],
+    [
+      "one namespace for an SDK without labels",
+      [inPod("a"), inPod("b"), staging(1)],
+      [{ labels: {}, cores: 2 }],
+      [60, 60, 0],
+    ],
+    [
+      "no pod that only claims the namespace",
+      [inPod("a", "app", { labels: { namespace: "prod" } })],
+      [sdk({ labels: { namespace: "prod" } })],
+      [0],
+    ],
+    [
+      "a program that works in bursts",
+      [inPod("a", "app", { minutes: [30, 30.125], cores: 8 })],
+      [sdk({ minutes: [30, 31] })],
+      [0.125],
+    ],
+    [
+      "no other host",
+      ["x", "y"].map((host) => ({ labels: { "host.name": host } })),
+      [{ labels: { hostname: "y" } }],
+      [0, 60],
+    ],
+    ["a sum that is mostly repeated", [inPod("a")], [sdk({ share: 0.6 })], [60]],
+    ["no sum that is mostly unique", [inPod("a")], [sdk({ share: 0.4 })], [0]],
+    ["the sum of a brief pod", [inPod("a", "app", { share: 0.2 })], [sdk({ share: 0.1 })], [60]],
+  ])("hides %s", (_, ebpf, preferred, want) => {
+    expect(hiddenMinutes(ebpf, preferred)).toEqual(want);
+  });
+
+  it("needs conditions only for those pods of a fleet that have gaps", () => {
+    const pods = Array.from({ length: 1000 }, (_, i) => `pod-${i}`);
+    const preferred = pods.map((pod, i) => sdk({ labels: { pod }, minutes: [0, i === 0 ? 50 : 60] }));
+    expect(
+      overlapsOf(
+        pods.map((pod) => inPod(pod)),
+        preferred,
+      ),
+    ).toHaveLength(2);
+  });
+
+  it("keeps the longest gaps if there are too many", () => {
+    const starts = Array.from({ length: 5000 }, (_, i) => (i < 100 ? i : i + 5));
+    const preferred = starts.map((from) => sdk({ minutes: [from, from + 0.75] }));
+    expect(hiddenMinutes([inPod("a", "app", { minutes: [0, 5005] })], preferred)).toEqual([5005 - 5.25]);
   });
 });

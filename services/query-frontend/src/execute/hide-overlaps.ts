@@ -35,11 +35,14 @@ export function* hideOverlaps(
 }
 
 /** Off-CPU time has no second source, so only CPU time is hidden. */
-function deletionOf(tenant: string, { labels, startMs, endMs }: Overlap): DataDeletion {
+function deletionOf(tenant: string, { labels, except, startMs, endMs }: Overlap): DataDeletion {
   const wanted = Object.entries({ ...labels, __name__: "process_cpu", [EBPF.name]: EBPF.value });
   return create(DataDeletionSchema, {
     tenant,
-    matchers: wanted.map(([name, value]) => ({ name, value, type: MatchType.EQUAL })),
+    matchers: [
+      ...wanted.map(([name, value]) => ({ name, value, type: MatchType.EQUAL })),
+      ...except.map((label) => ({ ...label, type: MatchType.NOT_EQUAL })),
+    ],
     startTimeMs: BigInt(startMs),
     endTimeMs: BigInt(endMs),
   });

@@ -2,7 +2,7 @@ import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { largestFunctions, overviewOf } from "../queries/functions/answer/function-data.ts";
-import { decodeUsage } from "../queries/usage/answer/decode-usage.ts";
+import { decodeRecordings } from "../queries/usage/answer/decode-usage.ts";
 import { findOverlaps } from "../execute/find-overlaps.ts";
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
@@ -31,10 +31,7 @@ export const reviewChanges = workerTask(({ task, maxBytes }: { task: ReviewTask;
 export const versions = workerTask(hashVersions);
 
 export const overlaps = workerTask(({ ebpf, preferred }: Record<"ebpf" | "preferred", Uint8Array[]>) =>
-  findOverlaps({
-    ebpf: decodeUsage({ reports: ebpf }).groups,
-    preferred: decodeUsage({ reports: preferred }).groups,
-  }),
+  findOverlaps({ ebpf: ebpf.flatMap(decodeRecordings), preferred: preferred.flatMap(decodeRecordings) }),
 );
 
 export const check = workerTask(finishCheck);

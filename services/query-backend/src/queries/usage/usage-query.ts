@@ -17,8 +17,10 @@ import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/accumulator.ts";
 import type { SharedTables } from "../../leaf/shared-tables.ts";
 import { rowReader } from "../time-series/row-reader.ts";
+import { runsAccumulator } from "./runs-query.ts";
 
 export function usageAccumulator(query: UsageQuery, tables: SharedTables): Accumulator {
+  if (query.asRecordings) return runsAccumulator(query);
   const sum = new UsageSum(query);
   return {
     ...rowReader(sum, query.selector, tables),

@@ -1,5 +1,5 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/analysis/usage";
+import type { LabeledUsage, LabelTally, Recording, TimeGrid } from "@hearth/analysis/usage";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 
 /** Encoded `UsageReport` messages from the backends, and the grid that they share. */
@@ -19,4 +19,8 @@ export function decodeUsage({ reports }: Pick<UsageParts, "reports">): {
     tallies: decoded.flatMap(({ tallies }) => tallies),
     valueCount: decoded.reduce((sum, { valueCount }) => sum + valueCount, 0),
   };
+}
+
+export function decodeRecordings(report: Uint8Array): Recording[] {
+  return fromBinary(UsageReportSchema, report).recordings;
 }

@@ -1,0 +1,43 @@
+import type { RowSketch } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
+import { mergedOnce, mergedTo, runQueries, segment } from "../../../test/support/query-blocks.ts";
+
+const MINUTE_MS = 60_000;
+const START_MS = 19_676 * 1440 * MINUTE_MS;
+const GRID = { startMs: 0, stepMs: 1, stepCount: 0 };
+
+/** A sample label splits each profile into two rows. */
+const rowsOf = (durationMs: number): RowSketch[] =>
+  [0, 1, 2, 3, 4, 5, 6, 39].flatMap((minute) =>
+    ["a", "b"].map((thread) => ({
+      labels: { __profile_type__: "cpu", service_name: "shop", thread },
+      timeMs: START_MS + minute * MINUTE_MS,
+      id: minute,
+      durationMs,
+      samples: [["main", 1n]] as const,
+    })),
+  );
+
+describe.each([60_000, 0])("the runs of profiles that state a duration of %d ms", (durationMs) => {
+  it.each([
+    { level: 4, want: ["0-7 1", "39-40 1"] },
+    { level: 5, want: ["0-5 1", "5-10 0.4", "35-40 0.2"] },
+    { level: 6, want: ["0-60 0.2"] },
+  ])("show their gaps at level $level", async ({ level, want }) => {
+    const blocks = await mergedOnce(await mergedTo(3, [segment(rowsOf(durationMs), 0)]), level);
+    const { reports } = await runQueries(blocks, {
+      startMs: START_MS,
+      endMs: START_MS + 30 * 1440 * MINUTE_MS,
+      queries: [
+        { type: "usage", grid: GRID, groupBy: ["service_name"], talliedType: "", asRecordings: true },
+      ],
+    });
+    const runs = want.map((text) => {
+      const [from, to, share] = text.split(/[- ]/u).map(Number);
+      return { startMs: START_MS + from! * MINUTE_MS, endMs: START_MS + to! * MINUTE_MS, share };
+    });
+    expect(reports).toMatchObject([
+      { usage: { recordings: [{ labels: { service_name: "shop" }, total: 16, runs }] } },
+    ]);
+  });
+});

@@ -18,7 +18,7 @@ const TYPES: Record<string, string> = {
     "memory alloc_outside_tlab_objects alloc_outside_tlab_bytes=allocationSize",
   "jdk.ObjectAllocationSample": "memory alloc_sample_objects alloc_sample_bytes=weight",
   "jdk.OldObjectSample": "memory old_objects old_bytes=objectSize",
-  "profiler.LiveObject": "memory live live_bytes=allocationSize",
+  "profiler.LiveObject": "memory live_bytes=allocationSize",
   "profiler.Malloc": "memory malloc_objects malloc_bytes=size",
   "jdk.JavaMonitorEnter": "mutex contentions delay=duration",
   "jdk.ThreadPark": "block contentions delay=duration",
@@ -37,6 +37,7 @@ const SECOND_SAMPLER_NANOS: readonly (readonly [RegExp, number])[] = [
   [/ jdk\.NativeMethodSample$/, 20e6],
   [/^ap44-all-.* profiler\.WallClockSample$/, 50e6],
 ];
+const ALLOC_INTERVAL_BYTES = 524_287;
 const WITHOUT_WEIGHT = /^(?:jdk\.(?:ThreadStart|Shutdown|Deoptimization)|datadog\.AvailableProcessorCores)$/;
 
 /**
@@ -66,10 +67,17 @@ export function differencesFromJdk(
     for (const [type, field] of sampleTypes.map((each) => each.split("="))) {
       const value =
         field === undefined ? Number(count) : ((JSON.parse(sums) as Record<string, number>)[field] ?? 0);
+      // In our recordings, a stack's live objects are either all below the interval or all above.
+      const floor = type === "live_bytes" ? Number(count) * ALLOC_INTERVAL_BYTES : -Infinity;
       types.add(`${name}:${type}`);
       // The JDK rounds the start and the end of an event, whereas we round its duration. Durations
       // may therefore differ by one nanosecond per event.
-      book(`${name}:${type}`, rename(stack), -value * scale, field === "duration" ? Number(count) : 0);
+      book(
+        `${name}:${type}`,
+        rename(stack),
+        -Math.max(value, floor) * scale,
+        field === "duration" ? Number(count) : 0,
+      );
     }
   }
   for (const type of types) for (const [stack, value] of actual.get(type) ?? []) book(type, stack, value);

@@ -12,6 +12,8 @@ export interface EventRule {
   readonly weights: readonly (readonly string[])[];
   /** The time that a weight of 1 represents, for events that are sampled at a fixed interval. */
   readonly intervalNanos?: number;
+  /** Set if one object is sampled per this many bytes, and so stands for others of its size. */
+  readonly intervalBytes?: number;
   /** Selects events by their thread state. */
   readonly acceptsState?: (state: string) => boolean;
   /** Whether the events describe one moment, in which case they must not be spread over time. */
@@ -21,6 +23,7 @@ export interface EventRule {
 const CPU = rule("process_cpu", "cpu:nanoseconds", { "cpu:nanoseconds": [] });
 const WALL = rule("wall", "wall:nanoseconds", { "wall:nanoseconds": [] });
 const NATIVE = rule("wall", "wall:nanoseconds", { "native:nanoseconds": [] });
+const LIVE = rule("memory", "objects:count", { "live:count": [], "live_bytes:bytes": ["allocationSize"] });
 const UNTIMED = rule("events", "", { "samples:count": [] });
 
 /** The rules that do not depend on the profiler's settings. */
@@ -38,9 +41,6 @@ export const FIXED_RULES: ReadonlyMap<string, EventRule> = new Map(
     "jdk.MetaspaceAllocationFailure": memory("metaspace_failure", "size"),
     "jdk.MetaspaceOOM": memory("metaspace_oom", "size"),
     "jdk.OldObjectSample": snapshot(memory("old", "objectSize")),
-    "profiler.LiveObject": snapshot(
-      rule("memory", "objects:count", { "live:count": [], "live_bytes:bytes": ["allocationSize"] }),
-    ),
     "profiler.Malloc": rule("memory", "", { "malloc_objects:count": [], "malloc_bytes:bytes": ["size"] }),
 
     "jdk.JavaMonitorEnter": contention("mutex"),
@@ -100,6 +100,8 @@ export function rulesFor(eventType: string, settings: Settings, statedNanos?: nu
   switch (eventType) {
     case "profiler.WallClockSample":
       return wallRules.map((each) => ({ ...each, weights: [["samples"]] }));
+    case "profiler.LiveObject":
+      return [{ ...snapshot(LIVE), intervalBytes: settings.allocIntervalBytes }];
     case "jdk.NativeMethodSample":
       return [{ ...NATIVE, intervalNanos }];
     case "jdk.ExecutionSample": {

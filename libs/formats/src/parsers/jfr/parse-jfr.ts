@@ -21,6 +21,9 @@ const MAX_LISTED_EVENTS = 30;
 const TRUNCATION_WARNING =
   `jfr: the profiler cut off deep stacks, which are shown under ${TRUNCATED_FRAME}; ` +
   "start the JVM with -XX:FlightRecorderOptions:stackdepth=1000, or raise async-profiler's jstackdepth";
+const ASSUMED_INTERVAL_WARNING =
+  "jfr: the recording lacks the setting alloc, so live objects are scaled by its default of 512 KiB; " +
+  "upload the whole recording, including its first chunk";
 
 export interface JfrOptions extends ParseOptions {
   /** The `labels` part that the Java agent uploads with its recording, decompressed. */
@@ -48,12 +51,14 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   };
   const eventTypes = new Set<string>();
   let settings = new Settings();
+  let isIntervalAssumed = false;
   let withoutStackCount = 0;
   const readChunk = (chunk: Chunk, profiles: ChunkProfiles): void => {
     const events = new ChunkEvents(chunk, context);
     // async-profiler writes its settings only to the first chunk.
     settings = events.readSettings() ?? settings;
     withoutStackCount += events.readSamples(settings, profiles);
+    isIntervalAssumed ||= settings.allocBytes === undefined && events.typeNames.has("profiler.LiveObject");
     for (const name of events.typeNames) if (eventTypes.size <= MAX_LISTED_EVENTS) eventTypes.add(name);
   };
 
@@ -72,6 +77,7 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   if (withoutStackCount > 0)
     warn(`jfr: skipped events that were recorded without a stack trace: count=${withoutStackCount}`);
   if (hasTruncatedStacks) warn(TRUNCATION_WARNING);
+  if (isIntervalAssumed) warn(ASSUMED_INTERVAL_WARNING);
   reportFirstAllocations(context.firstAllocations, warn);
   if (profileCount === 0) reportNoSamples([...eventTypes], settings, warn);
 }

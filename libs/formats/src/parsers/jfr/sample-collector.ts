@@ -54,6 +54,7 @@ export class SampleCollector {
   readonly #timeSlot: number;
   readonly #lastSlice: number;
   readonly #scale: number;
+  readonly #intervalBytes: number | undefined;
   readonly #factors: readonly (readonly Factor[])[];
   /**
    * Caches sample indexes. The key is the two halves of a stack's ID, and a third number that
@@ -74,6 +75,7 @@ export class SampleCollector {
     this.#timeSlot = event.slot("startTime");
     this.#lastSlice = rule.isSnapshot === true ? 0 : slices.count - 1;
     this.#scale = rule.intervalNanos ?? 1;
+    this.#intervalBytes = rule.intervalBytes;
     this.#factors = rule.weights.map((names) => names.flatMap((name) => factorOf(event, name, chunk) ?? []));
     this.#sampleOf = new Int32Array(event.low.length / event.width);
     this.#values = new Float64Array(this.#sampleOf.length);
@@ -95,6 +97,7 @@ export class SampleCollector {
     for (const [type, factors] of this.#factors.entries()) {
       this.#values.fill(this.#scale, 0, count);
       for (const factor of factors) this.#multiplyBy(factor, count);
+      if (this.#intervalBytes !== undefined) this.#scaleToInterval(this.#intervalBytes, count);
       this.#addValues(type, count);
     }
   }
@@ -128,6 +131,19 @@ export class SampleCollector {
     for (let index = 0, at = slot; index < count; index++, at += width) {
       const value = isFloat ? floats[at]! : joinHalves(low[at]!, high[at]!);
       values[index]! *= isFloat || divisor === 1 ? value : Math.floor(value / divisor);
+    }
+  }
+
+  /**
+   * A sampled object stands for the bytes of one interval, or for itself if it is larger. That is
+   * how async-profiler weighs its allocation, so the live heap and the allocations agree.
+   */
+  #scaleToInterval(intervalBytes: number, count: number): void {
+    const { low, high, width } = this.#event;
+    const values = this.#values;
+    for (let index = 0, at = this.#event.slot("allocationSize"); index < count; index++, at += width) {
+      const size = joinHalves(low[at]!, high[at]!);
+      if (size > 0 && size < intervalBytes) values[index] = (values[index]! * intervalBytes) / size;
     }
   }
 

@@ -6,10 +6,12 @@ export const CONFIGURED_TYPES = new Set([
   "jdk.ActiveRecording",
   "jdk.ExecutionSample",
   "jdk.NativeMethodSample",
+  "jdk.ObjectAllocationInNewTLAB",
   "profiler.WallClockSample",
 ]);
 const DEFAULT_INTERVAL_NANOS = 10_000_000;
 const DEFAULT_WALL_INTERVAL_NANOS = 50_000_000;
+const DEFAULT_ALLOC_BYTES = 524_287;
 const NANOS_PER_UNIT: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 60e9 };
 const MAX_VALUE_LENGTH = 256;
 
@@ -19,6 +21,8 @@ export class Settings {
   event = "";
   /** Whether any event type that we turn into profiles is enabled. */
   isProfiling = false;
+  /** async-profiler's `alloc` option. 0 selects the default interval. */
+  allocBytes: number | undefined;
   /** async-profiler's `interval` option. 0 selects the default interval. */
   #intervalNanos: number | undefined;
   /** async-profiler's `wall` option. 0 selects the default interval. */
@@ -35,6 +39,7 @@ export class Settings {
     if (name === "event") this.event = value();
     else if (name === "interval") this.#intervalNanos = parseNanos(value());
     else if (name === "wall") this.#wallNanos = parseNanos(value());
+    else if (name === "alloc") this.allocBytes = parseBytes(value());
     else if (name === "enabled")
       this.isProfiling ||= eventType !== "jdk.ActiveRecording" && value() === "true";
     else if (name === "period")
@@ -51,6 +56,11 @@ export class Settings {
   /** Whether samples are triggered by time, rather than by cache misses or calls, for example. */
   get isTimed(): boolean {
     return /^(?:|cpu|cpu-clock|task-clock|itimer|ctimer|wall)$/.test(this.event);
+  }
+
+  /** The number of bytes that are allocated between two sampled objects, on average. */
+  get allocIntervalBytes(): number {
+    return this.allocBytes || DEFAULT_ALLOC_BYTES;
   }
 
   /** Returns the time that one wall-clock sample represents. */
@@ -77,6 +87,10 @@ export class Settings {
  */
 function mainIntervalNanos(recordedNanos: number, statedNanos = DEFAULT_INTERVAL_NANOS): number {
   return statedNanos === DEFAULT_INTERVAL_NANOS ? recordedNanos : statedNanos;
+}
+
+function parseBytes(text: string): number | undefined {
+  return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
 }
 
 function parseNanos(text: string): number | undefined {

@@ -19,6 +19,7 @@ export function prepareLimitsOf(limits: TenantLimits): PrepareLimits {
     maxProfileSymbolValueLengthBytes: limits.maxProfileSymbolValueLengthBytes,
     rejectOlderThanMs: limits.rejectOlderThanMs,
     rejectNewerThanMs: limits.rejectNewerThanMs,
+    keepsStatedTimes: limits.seriesAsPyroscope,
     renameWallCpu: limits.relabelDefaultRulesPosition !== "disabled",
   };
 }

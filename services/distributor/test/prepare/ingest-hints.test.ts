@@ -83,6 +83,28 @@ describe("a profile sent to /ingest", () => {
     expect(BigInt(outcome.services[0]!.profile.rows.timeMs[0]!)).toBe(want / 1_000_000n);
   });
 
+  // Each pair is a start after `from` and a duration, in seconds. The request covers 15 seconds.
+  it.each([
+    { name: "Go's allocations", spy: "gospy", type: "alloc_space", sent: [16, 0], want: [0, 15] },
+    { name: "Go's lock waits", spy: "gospy", type: "delay", sent: [15, 0], want: [0, 15] },
+    { name: "Go's CPU time", spy: "gospy", type: "cpu", sent: [1, 14], want: [1, 14] },
+    { name: "a snapshot", spy: "gospy", type: "goroutine", sent: [15, 0], want: [15, 0] },
+    { name: "wall time from Node.js", spy: "nodespy", type: "wall", sent: [15, 14], want: [1, 14] },
+    { name: "a profile of another time", spy: "gospy", type: "delay", sent: [40, 0], want: [40, 0] },
+    { name: "another sender's late start", spy: "unknown", type: "cpu", sent: [12, 3], want: [12, 3] },
+    { name: "a rate without a duration", spy: "unknown", type: "cpu", sent: [0, 0], want: [0, 15] },
+    { name: "Pyroscope's mode", spy: "gospy", type: "delay", sent: [15, 0], want: [15, 0], keeps: true },
+  ])("covers the right time for $name", ({ spy, type, sent, want, keeps = false }) => {
+    const [offsetNanos = 0n, durationNanos = 0n] = sent.map((seconds) => BigInt(seconds * 1e9));
+    const times = { timeNanos: fromNanos + offsetNanos, durationNanos };
+    const body = buildPprof({ ...sketch, sampleTypes: [[type, "count"]], ...times });
+    const ingest = { ...hints(spy), untilNanos: fromNanos + 15_000_000_000n };
+    const { rows } = prepared(body, { labels, ingest, limits: { keepsStatedTimes: keeps } }).services[0]!
+      .profile;
+    const offsetMs = rows.timeMs[0]! - Number(fromNanos / 1_000_000n);
+    expect([offsetMs / 1000, rows.durationNanos[0]! / 1e9]).toEqual(want);
+  });
+
   it.each([
     { spyName: "rbspy", want: "lib/a.py work;/app/main.py main" },
     { spyName: "scripting", want: "lib/a.py work;/app/main.py main" },

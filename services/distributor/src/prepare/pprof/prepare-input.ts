@@ -53,6 +53,8 @@ export interface PrepareLimits {
    * See `SeriesLabelRules`.
    */
   readonly renameWallCpu: boolean;
+  /** Whether to store a profile's time and duration uncorrected, as Pyroscope does. */
+  readonly keepsStatedTimes?: boolean;
 }
 
 /** Parameters of `/ingest` that affect how a profile is prepared. */
@@ -60,6 +62,7 @@ export interface IngestHints {
   readonly spyName: string;
   /** The request's `from` parameter, used as the timestamp if the profile has none. */
   readonly fromNanos: bigint;
+  readonly untilNanos?: bigint | undefined;
   /** The contents of the `sample_type_config` form part, keyed by sample type. */
   readonly sampleTypeConfig?: ReadonlyMap<string, { readonly displayName?: string }>;
 }

@@ -16,7 +16,8 @@ import { labelsToStore, type SeriesJudge, type MeteringVerdict } from "../meteri
 import { buildServices } from "./build-services.ts";
 import { checkProfileTypes } from "./check-profile-types.ts";
 import { checkTotals } from "./check-totals.ts";
-import { applyIngestHints, isDotnet, timeOrFrom, withProfileName } from "./ingest-hints.ts";
+import { coveredTime, type CoveredTime } from "./covered-time.ts";
+import { applyIngestHints, isDotnet, withProfileName } from "./ingest-hints.ts";
 import { leftOut } from "./left-out.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
 import type { PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
@@ -137,7 +138,7 @@ function prepare(
   const named = labelsToStore(receivedLabels, metering);
   if (named === undefined) return leftOut(metering, { labels: receivedLabels, pprof, payload });
   if (metering?.fate === "strip") stripSamples(profile);
-  const { timeNanos, ...mended } = checkAndMend(profile, named, input, demangle);
+  const { timeNanos, durationNanos, ...mended } = checkAndMend(profile, named, input, demangle);
 
   const types = storedTypes(profile, named, relabeling.sampleType);
   checkTotals(profile, types);
@@ -147,6 +148,7 @@ function prepare(
   const split = splitSamples({ ...sampleLabels, labels: seriesLabels, relabel: relabeling.series, limits });
   const head = headOf(profile, types, {
     timeNanos,
+    durationNanos: Math.max(0, Number(durationNanos)),
     profileId: profileIdOf({
       tenant: input.tenant,
       labels,
@@ -202,15 +204,13 @@ function nameProfile(profile: WorkingProfile, labels: Labels, { ingest, limits }
 function checkAndMend(
   profile: WorkingProfile,
   labels: Labels,
-  { ingest, limits, nowNanos }: PrepareInput,
+  input: PrepareInput,
   demangle: Demangle | undefined,
-): Mended & { readonly timeNanos: bigint; readonly truncatedStacks: number } {
-  const { timeNanos: statedNanos } = profile.pprof;
+): Mended & CoveredTime & { readonly truncatedStacks: number } {
+  const { limits, nowNanos } = input;
+  const { timeNanos: startNanos, durationNanos } = coveredTime(profile, input);
   checkNotEmpty(profile);
-  const timeNanos = checkTime(ingest ? timeOrFrom(statedNanos, ingest) : statedNanos, labels, {
-    nowNanos,
-    ...limits,
-  });
+  const timeNanos = checkTime(startNanos, labels, { nowNanos, ...limits });
   checkLimits(profile, labels, limits);
   const truncatedStacks = truncateStacks(profile, limits.maxProfileStacktraceDepth);
   const mended = mendPprof(profile, {
@@ -218,20 +218,19 @@ function checkAndMend(
     spyName: labelValue(labels, "pyroscope_spy"),
     demangle,
   });
-  return { timeNanos, truncatedStacks, ...mended };
+  return { timeNanos, durationNanos, truncatedStacks, ...mended };
 }
 
 function headOf(
   profile: WorkingProfile,
   sampleTypes: readonly TypeAndUnit[],
-  identity: Pick<ProfileHead, "timeNanos" | "profileId">,
+  identity: Pick<ProfileHead, "timeNanos" | "durationNanos" | "profileId">,
 ): ProfileHead {
-  const { periodType, period, durationNanos } = profile.pprof;
+  const { periodType, period } = profile.pprof;
   return {
     ...identity,
     sampleTypes,
     periodType: periodType && { type: profile.text(periodType.type), unit: profile.text(periodType.unit) },
     period: Math.max(0, Number(period)),
-    durationNanos: Math.max(0, Number(durationNanos)),
   };
 }

@@ -97,9 +97,9 @@ function pprofMetadata(
   sampleTypeConfig?: Uint8Array,
 ): Omit<PushedProfile, "body"> {
   // A time of 0 stands for the time at which the request was received.
-  const { spyName, fromNanos = 0n } = description;
+  const { spyName, fromNanos = 0n, untilNanos } = description;
   const config = sampleTypeConfig && { sampleTypeConfig: parseSampleTypeConfig(sampleTypeConfig) };
-  return { labels: seriesLabels(description), ingest: { spyName, fromNanos, ...config } };
+  return { labels: seriesLabels(description), ingest: { spyName, fromNanos, untilNanos, ...config } };
 }
 
 /**

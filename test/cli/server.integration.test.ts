@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 
+import { STACK_FIELD, writeJfr } from "@hearth/testing";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Tenant } from "../deletion/deletion-client.ts";
@@ -39,6 +40,40 @@ describe("the commands", () => {
       await using session = await shopSession(server.url, folder.path);
       const { got, want } = await replay("server", session);
       expect(got).toBe(want);
+    },
+    TIMEOUT_MS,
+  );
+
+  it.each([
+    { command: "changes", says: /Cannot tell whether memory leaks/u },
+    { command: "changes jvm", says: /Cannot tell whether memory leaks/u },
+    { command: "diff jvm jvm", says: /Cannot tell whether memory leaks/u },
+    { command: "check jvm jvm", says: /^Cannot tell\. The profiler reports too little/u },
+  ])(
+    "never rule out a leak from Java's live objects: $command",
+    async ({ command, says }) => {
+      const types = { "profiler.LiveObject": `${STACK_FIELD} allocationSize:long` };
+      await ingest(
+        "jvm",
+        writeJfr({ types, events: [["profiler.LiveObject", 2, 1024]] }),
+        "2026-03-10T18:50:00Z",
+      );
+      const args = [
+        ...HEARTH.slice(1),
+        ...command.split(" "),
+        "--type",
+        "inuse",
+        "--from",
+        RANGE.from,
+        "--to",
+        RANGE.to,
+        "--url",
+        server.url,
+      ];
+      const child = spawn(HEARTH[0]!, args, { stdio: ["ignore", "pipe", "inherit"] });
+      const output = (await child.stdout.toArray()).join("");
+      expect(output).toMatch(says);
+      expect(output).toContain("PYROSCOPE_UPLOAD_INTERVAL");
     },
     TIMEOUT_MS,
   );
@@ -157,6 +192,6 @@ describe("the MCP tools", () => {
   });
 });
 
-async function ingest(name: string, body: string): Promise<void> {
-  await (await fetch(`${server.url}/ingest?name=${name}&from=now-1m`, { method: "POST", body })).text();
+async function ingest(name: string, body: string | Uint8Array, from = "now-1m"): Promise<void> {
+  await (await fetch(`${server.url}/ingest?name=${name}&from=${from}`, { method: "POST", body })).text();
 }

@@ -21,7 +21,9 @@ export interface CheckedKind {
 }
 
 function kind(noun: string, type: KnownType, betweenReleases: CheckedKind["betweenReleases"]): CheckedKind {
-  return { noun, pattern: idPattern(withEquivalents(type)), betweenReleases };
+  // Java's live heap has only recent objects, so it rises with the load and not with a leak.
+  const types = withEquivalents(type).filter((each) => each !== KNOWN_TYPES.javaHeap);
+  return { noun, pattern: idPattern(types), betweenReleases };
 }
 
 export const GOROUTINES = kind("the number of goroutines", KNOWN_TYPES.goroutines, "growth");

@@ -1,10 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
+import { kindOf } from "../src/checked-types.ts";
 import type { ChangeReview, ComparedSelection } from "../src/index.ts";
 import { CheckedService, type PodMinute, type Script, START_MS } from "./checked-service.ts";
 import { HEAP, MINUTE_MS } from "./simulated-service.ts";
 
+const JAVA_HEAP = "memory:live_bytes:bytes:objects:count";
 const USUAL = { parse: 3e9, price: 1e9, rank: 2e9, render: 4e9 };
 const SLOW = { ...USUAL, price: 4e9 };
 const SLIGHTLY_SLOW = { ...USUAL, log: 0.7e9 };
@@ -309,6 +311,30 @@ describe("a heap", () => {
     service.follow(60, 480, 60);
     expect(findingsOf(service, 480)).toEqual(expected);
     expect(eventsOf(service.review(480)).filter((event) => event.startsWith("leak")).length).toBeLessThan(2);
+  });
+
+  it.each([
+    { type: HEAP, verdict: "unchanged", says: /^No sign of a new leak/u },
+    { type: JAVA_HEAP, verdict: "unclear", says: /^Cannot tell.*PYROSCOPE_UPLOAD_INTERVAL/u },
+    { type: "memory:live:count:objects:count", verdict: "unclear", says: /^Cannot tell/u },
+    { type: "memory:old_bytes:bytes:space:bytes", verdict: "unclear", says: /^Cannot tell.*gc-roots/u },
+  ])("that is flat in $type is $verdict", ({ type, verdict, says }) => {
+    const service = new CheckedService((minute) => heap(minute < 100 ? "1" : "2", 0), type);
+    service.follow(60, 180, 60);
+    const { finding } = service.review(180).report.services[0]!.releases[0]!;
+    expect(finding).toMatchObject({ verdict, summary: expect.stringMatching(says) });
+  });
+
+  it("from Java's agent is no longer reported once its growth has stopped", () => {
+    const script: Script = (minute) =>
+      minute < 200 ? heap(minute < 100 ? "1" : "2", minute - 100) : heap("3", 0);
+    const service = new CheckedService(script, JAVA_HEAP);
+    service.follow(60, 480, 60);
+    expect(findingsOf(service, 480)).toEqual(["main.remember by 2 until 200"]);
+  });
+
+  it("from Java's agent is checked only on request, because it grows with the load", () => {
+    expect(kindOf(JAVA_HEAP)).toBeUndefined();
   });
 });
 

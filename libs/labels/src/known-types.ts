@@ -20,9 +20,11 @@ export interface KnownType {
   /**
    * Says how samples become an estimate of the whole.
    * - `period`: if a format has only counts, we multiply them by the sampling period.
+   * - `interval`: we scale each sampled object to the bytes between two samples.
+   * - `none`: nobody scales them, so the values describe only the samples.
    * - `sender`: we store the values as they come, so any scaling is up to the profiler.
    */
-  readonly scaling: "period" | "sender";
+  readonly scaling: "period" | "interval" | "none" | "sender";
   /** The `__name__` that a profile gets if its format has none. */
   readonly profileName: string | undefined;
   /** Types with the same title can stand in for each other. Others are named after their ID. */
@@ -43,12 +45,14 @@ export const KNOWN_TYPES = {
   goAllocObjects: row("alloc_objects", "total count sender", "memory", "Allocated objects"),
   allocObjects: row(
     "alloc_samples alloc_in_new_tlab_objects",
-    "rate count sender",
+    "rate count none",
     "memory",
-    "Allocated objects",
+    "Allocation samples",
   ),
-  heap: row("inuse_space inuse_bytes live_bytes space", "level bytes sender", "memory", "Live heap"),
-  heapObjects: row("inuse_objects live objects", "level count sender", "memory", "Live objects"),
+  heap: row("inuse_space inuse_bytes space", "level bytes sender", "memory", "Live heap"),
+  javaHeap: row("live_bytes", "level bytes interval", "memory", "Live heap"),
+  javaHeapObjects: row("live", "level count interval", "memory", "Live objects"),
+  heapObjects: row("inuse_objects objects", "level count sender", "memory", "Live objects"),
   goroutines: row("goroutine goroutines", "level count sender", "goroutine", "Goroutines"),
   mutex: row("mutex:delay", "total nanoseconds sender", "mutex", "Lock wait time"),
   dotnetMutex: row("lock_time", "rate nanoseconds sender", "mutex", "Lock wait time"),
@@ -68,8 +72,10 @@ export const KNOWN_TYPES = {
     "rate count sender",
     "memory",
   ),
-  otherHeap: row("old_bytes datadog_live_bytes inuse_*", "level bytes sender"),
-  otherLevel: row("old_objects datadog_live_objects goroutineleak threadcreate", "level count sender"),
+  oldHeap: row("old_bytes", "level bytes none"),
+  oldHeapObjects: row("old_objects", "level count none"),
+  otherHeap: row("datadog_live_bytes inuse_*", "level bytes sender"),
+  otherLevel: row("datadog_live_objects goroutineleak threadcreate", "level count sender"),
 
   offCpu: row("off_cpu offcpu", "rate nanoseconds sender", "off_cpu"),
   delay: row("delay", "total nanoseconds sender"),

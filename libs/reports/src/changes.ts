@@ -1,5 +1,5 @@
 import type { Finding } from "@hearth/findings";
-import { isCodeChange } from "@hearth/findings/verdicts";
+import { blindSpotOf, isCodeChange } from "@hearth/findings/verdicts";
 import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/wording/events";
 import { splitSelector } from "@hearth/wording/filters";
 import { formatEstimate } from "@hearth/wording/numbers";
@@ -73,6 +73,7 @@ export async function reportChanges(
       paragraph(`${all.length > 0 ? "Changes" : "Nothing changed"} from ${describePeriod(range)}`),
       ...blocks,
       ...more,
+      ...blindSpotNotes(fleet.services.map(({ profileTypeId = "" }) => profileTypeId)),
       ...sourcesNote(fleet),
       ...pendingNote(fleet),
     ],
@@ -107,6 +108,7 @@ export async function explainService(server: Server, selection: Selection): Prom
     blocks.push({ ...paragraph(sentence(release.finding.summary), toneOf(release.finding)), headline });
     blocks.push(...acceptanceNote(release));
   }
+  if (release?.finding?.verdict !== "unclear") blocks.push(...blindSpotNotes([source.type.id]));
   blocks.push(...pendingNote(fleet));
   const data = { ...source.facts, serviceName, events, releases, pendingChecks: fleet.pendingChecks };
   const regression = events.find(isCurrentRegression);
@@ -143,6 +145,12 @@ function eventParagraph(event: TypedEvent, { toMs }: TimeRange): Paragraph {
     text: sentence([`${time}.`, detail, describeCoincidence(event)].filter(Boolean).join(" ")),
     tone: event.isOver ? "quiet" : toneOf(event.finding),
   };
+}
+
+/** Keeps a report without findings from being read as proof that nothing leaks. */
+function blindSpotNotes(profileTypeIds: readonly string[]): Block[] {
+  const reasons = new Set(profileTypeIds.flatMap((id) => blindSpotOf(id) ?? []));
+  return Array.from(reasons, (reason) => paragraph(`Cannot tell whether memory leaks. ${reason}`));
 }
 
 function acceptanceNote({ finding }: { readonly finding?: Finding }): Block[] {

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { judgeFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/findings";
-import { isRegression } from "@hearth/findings/verdicts";
+import { blindSpotOf, isRegression } from "@hearth/findings/verdicts";
 import { formatEstimate, formatShare } from "@hearth/wording/numbers";
 import { typeNoun } from "@hearth/wording/profile-types";
 
@@ -238,7 +238,11 @@ async function checkTraffic(
   const rise = b.total / b.profileCount / (a.total / a.profileCount) - 1;
   const unexplained = sources.a.type.isGauge ? rise : (1 + rise) / (1 + sameWorkChange) - 1;
   const gaps = [...sources.b.gaps];
-  if (!sources.a.type.isGauge && (finding?.verdict === "unclear" || unchangedShare < MIN_UNCHANGED_SHARE))
+  if (blindSpotOf(sources.b.type.id)) gaps.push("The profiler reports too little to rule out a leak.");
+  else if (
+    !sources.a.type.isGauge &&
+    (finding?.verdict === "unclear" || unchangedShare < MIN_UNCHANGED_SHARE)
+  )
     gaps.push("Too much changed to separate load from code.");
   else if ((finding?.smallestVisibleChange ?? Infinity) > Math.max(maxIncrease, MAX_UNEXPLAINED_RISE))
     gaps.push("There are too few samples.");

@@ -1,3 +1,4 @@
+import { blindSpotOf } from "@hearth/findings/verdicts";
 import { parseFunctionName } from "@hearth/analysis";
 import { formatFilters, parseFilters, removeFilter } from "@hearth/wording/filters";
 import { formatShare } from "@hearth/wording/numbers";
@@ -26,6 +27,7 @@ export function ChartPane({ service }: ServiceProps): VNode {
   const { window, chart, changes } = service;
   const { get } = useAddress();
   const showsTop = get("chart") === "functions";
+  const blindSpot = blindSpotOf(service.selection.typeId);
   const markers = (changes.data?.releases ?? []).map(({ timeMs, version, finding }) => ({
     timeMs,
     label: `${shortVersion(version)}: ${verdictLabel(finding)}`,
@@ -60,6 +62,7 @@ export function ChartPane({ service }: ServiceProps): VNode {
         )}
       </Pane>
       {chart.data?.addsUp && <FunctionLegend series={chart.data.series} />}
+      {blindSpot && <p class="quiet">{blindSpot}</p>}
     </section>
   );
 }

@@ -5,7 +5,7 @@
 import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
 import type { Finding } from "../regressions/finding.ts";
 import type { Run } from "../changes/releases.ts";
-import { isRegression, isUndecided } from "../verdicts.ts";
+import { blindSpotOf, isRegression, isUndecided } from "../verdicts.ts";
 import type { CheckBook } from "./check-book.ts";
 import { type FinishedComparison, lengthOf, type Side } from "./check.ts";
 import { fullLengthMs, measuredMsOf, sideFrom } from "./plan-comparisons.ts";
@@ -119,9 +119,10 @@ function isRecovered(
     b,
     isComplete,
   });
-  return (
-    result !== undefined && lengthOf(result.b) >= minMs && !persists(regression.finding, result.finding, own)
-  );
+  if (result === undefined || lengthOf(result.b) < minMs) return false;
+  // Such a heap never gets a better verdict, but the growth that we reported has stopped.
+  if (result.finding.verdict === "unclear" && blindSpotOf(book.history.profileTypeId)) return true;
+  return !persists(regression.finding, result.finding, own);
 }
 
 function neededMs({ finding, b }: FinishedComparison): number {

@@ -1,6 +1,7 @@
 import type { Cell, LineTree } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
+import { blindSpotOf } from "../verdicts.ts";
 import { attribute } from "./attribution.ts";
 import { mapSides, type Sides, totalOf } from "./cell-table.ts";
 import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";
@@ -60,7 +61,7 @@ export const NO_SAMPLES: Finding = {
 
 /**
  * Tells whether the same work costs more in B than in A, and where. The verdict for a gauge is
- * "leak" or "unchanged", because a heap does not follow the load as CPU time does.
+ * "leak", "unchanged" or "unclear", because a heap does not follow the load as CPU time does.
  */
 export function compareCells(sides: ComparedCells, options: FindingOptions): Finding {
   if (totalOf(sides.a) === 0 || totalOf(sides.b) === 0) return NO_SAMPLES;
@@ -115,7 +116,8 @@ export function leakVerdict(
 
 function describeGauge({ attribution }: Measurement, sides: ComparedCells, options: FindingOptions): Outcome {
   const leak = findLeak(attribution, sides);
-  return { ...leakVerdict(leak?.cause, options.totalChange), details: { oldHeap: leak?.oldHeap } };
+  const outcome = { ...leakVerdict(leak?.cause, options.totalChange), details: { oldHeap: leak?.oldHeap } };
+  return !leak && blindSpotOf(options.profileTypeId) ? { ...outcome, verdict: "unclear" } : outcome;
 }
 
 /** Waiting for locks is not corrected for load, because it doesn't grow in proportion to it. */

@@ -1,6 +1,6 @@
 import { usualName } from "@hearth/labels/known-types";
 
-import { asWord, inBackticks } from "../verdicts.ts";
+import { asWord, blindSpotOf, inBackticks } from "../verdicts.ts";
 import { type Build, runtimeChangeOf } from "./builds.ts";
 import type { Sides } from "./cell-table.ts";
 import type { Finding, FindingCause, Library, SourceLine } from "./finding.ts";
@@ -45,6 +45,8 @@ function describeVerdict(finding: Facts, subject: Subject, details: Details): st
   const resource = resourceOf(subject.profileTypeId);
   const level = Math.abs(subject.totalChange) < 0.05 ? "" : ` The total ${moved(subject.totalChange)}.`;
   if (verdict === "leak") return describeLeak(finding, subject, details.oldHeap ?? 0);
+  const blindSpot = blindSpotOf(subject.profileTypeId);
+  if (blindSpot) return `Cannot tell whether memory leaks. ${blindSpot}${level}`;
   if (subject.isGauge) return `No sign of a new leak: nothing has started to grow steadily.${level}`;
   if (isLockTime(subject.profileTypeId)) {
     const isHolder = causes[0]?.callee.endsWith("Unlock") === true;
@@ -94,9 +96,12 @@ function describeLeak({ change, causes }: Facts, subject: Subject, oldHeap: numb
   // The growth may be that of a caller of the named function, so it gets a sentence of its own.
   const amount = resource === "memory" ? bytes : count;
   const share = change < 10 ? `, or ${percent(change)} of the` : " to the";
+  const doubt = blindSpotOf(subject.profileTypeId)
+    ? " The profiler sees only a part of the heap, so rising load would look the same."
+    : "";
   return (
     `${held} has kept growing${since}. So far, the leak has added about ${amount(change * oldHeap)} ` +
-    `per instance${share} earlier ${amount(oldHeap)}.`
+    `per instance${share} earlier ${amount(oldHeap)}.${doubt}`
   );
 }
 

@@ -8,7 +8,7 @@ const SHORT_NAMES: Readonly<Record<string, readonly KnownType[]>> = {
   cpu: [KNOWN_TYPES.cpu, KNOWN_TYPES.cpuTime],
   wall: [KNOWN_TYPES.wall],
   alloc: [...withEquivalents(KNOWN_TYPES.alloc), KNOWN_TYPES.sampledAlloc],
-  "alloc-objects": [...withEquivalents(KNOWN_TYPES.allocObjects), KNOWN_TYPES.sampledAllocObjects],
+  "alloc-objects": [KNOWN_TYPES.goAllocObjects, KNOWN_TYPES.allocObjects, KNOWN_TYPES.sampledAllocObjects],
   inuse: withEquivalents(KNOWN_TYPES.heap),
   "inuse-objects": withEquivalents(KNOWN_TYPES.heapObjects),
   goroutines: [KNOWN_TYPES.goroutines],

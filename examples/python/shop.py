@@ -21,6 +21,8 @@ def main():
         basic_auth_password=os.environ.get("PYROSCOPE_BASIC_AUTH_PASSWORD", ""),
         # Hearth recognizes releases by this label.
         tags={"version": VERSION},
+        # Also record code that releases the GIL, such as hashing, compression and NumPy.
+        gil_only=False,
     )
 
     start = time.thread_time()

@@ -78,6 +78,7 @@ pyroscope.configure(
   application_name="my-service",
   server_address="${url}",${withTenant(`\n  tenant_id="${tenant}",`)}${withToken('\n  basic_auth_username="hearth",\n  basic_auth_password=os.environ["HEARTH_TOKEN"],')}
   tags={"version": "1.0.0"},
+  gil_only=False,  # Also record code that releases the GIL.
 )`,
     },
     {

@@ -91,6 +91,14 @@ describe("senders", () => {
   });
 });
 
+it.each([
+  "docs/getting-started/send-profiles.md",
+  "examples/python/shop.py",
+  "ui/src/onboarding/snippets.ts",
+])("%s sets up Python's SDK as it is calibrated", (path) => {
+  expect(readFileSync(join(import.meta.dirname, "..", "..", path), "utf8")).toMatch(/^ +gil_only=False,/mu);
+});
+
 describe("summary", () => {
   const passed: Outcome = { name: "go", status: "passed", message: "cpu 3.00 s" };
   const missing: Outcome = { name: "ruby", status: "not installed", message: "no gem\nmore" };

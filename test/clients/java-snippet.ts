@@ -1,3 +1,9 @@
+import { readFileSync } from "node:fs";
+
+const PAGE = new URL("../../docs/getting-started/send-profiles.md", import.meta.url);
+
+export const JAVA_SNIPPET = javaSnippet(readFileSync(PAGE, "utf8"));
+
 /**
  * Extracts the Java snippet from the manual's page on sending profiles. The snippet's first
  * paragraph downloads the agent, and the second starts a program. Only the server's address and the

@@ -29,7 +29,7 @@ export async function fetchFlameRows(
   };
   const { flamegraph } = (await query(
     scope,
-    "SelectMergeStacktraces",
+    "querier.v1.QuerierService/SelectMergeStacktraces",
     request,
     signal,
   )) as FlameGraphResponse;
@@ -42,7 +42,12 @@ export async function fetchFlameRows(
 /** Lists the series of the service, to show under which types and labels its profiles ended up. */
 export async function fetchSeries(scope: Scope, signal: AbortSignal): Promise<string[]> {
   const request = { matchers: [selectorOf({ service_name: scope.service })] };
-  const { labelsSet = [] } = (await query(scope, "Series", request, signal)) as SeriesResponse;
+  const { labelsSet = [] } = (await query(
+    scope,
+    "querier.v1.QuerierService/Series",
+    request,
+    signal,
+  )) as SeriesResponse;
   return labelsSet.map(({ labels }) =>
     labels
       .filter(({ name }) => name === "__profile_type__" || !name.startsWith("__"))
@@ -56,8 +61,13 @@ function selectorOf(labels: Readonly<Record<string, string>>): string {
   return `{${matchers.join(",")}}`;
 }
 
-async function query(scope: Scope, method: string, request: object, signal: AbortSignal): Promise<unknown> {
-  const response = await fetch(`${scope.url}/querier.v1.QuerierService/${method}`, {
+export async function query(
+  scope: Scope,
+  method: string,
+  request: object,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const response = await fetch(`${scope.url}/${method}`, {
     method: "POST",
     headers: { "content-type": "application/json", authorization: `Bearer ${scope.token}` },
     body: JSON.stringify({ ...request, start: scope.startUnixMs, end: scope.endUnixMs }),

@@ -10,8 +10,9 @@ import { CA_PATH, TLS_FLAGS } from "../support/certificates.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { createToken, senderEnvironment } from "./access.ts";
+import { calibrate } from "./calibration/calibrate.ts";
 import { DEFAULT_CACHE_DIR } from "./installation.ts";
-import { selectSenders, SENDERS, type Sender } from "./senders.ts";
+import { selectSenders, SENDERS } from "./senders.ts";
 import { lastLines } from "./shell.ts";
 import { isSuccess, summarize, type Outcome } from "./summary.ts";
 import { trySender } from "./trial.ts";
@@ -20,7 +21,8 @@ const HELP = `Usage: npm run suite -- clients [--only NAME,...] [--no-tls] [--ca
 
 Installs real profilers and SDKs, runs a small program with each of them against
 a new server, and checks that a query finds the program's hot function. The
-server requires tokens and TLS.
+server requires tokens and TLS. The "calibration-..." senders run together for
+three minutes, and compare charts with what their programs really used.
 
   --only NAME,...  run only these senders; "java" selects all "java-..." senders
   --no-tls         use plain HTTP
@@ -34,7 +36,7 @@ Senders:
 ${SENDERS.map(({ name }) => `  ${name}`).join("\n")}`;
 
 interface Options {
-  readonly senders: readonly Sender[];
+  readonly senders: typeof SENDERS;
   readonly requiresAll: boolean;
   readonly hasTls: boolean;
   readonly cacheDir: string;
@@ -79,16 +81,26 @@ async function trySenders({ senders, hasTls, cacheDir }: Options, signal: AbortS
   await using server = await ServerProcess.start({ dir, flags, ports: { http, rpc } });
   print(`The server at ${url} requires a token.`);
   const outcomes: Outcome[] = [];
-  for (const [index, sender] of senders.entries()) {
+  const trials = senders.flatMap((sender) => ("measures" in sender ? [] : sender));
+  for (const [index, sender] of trials.entries()) {
     const onProgress = (step: string): void =>
-      print(`[${index + 1}/${senders.length}] ${sender.name}: ${step}`);
+      print(`[${index + 1}/${trials.length}] ${sender.name}: ${step}`);
     const outcome = await trySender(sender, { ...context, onProgress }, signal);
-    onProgress(`${outcome.status}: ${outcome.message.replaceAll("\n", "\n    ")}`);
+    onProgress(describe(outcome));
+    outcomes.push(outcome);
+  }
+  const calibrations = senders.filter((sender) => "measures" in sender);
+  for (const outcome of await calibrate(calibrations, { ...context, onProgress: print }, signal)) {
+    print(`${outcome.name}: ${describe(outcome)}`);
     outcomes.push(outcome);
   }
   if (outcomes.some(({ status }) => status === "failed"))
     print(`\nThe server logged:\n${lastLines(server.logs)}`);
   return outcomes;
+}
+
+function describe({ status, message }: Outcome): string {
+  return `${status}: ${message.replaceAll("\n", "\n    ")}`;
 }
 
 /** Returns the exit code. */

@@ -1,12 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { CALIBRATIONS, type Calibration } from "./calibration/calibrations.ts";
 import { exampleCommands } from "./example-commands.ts";
 import type { Expectation } from "./expectation.ts";
 import type { Installation } from "./installation.ts";
-import { javaSnippet } from "./java-snippet.ts";
+import { JAVA_SNIPPET } from "./java-snippet.ts";
 
-export interface RunnableSender {
+export interface Program {
   /** The name for `--only`, which by default is also the name of the profiled service. */
   readonly name: string;
   readonly service?: string;
@@ -14,6 +15,9 @@ export interface RunnableSender {
   /** Shell commands that send profiles of `$SERVICE` to `$SERVER_URL`; see access.ts. */
   readonly commands: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+}
+
+export interface RunnableSender extends Program {
   readonly expectations: readonly Expectation[];
 }
 
@@ -32,7 +36,6 @@ const EXAMPLE_LABELS = { version: "1.1.0" };
 const EXAMPLE_ORDERS = 100;
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const JAVA_SNIPPET = javaSnippet(readFileSync(join(ROOT, "docs/getting-started/send-profiles.md"), "utf8"));
 
 const JAVA_AGENT: Installation = {
   name: "java-agent",
@@ -108,7 +111,7 @@ const GO_CPU = cpu(/;main\.main;.*main\.burn$/u, { labels: ALL_LABELS });
 const NODE_ORDER = /:handleOrder:\d+$/u;
 const PY_SPY_CPU = cpu(/;main\b[^;]*;burn\b[^;]*$/u, { countsWaiting: true });
 
-export const SENDERS: readonly Sender[] = [
+export const SENDERS: readonly (Sender | Calibration)[] = [
   example(
     "go",
     ["go"],
@@ -223,6 +226,7 @@ export const SENDERS: readonly Sender[] = [
     commands: ["./program file", 'sh "$PRINTED/profilecli-upload.sh"'],
     expectations: [{ ...GO_CPU, labels: {} }],
   },
+  ...CALIBRATIONS,
 ];
 
 /**
@@ -230,7 +234,7 @@ export const SENDERS: readonly Sender[] = [
  *
  * @throws if one of the names selects nothing.
  */
-export function selectSenders(names: readonly string[]): Sender[] {
+export function selectSenders(names: readonly string[]): (Sender | Calibration)[] {
   const selected = names.flatMap((name) => {
     const matches = SENDERS.filter((sender) => `${sender.name}-`.startsWith(`${name}-`));
     if (matches.length === 0) throw new Error(`unknown sender "${name}"`);

@@ -4,11 +4,11 @@ import { JAVA_TRUST } from "./access.ts";
 import { judge } from "./expectation.ts";
 import { install, NotInstallableError } from "./installation.ts";
 import { fetchFlameRows, fetchSeries } from "./queries.ts";
-import type { RunnableSender, Sender } from "./senders.ts";
+import type { Program, RunnableSender, Sender } from "./senders.ts";
 import { lastLines, runCommands } from "./shell.ts";
 import type { Outcome } from "./summary.ts";
 
-const RUN_TIMEOUT_MS = 180_000;
+const RUN_TIMEOUT_MS = 300_000;
 /** Queries reach beyond the run, because some SDKs round times to their upload interval. */
 const MARGIN_MS = 30_000;
 
@@ -37,33 +37,49 @@ export async function trySender(
     context.onProgress("running");
     return await runAndQuery(sender, dir, context, signal);
   } catch (error) {
-    signal.throwIfAborted();
-    const status = error instanceof NotInstallableError ? "not installed" : "failed";
-    return { name, status, message: (error as Error).message };
+    return failureOf(name, error, signal);
   }
+}
+
+/** Turns an error into an outcome, or throws if `signal` has aborted. */
+export function failureOf(name: string, error: unknown, signal: AbortSignal): Outcome {
+  signal.throwIfAborted();
+  const status = error instanceof NotInstallableError ? "not installed" : "failed";
+  return { name, status, message: (error as Error).message };
+}
+
+/** Runs a program that is installed in `dir`, and returns its output. */
+export async function runProgram(
+  program: Program,
+  dir: string,
+  context: TrialContext,
+  signal: AbortSignal,
+): Promise<string> {
+  const { name, service = name } = program;
+  const env = { ...context.env, ...program.env, SERVER_URL: context.url, SERVICE: service };
+  if (program.installation.tools.includes("java")) {
+    await runCommands(JAVA_TRUST.commands, { dir, env, timeoutMs: RUN_TIMEOUT_MS }, signal);
+    Object.assign(env, JAVA_TRUST.env);
+  }
+  return await runCommands(program.commands, { dir, env, timeoutMs: RUN_TIMEOUT_MS }, signal);
 }
 
 async function runAndQuery(
   sender: RunnableSender,
   dir: string,
-  { url, readToken, ...context }: TrialContext,
+  context: TrialContext,
   signal: AbortSignal,
 ): Promise<Outcome> {
   const { name, service = name } = sender;
   const startUnixMs = systemClock.nowMs();
-  const env = { ...context.env, ...sender.env, SERVER_URL: url, SERVICE: service };
-  if (sender.installation.tools.includes("java")) {
-    await runCommands(JAVA_TRUST.commands, { dir, env, timeoutMs: RUN_TIMEOUT_MS }, signal);
-    Object.assign(env, JAVA_TRUST.env);
-  }
-  const output = await runCommands(sender.commands, { dir, env, timeoutMs: RUN_TIMEOUT_MS }, signal);
+  const output = await runProgram(sender, dir, context, signal);
   const endUnixMs = systemClock.nowMs();
   const run = { output, elapsedMs: endUnixMs - startUnixMs };
 
   // There is no need to poll: a profile can be queried as soon as it is acknowledged.
   const scope = {
-    url,
-    token: readToken,
+    url: context.url,
+    token: context.readToken,
     service,
     startUnixMs: startUnixMs - MARGIN_MS,
     endUnixMs: endUnixMs + MARGIN_MS,

@@ -30,7 +30,7 @@ export interface Program {
 export async function installPrograms(signal: AbortSignal): Promise<Program[]> {
   const programs: Program[] = [];
   for (const sender of SENDERS) {
-    if (!("installation" in sender) || !sender.name.endsWith("-example")) continue;
+    if (!("expectations" in sender) || !sender.name.endsWith("-example")) continue;
     programs.push({
       service: sender.service!,
       sender,

@@ -1,0 +1,149 @@
+import { join } from "node:path";
+
+import type { Installation } from "../installation.ts";
+import { JAVA_SNIPPET } from "../java-snippet.ts";
+import type { Program } from "../senders.ts";
+import type { Measure } from "./measure.ts";
+import type { Quantity } from "./truth.ts";
+
+export interface Calibration extends Program {
+  /** A type that arrives but is not listed here fails the calibration. */
+  readonly measures: readonly Measure[];
+}
+
+const SAMPLES_PER_NANO = 1e-7;
+const JAVA_OBJECT_BYTES = 128;
+/** This is less than the usual 512 KiB, so that a slow leak gives enough samples. */
+const JAVA_ALLOC_BYTES = 32_768;
+/** The JVM's allocation sampler scatters more than its number of samples explains. */
+const JAVA_SAMPLER_TOLERANCE = 0.45;
+const JAVA_UPLOAD_SECONDS = 10;
+
+const CPU = rate("process_cpu:cpu:nanoseconds:cpu:nanoseconds", "cpuNanos");
+/** A profiler that samples by the clock also counts a thread that waits for a core. */
+const RUNNING: Measure = { ...CPU, atMost: "runnableNanos" };
+const WALL = rate("wall:wall:nanoseconds:wall:nanoseconds", "wallNanos");
+const HEAP = level("memory:inuse_space:bytes:space:bytes", "heldBytes");
+const MEMORY = [
+  HEAP,
+  level("memory:inuse_objects:count:space:bytes", "heldObjects"),
+  rate("memory:alloc_space:bytes:space:bytes", "allocatedBytes"),
+  rate("memory:alloc_objects:count:space:bytes", "allocatedObjects"),
+];
+
+const JAVA = installation("java", {
+  tools: ["java", "javac", "jar", "mvn"],
+  download: ["rm -f agent.jar", JAVA_SNIPPET.download],
+  build: ["javac Main.java", "jar cfe app.jar Main Main.class"],
+});
+const PYTHON = {
+  installation: installation("python", {
+    tools: ["python3"],
+    download: ["python3 -m venv venv", "venv/bin/pip install pyroscope-io==1.4.0"],
+  }),
+  commands: ["venv/bin/python main.py"],
+  measures: [RUNNING, ...MEMORY],
+};
+
+export const CALIBRATIONS: readonly Calibration[] = [
+  {
+    name: "calibration-go",
+    installation: installation("go", {
+      tools: ["go"],
+      download: ["go mod download"],
+      build: ["go build -buildvcs=false"],
+    }),
+    commands: ["./program"],
+    measures: [
+      CPU,
+      rate("process_cpu:samples:count:cpu:nanoseconds", "cpuNanos", SAMPLES_PER_NANO),
+      ...MEMORY,
+      level("goroutine:goroutine:count:goroutine:count", "goroutines"),
+      ...locks("contentions"),
+    ],
+  },
+  {
+    name: "calibration-java",
+    installation: JAVA,
+    commands: [JAVA_SNIPPET.run],
+    env: {
+      PYROSCOPE_PROFILER_ALLOC: String(JAVA_ALLOC_BYTES),
+      PYROSCOPE_ALLOC_LIVE: "true",
+      PYROSCOPE_PROFILER_LOCK: "10ms",
+    },
+    measures: [
+      // A point has only about 100 samples, and the leak makes the collector work in bursts.
+      { ...CPU, pointTolerance: 0.3 },
+      ...[
+        rate("memory:alloc_in_new_tlab_bytes:bytes:space:bytes", "allocatedBytes"),
+        // As in Pyroscope, this type counts the samples.
+        rate(
+          "memory:alloc_in_new_tlab_objects:count:space:bytes",
+          "allocatedObjects",
+          JAVA_OBJECT_BYTES / JAVA_ALLOC_BYTES,
+        ),
+        // The program frees nothing, but the agent knows only the objects since its last upload.
+        level("memory:live_bytes:bytes:objects:count", "allocatedBytes", JAVA_UPLOAD_SECONDS),
+        level("memory:live:count:objects:count", "allocatedObjects", JAVA_UPLOAD_SECONDS),
+      ].map((measure) => ({ ...measure, pointTolerance: JAVA_SAMPLER_TOLERANCE })),
+      ...locks(),
+    ],
+  },
+  {
+    name: "calibration-java-wall",
+    installation: { ...JAVA, name: "calibration-java-wall" },
+    commands: [JAVA_SNIPPET.run],
+    env: { PYROSCOPE_PROFILER_EVENT: "wall" },
+    measures: [WALL, RUNNING],
+  },
+  {
+    name: "calibration-node",
+    installation: installation("node", { tools: ["node", "npm"], download: ["npm install"] }),
+    commands: ["node main.js"],
+    measures: [
+      rate("process_cpu:cpu:nanoseconds:wall:nanoseconds", "cpuNanos"),
+      // The SDK counts the samples of an idle event loop, but gives them no wall time.
+      { ...WALL, quantity: "busyNanos" },
+      rate("wall:samples:count:wall:nanoseconds", "wallNanos", SAMPLES_PER_NANO),
+      level("memory:inuse_space:bytes:inuse_space:bytes", "heldBytes"),
+      level("memory:inuse_objects:count:inuse_space:bytes", "heldObjects"),
+    ],
+  },
+  { name: "calibration-python", ...PYTHON, env: { WORKERS: "1" } },
+  { name: "calibration-python-workers", ...PYTHON, env: { WORKERS: "4" } },
+  {
+    name: "calibration-rust",
+    installation: installation("rust", {
+      tools: ["cargo", "make"],
+      download: ["cargo fetch"],
+      build: ["cargo build --target-dir target"],
+    }),
+    commands: ["target/debug/program"],
+    env: { _RJEM_MALLOC_CONF: "prof:true,prof_active:true" },
+    // The SDK drops samples while it prepares an upload.
+    measures: [{ ...CPU, pointTolerance: 0.45 }, HEAP],
+  },
+];
+
+function installation(language: string, steps: Omit<Installation, "name" | "sourceDir">): Installation {
+  return {
+    name: `calibration-${language}`,
+    sourceDir: join(import.meta.dirname, "programs", language),
+    ...steps,
+  };
+}
+
+function rate(profileType: string, quantity: Quantity, factor = 1): Measure {
+  return { profileType, isLevel: false, quantity, factor };
+}
+
+function level(profileType: string, quantity: Quantity, factor = 1): Measure {
+  return { profileType, isLevel: true, quantity, factor };
+}
+
+function locks(periodType?: string): Measure[] {
+  return ["mutex", "block"].flatMap((name) => [
+    rate(`${name}:delay:nanoseconds:${periodType ?? name}:count`, "waitNanos"),
+    rate(`${name}:contentions:count:${periodType ?? name}:count`, "waits"),
+  ]);
+}

@@ -1,0 +1,40 @@
+import { expect, it } from "@jest/globals";
+
+import { judgeViews, type Measure } from "./measure.ts";
+import { parseReadings, truthOf } from "./truth.ts";
+
+const PERIOD = { fromMs: 1000, toMs: 3000 };
+const CPU: Measure = { profileType: "process_cpu:cpu", isLevel: false, quantity: "cpuNanos" };
+
+const lines = [0, 1, 2, 3].flatMap((second) =>
+  [7, 8].map((pid) =>
+    JSON.stringify({
+      pid,
+      unixMs: 1000 * second,
+      cpuNanos: 50 * second,
+      runnableNanos: 100 * second,
+      heldBytes: second,
+    }),
+  ),
+);
+const readings = parseReadings(["Profiling started", ...lines].join("\n"));
+
+it("adds up the mean levels of all processes", () => {
+  expect(truthOf(readings, "heldBytes", PERIOD)).toBe(4);
+});
+
+it.each<{ name: string; values: number[]; isMet: boolean } & Partial<Measure>>([
+  { name: "accepts points within a fifth", values: [81, 119], isMet: true },
+  { name: "rejects one low point", values: [100, 79], isMet: false },
+  { name: "rejects one high point", values: [100, 121], isMet: false },
+  { name: "rejects a gap", values: [100, NaN], isMet: false },
+  { name: "rejects an empty chart", values: [], isMet: false },
+  { name: "rejects a quantity that was not printed", values: [100], quantity: "waits", isMet: false },
+  { name: "allows for noise", values: [70, 130], pointTolerance: 0.4, isMet: true },
+  { name: "rejects a bias despite noise", values: [130, 130], pointTolerance: 0.4, isMet: false },
+  { name: "allows for waiting", values: [100, 230], atMost: "runnableNanos", isMet: true },
+  { name: "allows for no more than the waiting", values: [250], atMost: "runnableNanos", isMet: false },
+])("a calibration $name", ({ name, values, isMet, ...overrides }) => {
+  const points = values.map((value) => ({ ...PERIOD, value }));
+  expect(judgeViews({ ...CPU, ...overrides }, [{ name, points }], readings).isMet).toBe(isMet);
+});

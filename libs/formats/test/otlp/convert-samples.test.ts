@@ -171,7 +171,7 @@ describe("the head of a profile", () => {
       profile: { timeUnixNano: "0" },
       want: { timeNanos: 99n },
     },
-    { name: "a duration of 10 s if it is missing", profile: {}, want: { durationNanos: 1e10 } },
+    { name: "no duration if it is missing", profile: {}, want: { durationNanos: 0 } },
     {
       name: "no period type without a period",
       profile: { period: "0" },

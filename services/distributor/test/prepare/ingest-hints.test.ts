@@ -88,7 +88,7 @@ describe("a profile sent to /ingest", () => {
     { name: "Go's allocations", spy: "gospy", type: "alloc_space", sent: [16, 0], want: [0, 15] },
     { name: "Go's lock waits", spy: "gospy", type: "delay", sent: [15, 0], want: [0, 15] },
     { name: "Go's CPU time", spy: "gospy", type: "cpu", sent: [1, 14], want: [1, 14] },
-    { name: "a snapshot", spy: "gospy", type: "goroutine", sent: [15, 0], want: [15, 0] },
+    { name: "a snapshot", spy: "gospy", type: "goroutine", sent: [15, 0], want: [15, 15] },
     { name: "wall time from Node.js", spy: "nodespy", type: "wall", sent: [15, 14], want: [1, 14] },
     { name: "a profile of another time", spy: "gospy", type: "delay", sent: [40, 0], want: [40, 0] },
     { name: "another sender's late start", spy: "unknown", type: "cpu", sent: [12, 3], want: [12, 3] },

@@ -36,6 +36,8 @@ import { TranslatedPprof, type ProfileOrigin } from "./translated-pprof.ts";
 export interface ConvertOptions {
   /** The default timestamp, used for profiles that do not specify a time. */
   readonly nowNanos: bigint;
+  /** The duration of profiles that state none. By default, it stays unknown. */
+  readonly defaultDurationNanos?: number;
   readonly limits: ConvertLimits;
   readonly demangle?: Demangle;
   readonly attributes?: AttributePolicy;
@@ -67,7 +69,6 @@ export const DEFAULT_CONVERT_LIMITS: ConvertLimits = {
   maxLabelNamesPerSeries: 30,
 };
 
-const DEFAULT_DURATION_NANOS = 10_000_000_000;
 const INT64_LIMIT = 2n ** 63n;
 
 /**
@@ -210,7 +211,7 @@ class ExportConverter {
         periodType: kind.periodType,
         period: kind.periodType === undefined ? 0 : Math.max(0, Number(period)),
         timeNanos,
-        durationNanos: durationNanos === 0n ? DEFAULT_DURATION_NANOS : Number(durationNanos),
+        durationNanos: Number(durationNanos) || (this.#options.defaultDurationNanos ?? 0),
       },
       uploadId: profile.id,
       labels: firstGroup.labels,

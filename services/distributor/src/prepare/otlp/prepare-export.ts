@@ -102,6 +102,8 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   const judge = new ExportJudge({ metering: task.metering && judgeOf(task.metering), sampleType }, tally);
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
+    // Pyroscope assumes ten seconds, which our charts would mistake for a measurement.
+    defaultDurationNanos: task.limits.keepsStatedTimes ? 10e9 : 0,
     limits: convertLimits(task.limits),
     demangle: profileNames.demangler(),
     attributes: task.attributes,

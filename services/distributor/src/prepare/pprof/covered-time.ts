@@ -25,8 +25,10 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
   const { spyName, fromNanos, untilNanos = 0n } = ingest;
   const windowNanos = untilNanos - fromNanos;
   if (limits.keepsStatedTimes || fromNanos === 0n || windowNanos <= 0n) return stated;
-  // A snapshot belongs to the moment at which it was taken.
-  if (sampleTypeNames(profile).every((type) => knownSampleType(type)?.nature === "level")) return stated;
+  // A snapshot belongs to the moment at which it was taken. The window is its sender's interval,
+  // from which charts learn how many replicas share its labels.
+  if (sampleTypeNames(profile).every((type) => knownSampleType(type)?.nature === "level"))
+    return { ...stated, durationNanos: durationNanos || windowNanos };
 
   const isNearEnd = Math.abs(Number(stated.timeNanos - untilNanos)) < Number(windowNanos) / 2;
   const isEnd = isNearEnd && SPIES_THAT_STAMP_THE_END.has(spyName);

@@ -2,7 +2,9 @@
 import "./styles/tokens.css";
 import "./styles/base.css";
 import "./controls/controls.css";
-// Most views need this module. As a script of its own, it would cost more bytes and a request.
+// Most views need these modules. As separate scripts, they would cost more bytes and requests.
+import "./flame/owner-swatch.tsx";
+import "./own-code/own-code-prefixes.ts";
 import "./selection/selection.ts";
 
 import { render } from "preact";
@@ -11,7 +13,7 @@ import { startRouter } from "./address/router.ts";
 import { session } from "./api/session.ts";
 import { App } from "./app/app.tsx";
 import { startTheme } from "./browser/theme.ts";
-import { acceptDroppedFiles } from "./file/open-file.ts";
+import { acceptDroppedFiles } from "./file/dropped-files.ts";
 import { returnFromGitHub } from "./lines/github-return.ts";
 import { advanceNowBetweenViews } from "./time/use-time-range.ts";
 

@@ -3,7 +3,6 @@
  * table instead of keeping lists of verdicts. A new verdict needs a row here and a sentence in
  * `regressions/summary.ts`, and does not compile without either.
  */
-import { knownType } from "@hearth/labels/known-types";
 
 interface Meaning {
   /** Names the verdict where its summary would not fit. */
@@ -65,23 +64,6 @@ export function isCodeChange(finding: Judged): boolean {
 
 export function isUndecided(finding: Judged): boolean {
   return meaningOf(finding).code === "unknown";
-}
-
-/** If a type of live heap reports too little to rule out a leak, says why, and what helps. */
-export function blindSpotOf(profileTypeId: string): string | undefined {
-  const type = knownType(profileTypeId);
-  if (type?.nature !== "level") return undefined;
-  if (type.scaling === "interval") {
-    return (
-      "Java's agent reports only objects allocated since its last upload, so a steady leak looks flat. " +
-      "To see which code keeps its objects, set PYROSCOPE_UPLOAD_INTERVAL=300s. It tracks at most " +
-      "1,024 samples, so also set PYROSCOPE_PROFILER_ALLOC to a thousandth of the heap or more."
-    );
-  }
-  return type.scaling === "none"
-    ? "Flight Recorder reports only a few old objects, however large the heap is. To see what keeps " +
-        "them alive, record with path-to-gc-roots=true, and open the file with the JDK's tools."
-    : undefined;
 }
 
 /** Puts a name from a profile into a sentence, between backticks that the name cannot end. */

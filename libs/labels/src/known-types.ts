@@ -108,6 +108,11 @@ export function isGauge(profileTypeId: string): boolean {
   return knownType(profileTypeId)?.nature === "level";
 }
 
+/** Tells whether a type is a heap of which the profiler reports only a part, as Java's do. */
+export function isPartialHeap(profileTypeId: string): boolean {
+  return isGauge(profileTypeId) && knownType(profileTypeId)?.scaling !== "sender";
+}
+
 /** Tells whether the stored values are known to build up during each profile's duration. */
 export function isRate(profileTypeId: string): boolean {
   const nature = knownType(profileTypeId)?.nature;

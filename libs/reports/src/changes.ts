@@ -1,5 +1,6 @@
 import type { Finding } from "@hearth/findings";
-import { blindSpotOf, isCodeChange } from "@hearth/findings/verdicts";
+import { blindSpotOf } from "@hearth/findings/blind-spot";
+import { isCodeChange } from "@hearth/findings/verdicts";
 import { describeCoincidence, describeEvent, sidesOfEvent, untoldRelease } from "@hearth/wording/events";
 import { splitSelector } from "@hearth/wording/filters";
 import { formatEstimate } from "@hearth/wording/numbers";

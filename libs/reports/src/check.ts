@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { judgeFixedWork, type Comparison, type FixedWorkVerdict } from "@hearth/findings";
-import { blindSpotOf, isRegression } from "@hearth/findings/verdicts";
+import { blindSpotOf } from "@hearth/findings/blind-spot";
+import { isRegression } from "@hearth/findings/verdicts";
 import { formatEstimate, formatShare } from "@hearth/wording/numbers";
 import { typeNoun } from "@hearth/wording/profile-types";
 

@@ -1,9 +1,11 @@
+import type { Comparison } from "@hearth/findings";
 import { profileType } from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
 
+import type { Table } from "../export/csv.ts";
 import { ExportMenu } from "../export/export-menu.tsx";
 import { SelectionExports } from "../export/on-demand-exports.ts";
-import { ALL_ROWS, comparisonTable } from "../export/tables.ts";
+import { ALL_ROWS } from "../export/tables.ts";
 import { comparisonSource } from "../profile/server-source.ts";
 import { describeSelection } from "../selection/selection.ts";
 import type { Sides } from "./use-sides.ts";
@@ -33,4 +35,35 @@ export function CompareExport({
       </div>
     </ExportMenu>
   );
+}
+
+function comparisonTable({ functions }: Comparison, unit: string): Table {
+  return [
+    [
+      "function",
+      "owner",
+      "self_a",
+      "self_b",
+      "total_a",
+      "total_b",
+      "unit",
+      "same_work_change",
+      "same_work_change_low",
+      "same_work_change_high",
+      "is_significant",
+    ],
+    ...functions.map((row) => [
+      row.name,
+      row.owner,
+      row.selfA,
+      row.selfB,
+      row.totalA,
+      row.totalB,
+      unit,
+      row.sameWorkChange,
+      row.sameWorkChangeLow,
+      row.sameWorkChangeHigh,
+      String(row.isSignificant),
+    ]),
+  ];
 }

@@ -1,5 +1,5 @@
 import type { ProfileAnalysis } from "@hearth/analysis";
-import type { Comparison, ServiceChanges } from "@hearth/findings";
+import type { ServiceChanges } from "@hearth/findings";
 import type { ProfileType } from "@hearth/wording/profile-types";
 
 import type { Table } from "./csv.ts";
@@ -11,37 +11,6 @@ export function functionTable({ functions }: ProfileAnalysis, unit: string): Tab
   return [
     ["function", "owner", "self", "total", "unit"],
     ...functions.map(({ name, owner, self, total }) => [name, owner, self, total, unit]),
-  ];
-}
-
-export function comparisonTable({ functions }: Comparison, unit: string): Table {
-  return [
-    [
-      "function",
-      "owner",
-      "self_a",
-      "self_b",
-      "total_a",
-      "total_b",
-      "unit",
-      "same_work_change",
-      "same_work_change_low",
-      "same_work_change_high",
-      "is_significant",
-    ],
-    ...functions.map((row) => [
-      row.name,
-      row.owner,
-      row.selfA,
-      row.selfB,
-      row.totalA,
-      row.totalB,
-      unit,
-      row.sameWorkChange,
-      row.sameWorkChangeLow,
-      row.sameWorkChangeHigh,
-      String(row.isSignificant),
-    ]),
   ];
 }
 

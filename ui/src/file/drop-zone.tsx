@@ -5,7 +5,8 @@ import { useRef } from "preact/hooks";
 import { useStore } from "../browser/store.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
-import { isDraggingFile, openFile, type OpenFile } from "./open-file.ts";
+import { isDraggingFile } from "./dropped-files.ts";
+import { openFile, type OpenFile } from "./open-file.ts";
 
 const INVITATION = `${listDetectedFormats()}, gzipped or not. The file stays in this browser.`;
 

@@ -15,9 +15,6 @@ export interface OpenFile {
 
 /** The file stays open while the user visits other views. */
 export const currentFile = new Store<OpenFile | undefined>(undefined);
-export const isDraggingFile = new Store(false);
-/** Receives dropped executables and debug files, while a view has a use for them. */
-export const onElfDrop = new Store<((files: readonly File[]) => void) | undefined>(undefined);
 
 /** Replaces the current file, and switches to the File view. */
 export async function openFile(file: File, format?: FileFormat): Promise<void> {
@@ -33,34 +30,4 @@ export async function openFile(file: File, format?: FileFormat): Promise<void> {
     (error: unknown) => ({ problem: (error as Error).message }),
   );
   if (currentFile.value === opening) currentFile.set({ ...opening, ...outcome });
-}
-
-/** Lets the user drop a file anywhere, in any view. */
-export function acceptDroppedFiles(): void {
-  addEventListener("dragover", (event) => {
-    if (!event.dataTransfer?.types.includes("Files")) return;
-    event.preventDefault();
-    isDraggingFile.set(true);
-  });
-  addEventListener("dragleave", () => isDraggingFile.set(false));
-  addEventListener("drop", (event) => {
-    isDraggingFile.set(false);
-    const files = [...(event.dataTransfer?.files ?? [])];
-    if (files.length === 0) return;
-    event.preventDefault();
-    void takeDropped(files);
-  });
-}
-
-async function takeDropped(files: readonly File[]): Promise<void> {
-  const upload = onElfDrop.value;
-  // A folder cannot be read. The File view explains that.
-  const start =
-    upload &&
-    (await files[0]!
-      .slice(0, 4)
-      .text()
-      .catch(() => ""));
-  if (start === "\u007FELF") upload!(files);
-  else await openFile(files[0]!);
 }

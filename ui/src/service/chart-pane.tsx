@@ -1,5 +1,5 @@
-import { blindSpotOf } from "@hearth/findings/verdicts";
 import { parseFunctionName } from "@hearth/analysis";
+import { isPartialHeap } from "@hearth/labels/known-types";
 import { formatFilters, parseFilters, removeFilter } from "@hearth/wording/filters";
 import { formatShare } from "@hearth/wording/numbers";
 import { fixedRange, formatWindow, rangeProblem, type TimeRange } from "@hearth/wording/time-range";
@@ -21,13 +21,14 @@ import { stackFilterParams } from "../selection/stack-filters.ts";
 import { setTimeRange, useNow } from "../time/use-time-range.ts";
 import type { Service, ServiceProps } from "./use-service.ts";
 
+const BlindSpotNote = onDemand(async () => (await import("./blind-spot-note.tsx")).BlindSpotNote);
 const ProfileList = onDemand(async () => (await import("../samples/profile-list.tsx")).ProfileList);
 
 export function ChartPane({ service }: ServiceProps): VNode {
   const { window, chart, changes } = service;
   const { get } = useAddress();
   const showsTop = get("chart") === "functions";
-  const blindSpot = blindSpotOf(service.selection.typeId);
+  const { typeId } = service.selection;
   const markers = (changes.data?.releases ?? []).map(({ timeMs, version, finding }) => ({
     timeMs,
     label: `${shortVersion(version)}: ${verdictLabel(finding)}`,
@@ -62,7 +63,7 @@ export function ChartPane({ service }: ServiceProps): VNode {
         )}
       </Pane>
       {chart.data?.addsUp && <FunctionLegend series={chart.data.series} />}
-      {blindSpot && <p class="quiet">{blindSpot}</p>}
+      {isPartialHeap(typeId) && <BlindSpotNote typeId={typeId} />}
     </section>
   );
 }

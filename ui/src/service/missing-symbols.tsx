@@ -8,7 +8,7 @@ import { useConfig } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { Dialog } from "../controls/dialog.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
-import { onElfDrop } from "../file/open-file.ts";
+import { onElfDrop } from "../file/dropped-files.ts";
 import type { ServiceProps } from "./use-service.ts";
 
 const client = createClient<typeof BinariesService>("hearth.v1.BinariesService");

@@ -13,7 +13,6 @@ import type { OtherFinding } from "../changes/other-findings.ts";
 import { useOtherFindings } from "../changes/use-changes.ts";
 import { useChecked } from "../changes/use-checked.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
-import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { SpanSearch } from "../samples/on-demand-span-search.ts";
@@ -36,6 +35,9 @@ const REFRESHES_PER_RANGE = 90;
 const MIN_REFRESH_MS = 10_000;
 
 const FirstProfile = onDemand(async () => (await import("../onboarding/first-profile.tsx")).FirstProfile);
+const RangeSuggestions = onDemand(
+  async () => (await import("../controls/range-suggestions.tsx")).RangeSuggestions,
+);
 const ServiceNotes = onDemand(async () => (await import("./service-notes.tsx")).ServiceNotes);
 
 export function ServicesView(): VNode {

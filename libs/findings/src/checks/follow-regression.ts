@@ -5,7 +5,8 @@
 import { MIN_SIDE_MS } from "../regressions/compare-cells.ts";
 import type { Finding } from "../regressions/finding.ts";
 import type { Run } from "../changes/releases.ts";
-import { blindSpotOf, isRegression, isUndecided } from "../verdicts.ts";
+import { blindSpotOf } from "../blind-spot.ts";
+import { isRegression, isUndecided } from "../verdicts.ts";
 import type { CheckBook } from "./check-book.ts";
 import { type FinishedComparison, lengthOf, type Side } from "./check.ts";
 import { fullLengthMs, measuredMsOf, sideFrom } from "./plan-comparisons.ts";

@@ -1,7 +1,7 @@
 import type { Cell, LineTree } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
-import { blindSpotOf } from "../verdicts.ts";
+import { blindSpotOf } from "../blind-spot.ts";
 import { attribute } from "./attribution.ts";
 import { mapSides, type Sides, totalOf } from "./cell-table.ts";
 import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";

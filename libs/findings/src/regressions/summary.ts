@@ -1,6 +1,7 @@
 import { usualName } from "@hearth/labels/known-types";
 
-import { asWord, blindSpotOf, inBackticks } from "../verdicts.ts";
+import { blindSpotOf } from "../blind-spot.ts";
+import { asWord, inBackticks } from "../verdicts.ts";
 import { type Build, runtimeChangeOf } from "./builds.ts";
 import type { Sides } from "./cell-table.ts";
 import type { Finding, FindingCause, Library, SourceLine } from "./finding.ts";

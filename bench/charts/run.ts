@@ -1,6 +1,7 @@
 // Measures what the default of `SelectSeries` costs a server, compared with an explicit sum.
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { seededRandom, systemClock } from "@hearth/runtime";
 import { buildPprof } from "@hearth/testing";
 
 import { Tenant } from "../../test/deletion/deletion-client.ts";
@@ -26,7 +27,8 @@ const { values } = parseArgs({
     help: { type: "boolean" },
   },
 });
-const endMs = Date.now();
+const endMs = systemClock.nowMs();
+const random = seededRandom(1);
 if (values.help) console.log(USAGE);
 else await run(Number(values.pods), Number(values.hours));
 
@@ -61,9 +63,9 @@ function fiveMinutes(type: string, pod: number, startMs: number): object {
       sampleTypes: [[sampleType, unit]],
       periodType: [periodType, unit],
       period: 1,
-      timeNanos: BigInt(startMs + i * INTERVAL_MS + 701 * pod + Math.floor(100 * Math.random())) * 1_000_000n,
+      timeNanos: BigInt(startMs + i * INTERVAL_MS + 701 * pod + Math.floor(100 * random.next())) * 1_000_000n,
       durationNanos: BigInt(INTERVAL_MS) * 1_000_000n,
-      samples: [{ stack: ["work", "main"], values: [1e9 + Math.floor(1e8 * Math.random())] }],
+      samples: [{ stack: ["work", "main"], values: [1e9 + Math.floor(1e8 * random.next())] }],
     });
     return { rawProfile: Buffer.from(profile).toString("base64") };
   });

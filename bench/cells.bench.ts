@@ -3,8 +3,8 @@ import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { bench, group } from "mitata";
 
 import type { CellsQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
-import { ALL_SAMPLES } from "../services/query-backend/src/leaf/sample-filter.ts";
-import { decodeCells } from "../services/query-frontend/src/queries/cells/answer/decode-cells.ts";
+import { ALL_SAMPLES } from "../services/query-backend/src/leaf/select/sample-filter.ts";
+import { decodeCells } from "../services/query-frontend/src/merge/cells/decode-cells.ts";
 import { depsOf, summedBlocks, runQuery, SAMPLES } from "./summed-blocks.ts";
 
 const BLOCKS = 4;

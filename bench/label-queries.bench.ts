@@ -8,8 +8,8 @@ import { bench, group } from "mitata";
 
 import { AnswerWarnings } from "../services/query-frontend/src/answer-warnings.ts";
 import { DamagedBlocks } from "../services/query-frontend/src/damage/damaged-blocks.ts";
-import { LABEL_SECTIONS } from "../services/query-frontend/src/execute/planned-blocks.ts";
-import { PartialResults } from "../services/query-frontend/src/execute/partial-results.ts";
+import { LABEL_SECTIONS } from "../services/query-frontend/src/plan/planned-blocks.ts";
+import { PartialResults } from "../services/query-frontend/src/partial-results.ts";
 import { QueryExecutor } from "../services/query-frontend/src/execute/query-executor.ts";
 import { queryFrontendMetrics } from "../services/query-frontend/src/metrics.ts";
 import { BlockSender } from "../services/query-backend/src/worker/block-exchange.ts";
@@ -74,6 +74,7 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       maxReadBytes: 0,
       maxConcurrentReads: 32,
       timeoutMs: 30_000,
+      exactTimeoutMs: 30_000,
       maxConcurrentQueries: 100,
       maxResponseBytes: 2 ** 30,
       maxMetadataBytes: 2 ** 30,
@@ -86,6 +87,8 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       damagedBlocks,
       limitsFor: () => ({
         failIncompleteAnswers: false,
+        allowEstimates: true,
+        timeBudgetMs: 1000,
         symbolizerEnabled: true,
         symbolizerMaxUnresolvedLocations: 0,
       }),

@@ -6,7 +6,7 @@ import { bench, group } from "mitata";
 
 import type { LeafDeps } from "../services/query-backend/src/execute-leaf.ts";
 import type { LeafQuery } from "../services/query-backend/src/leaf/leaf-request.ts";
-import { ALL_SAMPLES } from "../services/query-backend/src/leaf/sample-filter.ts";
+import { ALL_SAMPLES } from "../services/query-backend/src/leaf/select/sample-filter.ts";
 import { Program, segmentId, segmentsOf, sourceOf } from "./program-segments.ts";
 import { depsOf, readsOf, runQuery, SAMPLES, type StoredBlock } from "./summed-blocks.ts";
 

@@ -4,9 +4,9 @@ import { systemClock, Turns } from "@hearth/runtime";
 
 import { executeLeaf, type LeafAnswer, type LeafDeps } from "../services/query-backend/src/execute-leaf.ts";
 import type { LeafQuery, LeafRequest } from "../services/query-backend/src/leaf/leaf-request.ts";
-import { KnownFaults } from "../services/query-backend/src/leaf/known-faults.ts";
-import { SectionCache } from "../services/query-backend/src/leaf/section-cache.ts";
-import { SharedTables } from "../services/query-backend/src/leaf/shared-tables.ts";
+import { KnownFaults } from "../services/query-backend/src/leaf/fetch/known-faults.ts";
+import { SectionCache } from "../services/query-backend/src/leaf/fetch/section-cache.ts";
+import { SharedTables } from "../services/query-backend/src/leaf/stacks/shared-tables.ts";
 import { Program } from "./program-segments.ts";
 
 export const SAMPLES = 540;
@@ -86,7 +86,7 @@ export async function readsOf(
 }
 
 /**
- * Builds consecutive level 2 blocks with summaries. The blocks overlap slightly in time: the last
+ * Builds consecutive level 2 blocks. The blocks overlap slightly in time: the last
  * profile in each block is newer than the first profile in the next block.
  */
 export function summedBlocks({ blocks, profiles }: { blocks: number; profiles: number }): StoredBlock[] {
@@ -104,19 +104,4 @@ export function summedBlocks({ blocks, profiles }: { blocks: number; profiles: n
     writer.addDataset("anonymous", program.service, merger.build());
     return { meta: writer.finish(`block-${number}`), bytes: sink.build() };
   });
-}
-
-/**
- * Returns the blocks with the summaries removed from their metadata, so that queries read samples.
- */
-export function withoutSummaries(blocks: readonly StoredBlock[]): StoredBlock[] {
-  return blocks.map(({ meta, bytes }) => ({ meta: hideSummaries(meta), bytes }));
-}
-
-function hideSummaries(meta: BlockMeta): BlockMeta {
-  const datasets = meta.datasets.map((dataset) => ({
-    ...dataset,
-    sections: dataset.sections.filter(({ kind }) => kind !== "summary" && kind !== "sums"),
-  }));
-  return { ...meta, datasets };
 }

@@ -18,10 +18,20 @@ export const PROGRAMS = {
     file: "bench/charts/run.ts",
   },
   cluster: { about: "Compares one process with a cluster of 14.", file: "bench/cluster/run.ts" },
+  estimates: {
+    about: "Checks estimates of real profiles against exact answers.",
+    needs: "Linux, and profiles recorded with a JDK and Go",
+    file: "bench/estimates/run.ts",
+  },
   findings: {
     about: "Measures the background checks for regressions against ingest, and the start page.",
     needs: "Linux",
     file: "bench/findings/run.ts",
+  },
+  fleet: {
+    about: "Measures the start page, the Functions tab and a span search for 500 cores.",
+    needs: "Linux",
+    file: "bench/fleet/run.ts",
   },
   "index-memory": {
     about: "Measures the metastore's index for months of a fleet.",
@@ -64,7 +74,6 @@ export const MICRO = {
   placement: { about: "Chooses shards and segment writers." },
   pprof: { about: "Encodes and decodes pprof." },
   prepare: { about: "Prepares a pushed profile for storage." },
-  summaries: { about: "Queries blocks that hold sums." },
   rpc: { about: "Makes concurrent calls over each transport." },
   segments: { about: "Builds, merges and queries segments, as logs and merged." },
   "segment-writer": { about: "Plans a flush and builds a segment." },

@@ -204,7 +204,7 @@ async function stored(scenario: Scenario, tierLevel = 0) {
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (wire) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
-    return leafResponseToWire({ ...answer, omissions: [] }, ResponseLimit.NONE).reports[0]!.report;
+    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
   };
   const spanIds = spans.map((span) => `0${span}`.padEnd(16, "0"));
   const request = {

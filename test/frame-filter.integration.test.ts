@@ -105,7 +105,7 @@ async function stored(profiles: readonly Sample[][], level: number) {
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (wire) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));
-    return leafResponseToWire({ ...answer, omissions: [] }, ResponseLimit.NONE).reports[0]!.report;
+    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
   };
   const requestWith = (frameFilter: Filter) => ({
     profileTypeID: CPU,

@@ -101,7 +101,7 @@ async function clientOf({ profiles, level, leafBytes }: Scenario) {
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (request) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return leafResponseToWire({ ...answer, omissions: [] }, ResponseLimit.NONE).reports[0]!.report;
+    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
   };
   return querierClient(test);
 }

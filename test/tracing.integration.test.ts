@@ -47,20 +47,21 @@ describe("spans sent to a collector", () => {
   const FIND = "hearth.metastore.v1.MetadataQueryService/QueryMetadata";
   const READ = "hearth.query.v1.QueryBackendService/Invoke";
 
+  function childrenOf(parents: readonly ReceivedSpan[], name: string): ReceivedSpan[] {
+    return parents.flatMap(({ traceId, spanId }) =>
+      spans.filter((span) => span.name === name && span.traceId === traceId && span.parentSpanId === spanId),
+    );
+  }
+
   it.each([
     { first: INGEST, next: STORE },
     { first: PUSH, next: STORE },
-    { first: QUERY, next: FIND },
-    { first: QUERY, next: READ },
-  ])("form one trace from $first to $next in the other process", ({ first, next }) => {
+    { first: QUERY, stage: "query.plan", next: FIND },
+    { first: QUERY, stage: "query.read", next: READ },
+  ])("form one trace from $first to $next in the other process", ({ first, stage, next }) => {
     const roots = spans.filter(({ name }) => name === first);
     expect(roots.map(({ parentSpanId }) => parentSpanId)).toEqual(roots.map(() => ""));
-    const children = roots.flatMap((root) =>
-      spans.filter(
-        ({ name, traceId, parentSpanId }) =>
-          name === next && traceId === root.traceId && parentSpanId === root.spanId,
-      ),
-    );
+    const children = childrenOf(stage ? childrenOf(roots, stage) : roots, next);
     expect(children.length).toBeGreaterThan(0);
     expect(new Set(roots.map(({ service }) => service))).toEqual(new Set([`pyroscope-${EDGE}`]));
     expect(new Set(children.map(({ service }) => service))).toEqual(new Set([`pyroscope-${STORAGE}`]));

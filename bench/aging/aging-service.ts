@@ -70,6 +70,13 @@ export class AgingService {
     for (let i = 0; i < stacks.length; i++) stacks[i] = this.#drawStack(hash(number + 2, i));
     return stacks;
   }
+
+  /** Returns the names of the functions in a stack, starting at the root. */
+  namesOf(stack: number, release: number): string[] {
+    if (stack === 0) return [];
+    const { name } = functionOf(Math.floor(this.location[stack]! / LINES_PER_FUNCTION), release);
+    return [...this.namesOf(this.parent[stack]!, release), name];
+  }
 }
 
 let program: { readonly parent: Uint32Array; readonly location: Uint32Array } | undefined;
@@ -94,15 +101,28 @@ export function agingProgram(): NonNullable<typeof program> {
 }
 
 /** Each release moves the lines of one file in 20, and renames one function in 500. */
+export function changesOf(number: number, release: number): { suffix: string; movedLines: number } {
+  const changeCount = (key: number, share: number): number => Math.floor(hash(key, 7) + release * share);
+  return {
+    suffix: String(changeCount(number, 0.002) || ""),
+    movedLines: changeCount(number % FILE_COUNT, 0.05),
+  };
+}
+
 export function functionOf(number: number, release: number): ProgramFunction {
   const file = number % FILE_COUNT;
-  const changeCount = (key: number, share: number): number => Math.floor(hash(key, 7) + release * share);
+  const { suffix, movedLines } = changesOf(number, release);
   const folder = `github.com/acme/shop/${word(file, 2)}/${word(file, 3)}`;
   return {
-    name: `${folder}.(*${word(number, 4)}${number}).${word(number, 5)}${changeCount(number, 0.002) || ""}`,
+    name: `${folder}.(*${word(number, 4)}${number}).${word(number, 5)}${suffix}`,
     file: `${folder}/${word(file, 6)}.go`,
-    line: 10 + 70 * Math.floor(number / FILE_COUNT) + changeCount(file, 0.05),
+    line: 10 + 70 * Math.floor(number / FILE_COUNT) + movedLines,
   };
+}
+
+/** The name of a pod ends with its release, its generation and its slot. */
+export function podInRelease(pod: string, release: number): string {
+  return pod.replace(/\d+(?=-\d+-\d+$)/u, String(release));
 }
 
 export function buildIdOf(release: number): string {

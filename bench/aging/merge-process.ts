@@ -38,9 +38,6 @@ function openSource(path: string): MergeSource {
 
 function predictedMib(): number {
   const predicted = new MergeMemory();
-  for (const { meta } of sources) {
-    const datasets = meta.datasets.map((dataset) => ({ ...dataset, typeCount: dataset.labelSets.length }));
-    predicted.add({ ...meta, datasets });
-  }
+  for (const { meta } of sources) predicted.add(meta);
   return predicted.bytes / 2 ** 20;
 }

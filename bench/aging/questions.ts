@@ -1,27 +1,54 @@
-import { post } from "../findings/server.ts";
-import { cpuSecondsOf, peakMibOf, resetPeakOf } from "../process-cpu.ts";
-import type { ServerProcess } from "../../test/support/server-process.ts";
-import { type AgedBucket, TENANT } from "./aged-bucket.ts";
+import type { TimeSpan } from "@hearth/block";
+import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
+import { stepFor } from "@hearth/analysis";
+
+import type { AgedBucket } from "./aged-bucket.ts";
 import { SERVICE } from "./aged-columns.ts";
+import { INTERVAL_MS } from "./aging-service.ts";
+import { ANALYSIS, type Call, CPU, EXACT, type FlameAnswer, nodesOf, percent, QUERIER } from "./ask.ts";
+import type { Question, Send } from "./measure.ts";
 
-const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
-const QUERIER = "querier.v1.QuerierService";
-const ANALYSIS = "hearth.v1.AnalysisService";
-const HOUR_MS = 3_600_000;
+interface History {
+  readonly totalPoints?: readonly number[];
+  readonly functions?: readonly { readonly points: readonly number[]; readonly errors?: readonly number[] }[];
+}
 
-type Question = readonly [method: string, request: object];
-
-/** Returns the questions about the half-open range by name. */
-export function questionsAbout(start: number, end: number): Readonly<Record<string, Question>> {
+/** Returns the calls about the half-open range by name. */
+export function callsAbout(
+  start: number,
+  end: number,
+  { pod = "", callSite = [] }: Partial<AgedBucket> = {},
+): Readonly<Record<string, Call>> {
   const range = { labelSelector: `{service_name="${SERVICE}"}`, start, end };
   const query = { ...range, end: end - 1, profileTypeID: CPU };
   const analysis = { ...range, profileTypeId: CPU };
   const middle = (start + end) / 2;
   const flame = `${QUERIER}/SelectMergeStacktraces`;
+  const filtered = (matcher: string): Call => [
+    flame,
+    { ...query, labelSelector: `{service_name="${SERVICE}",${matcher}}` },
+  ];
+  const stackTraceSelector = { callSite: callSite.map((name) => ({ name })) };
+  // The steps of the UI's charts start at multiples of their length.
+  const stepMs = stepFor(end - start, INTERVAL_MS);
+  const stepEndOf = (timeMs: number): number => timeMs - (timeMs % stepMs) + stepMs - 1;
   return {
     flame: [flame, query],
-    again: [flame, query],
-    region: [flame, { ...query, labelSelector: `{service_name="${SERVICE}",region="region-0"}` }],
+    region: filtered('region="region-0"'),
+    pod: filtered(`pod="${pod}"`),
+    slot: filtered('pod=~".*-0"'),
+    details: [`${QUERIER}/SelectMergeProfile`, { ...query, maxNodes: 500, stackTraceSelector }],
+    chart: [
+      `${QUERIER}/SelectSeries`,
+      {
+        ...query,
+        start: stepEndOf(start + stepMs - 1),
+        end: stepEndOf(end - 1),
+        step: stepMs / 1000,
+        groupBy: ["version"],
+      },
+    ],
+    labels: [`${ANALYSIS}/GetLabelTotals`, analysis],
     pprof: [`${QUERIER}/SelectMergeProfile`, { ...query, maxNodes: 8192 }],
     series: [`${QUERIER}/SelectSeries`, { ...query, step: Math.max(15, (end - start) / 360_000) }],
     analyze: [`${ANALYSIS}/AnalyzeProfile`, analysis],
@@ -35,38 +62,56 @@ export function questionsAbout(start: number, end: number): Readonly<Record<stri
   };
 }
 
-/**
- * Asks a question about the last hours of the data, and prints what it cost.
- *
- * @returns whether the server answered, with the right total in the case of a whole flame graph.
- */
-export async function ask(
-  { url, pid }: ServerProcess,
-  bucket: AgedBucket,
-  { name, hours }: { name: string; hours: number },
-): Promise<boolean> {
-  const [method, request] = questionsAbout(bucket.endMs - hours * HOUR_MS, bucket.endMs)[name]!;
-  resetPeakOf(pid);
-  const [startSeconds, startMs] = [cpuSecondsOf(pid), performance.now()];
-  const answer = await post({ url, tenant: TENANT }, method, request).catch((error: Error) => error);
-  const cpu = `${(cpuSecondsOf(pid) - startSeconds).toFixed(2)} s of CPU`;
-  const costs = `${cpu}, ${((performance.now() - startMs) / 1000).toFixed(1)} s, peak ${peakMibOf(pid).toFixed(0)} MiB`;
-  const isWholeGraph = name === "flame" || name === "again";
-  const problem =
-    answer instanceof Error ? answer.message : isWholeGraph ? totalProblem(answer, bucket, hours) : undefined;
-  // Only a short answer, such as the counts of checks, is worth showing.
-  const note = problem ?? (typeof answer === "string" && answer.length < 300 ? answer : "");
-  console.log(`${`${hours} h ${name}`.padEnd(16)}${problem ? "FAILED" : "ok"}  ${costs}  ${note}`.trimEnd());
-  return problem === undefined;
+export function agingQuestions(bucket: AgedBucket, { startMs, endMs }: TimeSpan): Record<string, Question> {
+  const calls = callsAbout(startMs, endMs, bucket);
+  const cpuMs = bucket.pods * bucket.cores * (endMs - Math.max(startMs, bucket.startMs));
+  const flame = wholeFlameGraph(calls["flame"]!, cpuMs);
+  return {
+    ...Object.fromEntries(Object.entries(calls).map(([name, call]) => [name, plainQuestion(call)])),
+    flame,
+    again: flame,
+    chart: plainQuestion(calls["chart"]!, { accept: CLIENT_ACCEPT }),
+    history: async (send) => describeBand(await send(calls["history"]!)),
+    difference: (send) => describeDifference(send, calls["flame"]!),
+  };
 }
 
-function totalProblem(
-  answer: string,
-  { pods, cores, blocks, minutes }: AgedBucket,
-  hours: number,
-): string | undefined {
-  const { flamegraph } = JSON.parse(answer) as { flamegraph?: { total?: string } };
-  const total = Number(flamegraph?.total ?? 0);
-  const expected = Math.round(pods * cores * Math.min(hours * 60, blocks * minutes) * 60e9);
-  return total === expected ? undefined : `wrong total: actual=${total} expected=${expected}`;
+/** Asks for a flame graph, whose total must be `cpuMs`. */
+export function wholeFlameGraph(call: Call, cpuMs: number): Question {
+  return async (send) => {
+    const total = BigInt((await send<FlameAnswer>(call)).flamegraph?.total ?? 0);
+    const expected = BigInt(Math.round(cpuMs)) * 1_000_000n;
+    if (total !== expected) throw new Error(`wrong total: actual=${total} expected=${expected}`);
+    return "";
+  };
+}
+
+function plainQuestion(call: Call, headers?: object): Question {
+  return async (send) => {
+    const answer = JSON.stringify(await send(call, headers));
+    // Only a short answer, such as the counts of checks, is worth showing.
+    return answer.length < 300 ? answer : `${Math.ceil(answer.length / 1000)} KB`;
+  };
+}
+
+/** The relative error of a value falls with its square root, so any function tells that of 1%. */
+function describeBand({ functions = [], totalPoints = [] }: History): string {
+  const bounds = functions.flatMap(({ points, errors = [] }) =>
+    errors.map((error, i) => (points[i]! > 0 ? error / Math.sqrt(points[i]! * 0.01 * totalPoints[i]!) : 0)),
+  );
+  if (bounds.length === 0) return "";
+  bounds.sort((a, b) => b - a);
+  const [largest, median] = [bounds[0]!, bounds[Math.floor(bounds.length / 2)]!].map(percent);
+  return `the steps of a function with 1% have bounds of up to ${largest} (median ${median})`;
+}
+
+async function describeDifference(send: Send, [method, request]: Call): Promise<string> {
+  const shown = nodesOf(await send([method, request]));
+  const exact = nodesOf(await send([method, { ...request, maxNodes: 4 * shown.size }], EXACT));
+  const smallest = Math.min(...shown.values());
+  let largest = 0;
+  for (const [path, value] of shown) largest = Math.max(largest, Math.abs(value - (exact.get(path) ?? 0)));
+  // By leaving a node out, a graph only says that it is no larger than those that it shows.
+  for (const [path, value] of exact) if (!shown.has(path)) largest = Math.max(largest, value - smallest);
+  return `${shown.size} nodes are off by at most ${percent(largest / exact.get(";total")!)} of the total`;
 }

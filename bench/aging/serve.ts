@@ -6,7 +6,7 @@ import { ServerProcess } from "../../test/support/server-process.ts";
 import { sleep } from "../backlog/pushes.ts";
 import { FLAGS, untilIdle } from "../findings/server.ts";
 import { cpuSecondsOf, peakMibOf } from "../process-cpu.ts";
-import { TENANT } from "./aged-bucket.ts";
+import { TENANT } from "./ask.ts";
 
 const EAGER_COMPACTION = [
   "-compaction-worker.start-delay=0s",

@@ -24,7 +24,7 @@ import {
 import { queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
 import { planQuery } from "../../services/query-frontend/src/plan/plan-query.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
-import { plannedBlocks, SAMPLE_SECTIONS } from "../../services/query-frontend/src/execute/planned-blocks.ts";
+import { plannedBlocks, SAMPLE_SECTIONS } from "../../services/query-frontend/src/plan/planned-blocks.ts";
 import { BLOCK_COST_BYTES } from "../../services/query-frontend/src/service.ts";
 import { segmentOf } from "./place-load.ts";
 import { outputsOf, POLL, type ShardLoad } from "./run-shard.ts";

@@ -26,7 +26,8 @@ info:
 
     If the answer to a query may be incomplete, or a part of the query was ignored, the response
 
-    header `X-Hearth-Warning` says so.
+    header `X-Hearth-Warning` says so. If the answer is an estimate, its last sentence states the
+    error.
 
 
     With `-auth.file`, a request needs a token with the role that docs/reference/roles.md lists.
@@ -464,6 +465,9 @@ paths:
       summary: Get a flame graph with a timeline, or a call graph
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
         - name: query
           in: query
           required: true
@@ -511,6 +515,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Explanation:
+              $ref: "#/components/headers/Explanation"
           content:
             application/json:
               schema:
@@ -532,6 +538,9 @@ paths:
       summary: Compare two flame graphs of the same profile type
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
         - name: leftQuery
           in: query
           required: true
@@ -582,6 +591,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Explanation:
+              $ref: "#/components/headers/Explanation"
           content:
             application/json:
               schema:
@@ -625,6 +636,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Explanation:
+              $ref: "#/components/headers/Explanation"
           content:
             application/json:
               schema:
@@ -683,6 +696,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Explanation:
+              $ref: "#/components/headers/Explanation"
           content:
             application/json:
               schema:
@@ -701,6 +716,9 @@ paths:
       summary: Download a profile for Go's profile-guided optimization
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
         - name: from
           in: query
           description: The start of the period. The default is 24 hours before its end.
@@ -732,11 +750,41 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Explanation:
+              $ref: "#/components/headers/Explanation"
           content:
             application/octet-stream:
               schema:
                 type: string
                 contentMediaType: application/octet-stream
+        "401":
+          $ref: "#/components/responses/Unauthenticated"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        default:
+          $ref: "#/components/responses/Error"
+  /api/v1/query-progress:
+    get:
+      operationId: getQueryProgress
+      tags:
+        - Queries
+      summary: Get the progress of a running query
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+        - name: id
+          in: query
+          required: true
+          description: The query's header `X-Hearth-Query-Id`.
+          schema:
+            type: string
+          example: report-17
+      responses:
+        "200":
+          description: The progress. Both counts are 0 if this query frontend runs no such query.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/hearth.v1.QueryProgress"
         "401":
           $ref: "#/components/responses/Unauthenticated"
         "403":
@@ -1567,6 +1615,9 @@ paths:
       description: Returns the tenant's profile types in a time range, sorted by ID.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1597,6 +1648,9 @@ paths:
       description: Returns the values of one label.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1628,6 +1682,9 @@ paths:
         the request's `Accept` header contains `allow-utf8-labelnames=true`.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1658,6 +1715,9 @@ paths:
       description: Returns the distinct label sets of matching series.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1688,6 +1748,9 @@ paths:
       description: Sums the stack traces of all matching profiles.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1719,6 +1782,9 @@ paths:
         SelectMergeStacktraces with `span_selector` instead.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1750,6 +1816,9 @@ paths:
         SelectMergeStacktraces with the pprof format instead.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1780,6 +1849,9 @@ paths:
       description: Returns time series that show the total values of the matching profiles.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1810,6 +1882,9 @@ paths:
       description: Returns the distribution of values over time.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1840,6 +1915,9 @@ paths:
       description: Returns a flame graph that compares two selections, aligned by stack trace.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1871,6 +1949,9 @@ paths:
         request must be for a single tenant.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1901,6 +1982,9 @@ paths:
       description: Estimates how much data a query would read, without running it.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1931,6 +2015,9 @@ paths:
       description: Always fails with `unimplemented`. It is declared so that newer clients don't get a 404.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1961,6 +2048,9 @@ paths:
       description: Returns a flame graph together with function totals that do not depend on the node limit.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -1991,6 +2081,9 @@ paths:
       description: Compares two selections, and separates a change in load from a change in cost.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2021,6 +2114,9 @@ paths:
       description: Returns the level of some functions, or of the top functions, over time.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2051,6 +2147,9 @@ paths:
       description: Lists single profiles, such as those behind a point of a chart or those with a span.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2081,6 +2180,9 @@ paths:
       description: Returns the cost of each line of a function, separately for each version.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2111,6 +2213,9 @@ paths:
       description: Ranks the functions of all services by the cores or bytes that they use, and by their price.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2141,6 +2246,9 @@ paths:
       description: Returns the totals of every label's values, and the profile interval of every profile type.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2172,6 +2280,9 @@ paths:
         each pod. Recording rules are evaluated with this method.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2202,6 +2313,9 @@ paths:
       description: Returns the level, lasting changes, spikes and releases of every service.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2232,6 +2346,9 @@ paths:
       description: Returns the slowdowns and leaks that `RefreshFindings` has stored. It reads no profiles.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2263,6 +2380,9 @@ paths:
         The monitor calls this method regularly.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2294,6 +2414,9 @@ paths:
         drift. Accepting it again replaces the note.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2324,6 +2447,9 @@ paths:
       description: Removes the acceptance of a release, if it has one.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -2354,6 +2480,9 @@ paths:
       description: Returns the tenant's acceptances of the last 90 days. Older ones have expired.
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
       requestBody:
         required: true
         content:
@@ -3431,6 +3560,28 @@ components:
       schema:
         type: string
       example: acme
+    Exact:
+      name: X-Hearth-Exact
+      in: header
+      description: Rules out an estimate. The time limit is then `-query-frontend.exact-timeout`.
+      schema:
+        type: boolean
+      example: true
+    Explain:
+      name: X-Hearth-Explain
+      in: header
+      description: Asks for the response header `X-Hearth-Explanation`.
+      schema:
+        type: boolean
+      example: true
+    QueryId:
+      name: X-Hearth-Query-Id
+      in: header
+      description: An ID of your choice, under which `/api/v1/query-progress` reports on the query.
+      schema:
+        type: string
+        maxLength: 64
+      example: report-17
   securitySchemes:
     bearer:
       type: http
@@ -3442,7 +3593,13 @@ components:
       description: The token is the password. The user name is ignored.
   headers:
     Warning:
-      description: Why the answer may be incomplete, or which parameters were ignored.
+      description: Why the answer may be incomplete, which parameters were ignored, and the error of an
+        estimate.
+      schema:
+        type: string
+    Explanation:
+      description: The JSON form of `hearth.v1.Explanation`, which says what was read, why, and how long
+        it took.
       schema:
         type: string
   responses:
@@ -4793,6 +4950,9 @@ components:
           $ref: "#/components/schemas/hearth.v1.AnalysisGraph"
         ownCode:
           $ref: "#/components/schemas/hearth.v1.OwnCode"
+        estimate:
+          $ref: "#/components/schemas/hearth.v1.Estimate"
+          description: Absent if the answer is exact.
     hearth.v1.Arrival:
       type: object
       description: The profiles in a request that have the same service and outcome. When a service runs
@@ -5070,6 +5230,9 @@ components:
         finding:
           $ref: "#/components/schemas/hearth.v1.Finding"
           description: Its `change` equals `same_work_change`, except for a leak. Unset if a side is empty.
+        estimate:
+          $ref: "#/components/schemas/hearth.v1.Estimate"
+          description: Absent if the answer is exact.
     hearth.v1.ComparedCallPair:
       type: object
       properties:
@@ -5210,6 +5373,23 @@ components:
           type: integer
           minimum: 0
           description: The number of releases after `since_version`, up to and including `version`.
+    hearth.v1.Estimate:
+      type: object
+      description: "Says that an answer comes from a part of the samples, because reading all would take
+        too long. The request header `X-Hearth-Exact: true` prevents that."
+      properties:
+        quantum:
+          type: number
+          format: double
+          description: The most that one of the samples stands for, in the unit of the profile type. In at
+            least 95% of cases, a value `v` is off by at most `2 * sqrt(v * quantum)`, and a
+            function that does not appear has less than `3 * quantum`.
+        total:
+          type: number
+          format: double
+          description: The exact total of the selected profiles, before any filter by function. For a
+            comparison, the two fields are those of the side whose error is larger in relation to
+            its total.
     hearth.v1.Finding:
       type: object
       description: The result of comparing two sets of profiles per function, with the load taken out. See
@@ -5329,6 +5509,12 @@ components:
             type: number
             format: double
           description: The level over time. -1 means that there are no profiles.
+        errors:
+          type: array
+          items:
+            type: number
+            format: double
+          description: For an estimate, how far each point may be off in either direction, in 95% of cases.
     hearth.v1.FunctionTotal:
       type: object
       properties:
@@ -5402,6 +5588,9 @@ components:
             type: number
             format: double
           description: The level of all stacks that pass the filter. -1 means that there are no profiles.
+        estimate:
+          $ref: "#/components/schemas/hearth.v1.Estimate"
+          description: Absent if the answer is exact.
     hearth.v1.GetGroupTotalsRequest:
       type: object
       properties:
@@ -5549,6 +5738,9 @@ components:
           type: integer
           minimum: 0
           description: The number of versions that ran the function, including those beyond the limit.
+        estimate:
+          $ref: "#/components/schemas/hearth.v1.Estimate"
+          description: Absent if the answer is exact.
     hearth.v1.GetMetricHistoryRequest:
       type: object
       properties: {}
@@ -6039,6 +6231,9 @@ components:
           type: boolean
           description: True if eBPF profiles were left out because an SDK or the scraper recorded the same
             program.
+        estimate:
+          $ref: "#/components/schemas/hearth.v1.Estimate"
+          description: Absent if the answer is exact.
     hearth.v1.ListUnsymbolizedBinariesRequest:
       type: object
       properties:
@@ -6282,6 +6477,20 @@ components:
           type: number
           format: double
           description: The usual time between two profiles of one series.
+    hearth.v1.QueryProgress:
+      type: object
+      description: "The response of `GET /api/v1/query-progress?id=ID`, for a running query of the same
+        tenant that has the request header `X-Hearth-Query-Id: ID`. Both counts are 0 if this query
+        frontend runs no such query."
+      properties:
+        readCount:
+          type: integer
+          minimum: 0
+          description: The calls to backends that are planned so far. The number grows if there is another
+            round.
+        finishedCount:
+          type: integer
+          minimum: 0
     hearth.v1.RecentRelease:
       type: object
       properties:

@@ -8,12 +8,33 @@ parameters:
       and ignored otherwise. Most queries accept several tenants, separated by `|`.
     schema: { type: string }
     example: acme
+  Exact:
+    name: X-Hearth-Exact
+    in: header
+    description: Rules out an estimate. The time limit is then `-query-frontend.exact-timeout`.
+    schema: { type: boolean }
+    example: true
+  Explain:
+    name: X-Hearth-Explain
+    in: header
+    description: Asks for the response header `X-Hearth-Explanation`.
+    schema: { type: boolean }
+    example: true
+  QueryId:
+    name: X-Hearth-Query-Id
+    in: header
+    description: An ID of your choice, under which `/api/v1/query-progress` reports on the query.
+    schema: { type: string, maxLength: 64 }
+    example: report-17
 securitySchemes:
   bearer: { type: http, scheme: bearer, description: A token from `hearth token new`. }
   basic: { type: http, scheme: basic, description: The token is the password. The user name is ignored. }
 headers:
   Warning:
-    description: Why the answer may be incomplete, or which parameters were ignored.
+    description: Why the answer may be incomplete, which parameters were ignored, and the error of an estimate.
+    schema: { type: string }
+  Explanation:
+    description: The JSON form of `hearth.v1.Explanation`, which says what was read, why, and how long it took.
     schema: { type: string }
 responses:
   Unauthenticated:

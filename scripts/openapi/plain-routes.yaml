@@ -19,7 +19,7 @@ info:
     of the `.proto` files, as the descriptions do.
 
     If the answer to a query may be incomplete, or a part of the query was ignored, the response
-    header `X-Hearth-Warning` says so.
+    header `X-Hearth-Warning` says so. If the answer is an estimate, its last sentence states the error.
 
     With `-auth.file`, a request needs a token with the role that docs/reference/roles.md lists. Otherwise, it
     gets the status 401 or 403.
@@ -192,6 +192,9 @@ paths:
       summary: Get a flame graph with a timeline, or a call graph
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
         - &query
           name: query
           in: query
@@ -234,6 +237,7 @@ paths:
           description: The graph, in the requested format.
           headers: &warning
             X-Hearth-Warning: { $ref: "#/components/headers/Warning" }
+            X-Hearth-Explanation: { $ref: "#/components/headers/Explanation" }
           content:
             application/json: &flamebearer
               schema: { $ref: "#/components/schemas/Flamebearer" }
@@ -247,6 +251,9 @@ paths:
       summary: Compare two flame graphs of the same profile type
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
         - { <<: *query, name: leftQuery }
         - { <<: *from, name: leftFrom }
         - { <<: *until, name: leftUntil }
@@ -323,6 +330,9 @@ paths:
       summary: Download a profile for Go's profile-guided optimization
       parameters:
         - $ref: "#/components/parameters/Tenant"
+        - $ref: "#/components/parameters/Exact"
+        - $ref: "#/components/parameters/Explain"
+        - $ref: "#/components/parameters/QueryId"
         - { <<: *from, description: The start of the period. The default is 24 hours before its end. }
         - { <<: *until, description: The end of the period. The default is now. }
         - name: service
@@ -342,6 +352,26 @@ paths:
           content:
             application/octet-stream:
               schema: { type: string, contentMediaType: application/octet-stream }
+        default: *error
+  /api/v1/query-progress:
+    get:
+      operationId: getQueryProgress
+      tags: [Queries]
+      summary: Get the progress of a running query
+      parameters:
+        - $ref: "#/components/parameters/Tenant"
+        - name: id
+          in: query
+          required: true
+          description: The query's header `X-Hearth-Query-Id`.
+          schema: { type: string }
+          example: report-17
+      responses:
+        "200":
+          description: The progress. Both counts are 0 if this query frontend runs no such query.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/hearth.v1.QueryProgress" }
         default: *error
   /api/v1/rules/metrics:
     get:

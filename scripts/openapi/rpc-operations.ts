@@ -31,13 +31,17 @@ function operationOf(method: DescMethod, schemas: MessageSchemas): object {
     [`${prefix}json`]: { schema: schemas.refer(message) },
     [`${prefix}proto`]: {},
   });
+  const isQuery = ["QuerierService", "AnalysisService"].includes(service.name);
+  const headers = ["Tenant", ...(isQuery ? ["Exact", "Explain", "QueryId"] : [])];
   return {
     operationId: `${service.name}_${method.name}`,
     tags: [service.typeName, ...(OPERATOR_SERVICES.has(service.typeName) ? ["Operators"] : [])],
     summary: method.name,
     ...described(commentOf(method), isUnary ? "" : STREAM_NOTE),
     ...(method.deprecated && { deprecated: true }),
-    ...(needsTenant(service) && { parameters: [{ $ref: "#/components/parameters/Tenant" }] }),
+    ...(needsTenant(service) && {
+      parameters: headers.map((name) => ({ $ref: `#/components/parameters/${name}` })),
+    }),
     requestBody: { required: true, content: content(method.input) },
     responses: {
       200: {

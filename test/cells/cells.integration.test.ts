@@ -6,8 +6,8 @@ import fc from "fast-check";
 
 import { fetchComparison } from "../../services/query-frontend/src/queries/cells/comparison-query.ts";
 import { fetchCells } from "../../services/query-frontend/src/queries/cells/cells-query.ts";
-import { decodeCells } from "../../services/query-frontend/src/queries/cells/answer/decode-cells.ts";
-import { decodeComparison } from "../../services/query-frontend/src/queries/cells/answer/decode-comparison.ts";
+import { decodeCells } from "../../services/query-frontend/src/merge/cells/decode-cells.ts";
+import { decodeComparison } from "../../services/query-frontend/src/merge/cells/decode-comparison.ts";
 import { callOf, START_MS, type TestFrontend } from "../../services/query-frontend/test/fakes.ts";
 import { anySamples, CPU, frontendOver, MINUTE_MS, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
 

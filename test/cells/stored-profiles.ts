@@ -24,7 +24,7 @@ export const MINUTE_MS = 60_000;
 export const DOWNSAMPLED = 5;
 
 export interface Storage {
-  /** 0 keeps the segments. From 2 on, blocks have summaries. */
+  /** Level 0 keeps the segments. */
   readonly level: number;
   /** With 1, each block is read by a backend of its own if possible. */
   readonly leafBytes: number;
@@ -40,7 +40,7 @@ export const STORAGES: readonly Storage[] = [
   { level: DOWNSAMPLED, leafBytes: 1 },
 ];
 
-/** Draws samples from a small pool, because compaction writes summaries only if stacks repeat. */
+/** Draws samples from a small pool, so that profiles have stacks in common. */
 export function anySamples(stacks: readonly string[]): fc.Arbitrary<[stack: string, value: bigint][]> {
   return fc.array(fc.tuple(fc.constantFrom(...stacks), fc.bigInt(1n, 10n ** 10n)), {
     minLength: 1,
@@ -70,9 +70,11 @@ export async function frontendOver(
   test.frontend.merger.warmUpAnalysis = () => {};
   test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
+  const types = new Set(profiles.flat().map(({ labels }) => labels["__profile_type__"]!));
+  test.metastore.labelSets = Array.from(types, (type) => ({ __profile_type__: type }));
   test.backend.answer = async (request) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return leafResponseToWire({ ...answer, omissions: [] }, ResponseLimit.NONE).reports[0]!.report;
+    return leafResponseToWire(answer, ResponseLimit.NONE).reports[0]!.report;
   };
   return test;
 }

@@ -1,10 +1,9 @@
 import { analyzeProfile, identifyWeightedTree, LineTreeBuilder, type LineTree } from "@hearth/analysis";
-import { PrefixTree, stringAt, type Symbols, SymbolsBuilder } from "@hearth/symbols";
+import { stringAt, type Symbols, SymbolsBuilder } from "@hearth/symbols";
 import { buildSymbols } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { FrameTable } from "../../libs/block/src/summary/frame-table.ts";
-import { CallTable, type Frames, summaryTree } from "../../services/query-backend/src/leaf/call-table.ts";
+import { CallTable, type Frames } from "../../services/query-backend/src/leaf/call-table.ts";
 
 /** The program's `main` calls `deflate`, which is in the given binary. */
 function symbolsWith(binary: string): Symbols {
@@ -48,26 +47,13 @@ describe("the owner of a native function", () => {
     ["/opt/shop/lib/libshop.so.1", "own"],
     ["/usr/local/lib/libshop.so.1", "own"],
     ["/usr/lib/shop/bin/shop", "own"],
-  ])("in %s is %s, in samples and in summaries", (binary, owner) => {
+  ])("in %s is %s, in trees of lines and of calls", (binary, owner) => {
     const symbols = symbolsWith(binary);
     const calls = new CallTable(0);
     calls.merge(symbols);
-    const [frames, nodes] = [new FrameTable(), new PrefixTree()];
-    frames.addStacks(symbols, nodes);
-    const stacktraces = {
-      parent: nodes.parent.subarray(0, nodes.count),
-      location: nodes.frame.subarray(0, nodes.count),
-    };
-    const trees = [calls.view(), summaryTree({ ...frames.view(), stacktraces })].map((tree) => ({
-      ...textsOf(tree.frames),
-      parent: tree.parent,
-      name: tree.frame,
-    }));
-    expect([lineTreeOf(symbols), ...trees].map((tree) => ownerOfDeflate(tree))).toEqual([
-      owner,
-      owner,
-      owner,
-    ]);
+    const { frames, parent, frame } = calls.view();
+    const trees = [lineTreeOf(symbols), { ...textsOf(frames), parent, name: frame }];
+    expect(trees.map((tree) => ownerOfDeflate(tree))).toEqual([owner, owner]);
   });
 
   it("follows a prefix that names its binary", () => {

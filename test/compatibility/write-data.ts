@@ -50,6 +50,7 @@ const QUICK_COMPACTION = [
   "-compaction-worker.start-delay=0s",
   "-compaction-worker.job-poll-interval=200ms",
   "-metastore.index.cleanup-interval=1s",
+  "-metastore.compaction-rollup-min-size=262144",
 ];
 
 /** Fills the empty folder `dir`. This takes a few minutes. */
@@ -87,7 +88,7 @@ async function writeOldBlocks(dir: string): Promise<void> {
   for (const pod of ["kept", "deleted"]) await as("shop").push("orders", pod, YESTERDAY_MS);
   for (const name of ["sums-5m", "sums-1h"])
     for (const minute of [0, 1, 7, 61]) await as(name).push("orders", "a", LAST_WEEK_MS + minute * MINUTE_MS);
-  // Gathering takes four blocks of the highest level, and the summary of a day takes three.
+  // Gathering takes four blocks of the highest level.
   for (let count = 1; count <= 4; count++) {
     const timeMs = YESTERDAY_MS + count * HOUR_MS;
     await as("gathered").push("orders", `pod-${count}`, timeMs);
@@ -99,7 +100,7 @@ async function writeOldBlocks(dir: string): Promise<void> {
     Object.hasOwn(await as("shop").deletion(deletion!.number), "gone"),
   );
   await until(server, "all levels exist", () =>
-    [3, 4, 5, 6, 7].every((level) => levelsIn(dir).includes(level)),
+    [3, 4, 5, 6, 10].every((level) => levelsIn(dir).includes(level)),
   );
 }
 
@@ -202,7 +203,7 @@ function start(dir: string, minutesEarlier: number, flags: readonly string[]): P
 }
 
 /**
- * Returns profiles whose dataset is large enough for the summary of a day. Each fills one page of
+ * Returns profiles whose dataset is large enough for a rollup. Each fills one page of
  * samples with the same values, which do not compress. The archive stores that page only once.
  */
 function largeProfiles(startMs: number): PprofSketch[] {

@@ -76,6 +76,8 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "/hearth.v1.ClusterService",
     "/grpc.health.v1.Health",
     "process-context.ts",
+    // It lives for one query.
+    "query-attempt.ts",
   ],
 };
 const registered = new Set(Object.values(PLACES).flat());

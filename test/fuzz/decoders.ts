@@ -1,28 +1,28 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { crc32 } from "node:zlib";
+import { zstdDecompressSync } from "node:zlib";
 
 import {
+  ANY_SPAN,
   BlockWriter,
   buildSegment,
   decodeBlockMeta,
+  decodeCopies,
   decodeLogBatches,
   decodeLogRows,
   decodeNames,
   decodeProfiles,
   decodeSamples,
   decodeSeriesSection,
-  decodeSummary,
-  decodeSummaryHead,
+  decodeSummedRows,
   decodeSymbols,
+  fetchPagesWithIds,
   fetchSections,
   MemoryPartSink,
+  pageOfPicks,
   type DatasetMeta,
   type SectionKind,
   type StoredRows,
-  type StoredSection,
-  type SummaryHead,
-  type SummaryPage,
 } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { decodeOtlpExport, decodeOtlpExportJson } from "@hearth/formats/otlp";
@@ -37,6 +37,9 @@ import {
 } from "@hearth/profile";
 import { buildProfileColumns } from "@hearth/testing";
 import { decodeTree, encodeTree, TreeBuilder } from "@hearth/tree";
+
+import { decodePicks } from "../../libs/block/src/copies/copies-section.ts";
+import { never, readerOf } from "../../libs/block/test/support/merge-fixture.ts";
 
 /** A decoder of untrusted bytes. */
 export interface Decoder {
@@ -108,7 +111,17 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   const decodeRows = (bytes: Uint8Array): StoredRows =>
     decodeProfiles(bytes, { series: dataset.seriesCount, samples });
   const stored = decodeRows(sections.get("profiles")!);
-  return namedDecoders(sections, {
+  // The parts of `picks` are compressed one by one, so the fuzzer gets the content of one.
+  const copy = decodeCopies(sections.get("copies")!, dataset, "fuzz")[0]!;
+  const { offset, sizeBytes, codec } = copy.types[0]!.picks;
+  const part = block.slice(offset, offset + sizeBytes);
+  const picks = codec === "zstd" ? zstdDecompressSync(part) : part;
+  const allRows = stored.rows.series.map((_, row) => row);
+  const readCopy = (own: typeof copy, bytes: Uint8Array): unknown => {
+    const parts = own.types.map(() => bytes);
+    return pageOfPicks(decodePicks(parts, own, stored.rows), stored.rows, allRows);
+  };
+  return namedDecoders(new Map(sections).set("picks", picks), {
     series: decodeSeriesSection,
     // Mutated rows that decode successfully could still break the samples decoder, so we pass them
     // on to that decoder too.
@@ -117,29 +130,16 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
     names: decodeNames,
     samples: (bytes) => decodeSamples(bytes, { stored, stacktraceCount }),
     symbols: (bytes) => decodeSymbols(bytes, names),
-    summary: (bytes) => readSummary(decodeSummaryHead(bytes), sections.get("sums")!, sections),
-    sums: (bytes) => readSummary(decodeSummaryHead(sections.get("summary")!), bytes, sections),
-  });
-}
-
-/**
- * Decodes the pages of all types. They get fresh checksums, so that damage reaches the decoders.
- */
-function readSummary({ types, frames }: SummaryHead, sums: Uint8Array, sections: Sections): unknown {
-  const part = (stored: Uint8Array, page?: SummaryPage): StoredSection => {
-    const plain = {
-      offset: 0,
-      sizeBytes: stored.length,
-      rawSizeBytes: stored.length,
-      codec: "none",
-    } as const;
-    return { section: { ...plain, ...page, kind: "sums", crc: crc32(stored) }, stored };
-  };
-  return types.map((type) => {
-    const pages = [frames, ...type.pages].map((page) =>
-      part(sums.subarray(page.offset, page.offset + page.sizeBytes), page),
-    );
-    return decodeSummary([part(sections.get("names")!), ...pages], type, "fuzz");
+    copies: (bytes) => decodeCopies(bytes, dataset, "fuzz").map((own) => readCopy(own, picks)),
+    picks: (bytes) => readCopy(copy, bytes),
+    // Each piece of this section has a checksum of its own, which stops most mutations.
+    ids: (bytes) => {
+      const section = dataset.sections.find(({ kind }) => kind === "ids")!;
+      const whole = { ...section, offset: 0, sizeBytes: bytes.length };
+      return fetchPagesWithIds(whole, [ANY_SPAN], readerOf(bytes), never);
+    },
+    // The `hours` of a rollup have the same encoding.
+    minutes: (bytes) => decodeSummedRows(bytes, { ...dataset, kind: "minutes" }),
   });
 }
 
@@ -178,7 +178,7 @@ function namedDecoders(
 function settledBlock(profile: ReturnType<typeof profileColumns>): Uint8Array {
   const sink = new MemoryPartSink();
   const identity = { tenant: "acme", shard: 1, level: 2, createdBy: "" };
-  const writer = new BlockWriter(identity, sink);
+  const writer = new BlockWriter(identity, sink, { downsampledFrom: { values: 0, rows: 0 } });
   const merger = new ProfileMerger();
   merger.add(profile);
   writer.addDataset("acme", "api", merger.build());

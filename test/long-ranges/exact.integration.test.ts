@@ -10,8 +10,9 @@ import { buildProfileColumns, encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { mergePprof } from "../../services/query-frontend/src/queries/pprof/answer/merge-pprof.ts";
+import { mergePprof } from "../../services/query-frontend/src/merge/pprof/merge-pprof.ts";
 import { START_MS } from "../../services/query-frontend/test/fakes.ts";
+import { storeBlocks } from "./bucket.ts";
 import {
   anyCircumstances,
   anyLayout,
@@ -21,6 +22,8 @@ import {
   CPU,
   functionTreeOf,
   lineTreeOf,
+  querierRequestOf,
+  requestOf,
   type Selection,
   selectStacks,
   type Stack,
@@ -44,24 +47,12 @@ function holds<Question>(
   return fc.assert(
     fc.asyncProperty(anyLayout, anyChange, anyQuestion, async (layout, change, question) => {
       let [now] = change;
-      const world = openWorld(layout, () => now);
+      const world = openWorld(await storeBlocks(layout.blocks, []), layout, () => now);
       const stacksOf = (selection: Selection): Stack[] => selectStacks(layout, now, selection);
       for (now of change) await check(question, { ...world, ...now, stacksOf });
     }),
     { numRuns: Number(process.env["RUNS"] ?? 40), endOnFailure: true },
   );
-}
-
-function requestOf({ range, labels }: Selection) {
-  const labelSelector = `{${Object.entries(labels)
-    .map(([name, value]) => `${name}="${value}"`)
-    .join()}}`;
-  return { profileTypeId: CPU, labelSelector, start: BigInt(range.startMs), end: BigInt(range.endMs) };
-}
-
-function querierRequestOf(selection: Selection, maxNodes: number) {
-  const { labelSelector, start, end } = requestOf(selection);
-  return { profileTypeID: CPU, labelSelector, start, end: end - 1n, maxNodes: BigInt(maxNodes) };
 }
 
 const treesOf = (stacks: readonly Stack[]): Uint8Array[] => [

@@ -4,7 +4,12 @@ import type { RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 
 import { START_MS } from "../../services/query-frontend/test/fakes.ts";
-import { type Circumstances, type Layout, NATIVE_NAME } from "./world.ts";
+import type { BlockSketch } from "./bucket.ts";
+import { type Circumstances, type Cluster, NATIVE_NAME } from "./world.ts";
+
+export interface Pushed {
+  readonly blocks: readonly BlockSketch[];
+}
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const BLOCKS = 4;
@@ -37,19 +42,10 @@ const anyPush = fc.record({
   }),
 });
 
-export const anyLayout: fc.Arbitrary<Layout> = fc
+export const anyLayout: fc.Arbitrary<Pushed & Cluster> = fc
   .record({
     pushes: fc.array(anyPush, { minLength: 6, maxLength: 14 }),
     levels: fc.array(fc.constantFrom(0, 1, 2, 3, 3), { minLength: BLOCKS + 1, maxLength: BLOCKS + 1 }),
-    days: fc.constantFrom(
-      [],
-      [[0, 1, 2, 3, 4]],
-      [[0, 1, 3]],
-      [
-        [0, 1],
-        [2, 3, 4],
-      ],
-    ),
     backendCount: fc.integer({ min: 1, max: 3 }),
     roundNodes: fc.constantFrom(8, 16, 10_000),
     limits: fc.record({
@@ -60,10 +56,9 @@ export const anyLayout: fc.Arbitrary<Layout> = fc
     }),
   })
   .map(({ pushes, levels, ...rest }) => {
-    const blocks = levels.map((level) => ({ level, rows: Array<RowSketch>() }));
+    const blocks = levels.map((level) => ({ level, pageValues: 8, rows: Array<RowSketch>() }));
     for (const [i, { block, offsetMs, isRepeated, pod, service, samples }] of pushes.entries()) {
       const labels = { __profile_type__: CPU, pod, service_name: service, version: `v${block >> 1}` };
-      // Several profiles with the same stacks make a summary worth storing.
       const rows = [0, 1, 2].map((n) => ({
         labels,
         samples,
@@ -104,12 +99,26 @@ export const anyCircumstances: fc.Arbitrary<Circumstances> = fc.record({
 export interface Selection {
   readonly range: { readonly startMs: number; readonly endMs: number };
   readonly labels: Readonly<Record<string, string>>;
+  /** The default is CPU time. */
+  readonly type?: string;
 }
 
 export const anySelection: fc.Arbitrary<Selection> = fc.record({
   range: anyRange,
   labels: fc.constantFrom({}, { service_name: "shop" }, { version: "v1" }, { pod: "b" }),
 });
+
+export function requestOf({ range, labels, type = CPU }: Selection) {
+  const labelSelector = `{${Object.entries(labels)
+    .map(([name, value]) => `${name}="${value}"`)
+    .join()}}`;
+  return { profileTypeId: type, labelSelector, start: BigInt(range.startMs), end: BigInt(range.endMs) };
+}
+
+export function querierRequestOf(selection: Selection, maxNodes: number) {
+  const { profileTypeId, labelSelector, start, end } = requestOf(selection);
+  return { profileTypeID: profileTypeId, labelSelector, start, end: end - 1n, maxNodes: BigInt(maxNodes) };
+}
 
 export interface Stack {
   /** The stack as in a `RowSketch`. */
@@ -121,19 +130,20 @@ export interface Stack {
 
 /** Returns each selected profile once. */
 export function selectRows(
-  { blocks }: Layout,
+  { blocks }: Pushed,
   { deletions }: Circumstances,
-  { range, labels }: Selection,
+  { range, labels, type = CPU }: Selection,
 ): RowSketch[] {
   const isDeleted = (row: RowSketch): boolean =>
     row.labels["pod"] === "a" &&
     deletions.some(({ startMs, endMs }) => row.timeMs >= startMs && row.timeMs < endMs);
   return [...new Set(blocks.flatMap(({ rows }) => rows))]
     .filter((row) => row.timeMs >= range.startMs && row.timeMs < range.endMs && !isDeleted(row))
+    .filter((row) => row.labels["__profile_type__"] === type)
     .filter((row) => Object.entries(labels).every(([name, value]) => row.labels[name] === value));
 }
 
-export function selectStacks(layout: Layout, now: Circumstances, selection: Selection): Stack[] {
+export function selectStacks(layout: Pushed, now: Circumstances, selection: Selection): Stack[] {
   const frameOf = (text: string): Stack["frames"][number] => {
     const [name = "", file = "", line = "0"] = text.split(/ at |:/u);
     if (!name.startsWith("0x")) return { name, file, line: Number(line) };

@@ -2,40 +2,41 @@
  * A frontend and some backends in one thread, over blocks with tiny pages and with tiny budgets.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { blockMetaToWire, BlockWriter, MemoryPartSink, sumUpDay } from "@hearth/block";
-import { type DataDeletion, deletionToWire } from "@hearth/block/deletions";
-
+import type { DataDeletion } from "@hearth/block/deletions";
 import { NotFoundError } from "@hearth/errors";
-import { ProfileMerger } from "@hearth/profile";
-import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
-import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
+import type { QueryLimits } from "@hearth/limits";
+import { QueryMetadataRequestSchema } from "@hearth/proto/hearth/metastore/v1";
+import { type InvokeRequest, InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { ResponseLimit } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
-import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { settle } from "@hearth/tree";
 
-import { never, sourceOf } from "../../libs/block/test/support/merge-fixture.ts";
 import { executeLeaf, type LeafDeps } from "../../services/query-backend/src/execute-leaf.ts";
-import { KnownFaults } from "../../services/query-backend/src/leaf/known-faults.ts";
+import { KnownFaults } from "../../services/query-backend/src/leaf/fetch/known-faults.ts";
 import type { LeafReport } from "../../services/query-backend/src/leaf/leaf-request.ts";
-import type { MemoryLimits } from "../../services/query-backend/src/leaf/memory-limits.ts";
-import { SectionCache } from "../../services/query-backend/src/leaf/section-cache.ts";
-import { SharedTables } from "../../services/query-backend/src/leaf/shared-tables.ts";
+import type { MemoryLimits } from "../../services/query-backend/src/leaf/stacks/memory-limits.ts";
+import { SectionCache } from "../../services/query-backend/src/leaf/fetch/section-cache.ts";
+import { SharedTables } from "../../services/query-backend/src/leaf/stacks/shared-tables.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../../services/query-backend/src/rpc/leaf-codec.ts";
-import { logSegment, type StoredBlock } from "../../services/query-backend/test/support/query-blocks.ts";
+import { joinResponses, partOf, worksOf } from "../../services/query-backend/src/worker/split-leaf.ts";
+import type { StoredBlock } from "../../services/query-backend/test/support/query-blocks.ts";
 import { encodeAnalysis } from "../../services/query-frontend/src/merge/analysis-answers.ts";
+import { finishCheck, review } from "../../services/query-frontend/src/merge/findings/findings-answers.ts";
 import {
   largestFunctions,
   overviewOf,
-} from "../../services/query-frontend/src/queries/functions/answer/function-data.ts";
+} from "../../services/query-frontend/src/merge/functions/function-data.ts";
 import { clientOf, querierClient, testFrontend } from "../../services/query-frontend/test/fakes.ts";
+import { findBlocks } from "./bucket.ts";
 
-export interface Layout {
-  readonly blocks: readonly { readonly level: number; readonly rows: readonly RowSketch[] }[];
-  /** For each summary of a day, the positions of the blocks that were there when it was built. */
-  readonly days: readonly (readonly number[])[];
+export interface Cluster {
   readonly backendCount: number;
+  /** By default, there is one leaf for each backend. */
+  readonly leaves?: { readonly leafBytes: number; readonly maxLeaves: number };
+  /** Whether a backend divides the services of a leaf, as it does if it has several threads. */
+  readonly splitsLeaves?: boolean;
+  readonly tenantLimits?: Partial<QueryLimits>;
   readonly limits: MemoryLimits;
   /** How many nodes the reports of a round may have together. */
   readonly roundNodes: number;
@@ -51,22 +52,24 @@ export interface Circumstances {
 
 export const NATIVE_NAME = "native";
 
-export function openWorld(layout: Layout, now: () => Circumstances) {
-  const blocks = layout.blocks.filter(({ rows }) => rows.length > 0).map(storedBlock);
+/** @param blocks - one without bytes is registered, but missing from the bucket. */
+export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now: () => Circumstances) {
   const stored = new Map(blocks.map(({ meta, bytes }) => [meta.id, bytes]));
-  const days = daySummaries(layout, stored);
-  const reads: { id: string; offset: number; length: number }[] = [];
-  const test = testFrontend({}, { leafBytes: 1, maxLeaves: layout.backendCount });
-  const backends = Array.from({ length: layout.backendCount }, (): LeafDeps => ({
+  const test = testFrontend(cluster.tenantLimits, {
+    leafBytes: 1,
+    workerMergeBytes: 2 ** 30,
+    maxLeaves: cluster.backendCount,
+    ...cluster.leaves,
+  });
+  const backends = Array.from({ length: cluster.backendCount }, (): LeafDeps => ({
     cache: new SectionCache(2 ** 30),
-    tables: new SharedTables(layout.limits),
+    tables: new SharedTables(cluster.limits),
     faults: new KnownFaults(test.clock),
     readAhead: 2,
     turns: { pass: async () => {} },
     openBlock: ({ id }) => ({
       read: async (offset, length) => {
-        reads.push({ id, offset, length });
-        if (!stored.has(id)) throw new NotFoundError(`no such object: block=${id}`);
+        if (!stored.get(id)?.length) throw new NotFoundError(`no such object: block=${id}`);
         return stored.get(id)!.slice(offset, offset + length);
       },
     }),
@@ -78,19 +81,16 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
     },
   }));
   test.metastore.queryMetadata = async (request) =>
-    create(QueryMetadataResponseSchema, {
-      blocks: [...blocks, ...(request.daySummaries ? await days : [])].map(({ meta }) =>
-        blockMetaToWire(meta),
-      ),
-      deletions: now().deletions.map((deletion) => deletionToWire(deletion)),
-      blockDeletions: blocks.map((_, block) => ({ block, deletions: [...now().deletions.keys()] })),
-    });
-  let isLarge = false;
-  const unreadableSummaries: string[] = [];
-  test.backend.invoke = async (request, signal) => {
-    const deps = backends[test.backend.requests.push(request) % backends.length]!;
-    const answer = await executeLeaf(leafRequestFromWire(create(InvokeRequestSchema, request)), deps, signal);
-    unreadableSummaries.push(...(answer.unreadableSummaries ?? []));
+    findBlocks(blocks, create(QueryMetadataRequestSchema, request), now().deletions);
+  let [isLarge, turn] = [false, 0];
+  const unusableRollups: Record<string, boolean> = {};
+  const execute = async (request: InvokeRequest, signal: AbortSignal) => {
+    const answer = await executeLeaf(
+      leafRequestFromWire(request),
+      backends[turn++ % backends.length]!,
+      signal,
+    );
+    Object.assign(unusableRollups, answer.unusableRollups);
     const reports = answer.reports.map((report) =>
       isLarge && report.type === "usage" ? enlarged(report) : report,
     );
@@ -99,23 +99,35 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
       toBinary(InvokeResponseSchema, leafResponseToWire({ ...answer, reports }, ResponseLimit.NONE)),
     );
   };
+  test.backend.invoke = async (request, signal) => {
+    const leaf = create(InvokeRequestSchema, request);
+    test.backend.requests.push(leaf);
+    if (!cluster.splitsLeaves) return execute(leaf, signal);
+    const parts = worksOf(leaf).map((work) => partOf(leaf, [work]));
+    return joinResponses(
+      await Promise.all(
+        parts.map(async (part) => ({ ...part, response: await execute(part.request, signal) })),
+      ),
+    );
+  };
   const { merger, settings } = test.frontend;
   merger.warmUpAnalysis = () => {};
   merger.settle = async (round) => settle(round);
   merger.overview = async (input) => overviewOf(input);
   merger.largest = async (input) => largestFunctions(input);
+  merger.review = async (task) => review(task, ResponseLimit.NONE);
+  merger.check = async (task) => finishCheck(task);
   merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   const frontend = {
     ...test.frontend,
-    settings: { ...settings, maxPartialResultsBytes: 64 * layout.roundNodes },
+    settings: { ...settings, maxPartialResultsBytes: 64 * cluster.roundNodes },
     tenantSetting: async () => JSON.stringify(now().prefixes),
   };
   return {
     querier: querierClient({ ...test, frontend }),
     analysis: clientOf(AnalysisService, { ...test, frontend }),
-    unreadableSummaries,
-    requests: test.backend.requests,
-    bucket: { stored, reads, days, blockIds: blocks.map(({ meta }) => meta.id) },
+    test: { ...test, frontend },
+    unusableRollups,
     /** Makes selections seem so large that only a sample of them is read for statistics. */
     pretendLarge: (value: boolean) => void (isLarge = value),
   };
@@ -124,42 +136,6 @@ export function openWorld(layout: Layout, now: () => Circumstances) {
 function enlarged(report: LeafReport & { type: "usage" }): LeafReport {
   const groups = report.usage.groups.map((group) => ({ ...group, profileCount: 300 }));
   return { type: "usage", usage: { ...report.usage, groups, valueCount: 700_000 } };
-}
-
-/** Builds the summaries of days, and adds their objects to `stored`. */
-async function daySummaries(layout: Layout, stored: Map<string, Uint8Array>): Promise<StoredBlock[]> {
-  const blocks = layout.blocks.filter(({ rows }) => rows.length > 0);
-  const days: StoredBlock[] = [];
-  for (const [number, positions] of layout.days.entries()) {
-    const sources = blocks.flatMap((block, i) =>
-      block.level === 3 && positions.includes(layout.blocks.indexOf(block))
-        ? sourceOf(storedBlock(block, i))
-        : [],
-    );
-    const limits = { least: { sizeBytes: 0, count: 2 }, memoryBytes: Infinity };
-    const input = { sources, ...limits, firstPageNodes: 2, entropy: new Uint8Array(10).fill(number + 1) };
-    const day =
-      sources.length > 0 && (await sumUpDay({ ...input, openSink: () => new MemoryPartSink() }, never));
-    if (day) days.push({ meta: day.meta, bytes: day.sink.build() });
-  }
-  for (const { meta, bytes } of days) stored.set(meta.id, bytes);
-  return days;
-}
-
-function storedBlock({ level, rows }: Layout["blocks"][number], number: number): StoredBlock {
-  const segment = logSegment(rows, number);
-  if (level === 0) return segment;
-  const sink = new MemoryPartSink();
-  const writer = new BlockWriter({ tenant: "acme", shard: 1, level, createdBy: "" }, sink, {
-    firstPageNodes: 2,
-    pageValues: 8,
-  });
-  for (const [service, own] of Map.groupBy(rows, ({ labels }) => labels["service_name"]!)) {
-    const merger = new ProfileMerger();
-    merger.add(buildProfileColumns(own));
-    writer.addDataset("acme", service, merger.build());
-  }
-  return { meta: writer.finish(segment.meta.id), bytes: sink.build() };
 }
 
 function named(symbols: Symbols): Symbols {

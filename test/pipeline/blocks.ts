@@ -16,8 +16,6 @@ export interface BlockObject {
   readonly rows: ReadonlyMap<string, readonly number[]>;
   /** The IDs of the segments that this block's rows originally came from. */
   readonly segments: ReadonlySet<string>;
-  /** In the summary of a day, the blocks that were added up. Its `rows` are then theirs. */
-  readonly covers?: readonly string[];
   /**
    * If true, every merge that includes this block fails with a generic error that does not say
    * which block is at fault.

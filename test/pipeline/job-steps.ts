@@ -1,4 +1,4 @@
-import { DAY_SUMMARY_LEVEL, type SourceFault } from "@hearth/block";
+import type { SourceFault } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
 
 import {
@@ -11,7 +11,7 @@ import {
 import { problemOfOutputs } from "../../services/compaction-worker/src/run/check-outputs.ts";
 import { versionOf, type BlockObject } from "./blocks.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
-import { mergeObjects, sumUpObjects, type MergeCode } from "./merge.ts";
+import { mergeObjects, rollUpObjects, type MergeCode } from "./merge.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 import { keptForMissing } from "../../services/compaction-worker/src/run/run-object-removal.ts";
@@ -47,18 +47,17 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
     else objects.set(source.id, object);
   }
   if (faults.length > 0) return failure("bad_input", "faulty sources", faults);
-  const ms = world.streams.workers.exponential(job.outputLevel > 0 ? MEAN_SUM_MS : MEAN_MERGE_MS);
+  const ms = world.streams.workers.exponential(
+    job.outputLevel > 0 && !job.period ? MEAN_SUM_MS : MEAN_MERGE_MS,
+  );
   yield* wait<void>((resume) => world.queue.after(ms, resume));
   if (world.isRough && world.streams.memory.chance(world.swarm.shortageRate))
     return failure("too_large", "out of memory");
   if ([...objects.values()].some(({ isPoisoned }) => isPoisoned))
     return failure("bad_input", "internal error");
-  const entropy = (): Uint8Array =>
-    Uint8Array.from({ length: 10 }, () => world.streams.tiers.integer(0, 255));
-  const { outputs, ...dropped } =
-    job.outputLevel === DAY_SUMMARY_LEVEL
-      ? sumUpObjects([...objects.values()], entropy())
-      : mergeObjects(job, objects, code);
+  const { outputs, ...dropped } = job.period
+    ? rollUpObjects([...objects.values()], job.period, world)
+    : mergeObjects(job, objects, code);
   const metas = outputs.map(({ meta }) => ({ meta }));
   const problem = problemOfOutputs(job, { outputs: metas, ...dropped });
   if (problem !== undefined) return failure("bad_input", problem);
@@ -70,7 +69,7 @@ function* compact(job: CompactionJob, { bucket, world, code }: JobDeps): Steps<J
   if (dropped.deletedRows.size > 0)
     world.seen.note(job.deletions.isRewrite ? "block rewritten" : "deleted rows dropped by a merge");
   if (dropped.summedRows > 0) world.seen.note("rows summed");
-  if (outputs.length === 0) world.seen.note("job without outputs");
+  if (outputs.length === 0 && !job.period) world.seen.note("job without outputs");
   return { type: "compacted", outputs: outputs.map(({ meta }) => meta), ...dropped };
 }
 

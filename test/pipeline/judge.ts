@@ -39,7 +39,7 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
   #sinceLook = 0;
   /** The latest time that any leader's wall clock has shown. */
   #latestWallMs = 0;
-  #summaryIds: readonly string[] = [];
+  #rollupIds: readonly string[] = [];
   /**
    * The compaction notes that have already been checked, as `<block ID> <note type>`. A note marks
    * a block as either quarantined or solo (to be compacted alone).
@@ -93,6 +93,7 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
     if (about.type === "deletion") {
       return () => {
         this.#ledger.deletions.noteApplied(state.deletions.table);
+        this.#changed(state, [], [], stampMs);
         this.#look(state, true);
       };
     }
@@ -259,10 +260,10 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
     stampMs: number,
   ): void {
     const { gone, live } = this.#ledger;
-    const stale = this.#summaryIds.filter((id) => !index.has(id));
+    const stale = this.#rollupIds.filter((id) => !index.has(id));
     if (stale.length > 0)
       this.#world.seen.note(
-        removedIds.length > 0 ? "summary left with a block" : "summary replaced after a late block",
+        addedIds.length > 0 ? "rollup left for a new block" : "rollup left for a deletion",
       );
     const removed = [...removedIds, ...stale].filter((id) => live.has(id) && !index.has(id));
     const added: BlockObject[] = [];
@@ -293,17 +294,7 @@ export class Judge implements LogObserver, BucketObserver, PollObserver {
     const nowMs = Math.max(stampMs, lastStampMs);
     this.#ledger.changed({ added, removed }, nowMs);
     if (passing.length > 0) this.#ledger.changed({ added: [], removed: passing }, nowMs);
-    this.#judgeSummaries();
-  }
-
-  /** Checks that summaries cover only registered blocks, and each only once (invariant P12). */
-  #judgeSummaries(): void {
-    const summaries = this.#ledger.summaries();
-    this.#summaryIds = summaries.map(({ meta }) => meta.id);
-    const covered = summaries.flatMap(({ covers }) => covers!);
-    const gone = covered.find((id) => !this.#ledger.live.has(id));
-    if (gone !== undefined) throw new Violation("P12", `a summary has outlasted the block ${gone}`);
-    if (new Set(covered).size < covered.length) throw new Violation("P12", "two summaries cover one block");
+    this.#rollupIds = compaction.rollups.blocks();
   }
 
   /**

@@ -1,4 +1,4 @@
-import { tierOfLevel } from "@hearth/block";
+import { isDerived, tierOfLevel } from "@hearth/block";
 
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { DeletionBook } from "./deletion-book.ts";
@@ -105,11 +105,6 @@ export class Ledger {
     }
   }
 
-  /** Returns the registered summaries of days. */
-  summaries(): BlockObject[] {
-    return Array.from(this.live.values(), ({ object }) => object).filter(({ covers }) => covers);
-  }
-
   /** Records that the pushes in a segment have been acknowledged to their clients. */
   acknowledge(id: string): void {
     this.acknowledged.add(id);
@@ -199,7 +194,7 @@ export class Ledger {
     if (this.gone.has(id))
       throw new Violation("P6", `the block ${id} left the index, but was registered again`);
     if ((tierOfLevel(level)?.resolutionMs ?? 0) > 0) this.#checkSummed(object);
-    else if (!object.covers) this.#checkRows(object);
+    else if (!isDerived(object.meta)) this.#checkRows(object);
     this.live.set(id, { id, object, removedMs: undefined, isHarmed: false, isDeleted: false });
     if (level === 0) this.registered.add(id);
     for (const share of sharesOf(object)) {

@@ -1,14 +1,15 @@
-import { DAY_SUMMARY_LEVEL, MIN_COVERED_BYTES, MIN_COVERED_COUNT, tierOfLevel } from "@hearth/block";
+import { type RollupPeriod, tierOfLevel } from "@hearth/block";
 import { coversLabels, compileDeletion, deletedSpans, type CompiledDeletion } from "@hearth/block/deletions";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 
 import { mergedBlockId } from "../../libs/block/src/merge/merged-block-id.ts";
 import { planMerge } from "../../libs/block/src/merge/plan-merge.ts";
 import type { CompactionJob } from "../../services/compaction-worker/src/jobs/job.ts";
-import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-settings.ts";
+import { isIn } from "./check-rollups.ts";
 import { datasetOf, metaOf, type BlockObject } from "./blocks.ts";
 import { labelsOfRow, timeOfRow } from "./rows.ts";
 import type { SummedRows } from "./summed-rows.ts";
+import type { World } from "./world.ts";
 
 export interface MergedObjects {
   readonly outputs: readonly BlockObject[];
@@ -25,7 +26,6 @@ export interface MergeCode {
   readonly maker: string;
   /** Creates summed rows and tracks their inputs. */
   readonly sums: SummedRows;
-  readonly largeTenants: readonly string[];
 }
 
 /**
@@ -35,7 +35,7 @@ export interface MergeCode {
 export function mergeObjects(
   job: Pick<CompactionJob, "sources" | "deletions" | "outputLevel">,
   objects: ReadonlyMap<string, BlockObject>,
-  { maker, sums, largeTenants }: MergeCode,
+  { maker, sums }: MergeCode,
 ): MergedObjects {
   const { list, upTo, isRewrite } = job.deletions;
   const plan = planMerge(job.sources, isRewrite, job.outputLevel);
@@ -62,10 +62,7 @@ export function mergeObjects(
   });
   const outputs = merged.map(({ tenant, rows, segments }) => {
     const { shard, level, sources } = plan;
-    const isLarge = level >= MAX_LEVEL && largeTenants.includes(tenant);
-    const datasets = [
-      { ...datasetOf(tenant, rows, maker), ...(isLarge && { sizeBytes: MIN_COVERED_BYTES }) },
-    ];
+    const datasets = [datasetOf(tenant, rows, maker)];
     const id = mergedBlockId({ sources, tenant, level, datasets, deletionsApplied: upTo });
     const origin = {
       sources,
@@ -85,25 +82,30 @@ export function mergeObjects(
   return { outputs, repeatedRows, deletedRows, summedRows };
 }
 
-/** Simulates building the summary of a day. It keeps the rows for the judge to find. */
-export function sumUpObjects(sources: readonly BlockObject[], entropy: Uint8Array): MergedObjects {
+/** Simulates building a rollup. It keeps the rows for the judge to find. */
+export function rollUpObjects(
+  sources: readonly BlockObject[],
+  period: RollupPeriod,
+  { streams }: World,
+): MergedObjects {
   const dropped = { repeatedRows: 0, deletedRows: new Map(), summedRows: 0 };
-  if (sources.length < MIN_COVERED_COUNT) return { outputs: [], ...dropped };
-  const { tenant, shard } = sources[0]!.meta;
-  const covers = sources.map(({ meta }) => meta.id);
-  const rows = sources.flatMap((source) => source.rows.get(tenant)!);
-  const id = ulidFrom(Math.max(...covers.map(ulidTimeMs)), entropy);
-  const datasets = [{ ...datasetOf(tenant, rows), profileCount: 0 }];
-  const summary: BlockObject = {
+  const { tenant } = sources[0]!.meta;
+  const rows = [...new Set(sources.flatMap((source) => source.rows.get(tenant)!))].filter((row) =>
+    isIn(row, period),
+  );
+  if (rows.length === 0) return { outputs: [], ...dropped };
+  const shard = Math.min(...sources.map(({ meta }) => meta.shard));
+  const entropy = Uint8Array.from({ length: 10 }, () => streams.tiers.integer(0, 255));
+  const id = ulidFrom(Math.max(...sources.map(({ meta }) => ulidTimeMs(meta.id))), entropy);
+  const rollup: BlockObject = {
     type: "block",
-    meta: metaOf({ id, tenant, shard, level: DAY_SUMMARY_LEVEL }, datasets),
+    meta: metaOf({ id, tenant, shard, level: period.level }, [datasetOf(tenant, rows)]),
     rows: new Map([[tenant, rows]]),
     segments: new Set(),
-    covers,
     isPoisoned: false,
     isDamaged: false,
   };
-  return { outputs: [summary], ...dropped };
+  return { outputs: [rollup], ...dropped };
 }
 
 /**

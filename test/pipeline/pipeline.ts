@@ -18,7 +18,7 @@ import { SkewedClock } from "./skewed-clock.ts";
 import { Machine } from "./steps.ts";
 import type { Swarm } from "./swarm.ts";
 import { Sweeper } from "./sweeper.ts";
-import { isPlanned, TierPlanner, tierPlanOf } from "./tier-planner.ts";
+import { dueRollups, isPlanned, TierPlanner, tierPlanOf } from "./tier-planner.ts";
 import { Worker } from "./worker.ts";
 import { World } from "./world.ts";
 import { Writer, type Clients } from "./writer.ts";
@@ -129,6 +129,8 @@ export class Pipeline implements Clients {
     if (ready.length > 0) return `${ready.length} queues still have jobs`;
     const plan = tierPlanOf(state, this.world.swarm, state.now.wallMs);
     if (plan && !isPlanned(state, plan)) return "there are days to sum";
+    if (dueRollups((this.log.leader ?? nodes[0]!).state, this.world.swarm, state.now.wallMs).length > 0)
+      return "there are periods to roll up";
     for (const { place } of touched.all()) {
       if (!notes.isQuarantined(place.id)) return `${place.id} contains deleted rows`;
     }
@@ -164,11 +166,11 @@ export class Pipeline implements Clients {
 
   /**
    * Checks that a block contains no deleted rows (invariant P10). Quarantined blocks are exempt,
-   * because compaction cannot rewrite them, and so are the summaries that cover them.
+   * because compaction cannot rewrite them.
    */
-  #judgeDeleted({ meta, rows, covers = [] }: BlockObject): void {
+  #judgeDeleted({ meta, rows }: BlockObject): void {
     const [{ state }] = this.log.nodes as [MetaNode];
-    if ([meta.id, ...covers].some((id) => state.compaction.notes.isQuarantined(id))) return;
+    if (state.compaction.notes.isQuarantined(meta.id)) return;
     for (const [tenant, ofTenant] of rows) {
       const row = ofTenant.find((one) => this.ledger.deletions.mustBeGone(tenant, one));
       if (row !== undefined)

@@ -3,6 +3,7 @@ import { BLOCK_INDEX, bug, COMPACTION, ORPHANS, type PlantedBug, LEADER, PLANNIN
 import { DELETION_BUGS } from "./planted-deletion-bugs.ts";
 import { WATERMARK_BUGS } from "./planted-watermark-bugs.ts";
 import { OPERATION_BUGS } from "./planted-operation-bugs.ts";
+import { ROLLUP_BUGS } from "./planted-rollup-bugs.ts";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
@@ -175,8 +176,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "query skips blocks that left the index after its start",
     "services/metastore/src/state/metadata-query.ts",
-    "      yield;\n",
-    "      yield;\n      if (partition.rowOf(partition.idOf(row)) === undefined) continue;\n",
+    "const isRollup =",
+    "if (partition.rowOf(partition.idOf(row)) === undefined) continue;\nconst isRollup =",
   ),
   ...DELETION_BUGS,
   ...WATERMARK_BUGS,
@@ -289,18 +290,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "const beforeMs = Math.floor(nowMs - settleMs);",
     "const beforeMs = Math.floor(nowMs - settleMs) + DAY_MS;",
   ),
-  bug(
-    "summary outlasts its blocks",
-    `${COMPACTION}/changed-days.ts`,
-    "return this.#takeSummaries(key).filter(({ id }) => id !== block.id);",
-    "return [];",
-  ),
-  bug(
-    "earlier summary of a day kept",
-    `${COMPACTION}/compaction.ts`,
-    'for (const summary of this.days.settle(day)) this.#unregister(summary, "unwanted", now);',
-    "this.days.settle(day);",
-  ),
+  ...ROLLUP_BUGS,
   bug(
     "gathered blocks gathered again",
     `${PLANNING}/gather-days.ts`,

@@ -1,4 +1,4 @@
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, HOUR_MS, isDerived } from "@hearth/block";
 import type { DataDeletion } from "@hearth/block/deletions";
 import type { Stepwise } from "@hearth/runtime";
 
@@ -6,6 +6,7 @@ import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { MatchingBlock } from "../../services/metastore/src/state/metadata-query.ts";
 import { TENANTS, versionOf } from "./blocks.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
+import { startRollupCheck } from "./check-rollups.ts";
 import type { Ledger } from "./ledger.ts";
 import { keyOf, type Metastore } from "./metastore.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
@@ -68,10 +69,19 @@ export class Reader {
     const { ledger, log, metastore, world } = this.#deps;
     const expected = [...ledger.keptRows(tenant)];
     const deleted = ledger.deletions.acknowledgedNow(tenant);
-    const answer = yield* metastore.call((node) => metastore.blocksOf(node, tenant));
+    const endMs = (Math.ceil(world.trueMs / HOUR_MS) - world.streams.queries.integer(0, 3)) * HOUR_MS;
+    const window = { startMs: endMs - world.streams.queries.pick([3, 30, 100]) * HOUR_MS, endMs };
+    const objectOf = (id: string) => (ledger.live.get(id) ?? ledger.gone.get(id))!.object;
+    const answer = yield* metastore.call(function* (node) {
+      const found = yield* metastore.blocksOf(node, tenant);
+      if (found.type === "unavailable") return found;
+      const checkRollups = startRollupCheck(node.state, tenant, objectOf, window);
+      return { ...found, value: { steps: found.value, checkRollups } };
+    });
     if (answer.type === "unavailable") return;
     const startMs = log.logMs;
-    const blocks = yield* this.#finish(answer.value);
+    const blocks = yield* this.#finish(answer.value.steps);
+    if (answer.value.checkRollups()) world.seen.note("query used a rollup");
     this.#checkComplete(tenant, blocks, { expected, deleted });
     const chosen = world.streams.queries.shuffled(blocks.map(({ meta }) => meta)).slice(0, MAX_READS);
     for (const block of chosen) {
@@ -113,7 +123,7 @@ export class Reader {
       const { id } = meta;
       const life = ledger.live.get(id) ?? ledger.gone.get(id);
       if (!life) throw new Violation("P2", `a query found the block ${id}, which was never registered`);
-      if (life.object.covers) throw new Violation("P12", `a query for profiles found the summary ${id}`);
+      if (isDerived(meta)) throw new Violation("P12", `a query for profiles found the rollup ${id}`);
       for (const segment of life.object.segments) {
         const other = found.get(segment);
         if (other !== undefined)

@@ -21,7 +21,7 @@ export type Proposed =
 export type About =
   | { readonly type: "blocks"; readonly ids: readonly string[] }
   | { readonly type: "orphans"; readonly ids: readonly string[] }
-  /** `worker` is the one whose poll has led to the decisions. */
+  /** `worker` is the one whose poll has led to the decisions, or empty for a plan of rollups. */
   | { readonly type: "poll"; readonly worker: string; readonly decisions: readonly Decision[] }
   | { readonly type: "deletion" }
   | { readonly type: "tiers" };

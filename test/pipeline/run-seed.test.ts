@@ -29,5 +29,7 @@ it.each([
   { seed: 6789, name: "a job is run again after a rebuild has discarded one of its outputs" },
   { seed: 8235, name: "a rebuild meets an orphan that is about to be removed" },
 ])("breaks no rule if $name", async ({ seed }) => {
-  await expect(operate(new World(seed, drawSwarm(seed)))).resolves.toBeUndefined();
+  const swarm = drawSwarm(seed);
+  const tiers = { ...swarm.tiers, rollupMinBytes: 0 };
+  await expect(operate(new World(seed, { ...swarm, tiers }))).resolves.toBeUndefined();
 });

@@ -92,8 +92,8 @@ export interface TierSettings {
   readonly ages: Readonly<Record<string, Readonly<Record<string, number>>>>;
   /** The rule for gathering a day's small blocks into larger ones. Omit it to disable gathering. */
   readonly gather?: Omit<GatherRule, "sinceMs" | "beforeMs">;
-  /** The tenants whose datasets grow large enough for summaries of days. */
-  readonly largeTenants: readonly string[];
+  /** The least data for which a period gets a rollup, or 0 for no rollups. */
+  readonly rollupMinBytes: number;
   readonly maxJobs: number;
   readonly maxBlocks: number;
   readonly maxBytes: number;
@@ -179,7 +179,7 @@ function withTiers(swarm: Swarm, dice: Dice): Swarm {
       maxBlocks: dice.pick([2, 5, 200]),
       maxBytes: dice.pick([20_000, MIB]),
       ...(dice.chance(0.6) && { gather: drawGather(dice) }),
-      largeTenants: TENANTS.filter(() => dice.chance(0.6)),
+      rollupMinBytes: dice.pick([1, 1, 5_000, 20_000]),
     },
   };
 }
@@ -196,7 +196,7 @@ const NO_TIERS: TierSettings = {
   planIntervalMs: HOUR,
   settleMs: 0,
   ages: {},
-  largeTenants: [],
+  rollupMinBytes: 0,
   maxJobs: 0,
   maxBlocks: 1,
   maxBytes: 0,

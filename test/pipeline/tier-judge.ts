@@ -1,4 +1,4 @@
-import { DAY_SUMMARY_LEVEL, MergeMemory, tierOfLevel, type BlockMeta } from "@hearth/block";
+import { isDerived, MergeMemory, tierOfLevel, type BlockMeta } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 
 import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-settings.ts";
@@ -60,13 +60,12 @@ export class TierJudge {
    * the block's day, and the block must not have reached the target tier already.
    */
   #judgeDue({ tenant, outputLevel }: CompactionJob, id: string, nowMs: number): void {
-    const { ages, gather, largeTenants, settleMs } = this.#world.swarm.tiers;
+    const { ages, gather, settleMs } = this.#world.swarm.tiers;
     const life = this.#ledger.live.get(id);
     const tier = tierOfLevel(outputLevel);
-    const isSummary = outputLevel === DAY_SUMMARY_LEVEL;
     const isGathered = tier?.resolutionMs === 0;
     const ageMs = isGathered ? 0 : (ages[tenant]?.[tier?.name ?? ""] ?? 0);
-    const isEnabled = isSummary ? largeTenants.includes(tenant) : isGathered ? gather : ageMs > 0;
+    const isEnabled = isGathered ? gather : ageMs > 0;
     if (!life || !isEnabled) throw new Violation("P11", `${id} must not be merged into level ${outputLevel}`);
     const { level } = life.object.meta;
     if (level < MAX_LEVEL || level >= outputLevel)
@@ -112,7 +111,7 @@ export class TierJudge {
   noteAdded({ level, origin }: BlockMeta, levelOf: (id: string) => number | undefined): void {
     const { seen } = this.#world;
     const tier = tierOfLevel(level);
-    if (level === DAY_SUMMARY_LEVEL) seen.note("summary of a day registered");
+    if (isDerived({ level })) seen.note("rollup registered");
     if (!tier) return;
     if (origin?.isRewrite) {
       seen.note("tier block rewritten");

@@ -1,3 +1,6 @@
+import { atOnce } from "@hearth/runtime";
+
+import type { Decision } from "../../services/metastore/src/compaction/decision.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import {
   BACKLOG_INTERVAL_MS,
@@ -12,11 +15,11 @@ import type { World } from "./world.ts";
 import { dueTierJobs, planTierJobs } from "../../services/metastore/src/planning/due-tier-jobs.ts";
 import type { Rule } from "../../services/metastore/src/leader/retention/cutoffs.ts";
 import { encodeDecisions } from "../../services/metastore/src/state/command-codec.ts";
-import { planDaySummaries } from "../../services/metastore/src/planning/due-days.ts";
+import { planRollups } from "../../services/metastore/src/planning/due-rollups.ts";
 import type { TierPlan } from "../../services/metastore/src/compaction/tier-plan.ts";
 
 /**
- * Simulates the production `planTiers` task, in which the leader periodically creates tier jobs.
+ * Simulates the loops in which the leader periodically creates tier jobs and rollup jobs.
  */
 export class TierPlanner {
   readonly #world: World;
@@ -35,18 +38,26 @@ export class TierPlanner {
       yield* wait<void>((resume) => queue.after(pauseMs, resume));
       pauseMs = planIntervalMs;
       if (this.#log.leader !== node) continue;
-      for (const step of [planTierJobs, planDaySummaries]) {
-        const plan = tierPlanOf(node.state, swarm, node.clock.nowMs());
-        if (!plan || isPlanned(node.state, plan)) break;
+      const plan = tierPlanOf(node.state, swarm, node.clock.nowMs());
+      if (plan && !isPlanned(node.state, plan)) {
         pauseMs = Math.min(planIntervalMs, BACKLOG_INTERVAL_MS);
-        const { decisions } = step(node.state, plan);
+        const { decisions } = planTierJobs(node.state, plan);
         if (decisions.length > 0)
           yield* this.#log.propose(node, { type: "tiers" }, (envelope) =>
             encodeDecisions(decisions, envelope),
           );
       }
+      const decisions = dueRollups(node.state, swarm, node.clock.nowMs());
+      if (decisions.length > 0)
+        yield* this.#log.propose(node, { type: "poll", worker: "", decisions }, (envelope) =>
+          encodeDecisions(decisions, envelope),
+        );
     }
   }
+}
+
+export function dueRollups(state: MetastoreState, { tiers }: Swarm, nowMs: number): Decision[] {
+  return atOnce(planRollups(state, { nowMs, minBytes: tiers.rollupMinBytes, expiryMsOf: () => 0 }));
 }
 
 /** Returns the tier plan for `nowMs`, or undefined if there is nothing to plan. */
@@ -59,14 +70,13 @@ export function tierPlanOf(state: MetastoreState, { tiers }: Swarm, nowMs: numbe
   };
   const cutoffs = tierCutoffsOf(state.index.tenants(), { beforeMs }, settleMs);
   const gather = tiers.gather && gatherRuleOf(times, tiers.gather);
-  if (cutoffs.length === 0 && !gather && tiers.largeTenants.length === 0) return undefined;
-  const summariesBeforeMs = nowMs - settleMs;
-  return { cutoffs, maxJobs, maxBlocks, maxBytes, summariesBeforeMs, ...(gather && { gather }) };
+  if (cutoffs.length === 0 && !gather) return undefined;
+  return { cutoffs, maxJobs, maxBlocks, maxBytes, ...(gather && { gather }) };
 }
 
 /** Returns whether every job required by `plan` has already been created. */
 export function isPlanned({ index, compaction }: MetastoreState, plan: TierPlan): boolean {
   const { jobs, notes } = compaction;
   const { due, isComplete } = dueTierJobs({ index, jobs, notes }, plan);
-  return isComplete && due.length + compaction.days.endedBy(plan.summariesBeforeMs ?? 0).length === 0;
+  return isComplete && due.length === 0;
 }

@@ -180,8 +180,8 @@ export class Worker {
   }
 
   #start(job: Job): void {
-    const { sums, swarm } = this.#world;
-    const code = { maker: this.#maker, sums, largeTenants: swarm.tiers.largeTenants };
+    const { sums } = this.#world;
+    const code = { maker: this.#maker, sums };
     const deps = { bucket: this.#bucket, world: this.#world, code };
     this.#world.trace(() => `${this.#name}: starts ${job.type} ${job.claim.job}/${job.claim.token}`);
     const running: RunningJob = {

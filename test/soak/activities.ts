@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 
-import { DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { ROLLUPS } from "@hearth/block";
 import type { ServiceChanges, ServiceFinding } from "@hearth/findings";
 import { systemClock } from "@hearth/runtime";
 
 import { SERVICE } from "../../bench/aging/aged-columns.ts";
-import { questionsAbout } from "../../bench/aging/questions.ts";
+import { callsAbout } from "../../bench/aging/questions.ts";
 import type { Deletion } from "../deletion/deletion-client.ts";
 import { CPU, cpuProfile, ingestPath, QUERIER, selectorOf } from "../hostile/client.ts";
 import { fileWithSymbols, nativeProfile } from "../hostile/debug-files.ts";
@@ -42,7 +42,7 @@ export type Activity = (world: World) => Promise<string>;
 export const ACTIVITIES: Readonly<Record<string, Activity>> = {
   "A busy service": busyService,
   Dashboards: dashboards,
-  "The summary of a finished day": summaryOfDay,
+  "The rollup of a finished day": rollupOfDay,
   "Five-minute sums of a finished day": sumsOfDay,
   "Real SDKs": realSdks,
   "A slow release": slowRelease,
@@ -81,7 +81,7 @@ async function dashboards({ day, callers: { shop, apps } }: World): Promise<stri
   let count = 0;
   await day.every(REFRESH_MS, async (round) => {
     const { startMs: start, endMs: end } = lastHours(day, 1);
-    const questions = questionsAbout(start, end);
+    const questions = callsAbout(start, end);
     // Two panels refresh every time, and the expensive ones take turns.
     const names = [...panels.slice(0, 2), panels[2 + (round % (panels.length - 2))]!];
     const answers = await Promise.all([
@@ -93,18 +93,15 @@ async function dashboards({ day, callers: { shop, apps } }: World): Promise<stri
   return `${count} queries were answered.`;
 }
 
-/**
- * A summary needs three large blocks. The imports lie so far apart that each becomes a block of its
- * own, and one is spare.
- */
-async function summaryOfDay({ site, day, callers }: World): Promise<string> {
+/** Each import has the day's rollup built again. */
+async function rollupOfDay({ site, day, callers }: World): Promise<string> {
   const load = new AgingLoad(callers.archive, day, { pods: 20, ageMs: ageOfFinishedDay(day) });
   for (const hour of [0, 5, 10, 15]) {
     await day.until(day.timeOf(hour));
     await load.pushBatch(160);
   }
   await day.until(day.endMs);
-  await expectLevel(site, DAY_SUMMARY_LEVEL);
+  await expectLevel(site, ROLLUPS.at(-1)!.level);
   await load.checkSum();
   return `${load.pushedCount} profiles have their exact sum.`;
 }

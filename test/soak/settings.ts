@@ -54,6 +54,7 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
     "-log.format=json",
     // The test harness turns this off for speed.
     "-query-backend.warm-up=true",
+    "-metastore.compaction-rollup-min-size=262144",
     "-metastore.backup.enabled=true",
     `-metastore.backup.interval=${hours(1)}`,
     `-metastore.compaction-lone-block-age=${hours(2)}`,

@@ -28,7 +28,7 @@ const NAMES = ["main.a", "main.b", "shop/c.Run", "regexp.Compile", "runtime.mall
 const isOwn = (name: string): boolean => /^(?:main|shop)/u.test(name);
 const PODS = ["a", "b", "c"];
 
-/** Compaction writes summaries only if stacks repeat, so all profiles draw from one pool. */
+/** All profiles draw from one pool, so that tiers have stacks to add up. */
 const STACKS = fc.sample(fc.array(fc.constantFrom(...NAMES), { minLength: 1, maxLength: 8 }), {
   seed: 1,
   numRuns: 80,
@@ -51,7 +51,7 @@ interface Selection {
   readonly roundCount: number;
 }
 
-/** Selects whole datasets, which compacted blocks answer from their summaries. */
+/** Selects whole datasets. */
 const EVERYTHING = { pods: PODS, firstRound: -1, roundCount: ROUND_COUNT + 2 };
 
 const anySelection = fc.record({

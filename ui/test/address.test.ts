@@ -14,7 +14,6 @@ import fc from "fast-check";
 
 import { translatePyroscopeLink } from "../src/address/pyroscope-links.ts";
 import { editableTime } from "../src/controls/edited-time.ts";
-import { shorterRanges } from "../src/time/shorter-range.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = new Date(2026, 1, 10, 19).getTime();
@@ -137,37 +136,5 @@ describe("time ranges", () => {
   it("follows the present again instead of moving into the future", () => {
     const range = { fromMs: NOW_MS - 4 * HOUR_MS, toMs: NOW_MS - HOUR_MS };
     expect(shiftRange(range, 1, NOW_MS)).toEqual({ from: "now-3h", to: "now" });
-  });
-});
-
-describe("a range that is too slow", () => {
-  const END_S = NOW_MS / 1000 - 7200;
-  const END_MS = 1000 * END_S;
-
-  it.each([
-    { name: "stays relative", query: "from=now-30d", hours: 72, want: { from: "now-3d" } },
-    { name: "is named like a preset", query: "from=now-7d", hours: 24, want: { from: "now-24h" } },
-    { name: "may become minutes", query: "from=now-7d", hours: 0.25, want: { from: "now-15m" } },
-    { name: "keeps a fixed end", query: `from=now-7d&to=${END_MS}`, want: { from: END_MS - HOUR_MS } },
-    {
-      name: "is the window, if that is too long",
-      query: `from=now-7d&window=${END_S - 9000}-${END_S}`,
-      want: { window: `${END_S - 3600}-${END_S}` },
-    },
-    {
-      name: "is the page's, if the window is short",
-      query: `from=now-7d&window=${END_S - 60}-${END_S}`,
-      want: { from: "now-1h" },
-    },
-    {
-      name: "is cut on each side that has its own",
-      query: `from=now-30m&afrom=now-7d&ato=${END_MS}&bfrom=now-2h`,
-      want: { afrom: END_MS - HOUR_MS, bfrom: "now-1h" },
-    },
-    { name: "is never made longer", query: "from=now-1h", want: undefined },
-  ])("$name", ({ query, hours = 1, want }) => {
-    const { get } = parseAddress("service", `?${query}`);
-    const page = { from: get("from"), to: get("to", "now") };
-    expect(shorterRanges({ get, page, nowMs: NOW_MS }, hours * HOUR_MS)).toEqual(want);
   });
 });

@@ -16,6 +16,7 @@ import { findFocus, focusId } from "../src/flame/focus-id.ts";
 import { frameTree, pathOf, ROOT, truncatedWeight, type FrameTree } from "../src/flame/frame-tree.ts";
 import { withFrameworkPaths } from "../src/flame/framework-frames.ts";
 import { barAt, barOf, layOut } from "../src/flame/layout.ts";
+import { heatOf } from "../src/flame/scene.ts";
 import { loadFocus } from "../src/profile/load-focus.ts";
 
 const anyStack = fc.array(fc.constantFrom("a", "b", "other", "ü x"), { minLength: 1, maxLength: 6 });
@@ -192,4 +193,11 @@ describe("a local file", () => {
     const file = readFileSync(join(import.meta.dirname, "../../docs/examples/stripped.pprof"));
     expect((await readFile(new Blob([file]))).warnings).toEqual([expect.stringContaining("addresses")]);
   });
+});
+
+it("a comparison colors only the differences that exceed the sampling error", () => {
+  const values = { self: [0, 100, 100], selfB: [0, 120, 200] };
+  const tree = frameTree({ names: [], owners: [], name: [0, 2, 3], parent: [0, 0, 0], ...values });
+  const colored = (quantum: number) => [1, 2].filter((frame) => heatOf({ ...tree, quantum }, frame) > 0);
+  expect([colored(0), colored(1)]).toEqual([[1, 2], [2]]);
 });

@@ -3,9 +3,13 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import { fileProblem } from "@hearth/config";
+import { systemClock } from "@hearth/runtime";
+import { describeEstimate, roughest } from "@hearth/wording/estimates";
+import { describeCall, describePlan } from "@hearth/wording/explanations";
 import { Option } from "commander";
 import { UsageError } from "../command.ts";
 import type { Context } from "../define-command.ts";
+import { withProgress } from "./query-progress.ts";
 import { ServerApi, type Fetch, type ServerAddress } from "./server-api.ts";
 import { DEFAULT_URL, serverVariables } from "./server-variables.ts";
 
@@ -18,6 +22,8 @@ export interface ServerFlags {
   readonly caFile?: string;
   readonly certFile?: string;
   readonly keyFile?: string;
+  readonly exact?: boolean | undefined;
+  readonly explain?: boolean;
 }
 
 /** @param role - the role that the command needs. */
@@ -35,6 +41,15 @@ export function serverOptions(role: string): Option[] {
     new Option("--cert-file <file>", "a client certificate"),
     new Option("--key-file <file>", "its private key"),
   ].map((option) => option.helpGroup("Server:"));
+}
+
+/** The flags of a command that queries profiles. They include {@link serverOptions}. */
+export function queryOptions(): Option[] {
+  return [
+    new Option("--exact", "never accept an estimate, even if reading all samples takes minutes"),
+    new Option("--explain", "say which data the server read, why, and how long that took"),
+    ...serverOptions("read"),
+  ];
 }
 
 /** Everything that calls need. The connection is opened by the first call. */
@@ -66,12 +81,28 @@ export function openConnection(flags: ServerFlags, context: Context, ownCertPath
   return { address, fetch: async (target, request) => await (await (opening ??= open()))(target, request) };
 }
 
-/** Returns a client for a command. Its warnings are printed when the command ends. */
+/** Returns a client for a command. Remarks about its answers are printed when the command ends. */
 export function connect(flags: ServerFlags, role: string, context: Context): ServerApi {
-  const { address, fetch } = openConnection(flags, context);
-  return context.resources.adopt(new ServerApi(address, role, fetch), ({ warnings }) => {
-    for (const warning of warnings) context.terminal.warn(warning);
-  });
+  const { host, resources, terminal } = context;
+  const connection = openConnection(flags, context);
+  const fetch = host.stderr.isTTY
+    ? withProgress(connection, systemClock, (text) => terminal.progress(text))
+    : connection.fetch;
+  const api = new ServerApi(connection.address, role, fetch);
+  api.isExact = flags.exact ?? false;
+  if (flags.explain) api.explanations = [];
+  terminal.moreJson = () => ({ estimate: roughest(api.estimates), explanations: api.explanations });
+  return resources.adopt(api, () => printRemarks(api, context));
+}
+
+function printRemarks({ explanations = [], estimates, warnings }: ServerApi, { terminal }: Context): void {
+  for (const call of explanations) {
+    terminal.note(describeCall(call));
+    for (const line of (call.plans ?? []).flatMap(describePlan)) terminal.note(`  ${line}`);
+  }
+  const estimate = roughest(estimates);
+  if (estimate) terminal.note(`${describeEstimate(estimate)} For exact numbers, add --exact.`);
+  for (const warning of warnings) terminal.warn(warning);
 }
 
 type Trust = Pick<

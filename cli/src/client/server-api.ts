@@ -13,6 +13,8 @@ import type { ApiClient } from "@hearth/reports";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
+import { splitWarning, type StatedEstimate } from "@hearth/wording/estimates";
+import { parseExplanation, type ExplainedCall } from "@hearth/wording/explanations";
 import { UsageError } from "../command.ts";
 import { accessAdvice, hasInvalidSelector, readRefusal, RefusedError } from "./refusal.ts";
 
@@ -43,6 +45,10 @@ export type Fetch = (
 export class ServerApi implements ApiClient {
   readonly address: ServerAddress;
   readonly warnings = new Set<string>();
+  readonly estimates: StatedEstimate[] = [];
+  isExact = false;
+  /** If this is set, queries are asked to explain themselves, and it collects what they say. */
+  explanations: ExplainedCall[] | undefined;
   readonly #role: string;
   readonly #fetch: Fetch;
 
@@ -103,6 +109,8 @@ export class ServerApi implements ApiClient {
     const { url, tenant, token, withheld } = this.address;
     const headers = {
       accept: CLIENT_ACCEPT,
+      ...(this.isExact && { "x-hearth-exact": "true" }),
+      ...(this.explanations && { "x-hearth-explain": "true" }),
       ...(content && { "content-type": content.type }),
       ...(tenant !== "" && { [TENANT_HEADER]: tenant }),
       ...(token !== "" && { authorization: `Bearer ${token}` }),
@@ -137,8 +145,11 @@ export class ServerApi implements ApiClient {
         ? new UnavailableError(refusal.message)
         : new RefusedError(refusal, accessAdvice(refusal, { role: this.#role, token, withheld }));
     }
-    const warning = response.headers.get("x-hearth-warning");
+    const { warning, estimate } = splitWarning(response.headers.get("x-hearth-warning"));
     if (warning) this.warnings.add(warning);
+    if (estimate) this.estimates.push(estimate);
+    const explanation = response.headers.get("x-hearth-explanation");
+    if (explanation) this.explanations?.push(parseExplanation(path, explanation));
     return bytes;
   }
 }

@@ -1,6 +1,6 @@
 import { explainService, reportChanges } from "@hearth/reports";
 import { Argument } from "commander";
-import { serverOptions } from "../client/connection.ts";
+import { queryOptions } from "../client/connection.ts";
 import { defineCommand, limitOption } from "../define-command.ts";
 import { periodOptions, Sources, typeOption, type SourceFlags } from "../sources/sources.ts";
 
@@ -12,7 +12,7 @@ export const run = defineCommand<SourceFlags & { limit: number }>({
     limitOption(20),
     typeOption("cpu, and regressions of other types"),
     ...periodOptions(),
-    ...serverOptions("read"),
+    ...queryOptions(),
   ],
   examples: ["changes", "changes checkout --from 24h"],
   async run([name], flags, context) {

@@ -29,7 +29,7 @@ const EXIT_CODES = { passed: EXIT.success, regression: EXIT.finding, inconclusiv
 
 export const run = defineCommand<Flags>({
   description:
-    "Fails if B costs more than A for the same work. It tests the total, which shows code that is uniformly slower, and the share of each function, which does not depend on the machine's speed. Missing data never passes.",
+    "Fails if B costs more than A for the same work. It tests the total, which shows code that is uniformly slower, and the share of each function, which does not depend on the machine's speed. Missing data never passes, and estimates are never used.",
   arguments: sideArguments(),
   options: [
     new Option("--max-increase <percent>", "the largest increase that passes")
@@ -87,7 +87,7 @@ async function check(names: readonly string[], flags: Flags, context: Context): 
   const kinds = [aWork, bWork].map((work) => work && Number.isNaN(Number(work)));
   if (kinds[0] !== kinds[1])
     throw usageError("give --a-work and --b-work together, both as numbers or both as files");
-  const { a, b } = await openSides(names, flags, new Sources(flags, context));
+  const { a, b } = await openSides(names, flags, new Sources({ ...flags, exact: true }, context));
   const sides = { a: await withWork(a, aWork, context), b: await withWork(b, bWork, context) };
   return await reportCheck(sides, { maxIncrease, minShare, noise });
 }

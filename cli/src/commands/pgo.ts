@@ -5,7 +5,7 @@ import { systemClock } from "@hearth/runtime";
 import { formatBytes } from "@hearth/wording/numbers";
 import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
 import { Argument, Option } from "commander";
-import { connect, serverOptions } from "../client/connection.ts";
+import { connect, queryOptions } from "../client/connection.ts";
 import { RefusedError } from "../client/refusal.ts";
 import { UNTIL_KILLED } from "../command.ts";
 import { defineCommand } from "../define-command.ts";
@@ -19,7 +19,7 @@ export const run = defineCommand<SourceFlags & { output: string }>({
   options: [
     new Option("-o, --output <file>", "the file to write").default("default.pgo"),
     ...periodOptions("24h before the end"),
-    ...serverOptions("read"),
+    ...queryOptions(),
   ],
   examples: ["pgo checkout -o cmd/checkout/default.pgo"],
   notes: ["A pipeline can get the same file with curl, from /api/v1/pgo?service=checkout."],

@@ -1,6 +1,6 @@
 import { reportServices } from "@hearth/reports";
 import { Argument } from "commander";
-import { serverOptions } from "../client/connection.ts";
+import { queryOptions } from "../client/connection.ts";
 import { defineCommand, limitOption } from "../define-command.ts";
 import { periodOptions, Sources, typeOption, type SourceFlags } from "../sources/sources.ts";
 
@@ -8,7 +8,7 @@ export const run = defineCommand<SourceFlags & { limit: number }>({
   description:
     "Lists the services with their usage and their latest change. Those that got slower or leak memory come first.",
   arguments: [new Argument("[search]", "a part of a name, or a selector such as '{region=\"eu\"}'")],
-  options: [limitOption(50), typeOption("cpu"), ...periodOptions(), ...serverOptions("read")],
+  options: [limitOption(50), typeOption("cpu"), ...periodOptions(), ...queryOptions()],
   examples: ["services", "services pay --from 24h", "services --type inuse"],
   async run([search = ""], flags, context) {
     const sources = new Sources(flags, context);

@@ -7,6 +7,8 @@ export class Terminal {
   readonly isJson: boolean;
   /** Aborts when standard output has been closed or has failed. */
   readonly closed: AbortSignal;
+  /** Returns the fields that every JSON result gets, such as that it is an estimate. */
+  moreJson = (): object => ({});
   readonly #host: Pick<NodeJS.Process, "stdout" | "stderr" | "env">;
   readonly #closed = new AbortController();
   #written: Promise<unknown> = Promise.resolve();
@@ -29,7 +31,7 @@ export class Terminal {
 
   /** Prints a report, or its data with `--json`. */
   async show({ blocks, link, data }: Report): Promise<void> {
-    if (this.isJson) return this.json({ ...data, link });
+    if (this.isJson) return this.json({ ...data, ...this.moreJson(), link });
     const { layOut } = await import("./layout.ts");
     const { stdout, env } = this.#host;
     const width = stdout.isTTY ? stdout.columns || 80 : undefined;
@@ -39,7 +41,7 @@ export class Terminal {
 
   /** Prints `data` with `--json`, and otherwise the text, if there is any. */
   result(data: object, text = ""): void {
-    if (this.isJson) this.json(data);
+    if (this.isJson) this.json({ ...data, ...this.moreJson() });
     else if (text !== "") this.lines.write(`${text}\n`);
   }
 

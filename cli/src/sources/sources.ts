@@ -14,7 +14,7 @@ import {
 import { systemClock } from "@hearth/runtime";
 import type { TimeRange } from "@hearth/wording/time-range";
 import { Argument, Option } from "commander";
-import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
+import { connect, queryOptions, type ServerFlags } from "../client/connection.ts";
 import { UNTIL_KILLED, UsageError } from "../command.ts";
 import type { Context } from "../define-command.ts";
 import { findFiles, readLocalFile } from "./local-files.ts";
@@ -54,7 +54,7 @@ export function inputFormatOption(): Option {
 
 /** The flags of a command that reads sources. */
 export function sourceOptions(): Option[] {
-  return [typeOption(), ...periodOptions(), inputFormatOption(), ...serverOptions("read")];
+  return [typeOption(), ...periodOptions(), inputFormatOption(), ...queryOptions()];
 }
 
 /** Opens the sources that a command line names. It calls the server only if one needs it. */
@@ -115,6 +115,7 @@ export class Sources {
       const value = this.#flags[name];
       return value === undefined ? [] : [`--${name}`, value];
     });
+    if (this.#flags.exact) flags.push("--exact");
     this.#context.terminal.hint(purpose, [programName(), ...[...words, ...flags].map(shellWord)].join(" "));
   }
 }

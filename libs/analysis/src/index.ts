@@ -15,6 +15,7 @@ export {
   reportHistory,
   type FunctionHistory,
   type HistoryReport,
+  type EstimatedTime,
   type HistoryTimes,
   type StepSums,
 } from "./functions/function-history.ts";
@@ -24,6 +25,7 @@ export {
   callPairs,
   indexFunctions,
   indexNodes,
+  type NodeIndex,
   searchIn,
   type FunctionSums,
   sumFunctions,
@@ -44,7 +46,7 @@ export { reportLineCosts, type LineCosts, type VersionLines } from "./functions/
 export { addLineSums, type LineCost, type LineSums, sumLines } from "./functions/line-sums.ts";
 export type { AnalysisOptions } from "./functions/options.ts";
 export { byCallPair, byName, topRows } from "./functions/rows.ts";
-export { indexServices } from "./functions/split-tree.ts";
+export { indexServices, rememberingParser } from "./functions/split-tree.ts";
 export {
   reportTopFunctions,
   type TopFunction,

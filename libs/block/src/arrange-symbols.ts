@@ -1,6 +1,19 @@
 import type { Memory } from "@hearth/columns";
 import type { StringColumn, Symbols } from "@hearth/symbols";
 import { orderByAddress } from "./order-by-address.ts";
+import type { EncodedSection } from "./codec/section-codec.ts";
+import { encodeNames } from "./sections/names-section.ts";
+import { encodeSymbols } from "./sections/symbols-section.ts";
+import { functionNames } from "./function-names.ts";
+
+/** Yields the sections `names` and `symbols`. */
+export function* encodeSymbolSections(symbols: Symbols, memory: Memory): Generator<EncodedSection> {
+  const { interner, nameOf } = functionNames(symbols, memory);
+  const names = interner.view();
+  yield { kind: "names", raw: encodeNames(names, memory), compression: "normal" };
+  const arranged = arrangeSymbols(symbols, { names, nameOf }, memory);
+  yield { kind: "symbols", raw: encodeSymbols(arranged, interner.count, memory), compression: "normal" };
+}
 
 /**
  * Renumbers the symbols of a dataset to prepare them for storage. The new string table starts with

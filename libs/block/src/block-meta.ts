@@ -91,8 +91,11 @@ export type SectionKind =
   | "names"
   | "samples"
   | "symbols"
-  | "summary"
-  | "sums"
+  | "copies"
+  | "picks"
+  | "minutes"
+  | "hours"
+  | "ids"
   | "rows"
   | "batches";
 export type SectionCodec = "none" | "zstd";
@@ -100,7 +103,7 @@ export type SectionCodec = "none" | "zstd";
 /**
  * Sections that a dataset may lack, because their content can be derived from the other sections.
  */
-export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["summary", "sums"];
+export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["copies", "picks", "minutes", "hours", "ids"];
 
 /**
  * Returns whether a dataset is a log: the batches of its pushes, stored as they arrived. All other
@@ -140,3 +143,5 @@ export const INDEXED_LABELS: readonly string[] = [
   "__unit__",
   "service_name",
 ];
+
+export const PROFILE_TYPE_LABEL = "__profile_type__";

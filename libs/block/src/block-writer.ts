@@ -7,8 +7,7 @@ import {
   type SamplePage,
   type Series,
 } from "@hearth/profile";
-import { StringInterner, type Symbols } from "@hearth/symbols";
-import { arrangeSymbols } from "./arrange-symbols.ts";
+import type { Symbols } from "@hearth/symbols";
 import {
   OPTIONAL_SECTIONS,
   type BlockMeta,
@@ -18,28 +17,32 @@ import {
   type SectionKind,
 } from "./block-meta.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
-import { compressSection, type Effort } from "./codec/section-codec.ts";
+import { compressSection, type EncodedSection } from "./codec/section-codec.ts";
 import { encodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
 import { depthFirst, renumbered } from "./depth-first.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
-import { functionNames } from "./function-names.ts";
 import { indexedLabelSets } from "./indexed-labels.ts";
 import type { PartSink } from "./part-sink.ts";
-import { NO_ENDS, profileEnds } from "./profile-ends.ts";
 import { encodeLogSection, countsOf } from "./sections/log-sections.ts";
-import { encodeNames } from "./sections/names-section.ts";
 import { encodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
 import { SamplesWriter } from "./sections/samples-writer.ts";
 import { encodeSeriesSection } from "./sections/series-section.ts";
-import { encodeSymbols, symbolCounts } from "./sections/symbols-section.ts";
-import { encodeSummary, sumByFunction, type SummedTrees } from "./summary/write-summary.ts";
-import { TypeSums } from "./type-sums.ts";
+import { symbolCounts } from "./sections/symbols-section.ts";
+import { PageSampler } from "./copies/page-sampler.ts";
+import { encodeCopySections } from "./copies/write-copies.ts";
+import { encodeMinutes } from "./sums/summed-section.ts";
+import { encodeSymbolSections } from "./arrange-symbols.ts";
+import { sequence } from "./copies/picks.ts";
 
 /**
- * From this level on, blocks stay for more than a few minutes. It then pays to sum up their
- * profiles, and to sort their stack traces.
+ * From this level on, blocks stay for more than a few minutes. It then pays to sort their stack
+ * traces.
  */
 export const SETTLED_LEVEL = 2;
+
+/** Smaller datasets are so quick to read that they get no copies, and no sums of minutes. */
+const DOWNSAMPLED_FROM = { values: 2 ** 14, rows: 512 };
+const COPY_RATIO = 8;
 
 const ALIGNMENT = 8;
 const PADDING = new Uint8Array(ALIGNMENT);
@@ -51,8 +54,8 @@ const PADDING = new Uint8Array(ALIGNMENT);
 export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "level" | "createdBy"> {}
 
 export interface BlockWriterOptions {
-  /** The number of nodes in the first page of a summary. Tests make it small. */
-  readonly firstPageNodes?: number;
+  /** The sizes from which a dataset gets copies and sums of minutes. Only tests change them. */
+  readonly downsampledFrom?: typeof DOWNSAMPLED_FROM;
   /** The newest version of the format that the block may have. By default, any. */
   readonly maxFormatVersion?: number;
   /** The number of values after which a page of samples ends. Only tests change it. */
@@ -72,14 +75,6 @@ export interface OpenDataset {
    * Writes all other sections. Returns the rows with the numbers of samples that they were given.
    */
   finish(tables: DatasetTables, keys?: Uint32Array): ProfileRows;
-}
-
-/** The sum of one service's datasets in the blocks that it `covers`. */
-export interface DaySummary extends Pick<DatasetMeta, "tenant" | "service" | "minTimeMs" | "maxTimeMs"> {
-  /** All series of these datasets, including those of types that are not in `trees`. */
-  readonly series: readonly Series[];
-  readonly trees: SummedTrees;
-  readonly covers: readonly string[];
 }
 
 /** A batch, as it was pushed and decoded. */
@@ -129,7 +124,7 @@ export class BlockWriter {
       symbols = sorted.symbols;
       samples = { ...samples, stacktrace: renumbered(samples.stacktrace, sorted.numbers, memory) };
     }
-    const dataset = this.openDataset({ tenant, service }, symbols.stacktraces.parent.length, memory);
+    const dataset = this.openDataset({ tenant, service }, samples.count, memory);
     dataset.add({ rows, selected: rows.series.map((_, row) => row), samples }, series);
     dataset.finish({ series, rows, symbols });
   }
@@ -137,9 +132,9 @@ export class BlockWriter {
   /**
    * Starts a dataset whose samples arrive page by page. It must be finished before the next starts.
    *
-   * @param stacktraceCount - only needed from {@link SETTLED_LEVEL} on.
+   * @param valueCount - an upper bound on the number of its values.
    */
-  openDataset(name: Omit<DatasetHead, "labelSets">, stacktraceCount: number, memory: Memory): OpenDataset {
+  openDataset(name: Omit<DatasetHead, "labelSets">, valueCount: number, memory: Memory): OpenDataset {
     this.#pad();
     const offset = this.#sizeBytes;
     let crc = 0;
@@ -148,12 +143,11 @@ export class BlockWriter {
       this.#write(bytes);
     };
     const samples = new SamplesWriter({ write }, memory, this.#options.pageValues);
-    const sums = this.#identity.level >= SETTLED_LEVEL ? new TypeSums(stacktraceCount, memory) : undefined;
+    const { level } = this.#identity;
+    const least = this.#options.downsampledFrom ?? DOWNSAMPLED_FROM;
+    const sampler = level > 0 && valueCount >= least.values ? new PageSampler(valueCount) : undefined;
     return {
-      add: (page, series, keys) => {
-        samples.add(page, keys);
-        sums?.add(page, series);
-      },
+      add: (page, series, keys) => samples.add(page, keys, sampler?.open(page, series)),
       finish: ({ series, rows, symbols }, keys) => {
         const stored = samples.finish(rows, keys);
         const sizeBytes = this.#sizeBytes - offset;
@@ -167,7 +161,16 @@ export class BlockWriter {
         };
         const tables = { series, rows: stored.rows, symbols };
         const head = { ...name, labelSets: indexedLabelSets(tables) };
-        this.#add(head, [tables], encodeSections(tables, { stored, sums }, memory, this.#options), [first]);
+        // The IDs cost less than copies, so they pay off sooner.
+        const hasIds = level > 0 && (valueCount >= least.values / 4 || rows.count >= least.rows);
+        const ids = hasIds ? [samples.ids.finish(series, stored)] : [];
+        const picks = sampler?.picks.build(keys ?? sequence(rows.count));
+        const derived = [
+          ...(level > 0 && rows.count >= least.rows ? encodeMinutes(tables, level) : []),
+          ...(picks ? encodeCopySections(tables, picks, { ratio: COPY_RATIO, hasSamples: true }) : []),
+          ...ids,
+        ];
+        this.#add(head, [tables], encodeSections(tables, { stored, derived }, memory), [first]);
         return tables;
       },
     };
@@ -190,17 +193,12 @@ export class BlockWriter {
     this.#add(head, parts, [section("rows", parts.map(encodeProfileRows)), section("batches", encoded)]);
   }
 
-  /** Appends a dataset that has no rows, but only the sum of other datasets. */
-  addDaySummary({ series, trees, covers, ...rest }: DaySummary): void {
-    const names = new StringInterner();
-    const { head, sums } = encodeSummary(trees, { ...this.#options, names, covers, ends: NO_ENDS });
-    const encoded: EncodedSection[] = [
-      { kind: "series", raw: encodeSeriesSection(series), compression: "normal" },
-      { kind: "summary", raw: head, compression: "normal" },
-      { kind: "names", raw: encodeNames(names.view(), heap), compression: "normal" },
-      { kind: "sums", raw: sums, compression: "own" },
-    ];
-    this.#add({ ...rest, labelSets: indexedLabelSets({ series }), seriesCount: series.length }, [], encoded);
+  /** Appends a dataset of a rollup. */
+  addEncoded(
+    head: Omit<DatasetMeta, "offset" | "sizeBytes" | "sections">,
+    sections: readonly EncodedSection[],
+  ): void {
+    this.#add(head, [], sections);
   }
 
   /** Completes the block. At least one dataset must have been written. */
@@ -289,42 +287,21 @@ export class BlockWriter {
   }
 }
 
-interface EncodedSection {
-  readonly kind: SectionKind;
-  readonly raw: Uint8Array;
-  /** Parquet sections have their `own` compression, page by page. */
-  readonly compression: Effort | "own";
-}
-
 /**
  * Yields the sections in order and encodes each one on demand, so that only one section of a large
  * dataset is in memory at a time.
  */
 function* encodeSections(
   columns: DatasetTables,
-  { stored, sums }: { stored: StoredRows; sums: TypeSums | undefined },
+  { stored, derived }: { stored: StoredRows; derived: readonly EncodedSection[] },
   memory: Memory,
-  { firstPageNodes }: BlockWriterOptions,
 ): Generator<EncodedSection> {
   yield { kind: "series", raw: encodeSeriesSection(columns.series, memory), compression: "normal" };
   yield { kind: "profiles", raw: encodeProfiles(stored), compression: "own" };
-  const names = functionNames(columns.symbols, memory);
-  const nameCount = names.interner.count;
-  const functionsOnly = names.interner.view();
-  const types = sums?.worthStoring() ?? [];
-  const summary =
-    types.length > 0 &&
-    encodeSummary(
-      sumByFunction(columns.symbols, types, memory),
-      { names: names.interner, ends: profileEnds(columns.rows, memory), covers: [], firstPageNodes },
-      memory,
-    );
-  // A query reads `series` together with `summary`, and `names` together with the start of `sums`.
-  if (summary) yield { kind: "summary", raw: summary.head, compression: "normal" };
-  yield { kind: "names", raw: encodeNames(functionsOnly, memory), compression: "normal" };
-  if (summary) yield { kind: "sums", raw: summary.sums, compression: "own" };
-  const symbols = arrangeSymbols(columns.symbols, { names: functionsOnly, nameOf: names.nameOf }, memory);
-  yield { kind: "symbols", raw: encodeSymbols(symbols, nameCount, memory), compression: "normal" };
+  // The small sections lie together, so that one request fetches them.
+  yield* derived.filter(({ kind }) => kind !== "picks" && kind !== "ids");
+  yield* encodeSymbolSections(columns.symbols, memory);
+  yield* derived.filter(({ kind }) => kind === "picks" || kind === "ids");
 }
 
 /**

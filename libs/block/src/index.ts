@@ -6,7 +6,7 @@ export type {
   SectionCodec,
   SectionKind,
 } from "./block-meta.ts";
-export { hasSection, INDEXED_LABELS, isLog } from "./block-meta.ts";
+export { hasSection, INDEXED_LABELS, isLog, PROFILE_TYPE_LABEL } from "./block-meta.ts";
 export { BlockWriter, SETTLED_LEVEL, type BlockIdentity } from "./block-writer.ts";
 export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput } from "./build-segment.ts";
 export {
@@ -33,7 +33,7 @@ export {
   readPackedBlocks,
   unpackBlockMeta,
 } from "./codec/packed-meta.ts";
-export { fetchParts, fetchSections, type RangeReader, type StoredSection } from "./dataset-reader.ts";
+export { fetchSections, type RangeReader } from "./dataset-reader.ts";
 export { fetchBlockMeta, type FetchedBlockMeta } from "./fetch-block-meta.ts";
 export { BLOCK_FORMATS, expectKnownFormat } from "./format-versions.ts";
 export { defaultIndexQuotaBytes, INDEX_BYTES, namesProblem } from "./indexed-labels.ts";
@@ -48,39 +48,40 @@ export { FaultySourcesError, type SourceFault } from "./merge/faulty-sources-err
 export { mergeBlocks } from "./merge/merge-blocks.ts";
 export { MergeMemory, type ServiceCounts } from "./merge/merge-memory.ts";
 export { MemoryPartSink, type PartSink } from "./part-sink.ts";
-export {
-  type MarkedProfiles,
-  marksIntersect,
-  marksWithin,
-  overlapOf,
-  type ProfileEnds,
-  profileMarks,
-  type TimeSpan,
-} from "./profile-ends.ts";
 export { type PageSource, readSamplePages } from "./read-sample-pages.ts";
+export { ANY_SPAN, fetchPagesWithIds } from "./sections/ids-section.ts";
 export { decodeLogBatches, decodeLogRows } from "./sections/log-sections.ts";
 export { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
-export { decodeSamples } from "./sections/samples-section.ts";
+export { decodeSamples, NO_LINES } from "./sections/samples-section.ts";
 export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
 export { decodeSymbols } from "./sections/symbols-section.ts";
 export { decodeNames } from "./sections/names-section.ts";
-export {
-  DAY_MS,
-  DAY_SUMMARY_LEVEL,
-  dayOf,
-  isDaySummary,
-  MIN_COVERED_BYTES,
-  MIN_COVERED_COUNT,
-} from "./days/days.ts";
-export { sumUpDay } from "./days/sum-up-day.ts";
-export { decodeSummary, nodeCountOf, type Summary, summaryParts } from "./summary/read-summary.ts";
-export {
-  decodeSummaryHead,
-  type SummaryHead,
-  type SummaryPage,
-  type SummedType,
-} from "./summary/summary-head.ts";
 export { maySucceed } from "./successor.ts";
 export { type Tier, TIERS, tierOfLevel } from "./tiers.ts";
-export { PROFILE_TYPE_LABEL } from "./type-sums.ts";
+export { type Copy, decodeCopies } from "./copies/copies-section.ts";
+export { fetchPicks, pageOfPicks, thinPage } from "./copies/read-copy.ts";
+export { RepeatFilter } from "./repeat-filter.ts";
+export {
+  DAY_MS,
+  dayOf,
+  FIRST_DERIVED_LEVEL,
+  HOUR_MS,
+  isDerived,
+  MINUTE_MS,
+  type RollupPeriod,
+  rollupPeriodOf,
+  ROLLUPS,
+  type TimeSpan,
+} from "./periods.ts";
+export { rollUp } from "./rollups/roll-up.ts";
+export {
+  decodeSummedRows,
+  marksIntersect,
+  profileMarks,
+  SUMMED_INTERVALS_MS,
+  type SummedKind,
+  type SummedRows,
+} from "./sums/summed-section.ts";
+
+export { rowsCostMs, samplesCostMs, SURVEYED_QUANTA } from "./read-cost.ts";

@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
-import { exactToBigInt, LARGEST } from "@hearth/columns";
-import { type RowSketch, sketchRows, stackOf } from "@hearth/testing";
-import { decodeSummary, decodeSummaryHead, fetchParts, fetchSections, summaryParts } from "../src/index.ts";
+import { sketchRows } from "@hearth/testing";
+import { readCopies, readSums } from "./support/downsampled.ts";
 import { readBlockMeta } from "./support/read-block-meta.ts";
 import {
+  evenRows,
   fiveMinuteRows,
   gatheredRows,
   goldenRows,
@@ -13,12 +13,14 @@ import {
   repeatedRows,
   sharedRows,
 } from "./support/golden-rows.ts";
-import { blockId } from "./support/merge-fixture.ts";
+import { blockId, type StoredBlock } from "./support/merge-fixture.ts";
 import { readDataset } from "./support/read-dataset.ts";
 
 const folder = join(import.meta.dirname, "golden");
 
 const golden = [
+  { file: "copied-v4.bin", level: 1, tenants: ["acme"], rows: { acme: evenRows }, origin: undefined },
+  // This block and "summarized" have sections that are no longer read.
   {
     file: "large-sums-v4.bin",
     level: 2,
@@ -80,8 +82,7 @@ const golden = [
  */
 describe("a stored block", () => {
   it.each(golden)("can still be read: $file", async ({ file, level, tenants, rows: expected, origin }) => {
-    const object = new Uint8Array(readFileSync(join(folder, file)));
-    const meta = readBlockMeta(object);
+    const { meta, bytes: object } = stored(file);
     const formatVersion = Number(/-v(\d+)\./.exec(file)![1]);
     const about = { formatVersion: meta.formatVersion, level: meta.level, origin: meta.origin };
     expect(about).toEqual({ formatVersion, level, origin });
@@ -92,59 +93,37 @@ describe("a stored block", () => {
     expect(rows).toEqual(Object.fromEntries(tenants.map((tenant) => [tenant, expected[tenant]])));
   });
 
-  it("contains the sums of its rows: large-sums-v4.bin", async () => {
-    const object = new Uint8Array(readFileSync(join(folder, "large-sums-v4.bin")));
-    const [dataset] = readBlockMeta(object).datasets;
-    const reader = {
-      read: (offset: number, length: number) => Promise.resolve(object.subarray(offset, offset + length)),
-    };
-    const signal = new AbortController().signal;
-    const sections = await fetchSections(dataset!, ["summary"], { reader, block: "b" }, signal);
-    const { types, frames, ends } = decodeSummaryHead(sections.get("summary")!);
-    const read = [];
-    for (const type of types) {
-      const parts = await fetchParts(summaryParts(dataset!, [frames, ...type.pages], "b"), reader, signal);
-      const { symbols, self, rowCount } = decodeSummary(parts, type, "b");
-      const nodes = Array.from(
-        self.low,
-        (_, node) => [stackOf(symbols, node), exactToBigInt(self, node)] as const,
-      );
-      read.push({ rowCount, sums: sumByStack(nodes.filter(([, value]) => value > 0n)) });
+  it.each([
+    { file: "copied-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, marks: 32 },
+    { file: "rollup-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, marks: 0 },
+    { file: "rollup-v4.bin", kind: "hours", dropped: [], rowCount: 2, profiles: 16, marks: 0 },
+  ] as const)("has the sums of its $kind: $file", async ({ file, kind, profiles, ...want }) => {
+    const { rows, droppedLabels, marks } = await readSums(stored(file), kind);
+    expect({ dropped: droppedLabels, rowCount: rows.count, marks: marks.length }).toEqual(want);
+    expect(new Set(rows.total.low)).toEqual(new Set([profiles * 64_007]));
+    expect(new Set(rows.summed!.rowProfiles)).toEqual(new Set([profiles]));
+    expect(new Set(rows.durationNanos)).toEqual(new Set([profiles * 15e9]));
+    expect([rows.firstTimeMs![0], rows.timeMs.at(-1)]).toEqual([
+      evenRows[0]!.timeMs,
+      evenRows.at(-1)!.timeMs,
+    ]);
+  });
+
+  it.each(["copied-v4.bin", "rollup-v4.bin"])("has copies that estimate its samples: %s", async (file) => {
+    const copies = await readCopies(stored(file));
+    expect(copies).not.toEqual([]);
+    for (const { quantum, sumOf } of copies) {
+      expect([sumOf(""), sumOf("main")]).toEqual([32 * 64_007, 32 * 64_000]);
+      expect(Math.abs(sumOf("main;a") - 32 * 16_000)).toBeLessThan(4 * quantum);
     }
-    expect(read).toEqual(TYPES.map((type) => sumsOf(type)));
-    // A mark is a 32-bit hash of a profile ID. In these test IDs only the last byte is non-zero,
-    // and the hash turns that byte into the most significant byte of the mark.
-    const marks = Uint32Array.from([1, 2, 11, 12, 21, 22], (id) => id * 2 ** 24);
-    const times = repeatedRows["acme"]!.map(({ timeMs }) => timeMs);
-    const range = { startMs: Math.min(...times), endMs: Math.max(...times) + 1 };
-    expect(ends.head).toEqual({ ...range, marks });
-    expect(ends.tail).toEqual({ startMs: range.endMs, endMs: range.endMs, marks: new Uint32Array(0) });
   });
 
   it("is in the list of this test", () => {
-    expect(golden.map(({ file }) => file).sort()).toEqual(readdirSync(folder).sort());
+    expect([...golden.map(({ file }) => file), "rollup-v4.bin"].sort()).toEqual(readdirSync(folder).sort());
   });
 });
 
-const TYPES = ["process_cpu:cpu:nanoseconds:cpu:nanoseconds", "process_cpu:samples:count:cpu:nanoseconds"];
-
-function sumsOf(type: string): { rowCount: number; sums: Record<string, bigint> } {
-  const rows: readonly RowSketch[] = repeatedRows["acme"]!.filter(
-    ({ labels }) => labels["__profile_type__"] === type,
-  );
-  return { rowCount: rows.length, sums: sumByStack(rows.flatMap(({ samples }) => samples)) };
-}
-
-/**
- * Sums the sample values, grouped by the text of their stack traces. An inlined call counts as a
- * frame of its own. Sums saturate at the largest signed 64-bit integer.
- */
-function sumByStack(samples: readonly (readonly [string, bigint, ...unknown[]])[]): Record<string, bigint> {
-  const sums: Record<string, bigint> = {};
-  for (const [text, value] of samples) {
-    const stack = text.replaceAll("+", ";");
-    const sum = (sums[stack] ?? 0n) + value;
-    sums[stack] = sum < LARGEST ? sum : LARGEST;
-  }
-  return sums;
+function stored(file: string): StoredBlock {
+  const bytes = new Uint8Array(readFileSync(join(folder, file)));
+  return { meta: readBlockMeta(bytes), bytes };
 }

@@ -50,8 +50,6 @@ export interface Rejection {
   readonly remedy: string;
   /** The system outside of Hearth that caused the failure, if any. */
   readonly dependency?: "object_storage";
-  /** For a query that is too slow, the length of a range with the same end that should work. */
-  readonly suggestedRangeMs?: number;
 }
 
 /** The facts that code provides when it raises an error. */

@@ -15,6 +15,8 @@ export type QueryLimits = Pick<
   | "maxAsyncQueryConcurrency"
   | "seriesAsPyroscope"
   | "failIncompleteAnswers"
+  | "allowEstimates"
+  | "timeBudgetMs"
   | "includeStrippedProfiles"
   | "symbolizerEnabled"
   | "symbolizerMaxUnresolvedLocations"
@@ -22,10 +24,9 @@ export type QueryLimits = Pick<
 
 /**
  * Computes the effective limits for a query that covers several tenants. Each numeric limit takes
- * the strictest value among the tenants, except for `symbolizerMaxUnresolvedLocations`, which takes
- * the largest. Features that add cost or expose more data are enabled only if every tenant has them
- * enabled.
- *
+ * the strictest value among the tenants, except for `symbolizerMaxUnresolvedLocations` and
+ * `timeBudgetMs`, which take the largest. Features that add cost or expose more data are enabled
+ * only if every tenant has them enabled.
  * @param tenants - the limits of each tenant. The list must not be empty.
  */
 export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits {
@@ -43,6 +44,8 @@ export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits
     maxAsyncQueryConcurrency: Math.min(...tenants.map((limits) => limits.maxAsyncQueryConcurrency)),
     seriesAsPyroscope: tenants.every((limits) => limits.seriesAsPyroscope),
     failIncompleteAnswers: tenants.some((limits) => limits.failIncompleteAnswers),
+    allowEstimates: tenants.every((limits) => limits.allowEstimates),
+    timeBudgetMs: Math.max(...tenants.map((limits) => limits.timeBudgetMs)),
     includeStrippedProfiles: tenants.every((limits) => limits.includeStrippedProfiles),
     symbolizerEnabled: tenants.every((limits) => limits.symbolizerEnabled),
     symbolizerMaxUnresolvedLocations: largestOrUnlimited(

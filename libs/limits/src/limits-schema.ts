@@ -10,6 +10,7 @@ import {
   type RelabelRule,
   type SamplingRules,
 } from "./structured-limits.ts";
+import { querying } from "./query-limits.ts";
 
 /**
  * The limits that apply to one tenant. As in Pyroscope's settings, fields whose names end in `Mb`
@@ -349,89 +350,6 @@ const placement = {
     yaml: "limits.compaction_downsample_1h_after",
     default: "0s",
     doc: "Like -compaction-downsample-5m-after, but per hour, from the original profiles or from the sums per 5 minutes. 0: never.",
-  }),
-};
-
-const querying = {
-  maxQueryLookbackMs: setting.durationMs({
-    flag: "querier.max-query-lookback",
-    yaml: "limits.max_query_lookback",
-    default: "31d",
-    common: true,
-    doc: "Maximum age of the data that queries can read. 0: no limit.",
-  }),
-  maxQueryLengthMs: setting.durationMs({
-    flag: "querier.max-query-length",
-    yaml: "limits.max_query_length",
-    default: "31d",
-    common: true,
-    doc: "Maximum time range of a query. 0: no limit.",
-  }),
-  maxFlamegraphNodesDefault: setting.int({
-    flag: "querier.max-flamegraph-nodes-default",
-    yaml: "limits.max_flamegraph_nodes_default",
-    default: 8192,
-    min: 0,
-    doc: "Maximum number of nodes in a flame graph if the query does not set one. 0: no limit.",
-  }),
-  maxFlamegraphNodesMax: setting.int({
-    flag: "querier.max-flamegraph-nodes-max",
-    yaml: "limits.max_flamegraph_nodes_max",
-    default: 1_048_576,
-    min: 0,
-    doc: "Largest number of nodes that a query may request. 0: no limit.",
-  }),
-  maxFlamegraphNodesOnSelectMergeProfile: setting.bool({
-    flag: "querier.max-flamegraph-nodes-on-select-merge-profile",
-    yaml: "limits.max_flamegraph_nodes_on_select_merge_profile",
-    default: false,
-    doc: "Apply the node limits to pprof responses, too.",
-  }),
-  maxAsyncQueryConcurrency: setting.int({
-    flag: "query-frontend.max-async-query-concurrency",
-    yaml: "limits.max_async_query_concurrency",
-    default: 5,
-    min: 0,
-    doc: "Maximum number of asynchronous queries of a tenant that run at once, across all query frontends. 0: none are allowed.",
-  }),
-  seriesAsPyroscope: setting.bool({
-    flag: "querier.series-as-pyroscope",
-    yaml: "limits.series_as_pyroscope",
-    default: false,
-    doc: "If a client names no aggregation, as Grafana does, SelectSeries adds up the profiles of each step, as Pyroscope does. Charts then change with the zoom. Hearth's own UI still spreads them. New profiles from the SDKs for Go and Node.js also keep their uncorrected times.",
-  }),
-  failIncompleteAnswers: setting.bool({
-    flag: "querier.fail-incomplete-answers",
-    yaml: "limits.fail_incomplete_answers",
-    default: false,
-    doc: "A query fails if stored profiles would be missing from its answer, for example because a block is damaged. Otherwise the answer has a warning header, which Grafana does not show.",
-  }),
-  includeStrippedProfiles: setting.bool({
-    flag: "query-backend.include-stripped-profiles",
-    yaml: "limits.include_stripped_profiles",
-    default: false,
-    doc: "Time series include profiles of which sampling kept only the totals.",
-  }),
-  symbolizerEnabled: setting.bool({
-    flag: "symbolizer.enabled",
-    yaml: "limits.symbolizer.enabled",
-    default: true,
-    doc: "Whether queries name native frames with the debug information that was uploaded.",
-  }),
-  symbolizerMaxSymbolSizeBytes: setting.sizeBytes({
-    flag: "symbolizer.max-symbol-size-bytes",
-    flagAliases: ["valdation.symbolizer.max-symbol-size-bytes"],
-    yaml: "limits.symbolizer.max_symbol_size_bytes",
-    yamlAliases: ["limits.symbolizer.maxsymbolsizebytes"],
-    default: 0,
-    doc: "Size of the largest debug file that is indexed. 0: no limit besides -debug-info.max-upload-size.",
-  }),
-  symbolizerMaxUnresolvedLocations: setting.int({
-    flag: "symbolizer.max-unresolved-locations",
-    yaml: "limits.symbolizer.max_unresolved_locations",
-    default: 1_000_000,
-    min: 0,
-    doc: "Maximum number of addresses that are named in the profiles of one service in one block. Beyond it, a query shows the addresses and a warning. 0: no limit.",
   }),
 };
 

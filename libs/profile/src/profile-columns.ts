@@ -60,6 +60,11 @@ export interface RowColumns {
   readonly durationNanos: Float64Array;
   /** Absent if no row is a sum of several profiles. */
   readonly summed?: SummedCounts;
+  /**
+   * Only the summed rows of minutes and hours have the time of their first profile. Their `timeMs`
+   * is that of the last one, and their duration is the sum of the profiles' holds.
+   */
+  readonly firstTimeMs?: Float64Array;
 }
 
 /** How many profiles each row stands for. Use `ProfileCounter` to count them. */

@@ -33,9 +33,10 @@ const MAX_COMPARED_ROWS = 200;
  * @throws {QuestionError} if the sides measure different things.
  */
 export function reportComparison({ a, b }: Sides<Source>, limit: number): Promise<Report> {
-  return a instanceof ServerSource && b instanceof ServerSource
-    ? reportServerComparison({ a, b }, limit)
-    : reportFileComparison({ a, b }, limit);
+  if (a instanceof ServerSource && b instanceof ServerSource) return reportServerComparison({ a, b }, limit);
+  // The comparison of files would take the error of an estimate for a change.
+  for (const side of [a, b]) if (side instanceof ServerSource) side.server.api.isExact = true;
+  return reportFileComparison({ a, b }, limit);
 }
 
 /** Lets the server compare two selections, which takes the load out of the comparison. */

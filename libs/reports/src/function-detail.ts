@@ -22,7 +22,7 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
-import { NoDataError, QuestionError, quote, suggest } from "./sources/no-data.ts";
+import { NoDataError, QuestionError, quote, suggest, unlessMissed } from "./sources/no-data.ts";
 import { ServerSource } from "./sources/server-source.ts";
 import type { Source } from "./sources/source.ts";
 
@@ -81,7 +81,7 @@ export async function findFunction(
 ): Promise<{ found: FunctionTotal; total: number }> {
   // A name that was shortened for display has an ellipsis in the middle.
   const search = wanted.endsWith("!0x…") ? wanted : wanted.slice(wanted.lastIndexOf("…") + 1) || wanted;
-  const { functions: matches, total } = await source.analyze({ maxRows: MAX_CANDIDATES, search });
+  const { functions: matches, total, estimate } = await source.analyze({ maxRows: MAX_CANDIDATES, search });
   const functions =
     matches.length > 0 ? matches : (await source.analyze({ maxRows: MAX_CANDIDATES })).functions;
   const fitting = [
@@ -100,7 +100,7 @@ export async function findFunction(
   const forms = largest.map(({ name }) => parseFunctionName(name));
   const names = forms.map((each) => (/[.:]/u.test(wanted) ? each.short : each.forms.at(-1)!));
   throw new NoDataError(
-    `${quote(source.name)} has no function ${quote(wanted)}${suggest(wanted, [...new Set(names)])}`,
+    `${quote(source.name)} has no function ${quote(wanted)}${unlessMissed(estimate)}${suggest(wanted, [...new Set(names)])}`,
   );
 }
 
@@ -175,11 +175,18 @@ async function historyOf(source: Source, name: string): Promise<Section> {
     stepMs,
     functionNames: [name],
   });
-  const points = (history.functions[0]?.points ?? [])
-    .map((level, step) => ({ timeMs: Math.max(fromMs, history.startMs + step * history.stepMs), level }))
+  const { points: levels = [], errors = [] } = history.functions[0] ?? {};
+  const { formatLevel } = source.type;
+  const points = levels
+    .map((level, step) => ({
+      timeMs: Math.max(fromMs, history.startMs + step * history.stepMs),
+      level,
+      error: errors[step],
+    }))
     .filter(({ level }) => level !== NO_PROFILES);
   const steps = points.map(
-    ({ timeMs, level }) => `${source.type.formatLevel(level)} from ${formatTime(timeMs, toMs)}`,
+    ({ timeMs, level, error }) =>
+      `${formatLevel(level)}${error ? ` ±${formatLevel(error)}` : ""} from ${formatTime(timeMs, toMs)}`,
   );
   return {
     blocks: steps.length > 1 ? [paragraph(`Over time: ${steps.join("; ")}.`)] : [],

@@ -4,6 +4,7 @@ import type { Acceptance, ChangeReport, Comparison, ServiceFinding } from "@hear
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { formatAddress, type Params, type View } from "@hearth/wording/address";
+import type { StatedEstimate } from "@hearth/wording/estimates";
 import { sortTypeIds } from "@hearth/wording/profile-types";
 import type { TimeRange } from "@hearth/wording/time-range";
 
@@ -22,6 +23,10 @@ export interface ApiClient {
   ): Promise<Uint8Array>;
   /** The warnings of all responses so far. They usually mean that an answer is incomplete. */
   readonly warnings: Set<string>;
+  /** Has an entry for each response so far that was an estimate. */
+  readonly estimates: StatedEstimate[];
+  /** Whether further calls ask for exact answers. */
+  isExact: boolean;
 }
 
 /** Where people find the UI. */
@@ -100,7 +105,8 @@ export class Server {
 
   link(view: View, params: Params = {}): string {
     const { url, tenant } = this.#site;
-    return url.replace(/(?<!\/)\/+$/u, "") + formatAddress(view, { ...params, tenant }).slice(1);
+    const exact = this.api.isExact ? 1 : "";
+    return url.replace(/(?<!\/)\/+$/u, "") + formatAddress(view, { ...params, exact, tenant }).slice(1);
   }
 }
 

@@ -13,7 +13,7 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
-import { NoDataError, quote } from "./sources/no-data.ts";
+import { NoDataError, quote, unlessMissed } from "./sources/no-data.ts";
 import type { Source } from "./sources/source.ts";
 
 export interface TopOptions {
@@ -37,7 +37,9 @@ export async function reportTop(source: Source, options: TopOptions): Promise<Re
   const analysis = await source.analyze({ maxRows: 2 * limit, search });
   const { total, matched, functionCount, callCount } = analysis;
   if (functionCount === 0)
-    throw new NoDataError(`no function of ${quote(source.name)} contains ${quote(search)}`);
+    throw new NoDataError(
+      `no function of ${quote(source.name)} contains ${quote(search)}${unlessMissed(analysis.estimate)}`,
+    );
   const blocks: Block[] = [paragraph(source.caption)];
   if (search !== "")
     blocks.push(

@@ -12,12 +12,11 @@ const REASONS = new Map(REJECTION_REASONS.map((reason) => [reason.toUpperCase(),
 type Detail = ConnectError["details"][number];
 
 /** Converts a rejection to the standard error detail, `google.rpc.ErrorInfo`. */
-export function errorInfoOf({ reason, setting, remedy, dependency, suggestedRangeMs }: Rejection): Detail {
+export function errorInfoOf({ reason, setting, remedy, dependency }: Rejection): Detail {
   const metadata = {
     ...(setting !== "" && { setting }),
     remedy: remedy.toWellFormed(),
     ...(dependency && { dependency }),
-    ...(suggestedRangeMs && { suggestedRangeMs: String(suggestedRangeMs) }),
   };
   return { desc: ErrorInfoSchema, value: { reason: reason.toUpperCase(), domain: DOMAIN, metadata } };
 }
@@ -27,14 +26,13 @@ export function rejectionIn(error: ConnectError): Rejection | undefined {
   const info = error.findDetails(ErrorInfoSchema).find(({ domain }) => domain === DOMAIN);
   const reason = info && REASONS.get(info.reason);
   if (info === undefined || reason === undefined) return undefined;
-  const { setting = "", remedy = "", dependency, suggestedRangeMs } = info.metadata;
+  const { setting = "", remedy = "", dependency } = info.metadata;
   return {
     reason,
     message: error.rawMessage,
     setting,
     remedy,
     ...(dependency === "object_storage" && { dependency }),
-    ...(suggestedRangeMs && { suggestedRangeMs: Number(suggestedRangeMs) }),
   };
 }
 

@@ -13,7 +13,6 @@ import {
   ResourceExhaustedError,
   storageFailure,
   UnavailableError,
-  rejection,
   RemoteError,
 } from "@hearth/errors";
 import { ErrorInfoSchema } from "@hearth/proto/google/rpc";
@@ -66,11 +65,6 @@ describe("a rejection", () => {
     expect(isStorageFailure(overWire(toConnectError(new UnavailableError("object storage failed"))))).toBe(
       false,
     );
-  });
-
-  it("keeps the range that it suggests", () => {
-    const stated = { ...rejection({ reason: "query_too_slow", problem: "late" }), suggestedRangeMs: 60_000 };
-    expect(overWire(toConnectError(new UnavailableError(stated))).rejection).toEqual(stated);
   });
 
   it.each([

@@ -1,7 +1,8 @@
 import type { CallPair, Owner } from "@hearth/analysis";
 import type { Comparison, Estimate, FindingCause } from "@hearth/findings";
 
-import { describeFactor } from "./scaling.ts";
+import { isSamplingNoise } from "./estimates.ts";
+import { comparedQuantum, describeFactor } from "./scaling.ts";
 import { locationOf } from "./verdicts.ts";
 
 export interface ChangedCall extends CallPair, Estimate {
@@ -21,7 +22,8 @@ const MIN_LISTED_CHANGE = 0.005;
  * server's order. A cause replaces the calls of its function, and of the own function that leads
  * there, because their numbers would compete with its own.
  */
-export function changedCalls({ finding, calls, functions, scales }: Comparison): ChangedCall[] {
+export function changedCalls(comparison: Comparison): ChangedCall[] {
+  const { finding, calls, functions, scales } = comparison;
   const causes = (finding?.causes ?? []).map((cause) => ({
     ...cause,
     caller: cause.functionName,
@@ -32,7 +34,9 @@ export function changedCalls({ finding, calls, functions, scales }: Comparison):
   }));
   // A leak is measured by its growth. The calls compare the means of both sides instead.
   if (finding?.verdict === "leak") return causes;
+  const quantum = comparedQuantum(comparison, scales.work);
   const others = calls
+    .filter(({ a, b, isSignificant }) => isSignificant || !isSamplingNoise(a, b * scales.work, quantum))
     .filter(
       ({ caller, callee, sameWorkChange }) =>
         Math.abs(sameWorkChange) >= MIN_LISTED_CHANGE &&

@@ -7,6 +7,8 @@ import type { ProfileType } from "./profile-types.ts";
 export interface Scaling {
   /** The factor by which side B's values are multiplied to make them comparable with side A's. */
   readonly scale: number;
+  /** See {@link comparedQuantum}. */
+  readonly quantum: number;
   readonly isSameWork: boolean;
   /** Formats a value of A, or a scaled value of B. Omits "cores" or "threads": see `caption`. */
   readonly format: Format;
@@ -17,14 +19,17 @@ export interface Scaling {
 }
 
 export function scalingOf(
-  { a, b, scales }: Pick<Comparison, "a" | "b" | "scales">,
+  comparison: Pick<Comparison, "a" | "b" | "scales" | "estimate">,
   { type, normalization }: { readonly type: ProfileType; readonly normalization: Normalization },
 ): Scaling {
+  const { a, b, scales } = comparison;
   const scale = scales[normalization];
+  const quantum = comparedQuantum(comparison, scale);
   if (normalization === "share") {
     const format: Format = (value) => formatShare(value / a.total);
     return {
       scale,
+      quantum,
       isSameWork: false,
       format,
       caption: "Shares of each side’s total.",
@@ -39,11 +44,25 @@ export function scalingOf(
   const isRescaled = isSameWork && !type.isGauge;
   return {
     scale,
+    quantum,
     isSameWork,
     format: (value) => type.formatShortLevel(levelOf(value)),
     caption: isRescaled ? `${unit} B is scaled to the same work as A.` : unit,
     rootLabel: isRescaled ? `${levels} for the same work` : levels,
   };
+}
+
+/** Returns the most that a sample of A or of the scaled B stands for, or 0 if both are exact. */
+export function comparedQuantum(
+  { a, b, estimate }: Pick<Comparison, "a" | "b" | "estimate">,
+  scale: number,
+): number {
+  if (!estimate) return 0;
+  const { quantum, total } = estimate;
+  // After a filter by function, the totals no longer reveal which side the estimate describes.
+  const isFiltered = [a, b].every((side) => Math.abs(side.total / total - 1) > 1e-6);
+  const totals = [a.total, b.total * scale, ...(isFiltered ? [total, total * scale] : [])];
+  return (quantum / total) * Math.max(...totals);
 }
 
 /** Describes a call's cost in B relative to A, such as "new in B" or "3.2× as much". */

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { buildSegment, decodeBlockMeta, TIERS, type BlockMeta } from "@hearth/block";
+import { buildSegment, decodeBlockMeta, rollupPeriodOf, TIERS, type BlockMeta } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
 import { blockObjectKey, FilesystemObjectStore } from "@hearth/object-store";
 import { encodeProfileColumns } from "@hearth/profile";
@@ -75,6 +75,19 @@ describe("ThreadMerger", () => {
       signal,
     );
     expect(rows).toEqual([2]);
+  });
+
+  it("builds a rollup when the job has a period", async () => {
+    await using merging = merger(0);
+    const level1 = await merging.merge(await job(), (merged) => storeOne(store, merged), signal);
+    const rolling = compaction(
+      { job: 2, token: 1 },
+      { sources: [level1], outputLevel: 8, period: rollupPeriodOf(8, 0) },
+    );
+    expect(await merging.merge(rolling, (merged) => storeOne(store, merged), signal)).toMatchObject({
+      level: 8,
+      datasets: [{ profileCount: 2, labelSets: level1.datasets[0]!.labelSets }],
+    });
   });
 
   it("sums rows when the job's output is a tier", async () => {

@@ -443,7 +443,7 @@ describe("a rejection", () => {
       .map(({ flag, yaml }) => (flag === undefined ? yaml?.split(".").at(-1) : `-${flag}`));
     // A test may not import another service, so the flags of those come from their sources.
     for (const source of sources)
-      for (const [, flag] of source.matchAll(/flag: "((?:segment-writer|query-frontend)\.[^"]+)"/gu))
+      for (const [, flag] of source.matchAll(/flag: "((?:segment-writer|query-\w+)\.[^"]+)"/gu))
         existing.push(`-${flag}`);
     const stated = sources
       .flatMap((source) => source.match(/\bsetting: .*/gu) ?? [])

@@ -412,6 +412,8 @@ const WITHOUT_ROW: Readonly<Record<string, readonly Limit[]>> = {
     "maxFlamegraphNodesOnSelectMergeProfile",
     "maxAsyncQueryConcurrency",
     "failIncompleteAnswers",
+    "allowEstimates",
+    "timeBudgetMs",
     // Its effect on stored times differs by protocol, and is tested with each.
     "seriesAsPyroscope",
     "includeStrippedProfiles",

@@ -5,7 +5,11 @@ import { Server, type ApiClient, type Site } from "@hearth/reports";
 import { createMcpServer } from "@hearth/reports/mcp";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { CLIENT_ACCEPT } from "@hearth/wording/accept-header";
+import { splitWarning } from "@hearth/wording/estimates";
 import { createMcpHandler } from "@modelcontextprotocol/server";
+
+/** This replaces the default of 30 seconds, so that -query-frontend.exact-timeout decides. */
+const QUERY_TIMEOUT_MS = 3_600_000;
 
 export interface AnswerDeps extends Pick<SmallServiceDeps, "publicApi" | "clock" | "logger"> {
   readonly version: string;
@@ -55,12 +59,16 @@ export async function answer(request: McpRequest, deps: AnswerDeps, signal: Abor
 function clientOf(transport: Transport, { inTurn }: McpRequest): ApiClient {
   const client: ApiClient = {
     warnings: new Set(),
+    estimates: [],
+    isExact: false,
     async call(method, request, signal) {
+      const headers = { accept: CLIENT_ACCEPT, ...(client.isExact && { "x-hearth-exact": "true" }) };
       const { message, header } = await inTurn(
-        () => transport.unary(method, signal, undefined, { accept: CLIENT_ACCEPT }, request),
+        () => transport.unary(method, signal, QUERY_TIMEOUT_MS, headers, request),
         signal,
       );
-      const warning = header.get("x-hearth-warning");
+      const { warning, estimate } = splitWarning(header.get("x-hearth-warning"));
+      if (estimate) client.estimates.push(estimate);
       if (warning) client.warnings.add(warning);
       return message;
     },

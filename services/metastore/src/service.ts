@@ -29,7 +29,7 @@ import { BackupSchedule } from "./recovery/backup/backup-schedule.ts";
 import { importAtStart } from "./recovery/backup/import-at-start.ts";
 import { SnapshotBackup } from "./recovery/backup/snapshot-backup.ts";
 import { SNAPSHOT_BYTES, SnapshotTaker } from "./snapshot-taker.ts";
-import { STATE_VERSIONS } from "./state/command-codec.ts";
+import { STATE_VERSION, STATE_VERSIONS } from "./state/command-codec.ts";
 import type { CommandResult } from "./state/command-result.ts";
 import { MetastoreStateMachine, SuccessorStateMachine } from "./state/metastore-state-machine.ts";
 
@@ -258,7 +258,8 @@ export class MetastoreService implements AsyncDisposable {
     return parts;
   }
 
-  #startLoops({ log }: RaftGroup<CommandResult>, parts: Components): void {
+  #startLoops(group: RaftGroup<CommandResult>, parts: Components): void {
+    const { log } = group;
     const { clock, logger, onFatal } = this.#deps;
     const { isLeader, ownership, catchUp } = parts;
     const metrics = this.#metrics;
@@ -283,9 +284,11 @@ export class MetastoreService implements AsyncDisposable {
     tasks.spawn("snapshots", (stop) => snapshots.takeUntil(this.#settings, stop));
     const mayCleanUp = async (signal: AbortSignal): Promise<boolean> =>
       isLeader() && (await ownership.confirm(signal)) && catchUp.hasBlocks;
+    const leadsCurrentNodes = (): boolean => isLeader() && group.commandVersion === STATE_VERSION;
     const leaderDeps = { ...this.#deps, ...parts, metrics, stateMachine: this.#stateMachine, mayCleanUp };
     // A maintenance command does not know the limits of tenants, and must remove nothing.
-    if (!this.#deps.takesOverBucket) startLeaderLoops(tasks, leaderDeps, this.#settings);
+    if (!this.#deps.takesOverBucket)
+      startLeaderLoops(tasks, { ...leaderDeps, leadsCurrentNodes }, this.#settings);
     tasks.spawn("clocks", (stop) => parts.groupClock.compareUntil(stop));
     tasks.spawn("bucket owner", (stop) => ownership.watchUntil(stop));
     tasks.spawn("roll calls", (stop) => ownership.answerUntil(stop));

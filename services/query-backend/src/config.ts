@@ -1,5 +1,5 @@
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
-import { DEFAULT_WORKING_BYTES } from "./leaf/memory-limits.ts";
+import { DEFAULT_WORKING_BYTES } from "./leaf/stacks/memory-limits.ts";
 
 export type QueryBackendSettings = SettingsOf<typeof queryBackendSettings>;
 

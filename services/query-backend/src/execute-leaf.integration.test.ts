@@ -10,9 +10,9 @@ import { built, selfByPath } from "../test/support/read-reports.ts";
 import { leafResponseToWire } from "./rpc/leaf-codec.ts";
 import { executeLeaf, type LeafDeps } from "./execute-leaf.ts";
 import type { LeafQuery, LeafReport, LeafRequest, SampleSelector } from "./leaf/leaf-request.ts";
-import { KnownFaults } from "./leaf/known-faults.ts";
-import { SectionCache } from "./leaf/section-cache.ts";
-import { SharedTables } from "./leaf/shared-tables.ts";
+import { KnownFaults } from "./leaf/fetch/known-faults.ts";
+import { SectionCache } from "./leaf/fetch/section-cache.ts";
+import { SharedTables } from "./leaf/stacks/shared-tables.ts";
 
 const never = new AbortController().signal;
 const START = 1_700_000_000_000;
@@ -307,10 +307,10 @@ describe("executeLeaf", () => {
       maxSeries: 0,
     } as const;
     const run = (stepMs: number) => runQueries([rows], { ...query, stepMs }, { endMs: START + 600 });
-    const usage = { fetchedBytes: 0, profileCount: 0, sampleCount: 0 };
+    const usage = { fetchedBytes: 0, profileCount: 0, sampleCount: 0, total: 0, quantum: 0, datasets: {} };
     const encode = async (stepMs: number) =>
       leafResponseToWire(
-        { reports: [await run(stepMs)], usage, omissions: [] },
+        { reports: [await run(stepMs)], usage, omissions: [], unusableRollups: {} },
         new ResponseLimit(32 * 2 ** 20),
       );
     await expect(encode(1)).rejects.toThrow("-query-frontend.max-response-size");

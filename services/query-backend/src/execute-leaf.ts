@@ -1,28 +1,29 @@
-import { isDaySummary, isLog, type RangeReader } from "@hearth/block";
-import { DataLossError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
+import { isLog, type RangeReader } from "@hearth/block";
+import { DataLossError, InvalidArgumentError } from "@hearth/errors";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
 import { accumulatorOf } from "./queries/accumulators.ts";
-import { chooseSummaries, type LeafDatasets, type SummaryOptions } from "./leaf/choose-summaries.ts";
-import { type ReadPlan, readRows } from "./leaf/dataset-reads.ts";
-import { DatasetResults } from "./leaf/dataset-results.ts";
-import { DatasetSource, partKey } from "./leaf/dataset-source.ts";
-import { DatasetStacks } from "./leaf/dataset-stacks.ts";
-import type { FrameNamer } from "./leaf/frame-naming.ts";
-import type { KnownFaults } from "./leaf/known-faults.ts";
+import { readRows } from "./leaf/sum/dataset-reads.ts";
+import { DatasetResults } from "./leaf/sum/dataset-results.ts";
+import { DatasetSource, partKey } from "./leaf/fetch/dataset-source.ts";
+import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
+import type { FrameNamer } from "./leaf/fetch/frame-naming.ts";
+import { type KnownFaults, isFault } from "./leaf/fetch/known-faults.ts";
 import type { LeafReport, LeafRequest, LeafUsage, Omission } from "./leaf/leaf-request.ts";
-import { LeafSums } from "./leaf/leaf-sums.ts";
-import { Omissions } from "./leaf/omissions.ts";
-import type { SectionCache } from "./leaf/section-cache.ts";
-import type { Needs, SummarySelection } from "./leaf/selection.ts";
-import type { SharedTables } from "./leaf/shared-tables.ts";
-import { type Run, RunBudget, RunReader } from "./leaf/run-reader.ts";
-import type { SummarySource } from "./leaf/summary-source.ts";
-import { wantedRuns } from "./leaf/wanted-runs.ts";
+import { LeafSums } from "./leaf/sum/leaf-sums.ts";
+import { Omissions } from "./leaf/fetch/omissions.ts";
+import type { SectionCache } from "./leaf/fetch/section-cache.ts";
+import { idLookupOf } from "./leaf/id-lookup.ts";
+import { type Needs, readsSamples } from "./leaf/selection.ts";
+import type { SharedTables } from "./leaf/stacks/shared-tables.ts";
+import { type Run, RunBudget, RunReader } from "./leaf/fetch/run-reader.ts";
+import { wantedRuns } from "./leaf/fetch/wanted-runs.ts";
+import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
 
 /** The number of segments that a leaf fetches ahead of the one that it is reading. */
 const SEGMENTS_AHEAD = 24;
-/** Each unreadable summary restarts the leaf. After this many, it reads only samples. */
-const MAX_UNREADABLE_SUMMARIES = 3;
+
+/** Surveys and sums take little from each of many datasets, so they read further ahead. */
+const SUMS_AHEAD = 4;
 
 export interface LeafDeps {
   /** Returns a reader for the block's object in the bucket. */
@@ -53,8 +54,8 @@ export interface LeafAnswer {
    * skipping them, the leaf fails instead.
    */
   readonly omissions: readonly Omission[];
-  /** The IDs of the blocks with a missing or damaged summary. */
-  readonly unreadableSummaries?: readonly string[];
+  /** See `InvokeResponse` in `query.proto`. */
+  readonly unusableRollups: Readonly<Record<string, boolean>>;
 }
 
 /**
@@ -67,53 +68,58 @@ export async function executeLeaf(
   deps: LeafDeps,
   signal: AbortSignal,
 ): Promise<LeafAnswer> {
-  const unreadable = new Set<string>();
-  for (;;) {
-    try {
-      return await attempt(request, deps, unreadable, signal);
-    } catch (error) {
-      // The samples have all that a summary has. If they are unreadable too, that is reported then.
-      if (!(error instanceof UnreadableSummary)) throw error;
-      unreadable.add(error.message);
-    }
+  // The samples have all that a copy has. If they are unreadable too, that is reported then.
+  for (const faultyCopies = new Set<string>(); ;) {
+    const knownCount = faultyCopies.size;
+    const answer = await attempt(request, deps, faultyCopies, signal);
+    if (faultyCopies.size === knownCount) return answer;
   }
 }
 
-/** The message is the summary's key, which starts with the ID of its block. */
-class UnreadableSummary extends Error {}
-
+/** The answer is incomplete if the attempt has added any blocks to `faultyCopies`. */
 async function attempt(
   request: LeafRequest,
   deps: LeafDeps,
-  unreadable: ReadonlySet<string>,
+  faultyCopies: Set<string>,
   signal: AbortSignal,
 ): Promise<LeafAnswer> {
-  const { tables, turns, readAhead } = deps;
+  const { tables, turns } = deps;
   const leafTables = { tables, calls: tables.calls(), symbols: tables.symbols() };
   const accumulators = request.queries.map((query) =>
     accumulatorOf(query, leafTables, request.blocks.length),
   );
   const needs = combinedNeeds(
     accumulators.map((accumulator) => accumulator.needs),
-    unreadable.size < MAX_UNREADABLE_SUMMARIES,
+    request,
   );
-  const { sources, days, readers } = openBlocks(request, needs, deps);
-  const faultyBlocks = new Set(Array.from(unreadable, (key) => key.split("/")[0]!));
-  const search = { request, needs, unreadable, faultyBlocks };
-  const summaries = await findSummaries({ sources, days }, search, deps, signal);
+  const { sources, readers } = openBlocks(request, needs, deps);
+
   // Several queries would all need a result before we could skip the samples. Frontends send one.
   const reducer = accumulators.length === 1 ? accumulators[0]!.reducer : undefined;
   const results = reducer && new DatasetResults(reducer, request, deps.cache);
-  const plan = { request, needs, results, stacks: new DatasetStacks(leafTables, needs) };
+  const plan = {
+    request,
+    needs,
+    results,
+    faultyCopies,
+    stacks: new DatasetStacks(leafTables, needs),
+    sums: new SumSelector(request, sources),
+  };
   const sums = new LeafSums(accumulators, sources, plan);
   const omissions = new Omissions(request.omit, deps.faults);
+  const unusableRollups: Record<string, boolean> = {};
+  const skip = (source: DatasetSource, error: unknown): undefined => {
+    if (error instanceof UnsuitableRollup || (source.isRollup && isFault(error)))
+      unusableRollups[source.blockId] ||= isFault(error);
+    else if (source.draw?.copy && error instanceof DataLossError) faultyCopies.add(source.blockId);
+    else omissions.add(source, error);
+  };
   const prefetchAfter = segmentPrefetcher(request, readers, deps, signal);
   const reads = new PendingReads();
+  const readAhead = deps.readAhead * (request.downsampling && !readsSamples(needs) ? SUMS_AHEAD : 1);
   const steps = mapAhead(sources.entries(), readAhead, async ([position, source]) => {
     prefetchAfter(source.blockPosition);
-    const omit = (error: unknown): undefined => omissions.add(source, error);
-    const own = summaries.get(source);
-    if (own) return { source, add: await reads.track(startSummaries(source, own, { plan, sums }, signal)) };
+    const omit = (error: unknown): undefined => skip(source, error);
     const read = await reads.track(readRows(source, plan, signal).catch(omit));
     return { source, add: () => read && sums.addRows(position, read, signal).catch(omit) };
   });
@@ -128,41 +134,9 @@ async function attempt(
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   return {
     reports: accumulators.map((accumulator) => accumulator.report()),
-    usage: { fetchedBytes, profileCount: sums.profileCount, sampleCount: sums.sampleCount },
+    usage: { ...sums.usage, fetchedBytes },
     omissions: omissions.all,
-    unreadableSummaries: [...faultyBlocks],
-  };
-}
-
-async function findSummaries(
-  datasets: LeafDatasets,
-  { request, needs, ...faults }: Pick<ReadPlan, "request" | "needs"> & Partial<SummaryOptions>,
-  { readAhead: reads, turns, tables }: LeafDeps,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<DatasetSource, readonly SummarySource[]>> {
-  if (!needs.summaryNodes) return new Map();
-  const maxSummaryNodes = needs.summaryNodes === Infinity ? tables.limits.maxNodes : Infinity;
-  return chooseSummaries(datasets, request, { reads, turns, maxSummaryNodes, ...faults }, signal);
-}
-
-/** Reads the small summaries of a dataset, and returns a function that adds all of them. */
-async function startSummaries(
-  source: DatasetSource,
-  summaries: readonly SummarySource[],
-  { plan: { stacks, needs }, sums }: { plan: ReadPlan; sums: LeafSums },
-  signal: AbortSignal,
-): Promise<() => Promise<void>> {
-  const read = (summary: SummarySource, minNodes = needs.summaryNodes!): Promise<SummarySelection> =>
-    stacks.ofSummary(source, summary, minNodes, signal).catch((cause: unknown) => {
-      const isUnreadable = cause instanceof DataLossError || cause instanceof NotFoundError;
-      throw isUnreadable ? new UnreadableSummary(summary.key, { cause }) : cause;
-    });
-  const small = await Promise.all(summaries.map(async (each) => stacks.isSmallSummary(each) && read(each)));
-  return async () => {
-    for (const [i, summary] of summaries.entries()) {
-      let top = small[i] || (await read(summary));
-      while (!sums.addSummary(top, summary.rowCount)) top = await read(summary, 4 * top.self.low.length);
-    }
+    unusableRollups,
   };
 }
 
@@ -188,10 +162,9 @@ function openBlocks(
   request: LeafRequest,
   needs: Needs,
   { openBlock, cache, faults, namer }: LeafDeps,
-): LeafDatasets & { readonly readers: readonly RunReader[] } {
+): { readonly sources: readonly DatasetSource[]; readonly readers: readonly RunReader[] } {
   const budget = new RunBudget();
   const sources: DatasetSource[] = [];
-  const days: DatasetSource[] = [];
   const readers = request.blocks.map((block, position) => {
     const wanted = (): Run[] =>
       wantedRuns(block, { ...request, needs }, (dataset, { kind }) =>
@@ -204,13 +177,11 @@ function openBlocks(
           `dataset belongs to a tenant that is not part of the request: tenant=${tenant} block=${block.id}`,
         );
       }
-      (isDaySummary(block) ? days : sources).push(
-        new DatasetSource(block, { block: position, dataset }, { reader, cache, faults, namer }),
-      );
+      sources.push(new DatasetSource(block, { block: position, dataset }, { reader, cache, faults, namer }));
     }
     return reader;
   });
-  return { sources, days, readers };
+  return { sources, readers };
 }
 
 /**
@@ -240,15 +211,12 @@ function segmentPrefetcher(
 }
 
 /** Combines the data requirements of all queries in a leaf. */
-function combinedNeeds(all: readonly Needs[], usesSummaries: boolean): Needs {
-  const isSummarized = usesSummaries && all.every((needs) => needs.summaryNodes);
+function combinedNeeds(all: readonly Needs[], { queries }: LeafRequest): Needs {
   return {
-    ...(all.length === 1 && all[0]),
+    ...(all.length === 1 && { ...all[0], ids: idLookupOf(queries[0]!, Boolean(all[0]!.calls)) }),
     rows: all.some((needs) => needs.rows),
     samples: all.some((needs) => needs.samples),
     calls: all.some((needs) => needs.calls),
     symbols: all.some((needs) => needs.symbols),
-    // Several queries read whole summaries, so that none refuses what another has already added.
-    summaryNodes: isSummarized ? (all.length === 1 ? all[0]!.summaryNodes! : Infinity) : 0,
   };
 }

@@ -55,7 +55,7 @@ export class SampleBackend {
     return this.#workers.invokeSample(create(InvokeRequestSchema, request), this.#objects, signal);
   }
 
-  /** Runs each common kind of query over whole blocks, and over a part, which has no summaries. */
+  /** Runs each common kind of query over whole blocks, and over a part of them. */
   async warmUp(signal: AbortSignal): Promise<void> {
     const scope = { tenants: [SAMPLE.tenant], blocks: [...this.blocks], endTimeMs: BigInt(SAMPLE.endMs) };
     for (let round = 0; round < ROUNDS; round++) {

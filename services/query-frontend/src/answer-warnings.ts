@@ -1,4 +1,5 @@
 import type { SourcePreference } from "./source-preference.ts";
+import type { CallReading } from "./call-reading.ts";
 
 /**
  * The response header that carries query warnings. For gRPC calls, the warnings are also sent in
@@ -59,4 +60,6 @@ export interface QueryContext {
   readonly usedIndexes?: Map<string, string> | undefined;
   /** If present, eBPF profiles are left out where another source has recorded the same program. */
   readonly sources?: SourcePreference | undefined;
+  /** Only the calls of clients have this. Without it, every row and sample is read. */
+  readonly reading?: CallReading | undefined;
 }

@@ -7,7 +7,13 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     flag: "query-backend.client-timeout",
     default: "30s",
     min: "1ms",
-    doc: "Time limit of a query. The query and all its reads are canceled when it passes, or as soon as it is clear that it will. In a cluster, set it on the query backends too.",
+    doc: "Time limit of a query. The query and all its reads are canceled when it passes. In a cluster, set it on the query backends too.",
+  }),
+  exactTimeoutMs: setting.durationMs({
+    flag: "query-frontend.exact-timeout",
+    default: "10m",
+    min: "1ms",
+    doc: "Time limit of a query that must not be estimated, because of the header X-Hearth-Exact or -querier.allow-estimates=false. In a cluster, set it on the query backends too.",
   }),
   checkTimeMs: setting.durationMs({
     flag: "query-frontend.check-time",

@@ -16,6 +16,7 @@ import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { unusedFields } from "./request/unused-fields.ts";
 import { SourcePreference } from "./source-preference.ts";
+import { CallReading, EXPLANATION_HEADER } from "./call-reading.ts";
 
 /** The function that answers a method. */
 export type Query<Method extends Pick<DescMethod, "input" | "output">, Frontend = QueryFrontend> = (
@@ -63,12 +64,16 @@ function queryHandler<Frontend extends QueryFrontend>(
   query: Query<DescMethod, Frontend>,
 ) {
   return async (request: Message, context: HandlerContext) => {
-    const call = callOf(context);
+    const reading = new CallReading(context.requestHeader, frontend.clock);
+    const call = { ...callOf(context), reading };
     call.warnings.addIgnored("unknown fields", await unknownFieldsOf(context));
     call.warnings.addIgnored("fields", unusedFields(request));
     try {
-      return await frontend.counter.count(call.tenants, () => query(frontend, request, call));
+      const answer = await frontend.counter.count(call.tenants, () => query(frontend, request, call));
+      if (reading.warning) call.warnings.add(reading.warning);
+      return answer;
     } finally {
+      if (reading.explanation) context.responseHeader.set(EXPLANATION_HEADER, reading.explanation);
       warn(context, call.warnings);
     }
   };

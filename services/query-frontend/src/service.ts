@@ -11,7 +11,7 @@ import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
 import { type RepairDeps, withRepairs } from "./damage/repairs.ts";
 import type { MetadataClient } from "./clients.ts";
-import { PartialResults } from "./execute/partial-results.ts";
+import { PartialResults } from "./partial-results.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { type CheckingFrontend, CheckRunner } from "./findings/check-runner.ts";
 import { Merger } from "./merge/merger.ts";

@@ -24,7 +24,7 @@ import { AnswerWarnings } from "./answer-warnings.ts";
 import type { BackendClient, MetadataClient } from "./clients.ts";
 import { queryFrontendSettings } from "./config.ts";
 import { DamagedBlocks } from "./damage/damaged-blocks.ts";
-import { PartialResults } from "./execute/partial-results.ts";
+import { PartialResults } from "./partial-results.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";

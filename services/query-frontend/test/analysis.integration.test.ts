@@ -10,7 +10,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { fetchOwnCodePrefixes } from "../src/queries/functions/own-code-prefixes.ts";
 import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
-import { review } from "../src/findings/answer/findings-answers.ts";
+import { review } from "../src/merge/findings/findings-answers.ts";
 import { QueryParameters } from "../src/request/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
 import { changes } from "../src/findings/changes-route.ts";

@@ -76,16 +76,6 @@ describe("SelectMergeStacktraces", () => {
     expect(flamegraph).toMatchObject({ names: ["total"], levels: [{ values: [0n, 0n, 0n, 0n] }], total: 0n });
   });
 
-  it.each([
-    { name: "a service", request: {}, asks: true },
-    { name: "a version", request: { labelSelector: '{version="2"}' }, asks: true },
-    { name: "a pod", request: { labelSelector: '{pod="a"}' }, asks: false },
-    { name: "a span", request: { spanSelector: ["00000000000000a1"] }, asks: false },
-  ])("asks for summaries of days only where they may be of use: $name", async ({ request, asks }) => {
-    await client.selectMergeStacktraces({ ...profiles, ...request });
-    expect(test.metastore.queries.map(({ daySummaries }) => daySummaries ?? false)).toEqual([asks]);
-  });
-
   it("passes on the sample selectors", async () => {
     await client.selectMergeStacktraces({
       ...profiles,

@@ -7,7 +7,7 @@ import { ResponseLimit, untilAborted } from "@hearth/runtime";
 import { ManualClock, settled } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
 
-import { finishCheck, review } from "../src/findings/answer/findings-answers.ts";
+import { finishCheck, review } from "../src/merge/findings/findings-answers.ts";
 import { clientOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
 const MINUTE_MS = 60_000;

@@ -25,7 +25,7 @@ import type { AsyncQueries } from "../src/async/async-queries.ts";
 import { queryFrontendSettings, type QueryFrontendSettings } from "../src/config.ts";
 import { DamagedBlocks } from "../src/damage/damaged-blocks.ts";
 import type { BackendClient, MetadataClient } from "../src/clients.ts";
-import { PartialResults } from "../src/execute/partial-results.ts";
+import { PartialResults } from "../src/partial-results.ts";
 import { QueryExecutor } from "../src/execute/query-executor.ts";
 import { type CheckingFrontend, CheckRunner } from "../src/findings/check-runner.ts";
 import { Merger } from "../src/merge/merger.ts";
@@ -52,6 +52,8 @@ export const noLimits: QueryLimits = {
   maxAsyncQueryConcurrency: 5,
   seriesAsPyroscope: false,
   failIncompleteAnswers: false,
+  allowEstimates: true,
+  timeBudgetMs: 1000,
   includeStrippedProfiles: false,
 };
 
@@ -115,8 +117,6 @@ export class FakeBackend implements BackendClient {
   readonly requests: InvokeRequest[] = [];
   /** Datasets that the backend reports as unreadable. */
   omissions: MessageInitShape<typeof OmissionSchema>[] = [];
-  /** The run time that the backend reports for each leaf. */
-  runMs = 0;
   /** The indexes with which each of the next leaves has named its frames. */
   indexes: Record<string, string>[] = [];
   answer: (request: InvokeRequest, signal: AbortSignal) => Report | Promise<Report> = () => ({
@@ -130,7 +130,6 @@ export class FakeBackend implements BackendClient {
       reports: [{ report }],
       usage: { fetchedBytes: 10n },
       omissions: this.omissions,
-      runMs: this.runMs,
       naming: { indexes: this.indexes.shift() ?? {} },
     });
     return fromBinary(InvokeResponseSchema, toBinary(InvokeResponseSchema, response));

@@ -161,6 +161,7 @@ export class Evaluator {
       },
       {
         signal: limit.signal,
+        headers: { "x-hearth-exact": "true" },
         onHeader: (header) => (warning = header.get("x-hearth-warning")?.slice(0, MAX_PROBLEM_LENGTH)),
       },
     );

@@ -186,7 +186,8 @@ export class Cluster implements AsyncDisposable {
 
   #publicApi({ tenants }: Caller) {
     const analysis = implement(AnalysisService, {
-      getGroupTotals: async (request, { signal, responseHeader }) => {
+      getGroupTotals: async (request, { signal, requestHeader, responseHeader }) => {
+        if (requestHeader.get("x-hearth-exact") !== "true") throw new Error("rules need exact totals");
         const { delayMs, error, warning, isProvisional = false } = this.faults.query(request);
         this.calls.push(`query ${tenants.join()}`);
         if (delayMs) await this.clock.sleep(delayMs, signal);

@@ -5,5 +5,7 @@ import type { HearthSettings } from "./settings.ts";
  * safety net: pushes and queries reach their own limits first, whose errors name their settings.
  */
 export function maxCallMs({ server, distributor, queryFrontend }: HearthSettings): number {
-  return 2 * Math.max(server.httpWriteTimeoutMs, distributor.pushTimeoutMs, queryFrontend.queryTimeoutMs);
+  const { queryTimeoutMs, exactTimeoutMs } = queryFrontend;
+  const usualMs = Math.max(server.httpWriteTimeoutMs, distributor.pushTimeoutMs, queryTimeoutMs);
+  return usualMs + Math.max(usualMs, exactTimeoutMs);
 }

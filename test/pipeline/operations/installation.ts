@@ -1,7 +1,7 @@
 import { inspect } from "node:util";
 
 import { listObjects } from "@hearth/object-store";
-import { type BlockMeta, packBlockMeta } from "@hearth/block";
+import { type BlockMeta, packBlockMeta, isDerived } from "@hearth/block";
 import { CompactionService, IndexService } from "@hearth/proto/hearth/metastore/v1";
 import type { Logger } from "@hearth/telemetry";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
@@ -35,8 +35,9 @@ import {
   rebuildClients,
   rebuildIndex,
 } from "../../../services/metastore/src/recovery/rebuild/rebuild-index.ts";
-import { mergeObjects } from "../merge.ts";
+import { mergeObjects, rollUpObjects } from "../merge.ts";
 import { missingOf } from "../../../services/metastore/src/bucket/look-up.ts";
+import { JOB_LOST } from "../../../services/metastore/src/compaction/compaction.ts";
 import { parseBlockKey } from "../../../services/metastore/src/bucket/judge-object.ts";
 
 const { signal } = new AbortController();
@@ -104,9 +105,14 @@ export class Installation {
         await client.pollJobs(encodePoll("worker", { jobCapacity, jobMemoryBytes: 0, held: [], reports })),
       );
     const reports: JobReport[] = [];
-    for (const job of (await poll(8, [])).jobs)
-      reports.push({ claim: job.claim, outcome: await this.#run(job, onStored) });
-    const [refusal] = reports.length > 0 ? (await poll(0, reports)).refusals : [];
+    const { jobs } = await poll(8, []);
+    for (const job of jobs) reports.push({ claim: job.claim, outcome: await this.#run(job, onStored) });
+    const refusals = reports.length > 0 ? (await poll(0, reports)).refusals : [];
+    // Another job of the same poll may change the data of a rollup, which cancels its job.
+    const rollup = jobs.find((job) => job.type === "compaction" && job.period);
+    const refusal = refusals.find(
+      ({ claim, reason }) => claim.job !== rollup?.claim.job || reason !== JOB_LOST,
+    );
     // Merging a doubtful block again can give an output that is registered already.
     if (refusal && refusal.reason !== DISCARDED && !this.hasDoubts)
       throw new Violation("P8", `the report of a sound job was refused: ${refusal.reason}`);
@@ -132,7 +138,9 @@ export class Installation {
 
   async storedBlocks(): Promise<BlockObject[]> {
     const keys = await listObjects(this.bucket, "", signal);
-    return keys.flatMap(({ key }) => this.contents.get(parseBlockKey(key)?.id ?? "") ?? []);
+    return keys
+      .flatMap(({ key }) => this.contents.get(parseBlockKey(key)?.id ?? "") ?? [])
+      .filter(({ meta }) => !isDerived(meta));
   }
 
   async #run(job: Job, onStored: () => void): Promise<JobOutcome> {
@@ -145,7 +153,13 @@ export class Installation {
     const missing = await missingOf(this.bucket, job.sources, signal);
     const faults = missing.map(({ id }) => ({ block: id, kind: "missing" as const, reason: "no object" }));
     if (faults.length > 0) return failure("bad_input", "faulty sources", faults);
-    const merged = mergeObjects(job, this.contents, { maker: "", sums: this.#world.sums, largeTenants: [] });
+    const merged = job.period
+      ? rollUpObjects(
+          job.sources.map(({ id }) => this.contents.get(id)!),
+          job.period,
+          this.#world,
+        )
+      : mergeObjects(job, this.contents, { maker: "", sums: this.#world.sums });
     const outputs: BlockMeta[] = [];
     for (const output of merged.outputs) {
       outputs.push(await this.#store(output));

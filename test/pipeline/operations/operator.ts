@@ -14,6 +14,7 @@ import { createClient } from "@connectrpc/connect";
 import { defaultsOf } from "@hearth/config";
 import { settled } from "@hearth/testing";
 import { type BlockObject, TENANTS } from "../blocks.ts";
+import { startRollupCheck } from "../check-rollups.ts";
 import { Violation } from "../../../libs/raft-node/test/simulation/violation.ts";
 import type { Dice } from "../../../libs/raft-node/test/simulation/dice.ts";
 import { type IndexFiles, NO_FILES } from "./server.ts";
@@ -72,6 +73,7 @@ class Operator {
       orphanSweepIntervalMs: HOUR_MS,
       orphanGraceMs: HOUR_MS,
       takeoverWaitMs: 0,
+      rollupMinBytes: world.swarm.tiers.rollupMinBytes === 1 ? 1 : 0,
     };
     this.#book = new ProfileBook(world, this.#meant);
     this.#site = new Installation(world, {
@@ -157,6 +159,10 @@ class Operator {
       if (this.#dice.chance(0.05)) this.#copy();
     });
     this.#book.checkStored(await this.#site.storedBlocks(), this.#site.clock.trueMs);
+    const { contents, server } = this.#site;
+    for (const tenant of this.#settings.rollupMinBytes > 0 ? TENANTS : [])
+      if (startRollupCheck(server.state, tenant, (id) => contents.get(id)!)())
+        this.#note("rollup checked among mishaps");
   }
 
   #copy(): void {

@@ -62,7 +62,11 @@ export class Server {
     this.transport = inProcessTransport(parts.services, []);
     const { catchUp, ownership } = parts;
     const mayCleanUp = async (signal: AbortSignal) => (await ownership.confirm(signal)) && catchUp.hasBlocks;
-    startLeaderLoops(tasks, { ...deps, ...parts, metrics, stateMachine, mayCleanUp }, settings);
+    startLeaderLoops(
+      tasks,
+      { ...deps, ...parts, metrics, stateMachine, mayCleanUp, leadsCurrentNodes: () => true },
+      settings,
+    );
     tasks.spawn("catch-up", async (stop) => {
       await catchUp.start(this.state.now.wallMs, stop);
       await ownership.confirm(stop);

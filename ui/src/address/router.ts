@@ -34,6 +34,10 @@ export function useAddress(): Address {
   return useStore(currentAddress);
 }
 
+export function wantsExact({ get } = currentAddress.value): boolean {
+  return get("exact") === "1";
+}
+
 /** Returns a link to a view. The link keeps the current time range and drops other parameters. */
 export function linkTo(view: View, params: Params = {}): string {
   const { get } = currentAddress.value;

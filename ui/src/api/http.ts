@@ -1,3 +1,7 @@
+import { splitWarning, type StatedEstimate } from "@hearth/wording/estimates";
+
+import { wantsExact } from "../address/router.ts";
+import { randomToken } from "../browser/random.ts";
 import { Store } from "../browser/store.ts";
 import { signInLink } from "./session.ts";
 
@@ -7,20 +11,30 @@ export const chosenTenant = new Store("");
 /** The latest warning that came with a response, for example about a damaged block. */
 export const serverWarning = new Store("");
 
+/** Describes a request, and how the server has arrived at its answer. */
+export interface Call {
+  readonly path: string;
+  /** While the request is running, the server reports its progress under this ID. */
+  runningId?: string;
+  estimate?: StatedEstimate | undefined;
+  /** The JSON form of `hearth.v1.Explanation`. */
+  explanation?: string | null;
+}
+
+/** Put a list here to collect the calls that are made with a signal. */
+export const callsBySignal = new WeakMap<AbortSignal, Call[]>();
+
 export class ApiError extends Error {
   override readonly name = "ApiError";
   /** A Connect error code such as `invalid_argument`, or the HTTP status if a proxy responded. */
   readonly code: string;
   /** Identifies the request in the server's log. */
   readonly requestId: string | undefined;
-  /** For a query that was too slow, the length of a range that should work. */
-  readonly suggestedRangeMs: number | undefined;
 
   constructor(message: string, details: Pick<ApiError, "code"> & Partial<ApiError>) {
     super(message);
     this.code = details.code;
     this.requestId = details.requestId;
-    this.suggestedRangeMs = details.suggestedRangeMs;
   }
 }
 
@@ -33,10 +47,21 @@ export class ApiError extends Error {
 export async function request(path: string, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers);
   if (chosenTenant.value && !headers.has("X-Scope-OrgID")) headers.set("X-Scope-OrgID", chosenTenant.value);
+  const call: Call = { path };
+  if (init.signal) callsBySignal.get(init.signal)?.push(call);
+  // Asking only on demand would explain a second run, which finds the caches warm.
+  headers.set("X-Hearth-Explain", "true");
+  if (wantsExact()) {
+    call.runningId = randomToken();
+    headers.set("X-Hearth-Exact", "true");
+    headers.set("X-Hearth-Query-Id", call.runningId);
+  }
   const response = await fetch(path, { ...init, headers }).catch((error: unknown) => {
     if (init.signal?.aborted) throw error;
     throw new ApiError("The server could not be reached.", { code: "unavailable" });
   });
+  delete call.runningId;
+  call.explanation = response.headers.get("X-Hearth-Explanation");
   // Other answers have the status 401 too, for example when a session with GitHub has expired.
   if (response.headers.get("WWW-Authenticate") === 'Bearer realm="hearth"') {
     location.replace(signInLink());
@@ -44,7 +69,9 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
     return new Promise(() => undefined);
   }
   if (!response.ok) throw await errorOf(response);
-  const warning = response.headers.get("X-Hearth-Warning");
+  const { warning, estimate } = splitWarning(response.headers.get("X-Hearth-Warning"));
+  // The search for missing symbols has a range of its own, so its error is not that of the page.
+  if (!path.includes("BinariesService")) call.estimate = estimate;
   if (warning) serverWarning.set(warning);
   return response;
 }
@@ -54,11 +81,10 @@ export function serverUrl(): string {
   return document.baseURI.replace(/\/$/u, "");
 }
 
-/** A Connect error. The only detail of a timeout is a `google.rpc.ErrorInfo`. */
+/** A Connect error. */
 interface ErrorBody {
   readonly code?: string;
   readonly message?: string;
-  readonly details?: { debug?: { metadata?: { suggestedRangeMs?: string } } }[];
 }
 
 async function errorOf(response: Response): Promise<ApiError> {
@@ -66,6 +92,5 @@ async function errorOf(response: Response): Promise<ApiError> {
   return new ApiError(body?.message ?? `The server responded with status ${response.status}.`, {
     code: body?.code ?? String(response.status),
     requestId: response.headers.get("X-Request-Id") ?? undefined,
-    suggestedRangeMs: Number(body?.details?.[0]?.debug?.metadata?.suggestedRangeMs) || undefined,
   });
 }

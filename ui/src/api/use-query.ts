@@ -1,7 +1,9 @@
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 
+import { useAddress, wantsExact } from "../address/router.ts";
 import { every, monotonicMs, nowMs } from "../browser/clock.ts";
 import { Store, useStore } from "../browser/store.ts";
+import { type Call, callsBySignal } from "./http.ts";
 import { QueryCache } from "./query-cache.ts";
 
 export interface Query<T> {
@@ -23,10 +25,20 @@ interface Outcome<T> {
   readonly id?: string;
   readonly data?: T;
   readonly error?: Error;
+  readonly calls?: readonly Call[];
+}
+
+interface PendingLoad {
+  readonly startMs: number;
+  /** The list grows while the query is loading. */
+  readonly calls: readonly Call[];
 }
 
 /** The queries that the user is waiting for, oldest first. */
-export const pendingLoads = new Store<readonly { readonly startMs: number }[]>([]);
+export const pendingLoads = new Store<readonly PendingLoad[]>([]);
+
+/** The calls behind each result that is on the screen. */
+export const shownCalls = new Store<readonly (readonly Call[])[]>([]);
 
 const cache = new QueryCache();
 const generation = new Store(0);
@@ -49,20 +61,26 @@ export function useQuery<T>(
 ): Query<T> {
   const [attempt, setAttempt] = useState(0);
   const [outcome, setOutcome] = useState<Outcome<T>>({});
-  const id = JSON.stringify([useStore(generation), attempt, key]);
+  const id = JSON.stringify([useStore(generation), attempt, wantsExact(useAddress()), key]);
+  const calls = useMemo((): Call[] => [], [id]);
 
   useLayoutEffect(() => {
     if (!key) return setOutcome({});
     const cached = cache.get(id, nowMs());
-    if (cached !== undefined) return setOutcome({ id, data: cached as T });
-    return startLoading(load, refreshMs, (result) => {
-      if (refreshMs === undefined && !result.error) cache.set(id, result.data, nowMs());
+    if (cached !== undefined) return setOutcome({ id, ...(cached as Outcome<T>) });
+    return startLoading(load, refreshMs, calls, (result) => {
+      if (refreshMs === undefined && !result.error) cache.set(id, result, nowMs());
       setOutcome({ id, ...result });
     });
   }, [id, refreshMs]);
 
   const isLoading = key !== undefined && outcome.id !== id;
-  useLayoutEffect(() => (isLoading && !isBackground ? addPendingLoad() : undefined), [id, isLoading]);
+  useLayoutEffect(
+    () => (isLoading && !isBackground ? addTo(pendingLoads, { startMs: monotonicMs(), calls }) : undefined),
+    [id, isLoading],
+  );
+  // The list is copied, because two components may share one cached result.
+  useLayoutEffect(() => addTo(shownCalls, [...(outcome.calls ?? [])]), [outcome]);
 
   return {
     data: key && outcome.data,
@@ -72,20 +90,21 @@ export function useQuery<T>(
   };
 }
 
-/** Lists a load as pending, until the returned function is called. */
-function addPendingLoad(): () => void {
-  const load = { startMs: monotonicMs() };
-  pendingLoads.set([...pendingLoads.value, load]);
-  return () => pendingLoads.set(pendingLoads.value.filter((other) => other !== load));
+/** Keeps an item in a list, until the returned function is called. */
+function addTo<T>(list: Store<readonly T[]>, item: T): () => void {
+  list.set([...list.value, item]);
+  return () => list.set(list.value.filter((other) => other !== item));
 }
 
 /** Runs `load` once or repeatedly, until the returned function is called. Runs never overlap. */
 function startLoading<T>(
   load: (signal: AbortSignal) => Promise<T>,
   refreshMs: number | undefined,
+  calls: Call[],
   report: (outcome: Outcome<T>) => void,
 ): () => void {
   const controller = new AbortController();
+  callsBySignal.set(controller.signal, calls);
   let isRunning = false;
   const run = async (): Promise<void> => {
     if (isRunning) return;
@@ -95,7 +114,7 @@ function startLoading<T>(
       (error: unknown) => ({ error: error instanceof Error ? error : new Error(String(error)) }),
     );
     isRunning = false;
-    if (!controller.signal.aborted) report(outcome);
+    if (!controller.signal.aborted) report({ ...outcome, calls: calls.splice(0) });
   };
   void run();
   const stopRefreshing = refreshMs === undefined ? undefined : every(refreshMs, () => void run());

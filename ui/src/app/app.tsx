@@ -9,6 +9,7 @@ import { loadProfileStats } from "../api/profile-stats.ts";
 import { useQuery } from "../api/use-query.ts";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
 import { Toasts } from "../controls/toast.tsx";
+import { AnswerNotes } from "../estimates/answer-notes.tsx";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 import { Header } from "./header.tsx";
 import { ServerWarning } from "./server-warning.tsx";
@@ -43,6 +44,7 @@ export function App(): VNode {
       <Header />
       <main ref={main} class="fill" tabIndex={-1}>
         <ServerWarning />
+        <AnswerNotes />
         <Pane class="fill" query={config}>
           {() => {
             const content = <CurrentView key={`${view} ${tenant}`} />;

@@ -6,6 +6,7 @@ const SHORTCUTS = {
     "[ ]": "Show an earlier or later time",
     t: "Show the flame graph, the functions or both",
     r: "Return to the whole flame graph",
+    e: "Explain the queries behind the page",
     "?": "Show this list",
   },
   "Flame graph": {

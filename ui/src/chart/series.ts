@@ -17,6 +17,8 @@ export interface NamedLevels {
 
 export interface Series extends NamedLevels {
   readonly color: string;
+  /** For an estimate, how far each level may be off in either direction. */
+  readonly errors?: readonly number[] | undefined;
 }
 
 export interface ChartData {

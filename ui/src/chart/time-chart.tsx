@@ -35,7 +35,7 @@ export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartP
   const { width } = useSize(ref);
   const { cursor, handlers } = useBrush(grid, window !== undefined, onSelect);
   const layers = type.isGauge && !chart.addsUp ? chart.series : stack(chart);
-  const max = maxOf(layers.flatMap(({ levels }) => levels));
+  const max = maxOf(layers.flatMap((layer) => bandEdge(layer, 1)));
   const top = max * 1.06 || 1;
   const ticks = (max > 0 ? valueTicks(top) : []).map((value) => ({
     value,
@@ -99,11 +99,18 @@ function Layers({ layers, top, stepCount }: LayersProps): VNode {
       {layers.toReversed().map((layer) => (
         <g style={{ color: layer.color }} opacity={hasPointed && layer.name !== pointed ? 0.25 : 1}>
           {"base" in layer && <path class="chart-area" d={areaPath(layer.levels, top, layer.base)} />}
+          {layer.errors && (
+            <path class="chart-error" d={areaPath(bandEdge(layer, 1), top, bandEdge(layer, -1))} />
+          )}
           <path class="chart-line" d={linePath(layer.levels, top)} />
         </g>
       ))}
     </svg>
   );
+}
+
+function bandEdge({ levels, errors }: Series, direction: 1 | -1): number[] {
+  return levels.map((level, step) => Math.max(0, level + direction * (errors?.[step] || 0)));
 }
 
 function StepValues({
@@ -118,11 +125,14 @@ function StepValues({
   const whole = chart.whole?.[step];
   return (
     <div class="chart-values">
-      {rows.map(({ name, color, levels }) => (
+      {rows.map(({ name, color, levels, errors }) => (
         <>
           <i class="swatch" style={{ background: color }} />
           <span class="cut">{name}</span>
-          <b class="num">{type.formatLevel(levels[step] ?? NaN)}</b>
+          <b class="num">
+            {type.formatLevel(levels[step] ?? NaN)}
+            {errors && ` ±${type.formatShortLevel(errors[step]!)}`}
+          </b>
         </>
       ))}
       {whole !== undefined && (

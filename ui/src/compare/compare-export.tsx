@@ -23,7 +23,7 @@ export function CompareExport({
     <ExportMenu
       name={`${service}-comparison`}
       graphTitle={`A: ${describeSelection(a.selection)}\nB: ${describeSelection(b.selection)}`}
-      loadTable={async () => comparisonTable(await load(ALL_ROWS), unit)}
+      loadTable={async (signal) => comparisonTable(await load(ALL_ROWS, signal), unit)}
     >
       <div class="export-columns">
         {[a, b].map(({ key, name, selection }) => (

@@ -1,4 +1,5 @@
 import type { Comparison } from "@hearth/findings";
+import { isSamplingNoise } from "@hearth/wording/estimates";
 import { formatSigned } from "@hearth/wording/numbers";
 import type { Scaling } from "@hearth/wording/scaling";
 import type { VNode } from "preact";
@@ -17,7 +18,7 @@ interface ComparedFunctionsProps {
 
 /** Lists each function's total on both sides. Only changes for the same work have an interval. */
 export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFunctionsProps): VNode {
-  const { scale, format, caption, isSameWork } = scaling;
+  const { scale, quantum, format, caption, isSameWork } = scaling;
   const sort = useAddress().get("sort", "delta");
   const rows = useMemo(() => {
     const totals = listed.functions
@@ -46,7 +47,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
         onSelect={(row) => setParams({ fn: row.name, focus: "", line: "" })}
       >
         {(row) => {
-          const isNoise = isSameWork && !row.isSignificant;
+          const isNoise = isSameWork ? !row.isSignificant : isSamplingNoise(row.a, row.b, quantum);
           return (
             <>
               <span class={isNoise ? "call-name noise" : "call-name"}>
@@ -60,7 +61,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
               <span class={isNoise ? "quiet" : undefined}>{format(row.a)} </span>
               <span class={isNoise ? "quiet" : undefined}>{format(row.b)} </span>
               <span class={isNoise || row.delta === 0 ? "quiet" : row.delta > 0 ? "more" : "less"}>
-                {formatSigned(row.delta, format)}
+                {isNoise && !isSameWork ? "≈" : formatSigned(row.delta, format)}
               </span>
             </>
           );

@@ -9,7 +9,7 @@ import { useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
 import type { Changes } from "../changes/use-changes.ts";
-import { EmptyState, Pane } from "../controls/pane.tsx";
+import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { GraphPane } from "../profile/graph-pane.tsx";
@@ -44,7 +44,7 @@ export function ComparisonPane({
       {(analysis) => {
         const empty = [shown.current.a, shown.current.b].find(({ key }) => analysis.result[key].total === 0);
         return empty ? (
-          <EmptySide side={empty} />
+          <EmptySide side={empty} result={analysis.result} />
         ) : (
           <Result
             analysis={analysis}
@@ -101,6 +101,7 @@ function Result({
           <SearchField label="Find a function">
             {search.data && describeMatches(search.data, scaling.scale)}
           </SearchField>
+          {search.data?.functionCount === 0 && <Missed estimate={search.data.estimate} />}
           <span class="diff-legend quiet hide-medium">
             less <i /> more in B
           </span>
@@ -112,6 +113,7 @@ function Result({
         <GraphPane
           analysis={analysis}
           scale={scaling.scale}
+          quantum={scaling.quantum}
           lines={<ComparedLines sides={sides} finding={result.finding} />}
           rootLabel={scaling.rootLabel}
           format={(value) => type.formatLevel((value / result.a.total) * result.a.level)}
@@ -126,13 +128,15 @@ function describeMatches({ a, b }: Comparison, scale: number): string {
   return `${formatShare(a.matched / a.total)} to ${formatShare((b.matched * scale) / a.total)}`;
 }
 
-function EmptySide({ side: { key, name, filters, selection } }: { readonly side: Side }): VNode {
+function EmptySide({ side, result }: { readonly side: Side; readonly result: Comparison }): VNode {
+  const { key, name, filters, selection } = side;
   const nowMs = useNow();
   const period = formatRange(selection, nowMs);
   const earliestMs = useEarliestMs();
   if (selection.filter)
     return (
       <EmptyState title={`No stack in ${name} passes the filters`}>
+        <Missed estimate={result.estimate} />
         <RemoveStackFilters />
       </EmptyState>
     );

@@ -1,12 +1,10 @@
+import type { Estimate } from "@hearth/analysis/estimate";
+import { describeMissed } from "@hearth/wording/estimates";
+import type { Json } from "@hearth/wording/json";
 import type { ComponentChildren, VNode } from "preact";
 
 import { ApiError } from "../api/http.ts";
 import type { Query } from "../api/use-query.ts";
-import { onDemand } from "./on-demand.tsx";
-
-const ShorterRangeButton = onDemand(
-  async () => (await import("./shorter-range-button.tsx")).ShorterRangeButton,
-);
 
 export interface PaneProps<T> {
   readonly query: Query<T>;
@@ -43,6 +41,11 @@ export function EmptyState({
   );
 }
 
+/** Qualifies an empty result, unless it is exact. */
+export function Missed({ estimate }: { readonly estimate: Json<Estimate> | undefined }): VNode | undefined {
+  return estimate && <p class="quiet grow">This {describeMissed(estimate as Estimate)}.</p>;
+}
+
 export function ErrorState({
   error,
   onRetry,
@@ -59,9 +62,6 @@ export function ErrorState({
           Code: {error.code}
           {error.requestId && ` · Request ID: ${error.requestId}`}
         </p>
-      )}
-      {error instanceof ApiError && error.suggestedRangeMs && (
-        <ShorterRangeButton lengthMs={error.suggestedRangeMs} />
       )}
       <button class="button" onClick={onRetry}>
         Try again

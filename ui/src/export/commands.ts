@@ -5,14 +5,16 @@ export interface Target {
   readonly url: string;
   /** The tenant to send, or an empty string if the server or a proxy decides. */
   readonly tenant: string;
+  readonly isExact?: boolean;
 }
 
 /** Returns a POSIX shell command that prints the selection's flame graph as JSON. */
-export function curlCommand(selection: Selection, { url, tenant }: Target): string {
+export function curlCommand(selection: Selection, { url, tenant, isExact }: Target): string {
   return command([
     `curl ${quote(`${url}/querier.v1.QuerierService/SelectMergeStacktraces`)}`,
     session.value && '-H "Authorization: Bearer $HEARTH_TOKEN"',
     tenant && `-H ${quote(`X-Scope-OrgID: ${tenant}`)}`,
+    isExact ? "-H 'X-Hearth-Exact: true'" : "",
     "-H 'Content-Type: application/json'",
     `-d ${quote(JSON.stringify(selectionFields(selection)))}`,
   ]);
@@ -21,13 +23,14 @@ export function curlCommand(selection: Selection, { url, tenant }: Target): stri
 /** Returns a POSIX shell command that saves the selection as a pprof file. */
 export function hearthCommand(
   { typeId, selector, fromMs, toMs }: Selection,
-  { url, tenant }: Target,
+  { url, tenant, isExact }: Target,
 ): string {
   return command([
     `hearth get ${quote(selector)} --url ${quote(url)}`,
     tenant && `--tenant ${quote(tenant)}`,
     `--type ${quote(typeId)}`,
     `--from ${new Date(fromMs).toISOString()} --to ${new Date(toMs).toISOString()}`,
+    isExact ? "--exact" : "",
     "--output profile.pprof",
   ]);
 }

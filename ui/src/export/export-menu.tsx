@@ -13,7 +13,7 @@ export interface Named {
 }
 
 export interface ExportMenuProps extends Named {
-  readonly loadTable: () => Promise<Table> | Table;
+  readonly loadTable: (signal: AbortSignal) => Promise<Table> | Table;
   /** The caption of an exported flame graph. Without it, the menu offers no images. */
   readonly graphTitle?: string;
   /** The items that export the profile itself. */
@@ -36,7 +36,7 @@ export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenu
       {download(
         `All ${graphTitle ? "functions" : "services"} as CSV`,
         `${name}.csv`,
-        async () => new Blob([toCsv(await loadTable())]),
+        async (signal) => new Blob([toCsv(await loadTable(signal))]),
       )}
       {graphTitle && download("Flame graph as PNG", `${name}.png`, () => draw("png", graphTitle))}
       {graphTitle && download("Flame graph as SVG", `${name}.svg`, () => draw("svg", graphTitle))}
@@ -50,16 +50,20 @@ export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenu
 export function StackExports({
   name,
   write,
-}: Named & { readonly write: (format: StackFormat) => Promise<Blob> }): VNode {
+}: Named & { readonly write: (format: StackFormat, signal: AbortSignal) => Promise<Blob> }): VNode {
   return (
     <>
-      {download("pprof", `${name}.pb.gz`, () => write("pprof"))}
-      {download("Collapsed stacks", `${name}.folded`, () => write("collapsed"))}
-      {download("speedscope", `${name}.speedscope.json`, () => write("speedscope"))}
+      {download("pprof", `${name}.pb.gz`, (signal) => write("pprof", signal))}
+      {download("Collapsed stacks", `${name}.folded`, (signal) => write("collapsed", signal))}
+      {download("speedscope", `${name}.speedscope.json`, (signal) => write("speedscope", signal))}
     </>
   );
 }
 
-export function download(label: string, fileName: string, create: () => Promise<Blob>): VNode {
+export function download(
+  label: string,
+  fileName: string,
+  create: (signal: AbortSignal) => Promise<Blob>,
+): VNode {
   return <MenuItem onSelect={() => void saveFile(fileName, create)}>{label}</MenuItem>;
 }

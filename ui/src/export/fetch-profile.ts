@@ -12,12 +12,14 @@ export type SelectionFormat = StackFormat | "dot" | "pgo";
  * Fetches a selection as a file. All formats include even the smallest functions, except DOT, whose
  * legend says what was left out.
  */
-export async function fetchProfile(selection: Selection, format: SelectionFormat): Promise<Blob> {
+export async function fetchProfile(
+  selection: Selection,
+  format: SelectionFormat,
+  signal: AbortSignal,
+): Promise<Blob> {
   if (format === "dot") {
-    const { dot } = await querier("selectMergeStacktraces", {
-      ...selectionFields(selection),
-      format: "PROFILE_FORMAT_DOT",
-    });
+    const message = { ...selectionFields(selection), format: "PROFILE_FORMAT_DOT" } as const;
+    const { dot } = await querier("selectMergeStacktraces", message, signal);
     if (!dot) throw new Error("There are no samples.");
     return new Blob([dot]);
   }
@@ -25,12 +27,13 @@ export async function fetchProfile(selection: Selection, format: SelectionFormat
     // Unlike the RPC, this route refuses a profile that Go would reject.
     const { labelSelector: selector, start, end } = selectionFields(selection);
     const query = new URLSearchParams({ selector, from: String(start), until: String(end) });
-    return await (await request(`api/v1/pgo?${query.toString()}`)).blob();
+    return await (await request(`api/v1/pgo?${query.toString()}`, { signal })).blob();
   }
   const response = await request("querier.v1.QuerierService/SelectMergeProfile", {
     method: "POST",
     headers: { "Content-Type": "application/proto" },
     body: encodeRequest(selection),
+    signal,
   });
   const pprof = await response.blob();
   if (format === "pprof") return pprof;

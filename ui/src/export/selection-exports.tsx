@@ -1,6 +1,7 @@
 import { CPU_TYPE_ID } from "@hearth/wording/profile-types";
 import type { VNode } from "preact";
 
+import { wantsExact } from "../address/router.ts";
 import { chosenTenant, serverUrl } from "../api/http.ts";
 import { MenuItem } from "../controls/menu.tsx";
 import { orReload } from "../controls/on-demand.tsx";
@@ -13,9 +14,9 @@ import type { SelectionFormat } from "./fetch-profile.ts";
 
 /** Menu items that export stored profiles. */
 export function SelectionExports({ name, selection }: Named & { readonly selection: Selection }): VNode {
-  const write = async (format: SelectionFormat): Promise<Blob> =>
-    (await orReload(import("./fetch-profile.ts"))).fetchProfile(selection, format);
-  const target = { url: serverUrl(), tenant: chosenTenant.value };
+  const write = async (format: SelectionFormat, signal: AbortSignal): Promise<Blob> =>
+    (await orReload(import("./fetch-profile.ts"))).fetchProfile(selection, format, signal);
+  const target = { url: serverUrl(), tenant: chosenTenant.value, isExact: wantsExact() };
   const filters = filtersOf(selection);
   const span = findId(filters, SPAN_LABELS);
   const isOneProfile = findId(filters, [PROFILE_ID]) !== undefined;
@@ -26,10 +27,10 @@ export function SelectionExports({ name, selection }: Named & { readonly selecti
         <p class="menu-note quiet">These ignore the filters on {ignored.join(" and ")}:</p>
       )}
       <StackExports name={name} write={write} />
-      {download("Call graph as DOT", `${name}.dot`, () => write("dot"))}
+      {download("Call graph as DOT", `${name}.dot`, (signal) => write("dot", signal))}
       {selection.typeId === CPU_TYPE_ID &&
         !isOneProfile &&
-        download("Go PGO", "default.pgo", () => write("pgo"))}
+        download("Go PGO", "default.pgo", (signal) => write("pgo", signal))}
       <MenuItem onSelect={() => copyText(curlCommand(selection, target))}>Copy as curl</MenuItem>
       {!isOneProfile && (
         <>

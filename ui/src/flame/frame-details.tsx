@@ -1,3 +1,5 @@
+import { errorOf } from "@hearth/analysis/estimate";
+import { isSamplingNoise } from "@hearth/wording/estimates";
 import { type Format, formatChange, formatShare } from "@hearth/wording/numbers";
 import type { VNode } from "preact";
 
@@ -91,11 +93,17 @@ function cellsOf(
   const end = (column === "self" ? last : first)[bar]! + 1;
   const sum = (values: Float64Array): number => values.subarray(first[bar], end).reduce((a, b) => a + b);
   const value = sum(tree[column]);
-  if (!tree.baseline) return [format(value), formatShare(value / whole)];
+  if (!tree.baseline)
+    return [
+      format(value) + (tree.quantum ? ` ±${format(errorOf(value, tree.quantum))}` : ""),
+      formatShare(value / whole),
+    ];
   const baseline = sum(tree.baseline[column]);
   return [
     formatShare(baseline / whole),
     formatShare(value / whole),
-    formatChange((value - baseline) / whole),
+    isSamplingNoise(baseline, value, tree.quantum)
+      ? "within the error"
+      : formatChange((value - baseline) / whole),
   ];
 }

@@ -17,6 +17,8 @@ export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
   readonly end: Uint32Array;
   /** Side A of a comparison. The tree's own values are then side B. */
   readonly baseline: Values | undefined;
+  /** If the values are estimates, this is the most that one sample stands for. */
+  readonly quantum?: number | undefined;
   /** Flags the frames that continue their parent's path through a framework, toward own code. */
   readonly leadsOn?: Uint8Array;
 }

@@ -1,3 +1,6 @@
+import { describeEstimate, roughest } from "@hearth/wording/estimates";
+
+import { shownCalls } from "../api/use-query.ts";
 import { layOutCaption } from "./caption.ts";
 import { hexColor } from "./colors.ts";
 import { paint, scratchContext, selectFont } from "./paint.ts";
@@ -16,9 +19,11 @@ const MAX_PNG_HEIGHT_PX = 16_000;
 export async function flameGraphImage(format: "png" | "svg", title: string): Promise<Blob> {
   const [top, ...rest] = [...visibleScenes].sort((a, b) => Number(b.growsUp) - Number(a.growsUp));
   if (!top) throw new Error("There is no flame graph on this page to export.");
-  if (format === "png") return png([top, ...rest], title);
+  const estimate = roughest(shownCalls.value.flat().flatMap((call) => call.estimate ?? []));
+  const caption = estimate ? `${title}\n${describeEstimate(estimate)}` : title;
+  if (format === "png") return png([top, ...rest], caption);
   const measure = selectFont(scratchContext({ width: 1, height: 1 }));
-  return new Blob([svgDocument([top, ...rest], title, measure)], { type: "image/svg+xml" });
+  return new Blob([svgDocument([top, ...rest], caption, measure)], { type: "image/svg+xml" });
 }
 
 async function png(scenes: readonly [Scene, ...Scene[]], title: string): Promise<Blob> {

@@ -1,4 +1,5 @@
 import { OTHER_NAME } from "@hearth/analysis";
+import { isSamplingNoise } from "@hearth/wording/estimates";
 import { formatShare } from "@hearth/wording/numbers";
 
 import { chainForms, fitText, type Measure } from "./bar-text.ts";
@@ -99,8 +100,8 @@ export function barLabels(scene: Scene, bar: number, measure: Measure): Label[] 
  * Rates the change of a frame from -1 to 1, relative to the frame's own size. Rating the absolute
  * change would color all ancestors as strongly as the frame that caused the change.
  */
-export function heatOf({ total, baseline }: FrameTree, frame: number): number {
-  if (!baseline) return 0;
+export function heatOf({ total, baseline, quantum }: FrameTree, frame: number): number {
+  if (!baseline || isSamplingNoise(baseline.total[frame]!, total[frame]!, quantum)) return 0;
   const change = total[frame]! - baseline.total[frame]!;
   if (Math.abs(change) <= MIN_COLORED_CHANGE * baseline.total[ROOT]!) return 0;
   const relative = Math.abs(change) / Math.max(total[frame]!, baseline.total[frame]!);

@@ -17,8 +17,12 @@ export function combineRankings(rankings: readonly Ranking[]): Ranking {
     services: same.flatMap(({ services = [] }) => services).sort(byAmount),
   }));
   const limited = rankings.find((each) => (each.functionCount ?? 0) > (each.functions?.length ?? 0));
+  const [estimate] = rankings
+    .flatMap((each) => each.estimate ?? [])
+    .sort((a, b) => b.quantum! / b.total! - a.quantum! / a.total!);
   return {
     ...rankings[0],
+    estimate,
     functions: functions.sort(byAmount).slice(0, limited?.functions?.length),
     functionCount: (sumOf(rankings, "functionCount") ?? 0) - rows.length + functions.length,
     totalAmount: sumOf(rankings, "totalAmount"),

@@ -13,7 +13,7 @@ import { setParams, useAddress } from "../address/router.ts";
 import { analysisService } from "../api/analysis.ts";
 import { fetchLabelSets } from "../api/label-sets.ts";
 import { useQuery } from "../api/use-query.ts";
-import { EmptyState, Pane } from "../controls/pane.tsx";
+import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
@@ -100,6 +100,7 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
     return top.totalAmount && search ? (
       <EmptyState title={`No function in this list matches “${search}”`}>
         {measure === "own" && <p>Libraries and the runtime are listed under Self and Total.</p>}
+        <Missed estimate={top.estimate} />
       </EmptyState>
     ) : (
       <EmptyState title="No profiles of this type in this time range">

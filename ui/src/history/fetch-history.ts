@@ -1,3 +1,4 @@
+import { errorOf } from "@hearth/analysis/estimate";
 import { equals, formatFilters } from "@hearth/wording/filters";
 import { NO_VALUE } from "@hearth/wording/names";
 import { profileType } from "@hearth/wording/profile-types";
@@ -31,22 +32,34 @@ export async function fetchNarrowedChart(
 ): Promise<SplitChart> {
   const { grid } = whole;
   const type = profileType(selection.typeId);
-  const fetchLevels = async (selector: string): Promise<number[]> => {
+  const fetchLevels = async (
+    selector: string,
+    unfiltered: readonly number[],
+  ): Promise<Pick<Series, "levels" | "errors">> => {
     const history = await fetchHistory(whole, { ...selection, selector }, [functionName || ANY_NAME], signal);
-    const points = functionName ? history.functions?.[0]?.points : history.totalPoints;
-    return levelsOn(grid, history, points);
+    const { estimate, functions: [named] = [] } = history;
+    const levels = levelsOn(grid, history, functionName ? named?.points : history.totalPoints);
+    if (!estimate) return { levels };
+    if (functionName) return { levels, errors: levelsOn(grid, history, named?.errors) };
+    // Only functions come with errors, so we convert the quantum to the unit of the levels.
+    const sum = unfiltered.reduce((total, level) => total + (level || 0), 0);
+    return {
+      levels,
+      errors: levels.map((level) => errorOf(level, (estimate.quantum! / estimate.total!) * sum)),
+    };
   };
   const fetchPart = async (part: Series): Promise<Series> => {
     const filter = equals(whole.splitBy, part.name === NO_VALUE ? "" : part.name);
-    return { ...part, levels: await fetchLevels(`{${formatFilters([...filtersOf(selection), filter])}}`) };
+    const selector = `{${formatFilters([...filtersOf(selection), filter])}}`;
+    return { ...part, ...(await fetchLevels(selector, part.levels)) };
   };
   const splitBy = whole.series.length <= MAX_SPLIT_SERIES ? whole.splitBy : "";
   const [overall, parts] = await Promise.all([
-    fetchLevels(selection.selector),
+    fetchLevels(selection.selector, whole.overall),
     Promise.all(splitBy ? whole.series.map(fetchPart) : []),
   ]);
-  const series = splitBy ? parts : [{ name: type.name, color: "var(--series-0)", levels: overall }];
-  return { grid, series, overall, splitBy, whole: whole.overall };
+  const series = splitBy ? parts : [{ name: type.name, color: "var(--series-0)", ...overall }];
+  return { grid, series, overall: overall.levels, splitBy, whole: whole.overall };
 }
 
 /** Splits a chart by the functions that cost the most. */

@@ -23,10 +23,11 @@ export function levelsOn(grid: TimeGrid, { startMs = 0 }: History, points: reado
 
 /** Returns a series for each top function, and one for what they leave of the total. */
 export function topSeries(grid: TimeGrid, history: History): FunctionSeries[] {
-  const top = (history.functions ?? []).map(({ name = "", points }, index) => ({
+  const top = (history.functions ?? []).map(({ name = "", points, errors }, index) => ({
     name: parseFunctionName(name).short,
     functionName: name,
     levels: levelsOn(grid, history, points),
+    errors: history.estimate && levelsOn(grid, history, errors),
     color: `var(--series-${index})`,
   }));
   const totals = levelsOn(grid, history, history.totalPoints);

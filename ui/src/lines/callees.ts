@@ -1,6 +1,7 @@
 import type { ChangeEvent, FindingCause } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
 import type { VersionLines } from "@hearth/proto/hearth/v1";
+import { isSamplingNoise } from "@hearth/wording/estimates";
 import type { Json } from "@hearth/wording/json";
 
 import type { LineCost } from "./listing.ts";
@@ -15,6 +16,8 @@ export interface CallContext {
   /** The version before it, if the selection has one with this function. */
   readonly previous: Version | undefined;
   readonly causes: readonly FindingCause[];
+  /** The quantum of the costs, if they are estimates. */
+  readonly quantum?: number | undefined;
 }
 
 export interface ListedCallee {
@@ -49,16 +52,25 @@ export function causesIn(
 }
 
 /** Lists the calls of a line. A blamed call comes first, even if another one is larger. */
-export function listCallees(cost: LineCost, { version, previous, causes }: CallContext): ListedCallee[] {
+export function listCallees(
+  cost: LineCost,
+  { version, previous, causes, quantum }: CallContext,
+): ListedCallee[] {
   const { file = "", line = 0, total: lineTotal = 0, callees = [] } = cost;
   const { profileTotal = 0 } = version;
   const minTotal = Math.min(STRAY_SHARE_OF_PROFILE * profileTotal, STRAY_SHARE_OF_LINE * lineTotal);
+  const couldBeMissed = (total: number): boolean =>
+    isSamplingNoise(0, total * Math.min(1, (previous?.profileTotal ?? 0) / profileTotal), quantum);
   return callees
     .map(({ name = "", total = 0 }) => ({
       name,
       total,
       isCause: causes.some((cause) => cause.callee === name && cause.line === line && cause.file === file),
-      isNew: previous !== undefined && total >= MIN_NEW_SHARE * profileTotal && !calls(previous, name),
+      isNew:
+        previous !== undefined &&
+        total >= MIN_NEW_SHARE * profileTotal &&
+        !calls(previous, name) &&
+        !couldBeMissed(total),
     }))
     .filter(({ total }) => total >= minTotal)
     .sort((a, b) => Number(b.isCause) - Number(a.isCause));

@@ -9,7 +9,7 @@ import { analysisService } from "../api/analysis.ts";
 import { useQuery } from "../api/use-query.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
-import { EmptyState, Pane } from "../controls/pane.tsx";
+import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { causesIn, type JudgedEvent, type Version } from "./callees.ts";
 import { FileListing } from "./file-listing.tsx";
@@ -45,15 +45,24 @@ export function Lines({
 }: LinesProps): VNode {
   const request = { ...analysisFields(selection), functionName };
   const query = useQuery(["line costs", request], async (signal) => {
-    const { versions = [], versionCount = 0 } = await analysisService("getLineCosts", request, signal);
-    return { versions, versionCount, functionName, type: profileType(selection.typeId) };
+    const {
+      versions = [],
+      versionCount = 0,
+      estimate,
+    } = await analysisService("getLineCosts", request, signal);
+    return { versions, versionCount, estimate, functionName, type: profileType(selection.typeId) };
   });
   return (
     <Pane class="lines fill" query={query}>
-      {({ versions, versionCount, functionName: name, type }) => {
+      {({ versions, versionCount, estimate, functionName: name, type }) => {
         const wanted = versions.find((each) => (each.version || NO_VALUE) === version);
         const shown = wanted ?? versions[0];
-        if (!shown) return <EmptyState title="This function has no samples here" />;
+        if (!shown)
+          return (
+            <EmptyState title="This function has no samples here">
+              <Missed estimate={estimate} />
+            </EmptyState>
+          );
         const files = groupByFile(shown.lines ?? []);
         return (
           <>
@@ -74,6 +83,7 @@ export function Lines({
                   functionName={name}
                   version={shown}
                   previous={versions[versions.indexOf(shown) + 1]}
+                  quantum={estimate?.quantum}
                   causes={causesIn(events, name, shown)}
                   format={type.isGauge ? undefined : type.formatTotal}
                   wantsSource={index < MAX_FILES_WITH_SOURCE}

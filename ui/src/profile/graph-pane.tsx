@@ -9,7 +9,7 @@ import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
-import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
+import { EmptyState, ErrorState, Missed, Pane } from "../controls/pane.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { FlameGraph } from "../flame/flame-graph.tsx";
 import { findFocus, focusedName, focusId } from "../flame/focus-id.ts";
@@ -45,6 +45,7 @@ export interface GraphPaneProps {
   readonly format: Format;
   /** In a comparison, the factor by which side B's values are multiplied. */
   readonly scale?: number;
+  readonly quantum: FrameTree["quantum"];
   /** The selected function's lines. A local file has none. */
   readonly lines?: VNode | undefined;
 }
@@ -177,7 +178,9 @@ function CallersAndCallees({ functionName, ...props }: FunctionProps): VNode {
               <LinkedGraph {...props} rootLabel={name} tree={callees} kind="callees" />
             </>
           ) : (
-            <EmptyState title="This function has no samples here" />
+            <EmptyState title="This function has no samples here">
+              <Missed estimate={props.analysis.result.estimate} />
+            </EmptyState>
           )
         }
       </Pane>
@@ -189,12 +192,12 @@ function CallersAndCallees({ functionName, ...props }: FunctionProps): VNode {
 function LinkedGraph(
   props: GraphPaneProps & { tree: FrameTree; kind: "profile" | "callers" | "callees" },
 ): VNode {
-  const { analysis, kind, scale = 1 } = props;
+  const { analysis, kind, quantum, scale = 1 } = props;
   const isFolded = useIsFolded() && kind === "profile";
   const tree = useMemo(() => {
     const scaled = scaleTree(props.tree, scale);
-    return isFolded ? withFrameworkPaths(scaled) : scaled;
-  }, [props.tree, scale, isFolded]);
+    return { ...(isFolded ? withFrameworkPaths(scaled) : scaled), quantum };
+  }, [props.tree, scale, quantum, isFolded]);
   const parameter = useAddress().get("focus");
   const prefix = kind === "callers" ? CALLERS_PREFIX : "";
   const id =

@@ -6,7 +6,7 @@ import { setParams, useAddress } from "../address/router.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
-import { EmptyState, Pane } from "../controls/pane.tsx";
+import { EmptyState, Missed, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { ChoiceButtons } from "./choice-buttons.tsx";
 import { FunctionList } from "./function-list.tsx";
@@ -68,6 +68,7 @@ export function ProfilePanel({ source, hasLabelsTab, ...rest }: ProfilePanelProp
                   ? "No stack passes the filters on functions."
                   : "Nothing was measured in this selection. Try another profile type or time range."}
               </p>
+              <Missed estimate={analysis.result.estimate} />
               <RemoveStackFilters />
             </EmptyState>
           )
@@ -85,7 +86,7 @@ interface ProfileProps extends Omit<ProfilePanelProps, "source" | "hasLabelsTab"
 function Profile(props: ProfileProps): VNode {
   const { analysis, gaugeTotal, unfilteredTotal, versionCount, lines, panes, format: formatValue } = props;
   const search = useSearch(analysis);
-  const { total } = analysis.result;
+  const { total, estimate } = analysis.result;
   const format: Format = (value) =>
     formatValue(gaugeTotal === undefined ? value : (value / (unfilteredTotal ?? total)) * gaugeTotal);
   const rootLabel = `${analysis.source.selection?.filter ? "Filtered" : "All"}  ${format(total)}${gaugeTotal === undefined ? ", summed over all samples" : " per instance"}`;
@@ -96,7 +97,11 @@ function Profile(props: ProfileProps): VNode {
           {search.data &&
             (search.data.matched > 0 ? formatShare(search.data.matched / search.data.total) : "No matches")}
         </SearchField>
-        <OwnerLegend {...analysis} />
+        {search.data?.matched === 0 && search.data.estimate ? (
+          <Missed estimate={search.data.estimate} />
+        ) : (
+          <OwnerLegend {...analysis} />
+        )}
         <div class="seg hide-phone">
           {PANES.map(({ value, label, icon }) => (
             <button
@@ -112,7 +117,13 @@ function Profile(props: ProfileProps): VNode {
         </div>
       </div>
       <div class="panes">
-        <GraphPane analysis={analysis} rootLabel={rootLabel} format={format} lines={lines} />
+        <GraphPane
+          analysis={analysis}
+          rootLabel={rootLabel}
+          format={format}
+          lines={lines}
+          quantum={estimate?.quantum}
+        />
         <Pane class="list-pane fill" query={{ ...search, data: search.data ?? analysis.result }}>
           {(listed) => (
             <FunctionList analysis={analysis} listed={listed} format={format} versionCount={versionCount} />

@@ -2,7 +2,7 @@ import type { AnalysisOptions, ProfileAnalysis } from "@hearth/analysis";
 
 import type { Selection } from "../selection/selection.ts";
 
-export type Graphs = Pick<ProfileAnalysis, "graph" | "callers" | "callees">;
+export type Graphs = Pick<ProfileAnalysis, "graph" | "callers" | "callees" | "estimate">;
 
 export type SourceOptions = Omit<AnalysisOptions, "prefixes">;
 

@@ -26,7 +26,6 @@ import { useTypeFallback } from "../address/use-type-fallback.ts";
 import { ChartPane } from "./chart-pane.tsx";
 import { LabelList } from "./label-list.tsx";
 import { versionsOf } from "./labels.ts";
-import { RejectedProfiles } from "./rejected-profiles.tsx";
 import { useService, type ServiceProps } from "./use-service.ts";
 import "./service.css";
 
@@ -34,6 +33,7 @@ const ChangeNotice = onDemand(async () => (await import("./change-notice.tsx")).
 const InvalidFilters = onDemand(async () => (await import("./empty-states.tsx")).InvalidFilters);
 const NoProfiles = onDemand(async () => (await import("./empty-states.tsx")).NoProfiles);
 const MissingSymbols = onDemand(async () => (await import("./missing-symbols.tsx")).MissingSymbols);
+const RejectedProfiles = onDemand(async () => (await import("./rejected-profiles.tsx")).RejectedProfiles);
 const SourceNote = onDemand(async () => (await import("./source-note.tsx")).SourceNote);
 const ReleaseList = onDemand(async () => (await import("./release-list.tsx")).ReleaseList);
 
@@ -93,8 +93,11 @@ function ContextBar({ service }: ServiceProps): VNode {
       <ExportMenu
         name={name}
         graphTitle={describeSelection(selection)}
-        loadTable={async () =>
-          functionTable(await serverSource(selection).load(ALL_ROWS), profileType(selection.typeId).unit)
+        loadTable={async (signal) =>
+          functionTable(
+            await serverSource(selection).load(ALL_ROWS, signal),
+            profileType(selection.typeId).unit,
+          )
         }
       >
         <SelectionExports name={name} selection={selection} />

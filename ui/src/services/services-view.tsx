@@ -5,7 +5,6 @@ import { useEffect } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
-import { ArrivalsStrip } from "../arrivals/arrivals-strip.tsx";
 import { every } from "../browser/clock.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { CheckStatus } from "../changes/check-status.tsx";
@@ -34,6 +33,7 @@ import "./services.css";
 const REFRESHES_PER_RANGE = 90;
 const MIN_REFRESH_MS = 10_000;
 
+const ArrivalsStrip = onDemand(async () => (await import("../arrivals/arrivals-strip.tsx")).ArrivalsStrip);
 const FirstProfile = onDemand(async () => (await import("../onboarding/first-profile.tsx")).FirstProfile);
 const RangeSuggestions = onDemand(
   async () => (await import("../controls/range-suggestions.tsx")).RangeSuggestions,

@@ -22,7 +22,7 @@ interface Flags extends SourceFlags {
 
 export const run = defineCommand<Flags>({
   description:
-    "Writes all samples of a source in another format. Parquet is for SQL: it is a folder with the tables series, samples and frames.",
+    "Writes the samples of a source in another format. Parquet is for SQL: it is always exact, and a folder with the tables series, samples and frames.",
   arguments: [sourceArgument()],
   options: [
     new Option("-o, --output <path>", "the file or folder to write, or - for standard output").default("-"),
@@ -58,7 +58,8 @@ export const run = defineCommand<Flags>({
       (terminal.isJson || format === "parquet" || (format === "pprof" && host.stdout.isTTY))
     )
       throw usageError(`${terminal.isJson ? "--json" : format} needs --output`);
-    const source = await new Sources(flags, context).open(name);
+    const exact = flags.exact || format === "parquet";
+    const source = await new Sources({ ...flags, exact }, context).open(name);
     if (output === "-") return terminal.write(await encodeProfile(source, format as StackFormat));
     const files =
       format === "parquet"

@@ -61,7 +61,7 @@ export const run = defineCommand<Flags>({
     if (flags.exact && (flags.type?.split(":").length ?? 0) < 5)
       throw usageError("--exact needs a --type such as process_cpu:cpu:nanoseconds:cpu:nanoseconds");
     const externalLabels = (flags.label ?? []).map(parseLabel);
-    const api = connect(flags, ROLES, context);
+    const api = connect({ ...flags, exact: true }, ROLES, context);
     const report = await createRule(new Server(api, api.address, UNTIL_KILLED), {
       name,
       range: new Sources(flags, context).range(),

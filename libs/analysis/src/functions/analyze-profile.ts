@@ -1,3 +1,4 @@
+import type { Estimate } from "../estimate.ts";
 import type { WeightedCallTree } from "../weighted-call-tree.ts";
 import type { Owner } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
@@ -24,6 +25,8 @@ export interface ProfileAnalysis extends Graphs {
   readonly selfByOwner: Readonly<Record<Owner, number>>;
   readonly matched: number;
   readonly ownCode: OwnCode;
+  /** The server adds this unless its answer is exact. */
+  readonly estimate?: Estimate;
 }
 
 /** Computes function totals from the whole tree. Only the graphs depend on the node limit. */

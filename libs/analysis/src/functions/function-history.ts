@@ -1,5 +1,6 @@
 import { NO_PROFILES } from "../usage/no-profiles.ts";
 import type { TimeGrid } from "../usage/usage.ts";
+import { errorOf } from "../estimate.ts";
 
 /** Values in each step of a grid. Those of a gauge are multiplied by the milliseconds they held. */
 export interface StepSums {
@@ -21,12 +22,18 @@ export interface HistoryTimes {
   /** The half-open range with profiles. It may cover only a part of the first and last step. */
   readonly startMs: number;
   readonly endMs: number;
+  /** The usual time between two profiles of one process. */
+  readonly intervalMs: number;
 }
+
+/** The samples in `[fromMs, beforeMs)` are an estimate with this quantum. */
+export type EstimatedTime = Readonly<Record<"fromMs" | "beforeMs" | "quantum", number>>;
 
 export interface FunctionHistory {
   readonly name: string;
   readonly total: number;
   readonly points: readonly number[];
+  readonly errors?: readonly number[];
 }
 
 export interface HistoryReport {
@@ -38,16 +45,36 @@ export interface HistoryReport {
 }
 
 /** Converts sums to levels: the value per second, or the mean per instance for a gauge. */
-export function reportHistory(steps: StepSums, times: HistoryTimes, isGauge: boolean): HistoryReport {
+export function reportHistory(
+  steps: StepSums,
+  times: HistoryTimes,
+  isGauge: boolean,
+  estimates: readonly EstimatedTime[] = [],
+): HistoryReport {
+  const { startMs, stepMs } = times.grid;
+  const quanta = steps.totals.map((_, step) => {
+    const own = estimates.filter(
+      ({ fromMs, beforeMs }) => fromMs < startMs + (step + 1) * stepMs && beforeMs > startMs + step * stepMs,
+    );
+    // A pick of a gauge is multiplied by its hold, like all values.
+    return Math.max(0, ...own.map(({ quantum }) => quantum)) * (isGauge ? times.intervalMs : 1);
+  });
+  const errorsOf = (sums: Float64Array): number[] =>
+    levels(sums.map((sum, step) => errorOf(sum, quanta[step]!))).map((error) => Math.max(0, error));
   const levels = (sums: Float64Array): number[] =>
     Array.from(steps.hasProfiles, (has, step) =>
       has ? sums[step]! / (isGauge ? steps.instanceMs[step]! || 1 : secondsOf(times, step)) : NO_PROFILES,
     );
   return {
-    startMs: times.grid.startMs,
-    stepMs: times.grid.stepMs,
+    startMs,
+    stepMs,
     isGauge,
-    functions: steps.functions.map(({ name, total, sums }) => ({ name, total, points: levels(sums) })),
+    functions: steps.functions.map(({ name, total, sums }) => ({
+      name,
+      total,
+      points: levels(sums),
+      ...(estimates.length > 0 && { errors: errorsOf(sums) }),
+    })),
     totalPoints: levels(steps.totals),
   };
 }

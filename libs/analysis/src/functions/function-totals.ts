@@ -1,6 +1,6 @@
 import { PairInterner } from "@hearth/symbols";
 
-import type { FunctionName } from "../names/function-name.ts";
+import { type FunctionName, parseFunctionName } from "../names/function-name.ts";
 import type { Owner } from "../names/known-code.ts";
 import { type OwnCodeGuess, ownersByGuess } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
@@ -107,11 +107,12 @@ export class PartOwners {
     this.#rules = rules;
   }
 
-  of(part: CallNodes): KnownOwners {
+  /** @param parse - lets a caller with many profiles remember the names that it has parsed. */
+  of(part: CallNodes, parse = parseFunctionName): KnownOwners {
     const { guess, usesLeaves } = this.#rules;
     const unknown = [...part.names.keys()].filter((i) => !this.#known.has(part.names[i]!));
     if (unknown.length > 0) {
-      for (const [i, found] of ownersByGuess(part, unknown, guess).entries())
+      for (const [i, found] of ownersByGuess(part, unknown, guess, parse).entries())
         this.#known.set(part.names[unknown[i]!]!, found);
     }
     const all = part.names.map((name) => this.#known.get(name)!);

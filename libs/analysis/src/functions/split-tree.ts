@@ -19,7 +19,7 @@ export function* indexServices(
 }
 
 /** Parsing names is the largest cost, and services have their libraries' names in common. */
-function rememberingParser(): typeof parseFunctionName {
+export function rememberingParser(): typeof parseFunctionName {
   const known = new Map<string, { file: string; parsed: FunctionName }>();
   return (name, givenFile) => {
     const file = givenFile ?? "";

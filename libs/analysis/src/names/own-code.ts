@@ -116,8 +116,9 @@ export function ownersByGuess(
   tree: CallNodes,
   wanted: readonly number[],
   guess: OwnCodeGuess,
+  parse = parseFunctionName,
 ): { owner: Owner; parsed: FunctionName }[] {
-  const sourceAt = sourcesIn(tree, parseFunctionName);
+  const sourceAt = sourcesIn(tree, parse);
   const sources = wanted.map((i) => sourceAt(i, true));
   const { program } = guess;
   const goPackages = [...goPackageOwners(sources, program.mainModule), ...program.goPackages];

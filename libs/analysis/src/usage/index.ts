@@ -5,6 +5,8 @@ export {
   levelOf,
   measureUsage,
   mergeUsage,
+  spreadOverSteps,
+  type SumExtent,
   tallyOf,
   type Coverage,
   type LabeledUsage,

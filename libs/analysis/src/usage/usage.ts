@@ -52,6 +52,14 @@ export interface SeriesProfiles {
   readonly profileCounts?: readonly number[];
   /** The interval that each entry was summed over, or 0. By default, none is a sum. */
   readonly resolutionsMs?: readonly number[];
+  /** The sums of a rollup have these instead of a resolution. */
+  readonly extents?: readonly (SumExtent | undefined)[];
+}
+
+/** A sum stands for the time from its first profile until one hold after its last. */
+export interface SumExtent {
+  readonly firstMs: number;
+  readonly holdMs: number;
 }
 
 export interface Coverage {
@@ -72,11 +80,11 @@ export function addTally(sum: Tally, part: Readonly<Tally>): Tally {
   return sum;
 }
 
-export function tallyOf({ timesMs, totals, profileCounts }: SeriesProfiles): Tally {
+export function tallyOf({ timesMs, totals, profileCounts, extents }: SeriesProfiles): Tally {
   return {
     total: totals.reduce((sum, total) => sum + total, 0),
     profileCount: profileCounts?.reduce((sum, count) => sum + count, 0) ?? totals.length,
-    firstMs: timesMs.reduce((first, timeMs) => Math.min(first, timeMs), Infinity),
+    firstMs: timesMs.reduce((first, timeMs, i) => Math.min(first, extents?.[i]?.firstMs ?? timeMs), Infinity),
     lastMs: timesMs.reduce((last, timeMs) => Math.max(last, timeMs), -Infinity),
   };
 }
@@ -91,23 +99,34 @@ export function tallyOf({ timesMs, totals, profileCounts }: SeriesProfiles): Tal
 export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, durationMs = 0): Usage {
   const intervalMs = usualInterval(series) ?? (durationMs >= 1 ? durationMs : DEFAULT_INTERVAL_MS);
 
-  const [sums, counts] = [zeros(grid), zeros(grid)];
-  for (const { timesMs, totals, profileCounts, resolutionsMs } of series) {
+  const steps = { grid, sums: zeros(grid), counts: zeros(grid) };
+  for (const { timesMs, totals, profileCounts, resolutionsMs, extents } of series) {
     for (let i = 0; i < timesMs.length; i++) {
-      const resolutionMs = resolutionsMs?.[i] ?? 0;
-      const width = (resolutionMs || intervalMs) / grid.stepMs;
-      const start = (timesMs[i]! - (resolutionMs && timesMs[i]! % resolutionMs) - grid.startMs) / grid.stepMs;
-      const end = Math.min(start + width, grid.stepCount);
-      for (let step = Math.max(0, Math.floor(start)); step < end; step++) {
-        const part = (Math.min(end, step + 1) - Math.max(start, step)) / width;
-        sums[step]! += part * totals[i]!;
-        counts[step]! += part * (profileCounts?.[i] ?? 1);
-      }
+      const [timeMs, resolutionMs, extent] = [timesMs[i]!, resolutionsMs?.[i] ?? 0, extents?.[i]];
+      const startMs = extent?.firstMs ?? timeMs - (resolutionMs && timeMs % resolutionMs);
+      const widthMs = extent ? timeMs + extent.holdMs - startMs : resolutionMs || intervalMs;
+      spreadOverSteps(steps, { startMs, widthMs, total: totals[i]!, count: profileCounts?.[i] ?? 1 });
     }
   }
+  const { sums, counts } = steps;
   const tally = series.map(tallyOf).reduce(addTally, emptyTally());
   const hasSums = series.some(({ resolutionsMs }) => resolutionsMs?.some(Boolean));
   return { ...tally, intervalMs, sums, counts, ...(hasSums && { hasSums }) };
+}
+
+/** Divides a total and a number of profiles among the steps of the time that they stand for. */
+export function spreadOverSteps(
+  { grid, sums, counts }: { readonly grid: TimeGrid; sums: number[]; counts: number[] },
+  { startMs, widthMs, total, count }: Record<"startMs" | "widthMs" | "total" | "count", number>,
+): void {
+  const width = (widthMs || 1) / grid.stepMs;
+  const start = (startMs - grid.startMs) / grid.stepMs;
+  const end = Math.min(start + width, grid.stepCount);
+  for (let step = Math.max(0, Math.floor(start)); step < end; step++) {
+    const part = (Math.min(end, step + 1) - Math.max(start, step)) / width;
+    sums[step]! += part * total;
+    counts[step]! += part * count;
+  }
 }
 
 /**
@@ -135,7 +154,9 @@ export function levelOf(total: number, { profileCount, coveredMs }: Coverage, is
 
 /** Returns the median interval of the series, in which those with few profiles count less. */
 function usualInterval(series: readonly SeriesProfiles[]): number | undefined {
-  const measured = series.flatMap(({ timesMs, resolutionsMs }) => {
+  const measured = series.flatMap(({ timesMs, resolutionsMs, extents }) => {
+    const extent = extents?.findLast(Boolean);
+    if (extent) return [{ ms: extent.holdMs, weight: timesMs.length }];
     const unsummed = resolutionsMs ? timesMs.filter((_, i) => resolutionsMs[i] === 0) : timesMs;
     const ms =
       unsummed.length > 1 ? latestInterval(new Float64Array(unsummed).sort()) : resolutionsMs?.at(-1);

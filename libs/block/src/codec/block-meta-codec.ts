@@ -29,8 +29,11 @@ const KINDS: ReadonlyMap<number, SectionKind> = new Map([
   [WireKind.SYMBOLS, "symbols"],
   [WireKind.ROWS, "rows"],
   [WireKind.BATCHES, "batches"],
-  [WireKind.SUMMARY, "summary"],
-  [WireKind.SUMS, "sums"],
+  [WireKind.COPIES, "copies"],
+  [WireKind.PICKS, "picks"],
+  [WireKind.MINUTES, "minutes"],
+  [WireKind.HOURS, "hours"],
+  [WireKind.IDS, "ids"],
 ]);
 const CODECS: ReadonlyMap<number, SectionCodec> = new Map([
   [WireCodec.NONE, "none"],

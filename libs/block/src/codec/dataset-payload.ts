@@ -16,7 +16,7 @@ export type DatasetCounts = Pick<
 export type DatasetPayload = DatasetCounts & Pick<DatasetMeta, "sections">;
 
 /** Kinds and codecs are stored as indexes into these lists, so add new ones only at the end. */
-const SECTION_KINDS: readonly SectionKind[] = [
+const SECTION_KINDS: readonly (SectionKind | "retired")[] = [
   "series",
   "profiles",
   "names",
@@ -24,8 +24,13 @@ const SECTION_KINDS: readonly SectionKind[] = [
   "symbols",
   "rows",
   "batches",
-  "summary",
-  "sums",
+  "retired",
+  "retired",
+  "copies",
+  "picks",
+  "minutes",
+  "hours",
+  "ids",
 ];
 const SECTION_CODECS: readonly SectionCodec[] = ["none", "zstd"];
 
@@ -57,7 +62,10 @@ export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
  */
 export function decodePayload(bytes: ByteReader, datasetOffset: number): DatasetPayload {
   const sections: Section[] = [];
-  for (let left = bytes.integer(); left > 0; left--) sections.push(decodeSection(bytes, datasetOffset));
+  for (let left = bytes.integer(); left > 0; left--) {
+    const section = decodeSection(bytes, datasetOffset);
+    if (section) sections.push(section);
+  }
   return { sections, ...readCounts(bytes) };
 }
 
@@ -87,7 +95,7 @@ function readCounts(bytes: ByteReader): DatasetCounts {
   return { seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes };
 }
 
-function decodeSection(bytes: ByteReader, datasetOffset: number): Section {
+function decodeSection(bytes: ByteReader, datasetOffset: number): Section | undefined {
   const kind = SECTION_KINDS[bytes.integer()];
   const offset = datasetOffset + bytes.integer();
   const sizeBytes = bytes.integer();
@@ -95,5 +103,5 @@ function decodeSection(bytes: ByteReader, datasetOffset: number): Section {
   const crc = bytes.uint32();
   const codec = SECTION_CODECS[bytes.integer()];
   if (!kind || !codec) throw new DataLossError("block: a dataset has an unknown section");
-  return { kind, offset, sizeBytes, rawSizeBytes, crc, codec };
+  return kind === "retired" ? undefined : { kind, offset, sizeBytes, rawSizeBytes, crc, codec };
 }

@@ -19,7 +19,7 @@ const plain = { noNullPrototype: true };
 const label = fc.record({ name: text.map((name) => `_${name}`), value: text }, plain);
 const section = fc.record(
   {
-    kind: fc.constantFrom("series", "symbols", "sums"),
+    kind: fc.constantFrom("series", "symbols", "picks"),
     offset: large,
     sizeBytes: large,
     rawSizeBytes: large,

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";
-import type { Section, SectionCodec } from "../block-meta.ts";
+import type { Section, SectionCodec, SectionKind } from "../block-meta.ts";
 import { compressZstd, compressZstdFast, decompressZstd } from "./zstd.ts";
 
 /**
@@ -13,6 +13,13 @@ const EFFORTS = {
 };
 
 export type Effort = keyof typeof EFFORTS;
+
+export interface EncodedSection {
+  readonly kind: SectionKind;
+  readonly raw: Uint8Array;
+  /** Parquet sections have their `own` compression, page by page. */
+  readonly compression: Effort | "own";
+}
 
 /**
  * Compresses a section for storage. If the section is very small or does not shrink, `raw` is

@@ -202,9 +202,10 @@ export class BlockMerge<Sink extends PartSink> {
     let output: WrittenOutput<Sink> | undefined;
     for (const dataset of datasets) {
       const memory = this.#memoryFor(dataset);
-      const open = (stacktraceCount: number): OpenDataset => {
+      const valueCount = sum(dataset.parts.map((part) => part.dataset.sampleCount));
+      const open = (): OpenDataset => {
         output ??= this.#openOutput(tenant);
-        return output.writer.openDataset({ tenant, service: dataset.service }, stacktraceCount, memory);
+        return output.writer.openDataset({ tenant, service: dataset.service }, valueCount, memory);
       };
       const deps = { open, memory, scratch: this.#scratch, pageValues: this.#pageValues };
       const merge = new DatasetMerge(this.#plan, deps);

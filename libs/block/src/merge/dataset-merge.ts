@@ -30,7 +30,7 @@ export interface MergePart extends ProfileRows {
 
 export interface DatasetMergeDeps {
   /** Starts the output. It is not called if no row is kept. */
-  readonly open: (stacktraceCount: number) => OpenDataset;
+  readonly open: () => OpenDataset;
   /** Holds what lives as long as the merge. */
   readonly memory: Memory;
   /** The merge resets this arena for each part and page. */
@@ -93,7 +93,7 @@ export class DatasetMerge {
       // Copy the samples at once, so that a log need not be held or read again. The numbers must
       // outlive `scratch` only if there can be a second page.
       const added = { series, pages, kept, keys, numbers: part.used ? numbers : numbers.slice() };
-      await this.#copy(added, (this.#output ??= open(0)));
+      await this.#copy(added, (this.#output ??= open()));
     }
   }
 
@@ -106,7 +106,7 @@ export class DatasetMerge {
     const merged = this.#rows.build();
     const symbols = this.#finalSymbols();
     const stacktraceCount = symbols.stacktraces.parent.length;
-    const output = this.#output ?? this.#deps.open(stacktraceCount);
+    const output = this.#output ?? this.#deps.open();
     const resolutionMs = this.#plan.tier?.resolutionMs ?? 0;
     if (resolutionMs === 0) {
       for (const part of this.#waiting.splice(0)) await this.#copy(part, output);

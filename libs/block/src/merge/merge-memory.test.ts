@@ -35,8 +35,7 @@ async function longestColumn(block: StoredBlock, job: Partial<MergeInput<PartSin
 
 function predicted(blocks: readonly StoredBlock[]): number {
   const memory = new MergeMemory();
-  for (const { meta } of blocks)
-    memory.add({ ...meta, datasets: meta.datasets.map((dataset) => ({ ...dataset, typeCount: 1 })) });
+  for (const { meta } of blocks) memory.add(meta);
   return memory.bytes;
 }
 
@@ -44,9 +43,12 @@ describe("the memory of a job", () => {
   it.each([
     { name: "merge", job: {} },
     { name: "rewrite", job: { deletions: REWRITE } },
-    { name: "tier job", job: { outputLevel: 5 } },
-  ])("does not follow the number of samples in a $name", async ({ job }) => {
-    const [few, many] = [await busyBlock(25), await busyBlock(100)];
+  ])("has no column for all samples in a $name, only for the picks of a copy", async ({ job }) => {
+    expect(await longestColumn(await busyBlock(100), job)).toBeLessThan((100 * STACKS.length) / 8);
+  });
+
+  it("does not follow the number of samples in a tier job", async () => {
+    const [few, many, job] = [await busyBlock(25), await busyBlock(100), { outputLevel: 5 }];
     expect(await longestColumn(many, job)).toBe(await longestColumn(few, job));
   });
 

@@ -11,6 +11,7 @@
  */
 import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import { isReadWhole } from "./source-reader.ts";
+import { finestPickCount } from "../copies/page-sampler.ts";
 
 /** What the prediction needs to know about a source. */
 export interface SourceCounts {
@@ -22,8 +23,6 @@ export interface SourceCounts {
 export interface ServiceCounts extends DatasetCounts {
   readonly tenant: string;
   readonly service: string;
-  /** The number of profile types. */
-  readonly typeCount: number;
 }
 
 type Totals = Omit<ServiceCounts, "tenant" | "service">;
@@ -34,10 +33,8 @@ const BYTES_PER_STACKTRACE = 68;
 const BYTES_PER_SYMBOL_BYTE = 7;
 const BYTES_PER_SERIES = 2_400;
 const BYTES_PER_ROW = 330;
-/** For its summary, a profile type has a sum for each stack trace. */
-const BYTES_PER_SUM = 12;
-/** A rare type has no such sums, so there are at most this many per sample. See `TypeSums`. */
-const MAX_SUMS_PER_SAMPLE = 32;
+/** The finest copy is held until the end. Thinning it reuses the memory of the hash tables. */
+const BYTES_PER_PICK = 24;
 
 /**
  * Segments are the exception to the assumption above. Each profile in them repeats much of the
@@ -52,7 +49,6 @@ const NOTHING: Totals = {
   seriesCount: 0,
   profileCount: 0,
   sampleCount: 0,
-  typeCount: 0,
 };
 
 /**
@@ -79,7 +75,6 @@ export class MergeMemory {
         seriesCount: before.seriesCount + dataset.seriesCount * shares.series,
         profileCount: before.profileCount + dataset.profileCount,
         sampleCount: before.sampleCount + dataset.sampleCount,
-        typeCount: Math.max(before.typeCount, dataset.typeCount),
       };
       this.#services.set(key, totals);
       this.#largestServiceBytes = Math.max(this.#largestServiceBytes, bytesOf(totals));
@@ -89,13 +84,9 @@ export class MergeMemory {
 }
 
 function bytesOf(totals: Totals): number {
-  const sumCount = Math.min(
-    totals.typeCount * totals.stacktraceCount,
-    MAX_SUMS_PER_SAMPLE * totals.sampleCount,
-  );
   return (
     BYTES_PER_STACKTRACE * totals.stacktraceCount +
-    BYTES_PER_SUM * sumCount +
+    BYTES_PER_PICK * finestPickCount(totals.sampleCount) +
     BYTES_PER_SYMBOL_BYTE * totals.symbolBytes +
     BYTES_PER_SERIES * totals.seriesCount +
     BYTES_PER_ROW * totals.profileCount

@@ -185,7 +185,7 @@ describe("a merge into a tier", () => {
     );
   });
 
-  it("writes a block with the tier's level, with summaries and with its origin", async () => {
+  it("writes a block with the tier's level and its origin", async () => {
     const rows = [1, 2, 3].map((id) => rowOf(id * 400_000));
     const sources = [await block(rows, 1), await block([rowOf(2)], 2)];
     const { blocks } = await summed(sources, FIVE_MINUTES);
@@ -194,7 +194,6 @@ describe("a merge into a tier", () => {
     expect(meta).toMatchObject({ tenant: "acme", shard: 7, level: FIVE_MINUTES, createdBy: "" });
     expect(meta.origin).toEqual({ sources: sources.map(({ meta: { id } }) => id).sort(), outputCount: 1 });
     expect(ulidTimeMs(meta.id)).toBe(Math.max(...sources.map((source) => ulidTimeMs(source.meta.id))));
-    expect(meta.datasets[0]!.sections.map(({ kind }) => kind)).toContain("summary");
   });
 
   it("stays within the time range of its sources", async () => {

@@ -20,6 +20,8 @@ export interface RowPlace {
 export class PageLines {
   /** Entry 0 is the sum of the values that were stored for the latest row. */
   readonly total: ExactSums;
+  /** The order in which the samples of the latest row were stored. */
+  order: Uint32Array = new Uint32Array();
   readonly #memory: Memory;
   readonly #sorter: SampleOrder;
   /** The rows that store stack traces, by a hash of those. A collision only prevents sharing. */
@@ -44,7 +46,7 @@ export class PageLines {
   add(samples: SampleColumns, first: number, end: number): RowPlace {
     const [line, count] = [this.#count, end - first];
     this.#reserve(line + count, samples);
-    const order = this.#sorter.of(samples.stacktrace.subarray(first, end));
+    const order = (this.order = this.#sorter.of(samples.stacktrace.subarray(first, end)));
     const hash = this.#putStacks(samples, first, order);
     const unit = this.#putValues(samples, first, order);
     const own = { stackLine: line, valueLine: line, unit, count };

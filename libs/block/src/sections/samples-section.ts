@@ -25,7 +25,7 @@ export interface StoredPage {
   readonly selected: Uint32Array;
 }
 
-const NO_LINES: SampleColumns = {
+export const NO_LINES: SampleColumns = {
   count: 0,
   stacktrace: new Uint32Array(),
   value: { low: new Float64Array(), high: undefined },

@@ -4,6 +4,7 @@ import { invariant } from "@hearth/errors";
 import { compareProfiles, type RowColumns, type SamplePage } from "@hearth/profile";
 import { ParquetFile } from "../codec/parquet-writer.ts";
 import type { PartSink } from "../part-sink.ts";
+import { IdsWriter } from "./ids-section.ts";
 import { PageLines } from "./page-lines.ts";
 import type { PagePlace, StoredRows } from "./profiles-section.ts";
 import { pageColumns } from "./samples-section.ts";
@@ -19,6 +20,7 @@ const FIELD_COUNT = 4;
 
 /** Streams the `samples` section of a dataset to a sink, and holds only one page. */
 export class SamplesWriter {
+  readonly ids = new IdsWriter();
   readonly #memory: Memory;
   readonly #pageValues: number;
   readonly #file: ParquetFile;
@@ -44,9 +46,14 @@ export class SamplesWriter {
    *
    * @param keys - gives each row the number by which {@link finish} refers to it. By default, that
    *   is its index.
+   * @param onRow - is given each row, its key, and the order of its samples by stack trace.
    * @throws {InvariantError} if the values of a row do not add up to its total.
    */
-  add(page: SamplePage, keys?: Uint32Array): void {
+  add(
+    page: SamplePage,
+    keys?: Uint32Array,
+    onRow?: (row: number, key: number, order: Uint32Array) => void,
+  ): void {
     const { rows, selected } = page;
     const sizeOf = (row: number): number => rows.firstSample[row + 1]! - rows.firstSample[row]!;
     // Rows with the same stack traces should follow each other, because they are then sorted once.
@@ -54,6 +61,7 @@ export class SamplesWriter {
     for (const row of order) {
       if (sizeOf(row) > 0 && this.#isFullBefore(rows, row)) this.#endPage();
       this.#addRow(page, row, keys?.[row] ?? row);
+      onRow?.(row, keys?.[row] ?? row, this.#lines.order);
     }
   }
 
@@ -116,6 +124,7 @@ export class SamplesWriter {
 
   #endPage(): void {
     const lines = this.#lines.take();
+    this.ids.addPage(lines);
     const { offset, bytes } = this.#file.addRowGroup(pageColumns(lines));
     this.#pages.push({ offset, sizeBytes: bytes.length, crc: crc32(bytes), lineCount: lines.count });
     this.#valueCount = 0;

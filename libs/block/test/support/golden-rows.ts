@@ -60,10 +60,15 @@ export const goldenRows: Readonly<Record<string, readonly RowSketch[]>> = {
   ],
 };
 
-/**
- * The golden rows repeated three times, so that each stack trace occurs often enough for the writer
- * to store summaries.
- */
+/** Two pods send four minutes of profiles. Each has 64,000 in `main`, and 7 without frames. */
+export const evenRows: readonly RowSketch[] = Array.from({ length: 32 }, (_, id) =>
+  tierRow(id < 16 ? "a" : "b", 15 * (id % 16), id, [
+    ["", 7n],
+    ...Array.from({ length: 64 }, (_, i) => [`main;${i < 16 ? "a" : "b"};f${10 + i}`, 1000n] as const),
+  ]),
+);
+
+/** The golden rows are repeated three times here, so that their sums exceed 64 bits. */
 export const repeatedRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: goldenRows["acme"]!.flatMap((row) =>
     [0, 1, 2].map((again) => ({ ...row, timeMs: row.timeMs + again * 60_000, id: row.id + again * 10 })),

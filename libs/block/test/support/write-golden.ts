@@ -3,8 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { encodeProfileColumns } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
-import { BLOCK_FORMATS, buildSegment } from "../../src/index.ts";
-import { goldenRows, repeatedRows, sharedRows, tierSources } from "./golden-rows.ts";
+import { BLOCK_FORMATS, buildSegment, rollupPeriodOf } from "../../src/index.ts";
+import { downsampledBlock, rollupOf } from "./downsampled.ts";
+import { evenRows, goldenRows, repeatedRows, sharedRows, tierSources } from "./golden-rows.ts";
 import { blockId, blockOf, merge, type StoredBlock } from "./merge-fixture.ts";
 import { readBlockMeta } from "./read-block-meta.ts";
 
@@ -40,11 +41,13 @@ async function levelTwo(rows: readonly RowSketch[]): Promise<StoredBlock> {
 
 const tierSource = await levelTwo(tierSources);
 const fiveMinutes = await merged([tierSource], 5);
+const copied = downsampledBlock(evenRows, 1);
 const blocks = {
+  copied,
+  rollup: (await rollupOf([copied], rollupPeriodOf(8, copied.meta.minTimeMs)!))!,
   "large-sums": await levelTwo(repeatedRows["acme"]!),
   segment: segment(sharedRows["acme"]!),
   merged: await merged(halves(sharedRows["acme"]!)),
-  summarized: await levelTwo(sharedRows["acme"]!),
   log: log(),
   "merged-log": await merged([log()]),
   gathered: await merged([tierSource], 4),

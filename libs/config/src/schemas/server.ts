@@ -36,7 +36,7 @@ export const serverSettings = defineSettings("Server", {
     flag: "server.http-write-timeout",
     yaml: "server.http_server_write_timeout",
     default: "30s",
-    doc: "A call over Connect or gRPC may take twice the longest of this, -distributor.push.timeout and -query-backend.client-timeout. Pushes and queries reach their own time limits first.",
+    doc: "A call over Connect or gRPC may take twice the longest of this, -distributor.push.timeout and -query-backend.client-timeout, or longer if -query-frontend.exact-timeout needs that. Pushes and queries reach their own time limits first.",
   }),
   httpIdleTimeoutMs: setting.durationMs({
     flag: "server.http-idle-timeout",

@@ -49,7 +49,7 @@ export function rowsOf(cells: readonly Cell[]): SideRows {
     slots: rows.map(([cell]) => cell!.slot),
     startsMs: rows.map(([cell]) => cell!.startMs),
     total: totalOf(cells),
-    sampleValue: sampleValueOf(cells),
+    sampleValue: Math.max(sampleValueOf(cells), cells[0]?.quantum ?? 0),
   };
 }
 

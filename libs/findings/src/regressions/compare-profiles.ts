@@ -23,6 +23,7 @@ import {
   totalsOf,
   TotalsSum,
 } from "@hearth/analysis";
+import type { Estimate } from "@hearth/analysis/estimate";
 
 import { attribute } from "./attribution.ts";
 import type { Build } from "./builds.ts";
@@ -54,6 +55,8 @@ export interface Comparison extends Graphs, ComparedLists, OverallChange {
   readonly a: ComparedSide;
   readonly b: ComparedSide;
   readonly ownCode: OwnCode;
+  /** The server adds this unless its answer is exact. */
+  readonly estimate?: Estimate;
 }
 
 interface OverallChange {

@@ -2,7 +2,15 @@ import { type CallPair, type FunctionSums, sumFunctions, selfByFunctionNode } fr
 import { sum } from "@hearth/analysis/statistics";
 
 import { RUNTIME } from "./attribution.ts";
-import { type Column, mapSides, NO_COLUMN, type Sides, subtractColumn, sumColumns } from "./cell-table.ts";
+import {
+  type Column,
+  mapSides,
+  NO_COLUMN,
+  type Sides,
+  subtractColumn,
+  sumColumns,
+  type Layout,
+} from "./cell-table.ts";
 import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import type { Measurement } from "./measure.ts";
 import { NOISE_FLOOR, testShare } from "./share-test.ts";
@@ -126,7 +134,7 @@ function rowChange(
   const [least, most] = [Math.min(steadyLoad, load), Math.max(steadyLoad, load)];
   const expected = Math.min(Math.max(runtime.b, least * runtime.a), most * runtime.a);
   const change = changeOf(all.a - runtime.a, all.b - expected);
-  let below = plainMargin(Math.max(all.a, all.b / load) / layout.a.total);
+  let below = plainMargin(Math.max(all.a, all.b / load) / layout.a.total, layout);
   let above = below;
   if (columns && sum(columns.overlap.a) <= MAX_OVERLAP * sum(unchanged.a)) {
     const test = testShare(layout, columns.all, subtractColumn(unchanged, columns.overlap));
@@ -141,9 +149,10 @@ function rowChange(
   };
 }
 
-/** Returns half the width of the interval that the noise floor alone gives a row of this share. */
-function plainMargin(share: number): number {
-  return 1.96 * NOISE_FLOOR * Math.sqrt(Math.min(share, 0.5));
+/** Returns half the width of the interval that a row of this share has without any scatter. */
+function plainMargin(share: number, { a, b }: Layout): number {
+  const ofSampling = a.sampleValue / a.total + b.sampleValue / b.total;
+  return 1.96 * Math.sqrt(Math.max(NOISE_FLOOR ** 2, ofSampling) * Math.min(share, 0.5));
 }
 
 /** Flags the nodes of the line tree that belong to the unchanged code. */

@@ -1,4 +1,5 @@
 import { DomainError } from "@hearth/errors";
+import { describeEstimate, roughest } from "@hearth/wording/estimates";
 import { McpServer, type CallToolResult } from "@modelcontextprotocol/server";
 
 import { message, paragraph, text, type Text } from "../report.ts";
@@ -44,11 +45,22 @@ export function createMcpServer(deps: McpDeps): McpServer {
   return server;
 }
 
-async function call(tool: Tool, input: unknown, deps: McpDeps, signal: AbortSignal): Promise<CallToolResult> {
+async function call(
+  tool: Tool,
+  input: Record<string, unknown>,
+  deps: McpDeps,
+  signal: AbortSignal,
+): Promise<CallToolResult> {
   try {
     const context = deps.contextFor(signal);
-    const report = await tool.run(input, context);
-    return { content: [{ type: "text", text: plainText(report, context.server.api.warnings) }] };
+    const { api } = context.server;
+    api.isExact = input["exact"] === true;
+    const { blocks, link } = await tool.run(input, context);
+    const estimate = roughest(api.estimates);
+    // The note comes first, because a long result loses its end.
+    const note = estimate ? [paragraph(`${describeEstimate(estimate)} To avoid that, set exact.`)] : [];
+    const result = plainText({ blocks: [...note, ...blocks], link }, api.warnings);
+    return { content: [{ type: "text", text: result }] };
   } catch (error) {
     if (!(error instanceof DomainError) && !signal.aborted) deps.onBug(error);
     const blocks = [paragraph(errorText(error))];

@@ -50,6 +50,10 @@ const SCOPE = {
 };
 const service = words("The name of a service, from list_services.");
 const limit = z.number().int().min(1).max(50).default(DEFAULT_ROWS).describe("The number of rows.");
+const exact = z
+  .boolean()
+  .optional()
+  .describe("Reads all samples instead of estimating. It can take minutes.");
 
 type Scope = z.infer<z.ZodObject<typeof SCOPE>>;
 
@@ -73,7 +77,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     title: "Explain a service",
     description:
       'Start here for "why is this service slow?". Names the release, function, file and line that made it slower or leak, apart from changes in load. If nothing changed, lists the code that uses the most.',
-    input: { service, ...SCOPE },
+    input: { service, exact, ...SCOPE },
     async run(input, context) {
       const file = await context.openFile?.(input.service, input.type);
       return file
@@ -94,6 +98,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
           "calls: own functions with what they call. self, total: all functions, without or with their callees.",
         ),
       limit,
+      exact,
       ...SCOPE,
     },
     run: async (input, context) => await reportTop(await open(input.service, input, context), input),
@@ -102,7 +107,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     title: "Function detail",
     description:
       "Shows one function's most expensive source lines, its callers and callees, and its usage over time.",
-    input: { service, function: words("The function's name, or a part that only it has."), ...SCOPE },
+    input: { service, function: words("The function's name, or a part that only it has."), exact, ...SCOPE },
     run: async (input, context) =>
       await reportFunction(await open(input.service, input, context), {
         functionName: input.function,
@@ -123,6 +128,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
       a_from: words("The start of side A, if it has its own period.").optional(),
       a_to: words("The end of side A.").optional(),
       limit,
+      exact,
       ...SCOPE,
     },
     async run(input, context) {

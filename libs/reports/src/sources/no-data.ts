@@ -1,4 +1,6 @@
+import type { Estimate } from "@hearth/analysis/estimate";
 import { closest, InvalidArgumentError, NotFoundError, shorten } from "@hearth/errors";
+import { describeMissed } from "@hearth/wording/estimates";
 
 /*
  * Assistants read the messages of these errors as our own words. Every name in one must therefore
@@ -30,6 +32,11 @@ export function suggest(wanted: string, names: readonly string[]): string {
   if (guesses.length > 0) return `; did you mean ${quoted(guesses, " or ")}?`;
   const more = names.length > MAX_SUGGESTIONS ? `, and ${names.length - MAX_SUGGESTIONS} more` : "";
   return `; there ${names.length > 1 ? "are" : "is"} ${quoted(names, ", ")}${more}`;
+}
+
+/** Returns the part of a message about a missing function that says how sure that is. */
+export function unlessMissed(estimate: Estimate | undefined): string {
+  return estimate ? `, but this ${describeMissed(estimate)}` : "";
 }
 
 /** Puts a name between quotes that it cannot end. It cannot open a pair of backticks either. */

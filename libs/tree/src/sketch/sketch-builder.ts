@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { type ExactColumn, ExactSums, grown } from "@hearth/columns";
+import { type ExactColumn, grown } from "@hearth/columns";
 import { stableMix } from "@hearth/symbols";
 
 import { kthLargestOf } from "../kth-largest.ts";
@@ -11,8 +11,6 @@ import { type Bounds, decodePins, type Pins, roughValues, type Sketch } from "./
 /** A call tree to add to a sketch. Unlike in a `Tree`, names may repeat, also among siblings. */
 export interface SketchPart extends TreeNodes {
   readonly self: ExactColumn;
-  /** Values that belong to a node or to some descendant, which was not read. */
-  readonly hidden?: ExactColumn | undefined;
 }
 
 export interface SketchOptions {
@@ -31,8 +29,8 @@ export interface SketchOptions {
  */
 export const SKETCH_MARGIN = 4;
 
-/** If another round would have to read samples again, it pays to keep more of each part. */
-const COSTLY_PART_MARGIN = 16;
+/** Another round would read all samples again, so it pays to keep more of each part. */
+const PART_MARGIN = 5;
 /**
  * This many times the nodes of the answer keep all their children, if there is room. That proves
  * the absence of a child that is heavy in other sketches, such as a function of another release.
@@ -67,37 +65,11 @@ export class SketchBuilder {
     return this.#sum.nodes.count;
   }
 
-  /** Whether this round looks for more nodes, which may be anywhere in a part. */
-  get isSearching(): boolean {
-    return this.#cleared.some((share) => share < 1);
-  }
-
-  /** Tells whether a part shows all that this round must count exactly. */
-  canAdd(part: SketchPart): boolean {
-    if (!part.hidden || !this.#options.pins) return true;
-    if (this.isSearching) return false;
-    const { parent, name } = part;
-    const [nameOf, hidden] = [this.#sum.namesFrom(part.names), roughValues(part.hidden)];
-    const own = new Uint32Array(parent.length);
-    for (let node = 1; node < own.length; node++) {
-      const above = own[parent[node]!]!;
-      own[node] = (above !== NO_NODE && this.#sum.nodes.find(above, nameOf(name[node]!))) || NO_NODE;
-      if (own[node] !== NO_NODE && hidden[node]! > 0) return false;
-    }
-    return hidden[0] === 0;
-  }
-
-  /**
-   * Adds a part that has passed {@link canAdd}.
-   *
-   * @param options.isCostly - whether reading the part again would take long.
-   */
-  add(part: SketchPart, { isCostly } = { isCostly: false }): void {
+  add(part: SketchPart): void {
     const { maxNodes, heldNodes, pins } = this.#options;
-    const held = part.hidden ? sumOf(part.self, part.hidden) : part.self;
-    const totals = treeTotals(part.parent, held);
+    const totals = treeTotals(part.parent, part.self);
     if (pins) this.#addSlices(part, totals, pins.width);
-    else this.#addHeavy(part, { held, totals }, isCostly);
+    else this.#addHeavy(part, totals);
     if (maxNodes === 0 || this.nodeCount <= this.#cleared.length + heldNodes) return;
     const count = Math.ceil(heldNodes / 2);
     const heaviest = this.#heaviest({ count, room: count / 2, keepsTies: false });
@@ -122,7 +94,7 @@ export class SketchBuilder {
    *
    * @param part - must have distinct names, of which the first is empty, and no total of 0.
    */
-  asSketch(part: Omit<SketchPart, "hidden">): Sketch | undefined {
+  asSketch(part: SketchPart): Sketch | undefined {
     const { reportNodes, heldNodes, pins } = this.#options;
     const isAlone = !pins && this.nodeCount === 1 && !this.#sum.hasBounds;
     const isWhole = isAlone && part.parent.length <= Math.min(reportNodes, heldNodes);
@@ -130,17 +102,13 @@ export class SketchBuilder {
   }
 
   /** Adds the children of the heavy nodes. What lies below a light node is hidden in that node. */
-  #addHeavy(
-    part: SketchPart,
-    { held, totals }: Record<"held" | "totals", ExactColumn>,
-    isCostly: boolean,
-  ): void {
+  #addHeavy(part: SketchPart, totals: ExactColumn): void {
     const { parent, name, self } = part;
     const sum = this.#sum;
     const nameOf = sum.namesFrom(part.names);
     const rough = roughValues(totals);
-    const [roughSelf, roughHidden] = [roughValues(self), part.hidden && roughValues(part.hidden)];
-    const heavy = this.#heavyTotal(rough, isCostly);
+    const roughSelf = roughValues(self);
+    const heavy = this.#heavyTotal(rough);
     const own = new Uint32Array(parent.length).fill(NO_NODE, 1);
     let hidden = new Float64Array(0);
     // Siblings may be the same node here. The heavy ones go first, so that the light ones find it
@@ -154,26 +122,21 @@ export class SketchBuilder {
         if (rough[node]! < least) continue;
         const opens =
           rough[node]! >= heavy || rough[node] === roughSelf[node] || sum.nodes.hasChildren(target);
-        sum.held.addFrom(target, opens ? held : totals, node);
+        sum.held.addFrom(target, opens ? self : totals, node);
         if (opens) sum.self.addFrom((own[node] = target), self, node);
-        const unknown = opens ? (roughHidden?.[node] ?? 0) : rough[node]!;
-        if (unknown > 0) (hidden = grown(hidden, target + 1))[target]! += unknown;
+        else (hidden = grown(hidden, target + 1))[target]! += rough[node]!;
       }
-    }
-    if (part.hidden && roughHidden![0]! > 0) {
-      sum.held.addFrom(0, part.hidden, 0);
-      (hidden = grown(hidden, 1))[0]! += roughHidden![0]!;
     }
     if (hidden.length > 0) sum.bound(boundsOf(sum.nodes, hidden));
   }
 
   /** Returns the total from which a node of a part is heavy. All are if the part fits. */
-  #heavyTotal(totals: Float64Array, isCostly: boolean): number {
+  #heavyTotal(totals: Float64Array): number {
     const { maxNodes, reportNodes, heldNodes } = this.#options;
-    const wide = COSTLY_PART_MARGIN * maxNodes;
-    const room = Math.min(reportNodes, heldNodes, isCostly ? Infinity : wide);
+    const wide = PART_MARGIN * maxNodes;
+    const room = Math.min(reportNodes, heldNodes);
     if (maxNodes === 0 || (!this.#sum.hasBounds && this.nodeCount + totals.length <= room)) return 0;
-    const count = isCostly ? Math.min(wide, Math.floor(heldNodes / 4)) : 0;
+    const count = Math.min(wide, Math.floor(heldNodes / 4));
     return kthLargestOf(totals, Math.max(SKETCH_MARGIN * maxNodes, count));
   }
 
@@ -264,15 +227,6 @@ function hasEqualSiblings({ names, parent, name }: TreeNodes): boolean {
     }
   }
   return false;
-}
-
-function sumOf(a: ExactColumn, b: ExactColumn): ExactColumn {
-  const sums = new ExactSums(a.low.length);
-  for (let i = 0; i < a.low.length; i++) {
-    sums.add(i, a.low[i]!, a.high?.[i]);
-    if (b.low[i] !== 0 || b.high) sums.add(i, b.low[i]!, b.high?.[i]);
-  }
-  return sums;
 }
 
 /** A hidden value may belong to any descendant of its node. */

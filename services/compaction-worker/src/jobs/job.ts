@@ -1,4 +1,4 @@
-import type { BlockMeta, MergeDeletions, SourceFault } from "@hearth/block";
+import type { BlockMeta, MergeDeletions, RollupPeriod, SourceFault } from "@hearth/block";
 import type { FailureClass } from "@hearth/errors";
 import type { BlockLocation } from "@hearth/object-store";
 
@@ -36,6 +36,8 @@ export interface CompactionJob {
    * rewrite.
    */
   readonly outputLevel: number;
+  /** The period of a job that builds a rollup. Its sources have any shards and levels. */
+  readonly period?: RollupPeriod | undefined;
   /** The newest block format that all readers support. */
   readonly maxFormatVersion: number;
 }

@@ -1,12 +1,12 @@
 /** The worker thread code that reads a job's source blocks and merges them. */
 import {
-  DAY_SUMMARY_LEVEL,
   FaultySourcesError,
   mergeBlocks,
-  sumUpDay,
+  rollUp,
   unpackBlockMeta,
   type MergeDeletions,
   type MergeSource,
+  type RollupPeriod,
 } from "@hearth/block";
 import { blockObjectKey, openBucketHandle, type BucketHandle } from "@hearth/object-store";
 import { RateLimit, retry, systemClock, systemRandom } from "@hearth/runtime";
@@ -27,6 +27,7 @@ export interface MergeTask {
    * rewrite.
    */
   readonly outputLevel: number;
+  readonly period?: RollupPeriod | undefined;
   readonly maxFormatVersion: number;
   readonly bucket: BucketHandle;
   /** The folder for output blocks that do not fit in memory. It is created on first use. */
@@ -49,7 +50,7 @@ export const merge = workerTask(async (task: MergeTask) => {
   lowerThreadPriority(task.niceness);
   using spool = new OutputSpool(task.folder, task.memoryBytes);
   try {
-    const merged = await (task.outputLevel === DAY_SUMMARY_LEVEL ? sumUpInto : mergeInto)(spool, task);
+    const merged = await (task.period ? rollUpInto(spool, task, task.period) : mergeInto(spool, task));
     return transferring(merged, buffersOf(merged));
   } catch (error) {
     if (!(error instanceof FaultySourcesError)) throw error;
@@ -66,11 +67,11 @@ async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
   return { type: "merged", outputs, repeatedRows, deletedRows, summedRows };
 }
 
-async function sumUpInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
+async function rollUpInto(spool: OutputSpool, task: MergeTask, period: RollupPeriod): Promise<Merged> {
   const { maxFormatVersion, jobMemoryBytes: memoryBytes } = task;
   const input = { sources: openSources(task), openSink: () => spool.open(), maxFormatVersion, memoryBytes };
-  const summary = await sumUpDay({ ...input, entropy: deps.random.fill(new Uint8Array(10)) }, signal);
-  const outputs = summary ? [{ meta: summary.meta, content: summary.sink.finish() }] : [];
+  const rollup = await rollUp({ ...input, period, entropy: deps.random.fill(new Uint8Array(10)) }, signal);
+  const outputs = rollup ? [{ meta: rollup.meta, content: rollup.sink.finish() }] : [];
   return { type: "merged", outputs, repeatedRows: 0, deletedRows: new Map(), summedRows: 0 };
 }
 

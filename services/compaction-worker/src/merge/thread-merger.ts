@@ -55,6 +55,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       packedSources: job.sources.map(packBlockMeta),
       deletions: job.deletions,
       outputLevel: job.outputLevel,
+      period: job.period,
       maxFormatVersion: job.maxFormatVersion,
       bucket: bucket.handle,
       folder,

@@ -1,5 +1,11 @@
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import { blockMetaFromWire, blockMetaToWire, type BlockMeta, BLOCK_FORMATS } from "@hearth/block";
+import {
+  blockMetaFromWire,
+  blockMetaToWire,
+  type BlockMeta,
+  BLOCK_FORMATS,
+  rollupPeriodOf,
+} from "@hearth/block";
 import { deletionFromWire } from "@hearth/block/deletions";
 import { assertNever, DataLossError, DomainError } from "@hearth/errors";
 import {
@@ -88,7 +94,18 @@ function decodeCompaction(wire: WireCompactionJob, maxFormatVersion: number): Jo
   const list = wire.deletions.map(deletionFromWire);
   const deletions = { list, upTo: toNumber(wire.deletionsApplied), isRewrite };
   const claim = decodeClaim(wire.claim);
-  return { type: "compaction", claim, shard, level, sources, deletions, outputLevel, maxFormatVersion };
+  const period = rollupPeriodOf(outputLevel, toNumber(wire.periodStartMs));
+  return {
+    type: "compaction",
+    claim,
+    shard,
+    level,
+    sources,
+    deletions,
+    outputLevel,
+    period,
+    maxFormatVersion,
+  };
 }
 
 function decodeObjectRemoval(wire: WireObjectRemovalJob): Job {

@@ -1,4 +1,4 @@
-import { type BlockMeta, DAY_SUMMARY_LEVEL, tierOfLevel } from "@hearth/block";
+import { type BlockMeta, tierOfLevel } from "@hearth/block";
 
 import type { CompactionJob, DroppedRows } from "../jobs/job.ts";
 
@@ -14,17 +14,17 @@ interface Outputs extends DroppedRows {
  * @returns a description of the first problem, or undefined if there is none.
  */
 export function problemOfOutputs(
-  { sources, level, shard, deletions, outputLevel }: CompactionJob,
+  { sources, level, shard, deletions, outputLevel, period }: CompactionJob,
   { outputs, repeatedRows, deletedRows, summedRows }: Outputs,
 ): string | undefined {
+  // A rollup replaces nothing, so no rows can be lost.
+  if (period) return undefined;
   const metas = outputs.map(({ meta }) => meta);
   const wantedLevel = outputLevel || (deletions.isRewrite ? level : level + 1);
   const misplaced = metas.find((meta) => meta.level !== wantedLevel || meta.shard !== shard);
   if (misplaced) {
     return `output has the wrong level or shard: block=${misplaced.id} level=${misplaced.level} shard=${misplaced.shard}`;
   }
-  // The summary of a day has no rows, and replaces nothing.
-  if (outputLevel === DAY_SUMMARY_LEVEL) return undefined;
   const unmarked = metas.find(({ origin }) => (origin?.deletionsApplied ?? 0) !== deletions.upTo);
   if (unmarked) return `output has the wrong deletions applied: block=${unmarked.id} up_to=${deletions.upTo}`;
   const deleting = new Set(deletions.list.map(({ tenant }) => tenant));

@@ -134,9 +134,9 @@ describe("the compaction page", () => {
       shows: "<td>merges level 3 by day</td>",
     },
     {
-      name: "shows a job that builds the summary of a day",
-      report: { jobs: [{ ...heldJob, level: 3, outputLevel: 7 }], jobCount: 1 },
-      shows: "<td>builds the summary of a day at level 3</td>",
+      name: "shows a job that builds a rollup",
+      report: { jobs: [{ ...heldJob, level: 3, outputLevel: 10 }], jobCount: 1 },
+      shows: "<td>builds the rollup of a day</td>",
     },
     {
       name: "names the levels of tiers",

@@ -26,8 +26,8 @@ const RESOLUTIONS: ReadonlyMap<number, string> = new Map([
 ]);
 /** The compaction level at which a past day's blocks are merged together without downsampling. */
 const GATHERED_LEVEL = 4;
-/** The level of the summaries of days, which have no profiles of their own. */
-const DAY_SUMMARY_LEVEL = 7;
+/** The period of each level of rollups, which have no profiles of their own. */
+const PERIODS: Readonly<Record<number, string>> = { 8: "an hour", 9: "four hours", 10: "a day" };
 /** The value of the `release` form field that releases all quarantined blocks at once. */
 export const RELEASE_ALL = "all";
 
@@ -132,7 +132,7 @@ function levelCells(level: LevelReport, nowMs: number): string[] {
 function levelName(level: number): string {
   if (level === 0) return "0, segments";
   if (level === GATHERED_LEVEL) return `${level}, merged by day`;
-  if (level === DAY_SUMMARY_LEVEL) return `${level}, summaries of days`;
+  if (PERIODS[level]) return `${level}, rollups of ${PERIODS[level]}`;
   const resolution = RESOLUTIONS.get(level);
   return resolution === undefined ? String(level) : `${level}, sums per ${resolution}`;
 }
@@ -145,8 +145,8 @@ function jobCells(job: JobStatus, nowMs: number): string[] {
   return [
     heading(String(claim?.job ?? 0n)),
     text(isDeletion ? "removes objects" : workOf(job)),
-    text(isDeletion ? "" : `${owner}, shard ${shard}`),
-    number(job.blockCount),
+    text(isDeletion ? "" : PERIODS[job.outputLevel] ? owner : `${owner}, shard ${shard}`),
+    number(job.blockCount || ""),
     number(isDeletion ? "" : bytesText(Number(job.sizeBytes))),
     text(worker === "" ? whyUnassigned(job, nowMs) : worker),
     number(worker === "" ? "" : `${spanText(Number(job.leaseEndsMs) - nowMs)} left`),
@@ -162,7 +162,7 @@ function whyUnassigned({ setAsideReason, setAsideUntilMs }: JobStatus, nowMs: nu
 
 function workOf({ level, outputLevel }: JobStatus): string {
   if (outputLevel === GATHERED_LEVEL) return `merges level ${level} by day`;
-  if (outputLevel === DAY_SUMMARY_LEVEL) return `builds the summary of a day at level ${level}`;
+  if (PERIODS[outputLevel]) return `builds the rollup of ${PERIODS[outputLevel]}`;
   return outputLevel === 0 ? `merges level ${level}` : `sums level ${level} per ${resolutionOf(outputLevel)}`;
 }
 

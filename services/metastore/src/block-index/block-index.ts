@@ -79,20 +79,20 @@ export class BlockIndex {
     const { partition, row } = found;
     const datasets: BlockSummary["datasets"][number][] = [];
     partition.forEachDataset(row, (kind, numbers) => {
-      const { tenant, service, list } = partition.vocabulary.kind(kind);
-      datasets.push({ tenant, service, typeCount: list.types.length, ...countsOf(numbers) });
+      const { tenant, service } = partition.vocabulary.kind(kind);
+      datasets.push({ tenant, service, ...countsOf(numbers) });
     });
     const times = { minTimeMs: partition.minTimeOf(row), maxTimeMs: partition.maxTimeOf(row) };
     return { ...partition.place(row), ...times, datasets };
   }
 
   /**
-   * Decodes all metadata of a block. The state machine must not depend on the result, because
-   * versions differ in the sections that they can decode.
+   * Decodes a block with its datasets in `range`. The state machine must not depend on the result,
+   * because versions differ in the sections that they can decode.
    */
-  get(id: string): BlockMeta | undefined {
+  get(id: string, range = ALL_TIME): BlockMeta | undefined {
     const found = this.locate(id);
-    return found?.partition.block(found.row, ALL_TIME, (kind) => found.partition.vocabulary.kind(kind));
+    return found?.partition.block(found.row, range, (kind) => found.partition.vocabulary.kind(kind));
   }
 
   /**

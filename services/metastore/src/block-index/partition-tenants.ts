@@ -1,8 +1,8 @@
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, isDerived } from "@hearth/block";
 import { type DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 import { RowList } from "./row-list.ts";
 
-/** One tenant's rows in a partition, along with totals such as the block count and size. */
+/** One tenant's rows in a partition, along with totals, which leave out rollups. */
 export interface TenantRows {
   readonly shards: Map<number, RowList>;
   blockCount: number;
@@ -74,8 +74,8 @@ export class PartitionTenants {
 
   /** Adds a row to the tenant's list and counts. `createdMs` is the time in the block's ID. */
   list(rows: TenantRows, row: number, block: ListedBlock, createdMs: number): void {
-    rows.blockCount++;
-    if (block.level > 0) rows.sizeBytes += block.sizeBytes;
+    if (!isDerived(block)) rows.blockCount++;
+    if (block.level > 0 && !isDerived(block)) rows.sizeBytes += block.sizeBytes;
     let list = rows.shards.get(block.shard);
     this.#listBytes += BYTES.listed + (list ? 0 : BYTES.list);
     if (!list) rows.shards.set(block.shard, (list = new RowList()));
@@ -84,9 +84,9 @@ export class PartitionTenants {
 
   /** Undoes {@link list}, and marks the tenant's time range as stale. */
   unlist(rows: TenantRows, row: number, block: ListedBlock): void {
-    rows.blockCount--;
+    if (!isDerived(block)) rows.blockCount--;
     rows.areTimesStale = true;
-    if (block.level > 0) rows.sizeBytes -= block.sizeBytes;
+    if (block.level > 0 && !isDerived(block)) rows.sizeBytes -= block.sizeBytes;
     const list = rows.shards.get(block.shard);
     list?.remove(row, this.#compareRows);
     this.#listBytes -= BYTES.listed + (list?.count === 0 ? BYTES.list : 0);

@@ -1,5 +1,5 @@
 import { grown, ByteReader, ByteWriter } from "@hearth/columns";
-import type { BlockMeta } from "@hearth/block";
+import { type BlockMeta, isDerived } from "@hearth/block";
 import type { Stepwise } from "@hearth/runtime";
 import { placeOf, type BlockPlace } from "./block-place.ts";
 import {
@@ -329,6 +329,10 @@ export class Partition {
     return decodeRecordHead(new ByteReader(this.#records.record(row))).level;
   }
 
+  isDerived(row: number): boolean {
+    return isDerived({ level: this.levelOf(row) });
+  }
+
   restoreLastIngest(tenant: string, lastIngestMs: number): void {
     this.#tenants.setLastIngest(this.#tenants.rowsOf(tenant), lastIngestMs);
   }
@@ -369,11 +373,13 @@ export class Partition {
       const kind = bytes.integer();
       const end = bytes.integer() + bytes.offset;
       const times = this.datasetTimes(row, bytes);
-      this.#kinds.add(kind, times);
       bytes.integer();
       const rows = this.#tenants.rowsOf(this.vocabulary.kind(kind).tenant);
-      rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
-      rows.maxTimeMs = Math.max(rows.maxTimeMs, times.maxTimeMs);
+      if (!isDerived(head)) {
+        this.#kinds.add(kind, times);
+        rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
+        rows.maxTimeMs = Math.max(rows.maxTimeMs, times.maxTimeMs);
+      }
       if (head.level === 0) rows.sizeBytes += bytes.integer();
       if (!tenants.includes(rows)) tenants.push(rows);
       bytes.skip(end - bytes.offset);
@@ -392,7 +398,7 @@ export class Partition {
     const head = decodeRecordHead(new ByteReader(this.#records.record(row)));
     const tenants = new Set<TenantRows>();
     this.forEachDataset(row, (kind, numbers) => {
-      this.#kinds.remove(kind);
+      if (!isDerived(head)) this.#kinds.remove(kind);
       this.datasetTimes(row, numbers);
       numbers.integer();
       const rows = this.#tenants.rowsOf(this.vocabulary.kind(kind).tenant);
@@ -408,6 +414,7 @@ export class Partition {
     for (const list of rows.shards.values()) {
       for (let position = 0; position < list.count; position++) {
         const row = list.at(position);
+        if (this.isDerived(row)) continue;
         this.forEachDataset(row, (kind, numbers) => {
           if (this.vocabulary.kind(kind).tenant !== tenant) return;
           const times = this.datasetTimes(row, numbers);

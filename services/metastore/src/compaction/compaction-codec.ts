@@ -1,3 +1,4 @@
+import { rollupPeriodOf } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockNote } from "./block-notes.ts";
@@ -38,6 +39,7 @@ export function encodeJob(job: Job, out: ByteWriter): void {
   out.integer(job.isRewrite ? 1 : 0);
   out.integer(job.deletionsUpTo);
   out.integer(job.outputLevel);
+  if (job.period) out.integer(job.period.startMs);
 }
 
 export function decodeJob(bytes: ByteReader): Job {
@@ -64,7 +66,8 @@ export function decodeJob(bytes: ByteReader): Job {
   const deletionsUpTo = bytes.integer();
   const outputLevel = bytes.integer();
   const job = { type: "compaction" as const, ...assignment, blocks, tenant, shard, level, sizeBytes };
-  return { ...job, isRewrite, deletionsUpTo, outputLevel };
+  const period = blocks.length === 0 && rollupPeriodOf(outputLevel, bytes.integer());
+  return { ...job, isRewrite, deletionsUpTo, outputLevel, ...(period && { period }) };
 }
 
 export function encodeNote([id, note]: readonly [string, BlockNote], out: ByteWriter): void {

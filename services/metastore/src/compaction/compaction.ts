@@ -1,4 +1,11 @@
-import { type BlockMeta, isDaySummary, DAY_SUMMARY_LEVEL } from "@hearth/block";
+import {
+  type BlockMeta,
+  FIRST_DERIVED_LEVEL,
+  isDerived,
+  rollupPeriodOf,
+  tierOfLevel,
+  type TimeSpan,
+} from "@hearth/block";
 import { placeOf, type BlockPlace } from "../block-index/block-place.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
@@ -6,9 +13,19 @@ import { ELEMENT, ElementHash, type DigestSum } from "../encoding/state-digest.t
 import { assertNever } from "@hearth/errors";
 import type { Deletions } from "../deletions/deletions.ts";
 import { BlockNotes, type BlockNote } from "./block-notes.ts";
-import { ChangedDays } from "./changed-days.ts";
+import { OldSummaries } from "./old-summaries.ts";
+import { rollupSources } from "./rollup-sources.ts";
+import { RollupTable } from "./rollup-table.ts";
 import { JobCounts } from "./job-counts.ts";
-import { isSummaryJob, JobTable, levelOf, type CompactionJob, type Job, type JobClaim } from "./job-table.ts";
+import {
+  isOldSummaryJob,
+  isRollupJob,
+  JobTable,
+  levelOf,
+  type CompactionJob,
+  type Job,
+  type JobClaim,
+} from "./job-table.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
 import { Tombstones, type TombstonesCapture } from "../block-index/tombstones.ts";
@@ -27,7 +44,6 @@ export interface CompactionCapture {
   readonly notes: readonly (readonly [id: string, note: BlockNote])[];
   readonly tombstones: TombstonesCapture;
   readonly orphans: WatchCapture;
-  readonly changedDays: readonly string[];
 }
 
 /**
@@ -55,8 +71,11 @@ const UNASSIGNED = { worker: "", leaseEndsMs: 0 };
  *
  * Every registered block below {@link MAX_LEVEL} is in exactly one of three states: queued, in a
  * job, or quarantined. Blocks at or above that level are never queued. They join a job only to be
- * rewritten after a deletion, merged into a tier, or added up in the summary of their day. The
- * tests' `checkCompaction` verifies these rules.
+ * rewritten after a deletion, or merged into a tier. The tests' `checkCompaction` verifies these
+ * rules.
+ *
+ * A rollup has exactly the profiles of its tenant and period. Any step that changes those also
+ * removes the period's rollups and cancels its rollup jobs.
  */
 export class Compaction {
   readonly #index: BlockIndex;
@@ -67,7 +86,8 @@ export class Compaction {
   readonly tombstones = new Tombstones();
   readonly orphans = new OrphanWatch();
   readonly counts = new JobCounts();
-  readonly days: ChangedDays;
+  readonly rollups = new RollupTable();
+  readonly oldSummaries: OldSummaries;
   /** The most recently issued job number or lease token. Both are drawn from this one counter. */
   lastNumber = 0;
   readonly #hash = new ElementHash();
@@ -76,15 +96,14 @@ export class Compaction {
   constructor(index: BlockIndex, deletions: Deletions) {
     this.#index = index;
     this.#deletions = deletions;
-    this.days = new ChangedDays(index);
+    this.oldSummaries = new OldSummaries(index);
   }
 
   /**
    * Registers a block. This is a no-op if the block is in the index or has a tombstone. The caller
    * must check the watermarks.
    *
-   * The summary of a day gets a tombstone instead. It was found in the bucket, and nothing tells
-   * whether its blocks are still there. They are summed up again when they are registered.
+   * A rollup gets a tombstone instead. It was found in the bucket, and may be outdated.
    *
    * @param revives - whether to register a block in spite of its tombstone, unless it is unwanted.
    * @returns the reason for refusing the block, or undefined on success (including the no-op case).
@@ -100,17 +119,30 @@ export class Compaction {
       this.#renameOutputs();
     }
     if (this.#index.has(block.id)) return undefined;
-    if (isDaySummary(block)) {
+    if (isDerived(block)) {
       this.orphans.forget(block.id);
       this.tombstones.add(placeOf(block), now.logMs, { isUnwanted: true });
     } else {
       this.#register(block, now.wallMs);
+      for (const { tenant, minTimeMs, maxTimeMs } of block.datasets)
+        this.#dropRollups(tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
       // Running merges may be applying a deletion that has just been replaced.
       if (this.#deletions.spareLaterProfiles(block, now))
         for (const job of this.jobs.all())
           if (job.type === "compaction") this.jobs.set({ ...job, ...UNASSIGNED });
     }
     return undefined;
+  }
+
+  /** Removes the rollups that may have rows of a new deletion, since none can be hidden in them. */
+  noteDeletion(number: number, now: Now): void {
+    const touched = [...this.#deletions.touched.all()].filter(({ deletions }) => deletions.includes(number));
+    for (const id of touched.map(({ place }) => place.id).sort()) this.#dropRollupsOf(id, now);
+  }
+
+  /** A rollup job reads no segments, and applies no deletions. */
+  canRollUp({ id, level }: BlockPlace): boolean {
+    return level > 0 && !this.#deletions.touched.has(id);
   }
 
   /** Applies the leader's decisions in order, and notes how far the deletions have come. */
@@ -145,7 +177,6 @@ export class Compaction {
 
   addToDigest(sum: DigestSum): void {
     this.orphans.addToDigest(sum);
-    sum.add(this.days.digest);
 
     const hash = this.#hash;
     hash.begin(ELEMENT.compaction).integer(this.lastNumber);
@@ -160,7 +191,6 @@ export class Compaction {
       notes: this.notes.all(),
       tombstones: this.tombstones.capture(),
       orphans: this.orphans.capture(),
-      changedDays: this.days.all(),
     };
   }
 
@@ -170,10 +200,11 @@ export class Compaction {
    */
   restoreBlock(place: BlockPlace): void {
     this.waiting.add(place);
-    if (isDaySummary(place)) this.days.noteAdded(place);
+    if (isDerived(place)) this.#noteDerived(place);
   }
 
   restoreJob(job: Job): void {
+    if (isRollupJob(job)) this.rollups.add(job.tenant, { ...job.period, type: "job", id: job.number });
     this.jobs.set(job);
     if (job.type === "compaction") for (const id of job.blocks) this.#stopWaiting(id);
   }
@@ -199,11 +230,14 @@ export class Compaction {
         return this.#noteBlock(decision, now);
       case "drop-block":
         if (!this.#index.has(decision.block)) return "the block is not registered";
+        this.#dropRollupsOf(decision.block, now);
         this.#drop(decision.block, decision.cause, now);
         if (decision.cause === "replaced" || decision.cause === "missing") this.#renameOutputs();
         return undefined;
       case "discard-object":
         return this.#discard(decision.place, now);
+      case "add-rollup-job":
+        return this.#addRollupJob(decision);
       case "sum-up-day":
         return this.#sumUpDay(decision, now);
       case "end-deletion":
@@ -243,6 +277,27 @@ export class Compaction {
     else this.jobs.set(job);
   }
 
+  #addRollupJob({ tenant, period }: Decision & { type: "add-rollup-job" }): string | undefined {
+    const { level } = period;
+    const others = this.rollups.overlapping(tenant, period).filter((other) => other.level >= level);
+    if (others.some(({ type }) => type === "block" || type === "job")) return "the period has a rollup";
+    const sources = [...rollupSources(this.#index, tenant, period)];
+    if (sources.length === 0 || !sources.every((source) => this.canRollUp(source))) return BLOCKS_TAKEN;
+    const common = { ...UNASSIGNED, number: ++this.lastNumber, token: 0, failures: 0, blocks: [] };
+    const sizeBytes = sources.reduce((sum, source) => sum + source.sizeBytes, 0);
+    const output = { isRewrite: false, outputLevel: level, deletionsUpTo: 0, period };
+    this.restoreJob({
+      type: "compaction",
+      ...common,
+      tenant,
+      shard: sources[0]!.shard,
+      level,
+      sizeBytes,
+      ...output,
+    });
+    return undefined;
+  }
+
   #changeJob(decision: Extract<Decision, { claim: JobClaim }>, now: Now): string | undefined {
     const job = this.jobs.get(decision.claim.job);
     if (job?.token !== decision.claim.token) return JOB_LOST;
@@ -260,6 +315,7 @@ export class Compaction {
       }
       case "cancel-job":
         this.#cancel(job);
+        if (isRollupJob(job)) this.rollups.add(job.tenant, { ...job.period, type: "failed", id: job.number });
         return undefined;
       case "complete-job":
         return job.worker === "" ? JOB_LOST : this.#complete(job, decision.outputs, now);
@@ -272,12 +328,14 @@ export class Compaction {
     this.counts.note("assigned", levelOf(job));
     this.counts.note(job.token === 0 ? "added" : "reassigned", levelOf(job));
     const held = { ...job, token: ++this.lastNumber, worker, leaseEndsMs: endsMs };
+    if (isRollupJob(job)) this.rollups.lastToken = held.token;
     const deletionsUpTo = this.#deletions.table.lastNumber;
     this.jobs.set(held.type === "compaction" ? { ...held, deletionsUpTo } : held);
   }
 
   #cancel(job: Job): void {
     this.jobs.delete(job.number);
+    if (isRollupJob(job)) this.rollups.delete(job.tenant, job.number);
     this.counts.note("evicted", levelOf(job));
     for (const id of job.blocks) {
       if (job.type === "removal") this.tombstones.setTaken(id, false);
@@ -286,8 +344,8 @@ export class Compaction {
   }
 
   /**
-   * Ends a job. The outputs of a merge replace its sources in one step, and a summary is added
-   * beside them. If the outputs no longer fit the state, the job has to be run again.
+   * Ends a job. The outputs of a merge replace its sources in one step, and a rollup replaces the
+   * shorter ones. If the outputs no longer fit the state, the job has to be run again.
    */
   #complete(job: Job, outputs: readonly BlockMeta[], now: Now): string | undefined {
     if (outputs.some(({ id }) => this.isKnown(id))) return "an output is known already";
@@ -298,12 +356,20 @@ export class Compaction {
     this.jobs.delete(job.number);
     this.counts.note("completed", levelOf(job));
     if (job.type === "removal") for (const id of job.blocks) this.tombstones.noteRemoved(id, now);
-    else {
+    else if (isRollupJob(job)) {
+      const { tenant, period, number } = job;
+      this.rollups.delete(tenant, number);
+      this.#dropRollups(tenant, period, now, period.level);
+      for (const rollup of outputs) this.#register(rollup, 0);
+      if (outputs.length === 0) this.rollups.add(tenant, { ...period, type: "empty", id: number });
+    } else {
+      const isSum = (tierOfLevel(job.outputLevel)?.resolutionMs ?? 0) > 0;
+      for (const id of job.blocks) if (isSum || this.#deletions.touched.has(id)) this.#dropRollupsOf(id, now);
       // Add the outputs before removing the sources. Otherwise a partition could become empty for a
       // moment and be dropped.
       for (const output of outputs) this.#register(output, 0);
       for (const id of job.blocks) {
-        if (isSummaryJob(job)) this.waiting.add(this.#index.place(id)!);
+        if (isOldSummaryJob(job)) this.waiting.add(this.#index.place(id)!);
         else this.#drop(id, "replaced", now);
       }
     }
@@ -345,9 +411,9 @@ export class Compaction {
   }
 
   #sumUpDay({ day, jobs }: Decision & { type: "sum-up-day" }, now: Now): string | undefined {
-    const added = jobs.map((blocks): NewJob => ({ work: "merge", blocks, outputLevel: DAY_SUMMARY_LEVEL }));
+    const added = jobs.map((blocks): NewJob => ({ work: "merge", blocks, outputLevel: FIRST_DERIVED_LEVEL }));
     if (!added.every((job) => this.#areFree(job))) return BLOCKS_TAKEN;
-    for (const summary of this.days.settle(day)) this.#unregister(summary, "unwanted", now);
+    for (const summary of this.oldSummaries.ofDay(day)) this.#unregister(summary, "unwanted", now);
     for (const job of added) this.#apply({ type: "add-job", ...job }, now);
     return undefined;
   }
@@ -357,17 +423,45 @@ export class Compaction {
     if (!this.#index.add(block, stampMs)) return;
     const place = placeOf(block);
     this.waiting.add(place);
-    this.days.noteAdded(place);
+    if (isDerived(place)) this.#noteDerived(place);
     this.#deletions.noteAdded(block);
   }
 
-  /** Takes a block out of the index, and the summaries that may have its data. */
+  #noteDerived(block: BlockPlace): void {
+    const { partition, row } = this.#index.locate(block.id)!;
+    const period = rollupPeriodOf(block.level, partition.minTimeOf(row));
+    if (period) this.rollups.add(block.tenant, { ...period, type: "block", id: block.id });
+    else this.oldSummaries.days.set(block.id, this.oldSummaries.dayOf(block));
+  }
+
+  /** Call this before the profiles of a registered block change or leave. */
+  #dropRollupsOf(id: string, now: Now): void {
+    const { partition, row } = this.#index.locate(id)!;
+    const block = partition.place(row);
+    // A segment has dropped them when it was registered, and none is built while it is there.
+    if (block.level === 0 || isDerived(block)) return;
+    partition.forEachDataset(row, (_, numbers) => {
+      const { minTimeMs, maxTimeMs } = partition.datasetTimes(row, numbers);
+      this.#dropRollups(block.tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
+    });
+  }
+
+  /** Removes the rollups that overlap a time, and cancels the jobs that would build some. */
+  #dropRollups(tenant: string, span: TimeSpan, now: Now, maxLevel = Infinity): void {
+    for (const { type, id, level } of this.rollups.overlapping(tenant, span)) {
+      if (level > maxLevel) continue;
+      if (type === "block") this.#unregister(this.#index.place(id)!, "unwanted", now);
+      else if (type === "job") this.#cancel(this.jobs.get(id)!);
+      else this.rollups.delete(tenant, id);
+    }
+  }
+
   #drop(id: string, cause: DropCause, now: Now): void {
     const block = this.#index.place(id);
     if (!block) return;
-    const summaries = this.days.noteLeaving(block, cause === "expired");
+    const day = this.oldSummaries.dayOf(block);
     this.#unregister(block, cause, now);
-    for (const summary of summaries) this.#unregister(summary, "unwanted", now);
+    for (const summary of this.oldSummaries.ofDay(day)) this.#unregister(summary, "unwanted", now);
   }
 
   #unregister(block: BlockPlace, cause: DropCause, now: Now): void {
@@ -375,6 +469,8 @@ export class Compaction {
     if (job) this.#cancel(job);
     this.waiting.remove(block);
     this.#index.remove(block.id);
+    if (isDerived(block) && !this.oldSummaries.days.delete(block.id))
+      this.rollups.delete(block.tenant, block.id);
     this.#deletions.noteRemoved(block.id);
     this.notes.delete(block.id);
     if (cause === "missing") {

@@ -62,11 +62,16 @@ export const compactionFields = {
     default: 2 << 20,
     doc: "After each day (UTC), small blocks are gathered into larger ones, up to this size per service. Queries over weeks then open fewer blocks, but a query for part of that day reads up to this much. 0: disabled.",
   }),
+  rollupMinBytes: setting.sizeBytes({
+    flag: "metastore.compaction-rollup-min-size",
+    default: 4 << 20,
+    doc: "An hour, four hours or a day (UTC) gets a rollup if a tenant has at least this much stored data in it. Estimates over long ranges read rollups in place of blocks. 0: no rollups are built.",
+  }),
   cleanupIntervalMs: setting.durationMs({
     flag: "metastore.index.cleanup-interval",
     default: "15m",
     min: "1s",
-    doc: "How often to look for blocks that exceed their tenant's retention period, and for days to gather, to sum or to give a summary.",
+    doc: "How often to look for blocks that exceed their tenant's retention period, and for days to gather or to sum.",
   }),
   cleanupGraceMs: setting.durationMs({
     flag: "metastore.index.cleanup-grace-period",

@@ -8,7 +8,7 @@ import type {
 } from "@hearth/proto/hearth/metastore/v1";
 import { InvalidArgumentError, assertNever } from "@hearth/errors";
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { blockMetaToWire } from "@hearth/block";
+import { blockMetaToWire, rollupPeriodOf } from "@hearth/block";
 import { isUlid } from "@hearth/runtime";
 import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision.ts";
 import type { JobClaim, Setback } from "./job-table.ts";
@@ -49,6 +49,13 @@ export function decisionToWire(
       return { case: "dropBlock", value: decision };
     case "discard-object":
       return { case: "discardObject", value: placeToWire(decision.place) };
+    case "add-rollup-job": {
+      const { tenant, period } = decision;
+      return {
+        case: "addRollupJob",
+        value: { tenant, level: period.level, startMs: BigInt(period.startMs) },
+      };
+    }
     case "sum-up-day": {
       const jobs = decision.jobs.map((blocks) => ({ blocks: [...blocks] }));
       return { case: "sumUpDay", value: { day: decision.day, jobs } };
@@ -102,6 +109,11 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
       return { type: "drop-block", block: kind.value.block, cause: oneOf(DROP_CAUSES, kind.value.cause) };
     case "discardObject":
       return { type: "discard-object", place: placeFromWire(kind.value) };
+    case "addRollupJob": {
+      const period = rollupPeriodOf(kind.value.level, safeNumber(kind.value.startMs));
+      if (!period) throw new InvalidArgumentError("no rollup has this level");
+      return { type: "add-rollup-job", tenant: kind.value.tenant, period };
+    }
     case "sumUpDay":
       return { type: "sum-up-day", day: kind.value.day, jobs: kind.value.jobs.map(({ blocks }) => blocks) };
     case "endDeletion":

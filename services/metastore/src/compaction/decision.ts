@@ -3,7 +3,7 @@
  * same whichever policy chose them (see `planning/`). The state may change between planning and
  * applying. A decision that no longer fits is then skipped, and the leader plans again later.
  */
-import type { BlockMeta } from "@hearth/block";
+import type { BlockMeta, RollupPeriod } from "@hearth/block";
 import type { JobClaim, Setback } from "./job-table.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 
@@ -35,7 +35,8 @@ export type Decision =
    * their outputs new IDs.
    */
   | { readonly type: "discard-object"; readonly place: BlockPlace }
-  /** Replaces the summaries of a changed day with jobs that build new ones. */
+  | { readonly type: "add-rollup-job"; readonly tenant: string; readonly period: RollupPeriod }
+  /** Replaces a day's blocks of level 7 with jobs. It occurs only in logs of version 11. */
   | { readonly type: "sum-up-day"; readonly day: string; readonly jobs: readonly (readonly string[])[] }
   /** Ends a deletion whose data is gone, or whose range was in the future. */
   | { readonly type: "end-deletion"; readonly number: number }

@@ -1,4 +1,4 @@
-import { DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { FIRST_DERIVED_LEVEL, type RollupPeriod, tierOfLevel } from "@hearth/block";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
 interface Assignment {
@@ -26,7 +26,7 @@ export interface Setback {
   readonly reason: string;
 }
 
-/** A job that either merges blocks into a higher level or rewrites a single block. */
+/** A job that merges blocks into a higher level, rewrites a single block, or builds a rollup. */
 export interface CompactionJob extends Assignment {
   readonly type: "compaction";
   /** The tenant that owns the source blocks, or an empty string if they are segments. */
@@ -51,6 +51,11 @@ export interface CompactionJob extends Assignment {
    * than or equal to this value.
    */
   readonly deletionsUpTo: number;
+  /**
+   * The period of a rollup job. Such a job has the rollup's level, and no `blocks`: it reads those
+   * that the period has when it is assigned, which other jobs may merge meanwhile.
+   */
+  readonly period?: RollupPeriod;
 }
 
 /** A job that removes objects from the bucket after their blocks have left the index. */
@@ -128,14 +133,18 @@ export function claimOf({ number, token }: Job): JobClaim {
   return { job: number, token };
 }
 
-/** Whether the job builds the summary of a day, which leaves its sources in place. */
-export function isSummaryJob(job: Job): boolean {
-  return job.type === "compaction" && job.outputLevel === DAY_SUMMARY_LEVEL;
+export function isRollupJob(job: Job): job is CompactionJob & { readonly period: RollupPeriod } {
+  return job.type === "compaction" && job.period !== undefined;
 }
 
-/** Whether the job gathers or sums blocks into a tier, or builds the summary of a day. */
+/** Whether the job is left over from state version 11, and would build a block of level 7. */
+export function isOldSummaryJob(job: Job): boolean {
+  return job.type === "compaction" && job.outputLevel === FIRST_DERIVED_LEVEL;
+}
+
+/** Whether the job gathers or sums blocks into a tier. */
 export function isTierJob(job: Job): boolean {
-  return job.type === "compaction" && job.outputLevel > 0;
+  return job.type === "compaction" && tierOfLevel(job.outputLevel) !== undefined;
 }
 
 /** Hashes a job for the state digest. */
@@ -148,6 +157,7 @@ export function hashJob(hash: ElementHash, job: Job): HashWords {
       .word(job.isRewrite ? 1 : 0)
       .integer(job.deletionsUpTo)
       .integer(job.outputLevel);
+    if (job.period) hash.integer(job.period.startMs);
   }
   for (const id of job.blocks) hash.text(id);
   if (job.setback) hash.integer(job.setback.count).integer(job.setback.untilMs).text(job.setback.reason);

@@ -36,8 +36,6 @@ export interface TierPlan {
    * merges are planned.
    */
   readonly gather?: GatherRule;
-  /** Changed days that ended by this time get summaries. If it is absent, none do. */
-  readonly summariesBeforeMs?: number;
 }
 
 /**

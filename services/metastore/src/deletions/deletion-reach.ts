@@ -1,4 +1,3 @@
-import { DAY_SUMMARY_LEVEL } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import { decodeDataset } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
@@ -72,7 +71,7 @@ function addRow(
     sum.profiles += dataset.profileCount;
     sum.sizeBytes += dataset.sizeBytes;
   });
-  if (!isTouched || partition.levelOf(row) === DAY_SUMMARY_LEVEL) return;
+  if (!isTouched || partition.isDerived(row)) return;
   if (isCovered) sum.wholeBlocks++;
   else sum.partialBlocks++;
 }

@@ -1,4 +1,4 @@
-import { DAY_SUMMARY_LEVEL, INDEXED_LABELS } from "@hearth/block";
+import { INDEXED_LABELS } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { Labels } from "@hearth/labels";
 import type { Partition } from "../block-index/partition.ts";
@@ -85,8 +85,8 @@ export class DeletionScopes {
       for (const { deletion } of touching) found.set(deletion.number, deletion);
       isCovered &&= touching.some((scope) => scope.isWhole && isInside(times!, scope.deletion));
     });
-    // The summary of a day is never rewritten. It leaves with the first of its blocks that is.
-    if (found.size === 0 || partition.levelOf(row) === DAY_SUMMARY_LEVEL) return undefined;
+    // A rollup is never rewritten. It leaves as soon as a deletion affects one of its sources.
+    if (found.size === 0 || partition.isDerived(row)) return undefined;
     return { deletions: [...found.values()].sort((a, b) => a.number - b.number), isCovered };
   }
 }

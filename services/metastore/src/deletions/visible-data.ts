@@ -1,4 +1,3 @@
-import { DAY_SUMMARY_LEVEL } from "@hearth/block";
 import type { BlockIndex, TenantStats } from "../block-index/block-index.ts";
 import type { Partition } from "../block-index/partition.ts";
 import { isInside, touches, type DataTimes, type KindScopes } from "./deletion-scopes.ts";
@@ -68,7 +67,7 @@ export function visibleStats(
     for (const list of partition.tenants.get(tenant)?.shards.values() ?? []) {
       for (let position = 0; position < list.count; position++) {
         const row = list.at(position);
-        if (partition.levelOf(row) === DAY_SUMMARY_LEVEL) continue;
+        if (partition.isDerived(row)) continue;
         let isVisible = false;
         partition.forEachDataset(row, (kind, numbers) => {
           if (partition.vocabulary.kind(kind).tenant !== tenant) return;

@@ -145,7 +145,6 @@ export const ELEMENT = {
   deletion: 17,
   ownerClaim: 18,
   watermark: 19,
-  changedDay: 20,
 } as const;
 
 function mixHigh(hash: number, word: number): number {

@@ -18,15 +18,15 @@ export interface HealingDeps {
   readonly logger: Logger;
 }
 
-/** How many quarantined blocks and summaries one round reads. It starts at a random one. */
-const READS = { quarantined: 500, summaries: 20 };
+/** How many quarantined blocks and rollups one round reads. It starts at a random one. */
+const READS = { quarantined: 500, rollups: 20 };
 const CONCURRENT_READS = 8;
 
 /**
  * Repairs what a fault has left behind in the index. Call this on the leader.
  *
  * - A block that was quarantined as missing is released once its object can be read.
- * - The summary of a day whose object is lost or truncated is dropped, which has it built again.
+ * - A rollup whose object is lost or truncated is dropped, which has it built again.
  * - Watermarks from a clock that was ahead are lowered once the clock has been steady for a day.
  */
 export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void> {
@@ -42,16 +42,12 @@ export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void
     logger.info("a quarantined block can be read again, and is released", { block });
     decisions.push({ type: "note-block", block, note: "none", reason: "" });
   }
-  for await (const { block, outcome } of readSome(
-    deps,
-    compaction.days.summaries(),
-    READS.summaries,
-    signal,
-  )) {
+  const rollups = compaction.rollups.blocks().flatMap((id) => index.place(id) ?? []);
+  for await (const { block, outcome } of readSome(deps, rollups, READS.rollups, signal)) {
     const isLost =
       outcome.type === "gone" || (outcome.type === "refused" && outcome.refusal.kind === "damaged");
     if (!isLost) continue;
-    logger.warn("the summary of a day is missing or damaged, and will be built again", { block });
+    logger.warn("a rollup is missing or damaged, and will be built again", { block });
     decisions.push({ type: "drop-block", block, cause: "unwanted" });
   }
   const { wallMs } = deps.state().now;

@@ -18,6 +18,7 @@ import type { BlockPlace } from "../block-index/block-place.ts";
 import { JobScheduler } from "../planning/job-scheduler.ts";
 import { planReports, pollResult } from "../planning/plan-reports.ts";
 import { pollFromWire } from "../planning/poll-codec.ts";
+import { rollupSources } from "../compaction/rollup-sources.ts";
 import { successorsOf } from "../planning/successors.ts";
 
 export interface JobBrokerDeps {
@@ -190,9 +191,12 @@ export function workOrderOf(
     const job = compaction.jobs.get(claim.job);
     if (job?.token !== claim.token) continue;
     if (job.type === "compaction") {
+      const ids = job.period
+        ? Array.from(rollupSources(index, job.tenant, job.period), ({ id }) => id).sort()
+        : job.blocks;
       compactions.push({
         job,
-        sources: job.blocks.flatMap((id) => index.get(id) ?? []),
+        sources: ids.flatMap((id) => index.get(id, job.period) ?? []),
         deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo),
       });
     } else {

@@ -1,5 +1,5 @@
 import type { ObjectStore } from "@hearth/object-store";
-import type { Clock, Random, TaskGroup } from "@hearth/runtime";
+import { type Clock, type Random, type TaskGroup, Turns } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { MetastoreSettings } from "../config.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
@@ -13,6 +13,11 @@ import { BACKLOG_INTERVAL_MS, type TierDeps, planTiers } from "./tier-planner.ts
 import type { Cutoffs } from "./retention/cutoffs.ts";
 import { type HealingDeps, heal } from "./healing.ts";
 import { expireBlocks } from "./retention/retention.ts";
+import { planRollups } from "../planning/due-rollups.ts";
+
+const ROLLUP_INTERVAL_MS = 10_000;
+/** A large index is searched for due rollups less often, so that this takes 1% of the time. */
+const ROLLUP_PAUSE_FACTOR = 100;
 
 export interface LeaderLoopDeps {
   readonly objectStore: ObjectStore;
@@ -27,6 +32,8 @@ export interface LeaderLoopDeps {
   readonly cutoffs: Cutoffs;
   /** Returns whether this node leads a metastore that owns the bucket and has caught up with it. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
+  /** Returns whether this node leads, and all nodes know the decisions of this build. */
+  readonly leadsCurrentNodes: () => boolean;
 }
 
 /**
@@ -40,6 +47,7 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
   tasks.spawn("cleanup", (stop) =>
     cleanUpUntil({ ...deps, state, gatherDatasetBytes }, cleanupIntervalMs, stop),
   );
+  tasks.spawn("rollups", (stop) => planRollupsUntil(deps, settings, stop));
   const debugInfo: DebugInfoRetentionDeps = {
     ...deps,
     deletionsOf: (tenant) => state().deletions.table.ofTenant(tenant),
@@ -70,6 +78,34 @@ export async function cleanUp(deps: CleanupDeps, signal: AbortSignal): Promise<b
   const planned = await planTiers(deps, signal);
   if (planned.jobCount > 0) logger.info("created jobs to gather or sum past days", planned);
   return planned.isComplete;
+}
+
+async function planRollupsUntil(
+  { clock, cutoffs, leadsCurrentNodes, logger, mayCleanUp, proposer, stateMachine }: LeaderLoopDeps,
+  { cleanupIntervalMs, rollupMinBytes: minBytes }: MetastoreSettings,
+  stop: AbortSignal,
+): Promise<void> {
+  const expiryMsOf = (tenant: string): number => cutoffs.beforeMs("retention_period", tenant);
+  for (let tookMs = 0; ;) {
+    await clock.sleep(Math.min(cleanupIntervalMs, ROLLUP_INTERVAL_MS + ROLLUP_PAUSE_FACTOR * tookMs), stop);
+    if (!leadsCurrentNodes()) continue;
+    try {
+      const beganMs = clock.monotonicMs();
+      const planning = planRollups(stateMachine.state, {
+        nowMs: proposer.now().wallMs,
+        minBytes,
+        expiryMsOf,
+      });
+      const decisions = await new Turns(clock).finish(planning, stop);
+      tookMs = decisions.length > 0 ? 0 : clock.monotonicMs() - beganMs;
+      if (decisions.length === 0 || !(await mayCleanUp(stop))) continue;
+      // Applying a decision visits all datasets of its period, so each gets its own command.
+      for (const decision of decisions) await proposer.record([decision], stop);
+    } catch (error) {
+      if (stop.aborted) return;
+      logger.warn("planning rollups failed; will retry", { error });
+    }
+  }
 }
 
 async function cleanUpUntil(

@@ -2,7 +2,6 @@ import { DAY_MS, TIERS } from "@hearth/block";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Cutoffs } from "./retention/cutoffs.ts";
-import { planDaySummaries } from "../planning/due-days.ts";
 import { planTierJobs } from "../planning/due-tier-jobs.ts";
 import type { GatherRule, TierCutoff } from "../compaction/tier-plan.ts";
 
@@ -23,8 +22,6 @@ export interface TierDeps {
  * and be merged.
  */
 export const TIER_SETTLE_MS = 3 * 60 * 60 * 1_000;
-/** A day gets its summary sooner, because a late block merely has it built again. */
-const SUMMARY_SETTLE_MS = 60 * 60 * 1_000;
 /**
  * The limits for tier jobs. `maxJobs` caps the number of jobs that can exist at once, because every
  * job adds to the size of the replicated state.
@@ -77,7 +74,7 @@ export function gatherRuleOf(
 
 /**
  * Creates tier jobs for the days whose blocks are ready to be summed or gathered into larger
- * blocks, and for those that need summaries. This must be called on the leader.
+ * blocks. This must be called on the leader.
  *
  * @throws {UnavailableError} if the proposal could not be confirmed. In that case, the jobs may or
  *   may not exist, and the next call creates any that are missing.
@@ -87,20 +84,16 @@ export async function planTiers(
   signal: AbortSignal,
 ): Promise<{ jobCount: number; isComplete: boolean }> {
   const { proposer, state, gatherDatasetBytes } = deps;
-  // Gathering and summaries lose nothing, so they need not wait after the clock has jumped.
+  // Gathering loses nothing, so it need not wait after the clock has jumped.
   const nowMs = proposer.now().wallMs;
   const times = { nowMs, settleMs: TIER_SETTLE_MS };
   const cutoffs = tierCutoffsOf(state().index.tenants(), deps.cutoffs, TIER_SETTLE_MS);
   const gather = gatherRuleOf(times, { maxDatasetBytes: gatherDatasetBytes, ...GATHER_LIMITS });
-  const summariesBeforeMs = nowMs - SUMMARY_SETTLE_MS;
-  const plan = { cutoffs, ...PLAN_LIMITS, summariesBeforeMs, ...(gather && { gather }) };
-  const planned = { jobCount: 0, isComplete: true };
-  for (const step of [planTierJobs, planDaySummaries]) {
-    const { decisions, isComplete } = step(state(), plan);
-    if (decisions.length > 0) await proposer.record(decisions, signal);
-    for (const decision of decisions)
-      planned.jobCount += decision.type === "sum-up-day" ? decision.jobs.length : 1;
-    planned.isComplete &&= isComplete;
-  }
-  return planned;
+  const { decisions, isComplete } = planTierJobs(state(), {
+    cutoffs,
+    ...PLAN_LIMITS,
+    ...(gather && { gather }),
+  });
+  if (decisions.length > 0) await proposer.record(decisions, signal);
+  return { jobCount: decisions.length, isComplete };
 }

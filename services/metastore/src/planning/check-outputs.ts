@@ -1,4 +1,4 @@
-import { type BlockMeta, dayOf, isDaySummary, tierOfLevel } from "@hearth/block";
+import { type BlockMeta, tierOfLevel } from "@hearth/block";
 import type { BlockSummary } from "../block-index/block-place.ts";
 import type { DroppedRows } from "./poll.ts";
 import type { CompactionJob } from "../compaction/job-table.ts";
@@ -74,17 +74,15 @@ export function outputsRefusal(
   return undefined;
 }
 
-/** Like {@link outputsRefusal}, for summaries. Each must be of the day with which it will leave. */
-export function summariesRefusal(
-  sources: readonly BlockSummary[],
+/** Like {@link outputsRefusal}, for a rollup. A period without profiles has no output. */
+export function rollupRefusal(
+  { tenant, period }: CompactionJob,
   outputs: readonly BlockMeta[],
 ): string | undefined {
-  const isOfDay = (output: BlockMeta, { tenant, shard, maxTimeMs }: BlockSummary): boolean =>
-    output.tenant === tenant && output.shard === shard && dayOf(output.maxTimeMs) === dayOf(maxTimeMs);
-  const wrong = outputs.find(
-    (output) => !isDaySummary(output) || !sources.every((source) => isOfDay(output, source)),
-  );
-  return wrong && `output ${wrong.id} is not a summary of the sources' day`;
+  const isOfPeriod = ({ level, minTimeMs, maxTimeMs }: BlockMeta): boolean =>
+    level === period?.level && minTimeMs >= period.startMs && maxTimeMs < period.endMs;
+  const wrong = outputs[1] ?? outputs.find((output) => output.tenant !== tenant || !isOfPeriod(output));
+  return wrong && `output ${wrong.id} is not the rollup of the job's period`;
 }
 
 function rowsByTenant(blocks: readonly CheckedRows[]): Map<string, number> {

@@ -85,7 +85,7 @@ export function dueTierJobs(
 }
 
 /** Returns how many more tier jobs there may be. Jobs that were set aside don't count. */
-export function roomFor(jobs: JobTable, { maxJobs }: TierPlan): number {
+function roomFor(jobs: JobTable, { maxJobs }: TierPlan): number {
   return maxJobs - Array.from(jobs.all()).filter((job) => isTierJob(job) && !job.setback).length;
 }
 

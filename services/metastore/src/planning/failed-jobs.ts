@@ -1,6 +1,6 @@
 import { backoffMs } from "@hearth/runtime";
 import type { BlockNotes } from "../compaction/block-notes.ts";
-import { type CompactionJob, type Job, claimOf, isSummaryJob } from "../compaction/job-table.ts";
+import { type CompactionJob, type Job, claimOf, isRollupJob } from "../compaction/job-table.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Decision, NewJob } from "../compaction/decision.ts";
 import type { JobOutcome } from "./poll.ts";
@@ -21,6 +21,13 @@ export function planFailure(
   { maxFailures }: CompactionSettings,
   now: Now,
 ): Decision[] {
+  if (isRollupJob(job)) {
+    // No block is quarantined for the sake of a rollup. Shorter periods are tried instead.
+    const isOutage = failure.failureClass === "transient" && failure.faults.length === 0;
+    const failures = job.failures + (isOutage ? 0 : 1);
+    if (failures >= maxFailures) return [{ type: "cancel-job", claim: claimOf(job) }];
+    return setAside({ ...job, failures }, failure, now);
+  }
   return failure.failureClass === "bad_input" && job.type === "compaction"
     ? blameSources(job, failure, maxFailures)
     : setAside(job, failure, now);
@@ -73,18 +80,11 @@ function setAside(job: Job, { failureClass, reason, faults }: Failure, { logMs }
  * Otherwise the job is retried until it has failed `maxFailures` times, and is then split so that
  * each source is compacted on its own. If the job has only one source, that block is quarantined
  * instead.
- *
- * No block is quarantined for the sake of a summary. Its job goes on without the faulty sources,
- * or is dropped.
  */
 function blameSources(job: CompactionJob, { faults, reason }: Failure, maxFailures: number): Decision[] {
   const own = faults.filter(({ block }) => job.blocks.includes(block));
   const failures = job.failures + 1;
   if (own.length === 0 && failures < maxFailures) return [releaseJob({ ...job, failures })];
-  if (isSummaryJob(job)) {
-    const blocks = job.blocks.filter((id) => !own.some(({ block }) => block === id));
-    return splitJob(job, own.length > 0 && blocks.length > 0 ? [{ blocks }] : []);
-  }
   const note = own.length > 0 || job.blocks.length === 1 ? "quarantined" : "solo";
   const noted =
     own.length > 0 ? own : job.blocks.map((block) => ({ block, reason: note === "solo" ? "" : reason }));

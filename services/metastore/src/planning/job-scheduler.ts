@@ -1,6 +1,6 @@
 import { MergeMemory } from "@hearth/block";
 import type { Decision, Lease, NewJob } from "../compaction/decision.ts";
-import { type Job, claimOf, isSummaryJob, isTierJob } from "../compaction/job-table.ts";
+import { type Job, claimOf, isOldSummaryJob, isRollupJob, isTierJob } from "../compaction/job-table.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
 import type { Poll } from "./poll.ts";
@@ -10,7 +10,7 @@ import { splitJob } from "./failed-jobs.ts";
 
 /** Bounds the number of jobs while the bucket refuses all removals. */
 const MAX_SET_ASIDE_REMOVALS = 100;
-/** Jobs that are set aside get a turn after this many job numbers and tokens, or about 20 jobs. */
+/** Jobs that come last get a turn after this many job numbers and tokens, or about 20 jobs. */
 const NUMBERS_PER_TURN = 40;
 
 /** Chooses the next jobs for a worker that has polled. It changes nothing. */
@@ -19,6 +19,8 @@ export class JobScheduler {
   readonly #poll: Poll;
   readonly #now: Now;
   readonly #lease: Lease;
+  /** A worker builds one rollup at a time, which leaves the rest of its capacity to merges. */
+  #hasRollup = false;
 
   constructor(state: MetastoreState, poll: Poll, now: Now) {
     this.#state = state;
@@ -41,25 +43,29 @@ export class JobScheduler {
 
   /**
    * Yields the decisions for one job after another. Existing unassigned jobs come first, followed
-   * by new merges, rewrites, object removals, tier jobs, and finally the jobs that were set aside.
-   * Now and then one of those goes first, so that a steady load cannot starve them.
+   * by new merges, rewrites, object removals, tier jobs, rollups, and the jobs that were set aside.
+   * Now and then the last two kinds go first, so that a steady load cannot starve them.
    */
   *offers(): Generator<Decision[], undefined> {
-    const { jobs, lastNumber } = this.#state.compaction;
-    const all = [...jobs.all()];
+    const { jobs, lastNumber, rollups } = this.#state.compaction;
+    const all = [...jobs.all()].filter((job) => !isOldSummaryJob(job));
+    this.#hasRollup = all.some((job) => isRollupJob(job) && job.worker === this.#poll.worker);
     const waiting = all.filter((job) => job.worker === "" && !job.setback);
     // The longest overdue comes first, so that jobs that keep failing take turns.
     const overdue = all
       .filter(({ worker, setback }) => worker === "" && setback && setback.untilMs <= this.#now.logMs)
       .sort((a, b) => a.setback!.untilMs - b.setback!.untilMs);
     const hadTurn = all.some(({ setback, token }) => setback && lastNumber - token < NUMBERS_PER_TURN);
+    const periods = waiting.filter(isRollupJob).sort((a, b) => b.period.endMs - a.period.endMs);
     const merged = new Set<string>();
     if (!hadTurn) yield* this.#existing(overdue.splice(0, 1));
-    yield* this.#existing(waiting.filter((job) => !isTierJob(job)));
+    if (lastNumber - rollups.lastToken >= NUMBERS_PER_TURN) yield* this.#existing(periods);
+    yield* this.#existing(waiting.filter((job) => !isTierJob(job) && !isRollupJob(job)));
     yield* this.#merges(merged);
     yield* this.#rewrites(merged);
     yield* this.#removal(all);
     yield* this.#existing(waiting.filter(isTierJob));
+    yield* this.#existing(periods);
     yield* this.#existing(overdue);
   }
 
@@ -69,7 +75,9 @@ export class JobScheduler {
   *#existing(jobs: readonly Job[]): Generator<Decision[]> {
     const lease = this.#lease;
     for (const job of jobs) {
-      const count = job.type === "removal" || isSummaryJob(job) ? Infinity : this.#fittingCount(job.blocks);
+      if (isRollupJob(job) && this.#hasRollup) continue;
+      this.#hasRollup ||= isRollupJob(job);
+      const count = job.type === "removal" ? Infinity : this.#fittingCount(job.blocks);
       yield count < job.blocks.length
         ? splitJob(job, [{ blocks: job.blocks.slice(0, count), lease }, { blocks: job.blocks.slice(count) }])
         : [{ type: "lease-job", claim: claimOf(job), lease }];

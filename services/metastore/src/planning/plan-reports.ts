@@ -10,7 +10,8 @@ import {
   type Job,
   type JobClaim,
   claimOf,
-  isSummaryJob,
+  isOldSummaryJob,
+  isRollupJob,
 } from "../compaction/job-table.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Decision, DecisionsRecorded } from "../compaction/decision.ts";
@@ -19,7 +20,7 @@ import type { JobOutcome, JobReport, Poll, PollResult } from "./poll.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
 import { coveredBlocks } from "./rewrites.ts";
-import { outputsRefusal, summariesRefusal } from "./check-outputs.ts";
+import { outputsRefusal, rollupRefusal } from "./check-outputs.ts";
 import { planFailure, releaseJob } from "./failed-jobs.ts";
 import { isFutureRange } from "../deletions/deletion-range.ts";
 
@@ -77,10 +78,14 @@ export function pollResult(
 function judgeReport(state: MetastoreState, poll: Poll, { claim, outcome }: JobReport, now: Now): Verdict {
   const job = heldJob(state, claim, poll.worker);
   if (!job) return isRepeated(state, outcome) ? { decisions: [] } : { decisions: [], refusal: JOB_LOST };
+  if (isOldSummaryJob(job)) return { decisions: [{ type: "cancel-job", claim }], refusal: JOB_LOST };
   switch (outcome.type) {
     case "returned":
       return { decisions: [releaseJob(job)] };
     case "failed":
+      // The sources of a rollup may have been merged and removed while it was being built.
+      if (isRollupJob(job) && outcome.faults.some(({ block }) => !state.index.has(block)))
+        return { decisions: [releaseJob(job)] };
       return { decisions: planFailure(job, outcome, poll.settings, now) };
     case "removed":
       if (job.type !== "removal") return { decisions: [], refusal: "the job does not remove objects" };
@@ -127,7 +132,7 @@ function checkedOutputs(
   }
   if (valid.some(({ id }) => compaction.isKnown(id))) return "an output is known already";
   const sources = job.blocks.flatMap((id) => index.summary(id) ?? []);
-  if (isSummaryJob(job)) return summariesRefusal(sources, valid) ?? valid;
+  if (job.period) return rollupRefusal(job, valid) ?? valid;
   const deletingTenants = new Set(
     deletions.ofBlocks(job.blocks, job.deletionsUpTo).map(({ tenant }) => tenant),
   );

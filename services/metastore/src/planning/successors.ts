@@ -1,4 +1,4 @@
-import { maySucceed, isDaySummary } from "@hearth/block";
+import { maySucceed, isDerived } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 import { type BlockIndex, PARTITION_MS } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
@@ -46,7 +46,7 @@ function* mergedSince(index: BlockIndex, { id, shard, tenant }: BlockPlace): Gen
         if (seen.has(row)) continue;
         seen.add(row);
         const block = partition.place(row);
-        if (block.level > 0 && !isDaySummary(block)) yield block;
+        if (block.level > 0 && !isDerived(block)) yield block;
       }
     }
   }

@@ -51,11 +51,13 @@ export function orderToWire({
         claim: claimToWire({ job: job.number, token: job.token }),
         shard: job.shard,
         level: job.level,
-        sources: sources.map((source) => blockMetaToWire(withoutLabels(source))),
+        // A rollup takes its label sets from the metadata of its sources.
+        sources: sources.map((source) => blockMetaToWire(job.period ? source : withoutLabels(source))),
         deletions: deletions.map(deletionToWire),
         deletionsApplied: BigInt(job.deletionsUpTo),
         isRewrite: job.isRewrite,
         outputLevel: job.outputLevel,
+        periodStartMs: BigInt(job.period?.startMs ?? 0),
       }),
     ),
     deletions: removals.map(({ claim, objects, successors }) =>

@@ -63,7 +63,11 @@ export function metadataQueryService(deps: {
       if (hasPattern(request)) await giveWay();
       const query = {
         ...decodeQuery(request),
-        daySummaries: request.daySummaries,
+        rollups: request.rollups && {
+          startMs: Number(request.rollups.startTimeMs),
+          endMs: Number(request.rollups.endTimeMs),
+          except: new Set(request.rollups.except),
+        },
         maxMemoryBytes: Number(request.maxMemoryBytes) || Infinity,
       };
       const { matching, deleted, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({

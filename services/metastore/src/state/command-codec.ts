@@ -25,7 +25,7 @@ import { decisionFromWire, decisionToWire } from "../compaction/decision-codec.t
  * effects, and adding to the digest. `recorded-log.test.ts` notices such changes. A change in
  * `planning/` never needs a new version.
  */
-export const STATE_VERSION = 11;
+export const STATE_VERSION = 12;
 /** The state versions whose commands this build can encode and apply. A number is never reused. */
 export const STATE_VERSIONS: VersionRange = { oldest: 11, newest: STATE_VERSION };
 /**

@@ -1,10 +1,10 @@
 import { asksForFormerName, formerValue, labelValue, type Labels, type NameMatcher } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
-import { type BlockMeta, DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { type BlockMeta, isDerived, rollupPeriodOf } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import { allowance, type Stepwise } from "@hearth/runtime";
 import type { Deletion } from "../deletions/deletion.ts";
-import type { DeletionScopes, KindScopes } from "../deletions/deletion-scopes.ts";
+import { type DeletionScopes, KindScopes } from "../deletions/deletion-scopes.ts";
 import { datasetScope } from "../deletions/visible-data.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition, SearchRange } from "../block-index/partition.ts";
@@ -16,6 +16,8 @@ const DATASET_BYTES = 1200;
 /** The limit for a list of label sets, in which each set counts with its text and `SET_BYTES`. */
 const MAX_LIST_BYTES = 128 * 2 ** 20;
 const SET_BYTES = 256;
+/** A registered rollup has no deleted rows, whichever deletions are in force. */
+const ROLLUP_SCOPES = new KindScopes([]);
 
 /** A condition on one label. */
 export type LabelPredicate = NameMatcher;
@@ -28,8 +30,8 @@ export interface MetadataQuery extends SearchRange {
    * later, when the block is read.
    */
   readonly predicates: readonly LabelPredicate[];
-  /** Whether to include the summaries of days that lie within the range. */
-  readonly daySummaries?: boolean;
+  /** The time in which rollups replace blocks. `RollupWindow` in the proto file has the rules. */
+  readonly rollups?: (SearchRange & { readonly except: ReadonlySet<string> }) | undefined;
   /** The limit for the sum of {@link MatchingBlock.memoryBytes}. */
   readonly maxMemoryBytes?: number;
 }
@@ -84,18 +86,23 @@ function* matchBlocks(
   const kinds = new KindMatcher(query);
   const { maxMemoryBytes = Infinity } = query;
   let totalBytes = 0;
-  for (const { partition, shard, rows } of found) {
+  const isWindowed = query.rollups && new Set(query.tenants).size === 1;
+  const lists = isWindowed ? [...found] : found;
+  const rollups = yield* servingRollups(isWindowed ? lists : [], kinds, query);
+  const served = [...rollups.values()].sort((a, b) => a.startMs - b.startMs);
+  for (const { partition, shard, rows } of lists) {
     for (const row of rows) {
       yield;
+      const level = partition.levelOf(row);
+      const isRollup = isDerived({ level });
+      if (isRollup ? !rollups.has(partition.idOf(row)) : isServed(partition, row, served, query)) continue;
       const { selection, hidden, deletions, memoryBytes, hasEbpf } = selectDatasets(
         { partition, row },
         kinds,
-        scopes,
+        isRollup ? ROLLUP_SCOPES : scopes,
         query,
       );
       if (selection === "") continue;
-      const level = partition.levelOf(row);
-      if (level === DAY_SUMMARY_LEVEL && !(query.daySummaries && partition.rowIsInside(row, query))) continue;
       if ((totalBytes += memoryBytes) > maxMemoryBytes) {
         throw new InvalidArgumentError(
           `the query matches too many datasets: limit_bytes=${maxMemoryBytes} (-query-frontend.max-metadata-size); ` +
@@ -110,6 +117,39 @@ function* matchBlocks(
     }
   }
   return blocks;
+}
+
+/** Returns the time that each rollup in the response serves, by the rollup's ID. */
+function* servingRollups(
+  found: Iterable<ShardRows>,
+  kinds: KindMatcher,
+  query: MetadataQuery,
+): Stepwise<Map<string, SearchRange>> {
+  const serving = new Map<string, SearchRange>();
+  for (const { partition, rows } of found) {
+    for (const row of rows) {
+      yield;
+      const period = rollupPeriodOf(partition.levelOf(row), partition.minTimeOf(row));
+      if (!period || !query.rollups || query.rollups.except.has(partition.idOf(row))) continue;
+      const startMs = Math.max(period.startMs, query.rollups.startMs);
+      const endMs = Math.min(period.endMs, query.rollups.endMs);
+      if (startMs < endMs && selectDatasets({ partition, row }, kinds, ROLLUP_SCOPES, query).selection !== "")
+        serving.set(partition.idOf(row), { startMs, endMs });
+    }
+  }
+  return serving;
+}
+
+/** Tells whether the ascending spans in `served` cover all of a block's time within `range`. */
+function isServed(
+  partition: Partition,
+  row: number,
+  served: readonly SearchRange[],
+  range: SearchRange,
+): boolean {
+  let untilMs = Math.max(partition.minTimeOf(row), range.startMs);
+  for (const { startMs, endMs } of served) if (startMs <= untilMs && untilMs < endMs) untilMs = endMs;
+  return served.length > 0 && (untilMs > partition.maxTimeOf(row) || untilMs >= range.endMs);
 }
 
 /** The result of querying the index for label sets. */
@@ -351,7 +391,7 @@ function findKinds(
   }
   if (unsettled.size === 0) return;
   for (const row of rowsIn(findRows([partition], query))) {
-    if (partition.levelOf(row) === DAY_SUMMARY_LEVEL) continue;
+    if (partition.isDerived(row)) continue;
     partition.forEachDataset(row, (number, numbers) => {
       if (!unsettled.has(number)) return;
       const times = partition.datasetTimes(row, numbers);

@@ -102,8 +102,11 @@ export class MetastoreState {
       case "claim-bucket":
         this.#ownerClaim = applyClaim(this.#ownerClaim, command.claim);
         return { type: "bucket-claimed", claim: this.#ownerClaim };
-      case "request-deletion":
-        return this.deletions.request(command.request, this.now);
+      case "request-deletion": {
+        const outcome = this.deletions.request(command.request, this.now);
+        if (outcome.type === "deletion-requested") this.compaction.noteDeletion(outcome.number, this.now);
+        return outcome;
+      }
       default:
         return assertNever(command);
     }

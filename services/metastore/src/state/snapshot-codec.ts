@@ -69,6 +69,7 @@ const FRAME = {
   /** Holds the metastore's claim to the bucket. This frame is omitted if there is no claim. */
   ownerClaim: 18,
   watermarks: 19,
+  /** Only state version 11 wrote this frame, which is skipped. */
   changedDays: 20,
 } as const;
 
@@ -173,7 +174,7 @@ export class StateDecoder {
         this.#compaction.tombstones.watermarks.set(decodeWatermark(bytes));
         return;
       case FRAME.changedDays:
-        this.#compaction.days.mark(bytes.string());
+        bytes.string();
         return;
       case FRAME.orphanWatch:
         this.#compaction.orphans.restoreSince(bytes.integer());
@@ -234,7 +235,6 @@ function* contentFrames(capture: StateCapture): Generator<Uint8Array> {
   const names = new NameEncoder();
   for (const [number, partition] of capture.partitions) yield* encodePartition(number, partition, names);
   yield* encodeCompaction(capture.compaction);
-  yield* frames(FRAME.changedDays, capture.compaction.changedDays, (key, out) => out.string(key));
   yield* encodeOrphans(capture.compaction.orphans);
   yield* encodeDeletions(capture.deletions);
   yield* frames(FRAME.ownerClaim, [capture.ownerClaim].filter(isClaim), encodeClaim);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { DAY_MS, DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { DAY_MS } from "@hearth/block";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
@@ -14,7 +14,7 @@ import { DeletingState } from "../support/deleting-state.ts";
 const { signal } = new AbortController();
 const random = seededRandom(1);
 const merged = blockObject(ulidAt(START_MS, random), { tenant: "acme", level: 3 });
-const summary = blockObject(ulidAt(START_MS, random), { tenant: "acme", level: DAY_SUMMARY_LEVEL });
+const rollup = blockObject(ulidAt(START_MS, random), { tenant: "acme", level: 10 });
 const truncated = (object: BlockObject): BlockObject => ({ ...object, bytes: object.bytes.subarray(0, 99) });
 
 async function healWith(run: DeletingState, stored: readonly BlockObject[], error?: Error): Promise<void> {
@@ -41,20 +41,20 @@ describe("healing", () => {
   });
 
   it.each([
-    { name: "keeps a summary that is whole", stored: [summary], isLost: false },
-    { name: "keeps a summary while the bucket fails", stored: [], error: new Error("down"), isLost: false },
-    { name: "has a missing summary built again", stored: [], isLost: true },
-    { name: "has a truncated summary built again", stored: [truncated(summary)], isLost: true },
+    { name: "keeps a rollup that is whole", stored: [rollup], isLost: false },
+    { name: "keeps a rollup while the bucket fails", stored: [], error: new Error("down"), isLost: false },
+    { name: "has a missing rollup built again", stored: [], isLost: true },
+    { name: "has a truncated rollup built again", stored: [truncated(rollup)], isLost: true },
   ])("$name", async ({ stored, error, isLost }) => {
     const run = new DeletingState();
     const { compaction, index } = run.state;
     run.register(merged.meta);
-    run.record([{ type: "sum-up-day", day: compaction.days.all()[0]!, jobs: [[merged.meta.id]] }]);
-    run.record([{ type: "complete-job", claim: run.poll().assigned[0]!, outputs: [summary.meta] }]);
+    run.nowMs += DAY_MS;
+    run.planRollups();
+    run.record([{ type: "complete-job", claim: run.poll().assigned[0]!, outputs: [rollup.meta] }]);
     await healWith(run, stored, error);
-    expect([index.has(summary.meta.id), compaction.days.all().length]).toEqual(
-      isLost ? [false, 1] : [true, 0],
-    );
+    run.planRollups();
+    expect([index.has(rollup.meta.id), compaction.jobs.count]).toEqual(isLost ? [false, 1] : [true, 0]);
   });
 
   it.each([

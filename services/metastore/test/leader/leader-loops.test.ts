@@ -54,6 +54,7 @@ it.each([
     stateMachine: { state },
     metrics: metastoreMetrics(new MetricRegistry()),
     cutoffs: new Cutoffs(shared, settings),
+    leadsCurrentNodes: () => true,
     mayCleanUp: async () => true,
   } as unknown as LeaderLoopDeps;
   const counts = () => ({ blocks: state.index.blockCount, jobs: state.compaction.jobs.count });

@@ -1,5 +1,4 @@
 import { describe, expect, it } from "@jest/globals";
-import { MIN_COVERED_BYTES } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { STATE_VERSION } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
@@ -10,7 +9,7 @@ import {
   tierCutoffsOf,
   TIER_SETTLE_MS,
 } from "../../src/leader/tier-planner.ts";
-import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
+import { block, START_MS, ulidAt, encodeAddBlocks } from "../support/blocks.ts";
 import { applyDecisions } from "../support/planned-commands.ts";
 import type { Decision } from "../../src/compaction/decision.ts";
 import type { TierAges } from "../../src/compaction/tier-plan.ts";
@@ -74,13 +73,12 @@ describe("the days to gather", () => {
 });
 
 describe("the tier planner", () => {
-  function bench({ days = 3, age = DAY_MS, gatherDatasetBytes = 0, isLarge = false } = {}) {
+  function bench({ days = 3, age = DAY_MS, gatherDatasetBytes = 0 } = {}) {
     const state = new MetastoreState();
     const stampNanos = BigInt(START_MS + days * DAY_MS) * 1_000_000n;
     const random = seededRandom(4);
-    const large = { sizeBytes: MIN_COVERED_BYTES, datasets: [dataset({ sizeBytes: MIN_COVERED_BYTES })] };
-    const blocks = (isLarge ? [1, 1, 1] : [1, 2]).map((shard) =>
-      block(ulidAt(START_MS, random), { tenant: "acme", level: 3, shard, ...(isLarge && large) }),
+    const blocks = [1, 2].map((shard) =>
+      block(ulidAt(START_MS, random), { tenant: "acme", level: 3, shard }),
     );
     state.apply(encodeAddBlocks(blocks, { version: STATE_VERSION, stampNanos }));
     let proposals = 0;
@@ -101,30 +99,16 @@ describe("the tier planner", () => {
     const { plan, proposals, state } = bench();
     expect(await plan()).toEqual({ jobCount: 2, isComplete: true });
     expect(await plan()).toEqual({ jobCount: 0, isComplete: true });
-    // One command creates the jobs, and one settles the changed days.
-    expect([proposals(), state.compaction.jobs.count]).toEqual([2, 2]);
-  });
-
-  it("has a large day summed up once, however old it is", async () => {
-    const { plan, proposals } = bench({ age: 0, days: 100, isLarge: true });
-    expect([(await plan()).jobCount, (await plan()).jobCount, proposals()]).toEqual([1, 0, 1]);
-  });
-
-  it.each([
-    ["a large day has only just ended", { age: 0, days: 1, isLarge: true }],
-    ["no data is old enough", { days: 1 }],
-  ])("proposes nothing while %s", async (_, sketch) => {
-    const { plan, proposals } = bench(sketch);
-    expect(await plan()).toEqual({ jobCount: 0, isComplete: true });
-    expect(proposals()).toBe(0);
+    expect([proposals(), state.compaction.jobs.count]).toEqual([1, 2]);
   });
 
   it.each([
     ["no tenant uses tiers", { age: 0 }],
     ["there are too few blocks to gather", { age: 0, gatherDatasetBytes: 1_000 }],
-  ])("only settles a small day, once, if %s", async (_, sketch) => {
-    const { plan, proposals, state } = bench(sketch);
-    for (let n = 0; n < 2; n++) expect(await plan()).toEqual({ jobCount: 0, isComplete: true });
-    expect([proposals(), state.compaction.days.all()]).toEqual([1, []]);
+    ["no data is old enough", { days: 1 }],
+  ])("proposes nothing while %s", async (_, sketch) => {
+    const { plan, proposals } = bench(sketch);
+    expect(await plan()).toEqual({ jobCount: 0, isComplete: true });
+    expect(proposals()).toBe(0);
   });
 });

@@ -62,7 +62,8 @@ describe("a job", () => {
     {
       name: "many values of few stacks",
       fields: () => ({ stacktraceCount: 20_000, sampleCount: 1e10 }),
-      jobMib: 64,
+      // The finest copy takes at most 24 MiB, however many values there are.
+      jobMib: 80,
       want: 4,
     },
     { name: "many rows", fields: () => ({ profileCount: 150_000 }), jobMib: SMALL_MIB, want: 3 },

@@ -1,5 +1,5 @@
 import { expect, it } from "@jest/globals";
-import { type BlockMeta, isDaySummary, maySucceed } from "@hearth/block";
+import { type BlockMeta, isDerived, maySucceed } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { BlockIndex, PARTITION_MS } from "../../src/block-index/block-index.ts";
 import { workOrderOf } from "../../src/leader/job-broker.ts";
@@ -25,11 +25,11 @@ function anyBlock(): BlockMeta {
   });
 }
 
-it("the successors are all merged blocks that may succeed a source, except the summaries of days", () => {
+it("the successors are all merged blocks that may succeed a source, except rollups", () => {
   const blocks = Array.from({ length: 200 }, anyBlock);
   const index = new BlockIndex();
   for (const one of blocks) index.add(one, 0);
-  const merged = blocks.filter((one) => one.level > 0 && !isDaySummary(one));
+  const merged = blocks.filter((one) => one.level > 0 && !isDerived(one));
   for (let n = 0; n < 100; n++) {
     const sources = Array.from({ length: below(5) }, anyBlock);
     const want = merged.filter((one) => sources.some((source) => maySucceed(one, source)));

@@ -130,8 +130,8 @@ describe("a command", () => {
 });
 
 describe("a block with optional sections", () => {
-  const summary = {
-    kind: "summary",
+  const copies = {
+    kind: "copies",
     offset: 0,
     sizeBytes: 40,
     rawSizeBytes: 90,
@@ -139,7 +139,7 @@ describe("a block with optional sections", () => {
     codec: "zstd",
   } as const;
   const plain = dataset();
-  const summarized = dataset({ sections: [...plain.sections, summary] });
+  const withCopies = dataset({ sections: [...plain.sections, copies] });
   const stateWith = (datasets: readonly DatasetMeta[]): MetastoreState => {
     const state = new MetastoreState();
     const envelope = { version: STATE_VERSION, stampNanos: NANOS };
@@ -148,24 +148,24 @@ describe("a block with optional sections", () => {
   };
 
   it("keeps them", () => {
-    const state = restored(stateWith([summarized]));
-    expect(state.index.get(first)?.datasets).toEqual([summarized]);
+    const state = restored(stateWith([withCopies]));
+    expect(state.index.get(first)?.datasets).toEqual([withCopies]);
   });
 
   it("also keeps them as the output of a job", () => {
-    const outputs = [wireBlock(second, { tenant: "acme", level: 2, datasets: [summarized] })];
+    const outputs = [wireBlock(second, { tenant: "acme", level: 2, datasets: [withCopies] })];
     const { reports } = pollOf({
       worker: "w",
       reports: [{ claim: {}, outcome: { case: "compacted", value: { outputs } } }],
     });
-    expect(reports).toMatchObject([{ outcome: { outputs: [{ block: { datasets: [summarized] } }] } }]);
+    expect(reports).toMatchObject([{ outcome: { outputs: [{ block: { datasets: [withCopies] } }] } }]);
     const decision = {
       type: "complete-job",
       claim: { job: 1, token: 1 },
       outputs: outputs.map(blockMetaFromWire),
     } as const;
     const bytes = encodeDecisions([decision], { version: STATE_VERSION, stampNanos: NANOS });
-    expect(decodeCommand(bytes)).toMatchObject({ decisions: [{ outputs: [{ datasets: [summarized] }] }] });
+    expect(decodeCommand(bytes)).toMatchObject({ decisions: [{ outputs: [{ datasets: [withCopies] }] }] });
   });
 });
 

@@ -5,7 +5,7 @@
  *   node scripts/launch.mjs services/metastore/test/state/record-log.ts
  */
 import { writeFileSync } from "node:fs";
-import { type BlockMeta, DAY_MS, DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { type BlockMeta, DAY_MS, FIRST_DERIVED_LEVEL, rollupPeriodOf } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
 import { type Decision, DROP_CAUSES, type NewJob, NOTES } from "../../src/compaction/decision.ts";
 import { claimOf, type JobClaim } from "../../src/compaction/job-table.ts";
@@ -47,6 +47,13 @@ function complete(source: BlockMeta, ...outputs: BlockMeta[]): void {
   decide({ type: "complete-job", claim: claimOn(source), outputs });
 }
 
+function rollUp(level: number, timeMs: number): void {
+  const newest = (): JobClaim => claimOf([...compaction.jobs.all()].at(-1)!);
+  decide({ type: "add-rollup-job", tenant: "acme", period: rollupPeriodOf(level, timeMs)! });
+  decide({ type: "lease-job", claim: newest(), lease: lease() });
+  decide({ type: "complete-job", claim: newest(), outputs: [blockOf(level, timeMs)] });
+}
+
 run.clockOffsetMs = run.nowMs;
 run.nowMs = 0;
 run.apply(encodeClaimBucket({ ownerId: "ab".repeat(16), takesOver: false }, run.envelope));
@@ -75,12 +82,26 @@ for (const note of NOTES) decide({ type: "note-block", block: first.id, note, re
 const kept = blockOf(3);
 const lost = DROP_CAUSES.map((cause) => ({ cause, meta: blockOf(3) }));
 run.register(kept, ...lost.map(({ meta }) => meta));
-decide({ type: "sum-up-day", day: compaction.days.all()[0]!, jobs: [[kept.id]] });
+decide({ type: "sum-up-day", day: "", jobs: [[kept.id]] });
 decide({ type: "lease-job", claim: claimOn(kept), lease: lease() });
-complete(kept, blockOf(DAY_SUMMARY_LEVEL));
+complete(kept, blockOf(FIRST_DERIVED_LEVEL));
 for (const { cause, meta } of lost) decide(...dropsOf([meta], cause));
 
 decide({ type: "discard-object", place: blockOf(1) });
+
+// A longer rollup replaces a shorter one, and leaves for each kind of change.
+const earlyMs = START_MS - DAY_MS;
+const [early, late] = [blockOf(3, earlyMs), blockOf(3, earlyMs)];
+run.register(early);
+rollUp(8, earlyMs);
+rollUp(10, earlyMs);
+run.register(late);
+rollUp(10, earlyMs);
+decide(...dropsOf([late], "expired"));
+rollUp(10, earlyMs);
+start("merge", [early], 5);
+complete(early, blockOf(5, earlyMs));
+rollUp(10, earlyMs);
 
 // An orphan is noted, and given up.
 const sweep = { objects: [blockOf(0)], isLast: true, graceMs: 1_000 };

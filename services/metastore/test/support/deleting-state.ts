@@ -25,7 +25,7 @@ import { type AppliedPoll, applyDecisions, applyPoll, dropsOf, pollOf } from "./
 import type { Now } from "../../src/block-index/now.ts";
 import type { Decision, DecisionsRecorded } from "../../src/compaction/decision.ts";
 import { envelopeAt } from "../../src/leader/proposals/leader-clock.ts";
-import { planDaySummaries } from "../../src/planning/due-days.ts";
+import { planRollups, type RollupPlan } from "../../src/planning/due-rollups.ts";
 import { planTierJobs } from "../../src/planning/due-tier-jobs.ts";
 import { expiredBlocks } from "../../src/planning/expiry.ts";
 
@@ -132,10 +132,9 @@ export class DeletingState {
     return { jobCount: decisions.length - this.record(decisions).skipped.length, isComplete };
   }
 
-  /** Plans the summaries of the changed days that ended by `beforeMs`. */
-  planSummaries(beforeMs: number): void {
-    const plan = { cutoffs: [], maxJobs: 10, maxBlocks: 10, maxBytes: 1e9, summariesBeforeMs: beforeMs };
-    this.record(planDaySummaries(this.state, plan).decisions);
+  planRollups(sketch: Partial<RollupPlan> = {}): void {
+    const plan = { nowMs: this.now.wallMs, minBytes: 1, expiryMsOf: () => 0, ...sketch };
+    this.record(atOnce(planRollups(this.state, plan)));
   }
 
   expire(beforeMs: number): { blockCount: number } {

@@ -1,4 +1,4 @@
-import { type BlockMeta, DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { type BlockMeta, dayOf, rollupPeriodOf } from "@hearth/block";
 import { type Random, seededRandom } from "@hearth/runtime";
 import { MAX_LEVEL } from "../../src/compaction/compaction-settings.ts";
 import { type Decision, DROP_CAUSES, NOTES, WORKS } from "../../src/compaction/decision.ts";
@@ -13,7 +13,7 @@ export function pick<T>(random: Random, from: readonly T[]): T {
 /** Returns one of a small pool of blocks, so that it is often known already. */
 export function pooledBlock(random: Random): BlockMeta {
   const own = seededRandom(Math.floor(random.next() * 150));
-  const level = pick(own, [0, 0, 1, 3, 3, 5, DAY_SUMMARY_LEVEL]);
+  const level = pick(own, [0, 0, 1, 3, 3, 5, 7, 8]);
   const timeMs = START_MS + pick(own, [0, 1, 24.01, 24.1, 30]) * 3_600_000;
   const datasets = [dataset({ minTimeMs: timeMs, maxTimeMs: timeMs })];
   return block(ulidAt(timeMs, own), { level, tenant: level > 0 ? "acme" : "", datasets });
@@ -37,7 +37,7 @@ export function arbitraryDecision(
   const lease = { worker: any("w", "other"), endsMs: any(1, now.logMs + 15_000) };
   const setback = any(undefined, { count: 1, untilMs: now.logMs, reason: "it failed" });
   const final = places.filter(({ level }) => level >= MAX_LEVEL);
-  const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, DAY_SUMMARY_LEVEL, 99), setback };
+  const job = { work, blocks: some(), outputLevel: any(0, 0, 0, 5, 7, 8, 99), setback };
   return any<Decision>(
     { type: "add-job", ...job },
     { type: "add-job", ...job, lease },
@@ -47,7 +47,16 @@ export function arbitraryDecision(
     { type: "complete-job", claim, outputs: some().map(() => pooledBlock(random)) },
     { type: "note-block", block: any(...places).id, note: any(...NOTES), reason: "why" },
     { type: "drop-block", block: any(...places).id, cause: any(...DROP_CAUSES) },
-    { type: "sum-up-day", day: any("no day", ...compaction.days.all()), jobs: some().map(() => some(final)) },
+    {
+      type: "sum-up-day",
+      day: any("no day", `${dayOf(START_MS)}/1/acme`),
+      jobs: some().map(() => some(final)),
+    },
+    {
+      type: "add-rollup-job",
+      tenant: "acme",
+      period: rollupPeriodOf(any(8, 9, 10), pooledBlock(random).minTimeMs)!,
+    },
     { type: "end-deletion", number: any(0, ...Array.from(deletions.table.all(), ({ number }) => number)) },
     { type: "lower-watermarks", toMs: any(0, now.wallMs) },
     { type: "discard-object", place: any(...places) },

@@ -1,6 +1,5 @@
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import { hashNote } from "../../src/compaction/block-notes.ts";
-import { hashDay } from "../../src/compaction/changed-days.ts";
 import { hashJob } from "../../src/compaction/job-table.ts";
 import { hashTombstone } from "../../src/block-index/tombstones.ts";
 import { hashWatermark } from "../../src/block-index/watermarks.ts";
@@ -39,7 +38,7 @@ function deletionsOf({ lastNumber, deletions }: StateCapture["deletions"]): Hash
 }
 
 function compactionOf(compaction: StateCapture["compaction"]): HashWords[] {
-  return [...jobsOf(compaction), ...orphansOf(compaction.orphans), ...compaction.changedDays.map(hashDay)];
+  return [...jobsOf(compaction), ...orphansOf(compaction.orphans)];
 }
 
 function orphansOf({ sinceMs, candidates }: StateCapture["compaction"]["orphans"]): HashWords[] {

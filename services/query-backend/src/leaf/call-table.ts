@@ -141,16 +141,3 @@ export class CallTable {
     return frames;
   }
 }
-
-/** Views the symbols of a summary as a call tree. Each location must be exactly one function. */
-export function summaryTree({ strings, functions, locations, lines, stacktraces }: Symbols): CallTree {
-  const name = new Uint32Array(locations.mapping.length);
-  const file = new Uint32Array(name.length);
-  for (let i = 1; i < name.length; i++) {
-    const index = lines.functionIndex[locations.firstLine[i]!]!;
-    name[i] = functions.name[index]!;
-    file[i] = functions.filename[index]!;
-  }
-  const frames = { strings, name, file, isAddress: new Uint32Array(0) };
-  return { frames, parent: stacktraces.parent, frame: stacktraces.location };
-}

@@ -1,6 +1,6 @@
 import type { LineSums, PairRules, ProfileSample } from "@hearth/analysis";
 import type { LabeledUsage, LabelTally, Recording, TimeGrid } from "@hearth/analysis/usage";
-import type { BlockMeta } from "@hearth/block";
+import type { BlockMeta, TimeSpan } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { LabelMatcher } from "@hearth/labels";
 import type { EncodedSketch, Pins } from "@hearth/tree";
@@ -36,6 +36,25 @@ export interface LeafRequest {
    * fails.
    */
   readonly omit: "nothing" | "damaged" | "damaged-or-missing";
+  readonly downsampling?: Downsampling | undefined;
+}
+
+/** See `Downsampling` in `query.proto`. */
+export interface Downsampling {
+  readonly maxQuantum: number;
+  readonly minutes: boolean;
+  readonly hours: boolean;
+  readonly rolledUp?: readonly TimeSpan[];
+}
+
+/** See `SurveyReport` in `query.proto`. */
+export interface Survey {
+  firstMs: number;
+  lastMs: number;
+  services: string[];
+  exactCostMs: number;
+  costsMs: number[];
+  finestQuantum: number;
 }
 
 /** A dataset that is missing from the reports because it could not be read. */
@@ -51,6 +70,7 @@ export interface Omission {
 
 export type LeafQuery =
   | { readonly type: "labelNames" }
+  | { readonly type: "survey" }
   | { readonly type: "labelValues"; readonly name: string }
   | { readonly type: "series"; readonly labelNames: readonly string[] }
   | TimeSeriesQuery
@@ -253,6 +273,7 @@ export type LeafReport =
   /** See `TreeReport` in `query.proto`. */
   | ({ readonly type: "tree"; readonly totals: Uint8Array } & EncodedSketch)
   | { readonly type: "usage"; readonly usage: UsageReport }
+  | { readonly type: "survey"; readonly survey: Survey }
   | ({ readonly type: "profiles" } & ProfilesReport)
   | { readonly type: "cells"; readonly cells: CellsReport }
   | { readonly type: "lines"; readonly groups: readonly LineSums[] }
@@ -291,9 +312,12 @@ export interface Exemplar {
   readonly labels: LabelSet;
 }
 
-/** Resources used by a leaf. */
+/** See `Usage` in `query.proto`. */
 export interface LeafUsage {
-  readonly fetchedBytes: number;
-  readonly profileCount: number;
-  readonly sampleCount: number;
+  fetchedBytes: number;
+  profileCount: number;
+  sampleCount: number;
+  total: number;
+  quantum: number;
+  readonly datasets: Record<string, number>;
 }

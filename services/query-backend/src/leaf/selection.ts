@@ -1,8 +1,9 @@
-import type { ExactColumn } from "@hearth/columns";
 import type { SeriesIndex } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import type { CallTree } from "./call-table.ts";
+import type { CopyChoice } from "./copy-choice.ts";
+import type { IdLookup } from "./id-lookup.ts";
 
 /** Specifies which parts of a dataset a query needs to read, besides the series. */
 export interface Needs {
@@ -11,6 +12,8 @@ export interface Needs {
   readonly chooseRows?:
     | ((rows: RowColumns, selected: Uint32Array, resolutionMs: number) => Uint32Array)
     | undefined;
+  /** The IDs that the query looks for. Only for a leaf with one query. */
+  readonly ids?: IdLookup | undefined;
   /** Whether the query reads samples. This is implied by `calls` and by `symbols`. */
   readonly samples?: boolean;
   /** Whether the query needs `Selection.calls`. */
@@ -22,8 +25,6 @@ export interface Needs {
   readonly buildsOwnCalls?: boolean;
   /** Whether the query needs `Selection.stacks`. */
   readonly symbols?: boolean;
-  /** If the query can use summaries instead of rows, how many of their heaviest nodes it needs. */
-  readonly summaryNodes?: number;
 }
 
 export function readsSamples({ samples, calls, symbols }: Needs): boolean {
@@ -60,17 +61,11 @@ export interface Selection {
    * range, in ascending order. Duplicate profiles are excluded.
    */
   readonly selected: Uint32Array;
+  /** Present if the leaf may read copies. */
+  readonly copies?: CopyChoice | undefined;
   readonly samples?: SampleColumns;
   /** The stack traces by function. */
   readonly calls?: Numbered<CallTree>;
   /** The stack traces with their lines and addresses. */
   readonly stacks?: Numbered<Symbols>;
-}
-
-/** A summary, whose nodes take the place of stack traces. See `Summary` in `@hearth/block`. */
-export interface SummarySelection {
-  readonly service: string;
-  readonly calls: Numbered<CallTree>;
-  readonly self: ExactColumn;
-  readonly hidden: ExactColumn | undefined;
 }

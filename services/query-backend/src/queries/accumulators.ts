@@ -1,5 +1,5 @@
 import { assertNever } from "@hearth/errors";
-import type { Accumulator, LeafTables } from "../leaf/accumulator.ts";
+import type { Accumulator } from "../leaf/sum/accumulator.ts";
 import type { LeafQuery } from "../leaf/leaf-request.ts";
 import { cellsAccumulator } from "./cells/cells-query.ts";
 import { labelNamesAccumulator, labelValuesAccumulator, seriesAccumulator } from "./labels/label-queries.ts";
@@ -10,6 +10,8 @@ import { heatmapAccumulator } from "./time-series/heatmap-query.ts";
 import { timeSeriesAccumulator } from "./time-series/time-series-accumulator.ts";
 import { treeAccumulator } from "./trees/tree-query.ts";
 import { usageAccumulator } from "./usage/usage-query.ts";
+import { surveyAccumulator } from "./survey-query.ts";
+import type { LeafTables } from "../leaf/stacks/shared-tables.ts";
 
 /**
  * Creates the accumulator for the given type of query.
@@ -41,6 +43,8 @@ export function accumulatorOf(query: LeafQuery, leafTables: LeafTables, blockCou
       return cellsAccumulator(query, leafTables);
     case "lines":
       return linesAccumulator(query, leafTables);
+    case "survey":
+      return surveyAccumulator();
     default:
       return assertNever(query);
   }

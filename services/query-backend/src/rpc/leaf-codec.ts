@@ -29,7 +29,7 @@ import {
 } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 import type { LeafAnswer } from "../execute-leaf.ts";
-import { MAX_MARKED_GROUPS } from "../leaf/function-marks.ts";
+import { MAX_MARKED_GROUPS } from "../leaf/select/function-marks.ts";
 import type {
   LeafQuery,
   LeafReport,
@@ -59,6 +59,7 @@ export function leafRequestFromWire(wire: InvokeRequest): LeafRequest {
     matchers: createMatchers(wire.matchers.map(conditionFromWire), MatchingLimit.workerThread),
     queries: wire.queries.map(queryFromWire),
     blocks: wire.blocks.map(blockMetaFromWire),
+    downsampling: wire.downsampling,
     omit: ALLOWED_OMISSIONS[wire.allowedOmissions] ?? "nothing",
     deletions: deletionsOfBlock(
       wire.blockDeletions,
@@ -80,12 +81,12 @@ const ALLOWED_OMISSIONS: Readonly<Record<AllowedOmissions, LeafRequest["omit"]>>
  * @throws {InvalidArgumentError} if a report exceeds `limit`.
  */
 export function leafResponseToWire(
-  { reports, usage, omissions, unreadableSummaries = [] }: LeafAnswer,
+  { reports, usage, omissions, unusableRollups }: LeafAnswer,
   limit: ResponseLimit,
 ): InvokeResponse {
   // Reports with stacks are exempt, because they hold each name once and are truncated later.
   // Series and time series are checked while they are encoded.
-  const exempt = new Set(["tree", "pprof", "cells", "series", "timeSeries"]);
+  const exempt = new Set(["tree", "pprof", "cells", "series", "timeSeries", "survey"]);
   limit.checkValue(
     reports.filter(({ type }) => !exempt.has(type)),
     "binary",
@@ -93,19 +94,21 @@ export function leafResponseToWire(
   return create(InvokeResponseSchema, {
     reports: reports.map((report) => create(ReportSchema, reportToWire(report, limit))),
     usage: {
+      ...usage,
       fetchedBytes: BigInt(usage.fetchedBytes),
       profileCount: BigInt(usage.profileCount),
       sampleCount: BigInt(usage.sampleCount),
     },
     omissions: [...omissions],
-    unreadableSummaries: [...unreadableSummaries],
+    unusableRollups,
   });
 }
 
 function queryFromWire({ query }: Query): LeafQuery {
   switch (query.case) {
     case "labelNames":
-      return { type: "labelNames" };
+    case "survey":
+      return { type: query.case };
     case "labelValues":
       return { type: "labelValues", name: query.value.name };
     case "series":
@@ -258,6 +261,8 @@ function reportToWire(report: LeafReport, limit: ResponseLimit): MessageInitShap
     }
     case "timeSeries":
       return { report: { case: "timeSeries", value: encodeTimeSeries(report.series, limit) } };
+    case "survey":
+      return { report: { case: "survey", value: report.survey } };
     case "valueRange":
       return { report: { case: "valueRange", value: { min: report.min, max: report.max } } };
     case "tree":

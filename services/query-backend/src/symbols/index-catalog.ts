@@ -9,7 +9,7 @@ import {
   type IndexLocation,
   type IndexState,
 } from "@hearth/tenant-store/debug-files";
-import type { SectionCache } from "../leaf/section-cache.ts";
+import type { SectionCache } from "../leaf/fetch/section-cache.ts";
 
 /** For how long an upload, a new index or a deletion can go unnoticed. */
 export const FRESH_MS = 3_000;

@@ -20,8 +20,8 @@ import {
 } from "../../test/support/query-blocks.ts";
 import { selfByPath, sumsByStack } from "../../test/support/read-reports.ts";
 import type { LeafQuery } from "../leaf/leaf-request.ts";
-import { SectionCache } from "../leaf/section-cache.ts";
-import { SharedTables } from "../leaf/shared-tables.ts";
+import { SectionCache } from "../leaf/fetch/section-cache.ts";
+import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { FRESH_MS, IndexCatalog } from "./index-catalog.ts";
 import { LeafNamer } from "./leaf-namer.ts";
 
@@ -108,7 +108,7 @@ function setUp(blocks: readonly StoredBlock[]) {
 describe.each<[string, () => Promise<StoredBlock[]>]>([
   ["a log", async () => [logSegment(ROWS, 1)]],
   ["a block whose tree has the addresses", async () => [segment(ROWS, 1)]],
-  ["a merged block with summaries", () => mergedTo(3, [logSegment(ROWS, 1)])],
+  ["a merged block", () => mergedTo(3, [logSegment(ROWS, 1)])],
   ["a summed tier", async () => mergedOnce(await mergedTo(3, [logSegment(ROWS, 1)]), 5)],
 ])("native frames in %s", (_, blocksOf) => {
   it("follow each upload and deletion, although results are cached", async () => {

@@ -7,7 +7,7 @@ import { NamingUsageSchema, type NamingUsage } from "@hearth/proto/hearth/query/
 import { deadline, mapAhead, throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
 import type { IndexLocation } from "@hearth/tenant-store/debug-files";
-import { unnamedBinaries, type FrameNamer, type FrameNaming } from "../leaf/frame-naming.ts";
+import { unnamedBinaries, type FrameNamer, type FrameNaming } from "../leaf/fetch/frame-naming.ts";
 import { FRESH_MS, type IndexCatalog } from "./index-catalog.ts";
 import { noteIndex } from "./naming-usage.ts";
 

@@ -2,11 +2,17 @@
  * The entry point of a query worker thread. Each thread has its own caches and can execute several
  * leaves at once. Cancellations take effect between reads.
  */
+import { hash } from "node:crypto";
 import { workerData } from "node:worker_threads";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { assertNever } from "@hearth/errors";
 import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
-import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
+import {
+  type InvokeRequest,
+  InvokeRequestSchema,
+  type InvokeResponse,
+  InvokeResponseSchema,
+} from "@hearth/proto/hearth/query/v1";
 import { OwnerSemaphore, ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
@@ -19,10 +25,10 @@ import {
   transferring,
 } from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../execute-leaf.ts";
-import { KnownFaults } from "../leaf/known-faults.ts";
-import { memoryLimitsOf } from "../leaf/memory-limits.ts";
-import { SectionCache } from "../leaf/section-cache.ts";
-import { SharedTables } from "../leaf/shared-tables.ts";
+import { KnownFaults } from "../leaf/fetch/known-faults.ts";
+import { memoryLimitsOf } from "../leaf/stacks/memory-limits.ts";
+import { SectionCache } from "../leaf/fetch/section-cache.ts";
+import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../rpc/leaf-codec.ts";
 import { IndexCatalog } from "../symbols/index-catalog.ts";
 import { LeafNamer } from "../symbols/leaf-namer.ts";
@@ -86,9 +92,11 @@ async function answerLeaf(
   // may expect these blocks to be in the cache already.
   const blocks = caches.blocks.unpack({ ...packed, unknown: wire.blocks });
   const owner = shareOf(wire.tenants);
+  const key = responseKeyOf(wire, packed.numbers);
+  const known = key && caches.sections.find(key);
+  if (known) return known;
   // All else happens during the owner's turn, so that the right owner is blamed if it stalls.
   const execute = async (turns: LeafDeps["turns"]): Promise<Uint8Array> => {
-    const startMs = systemClock.monotonicMs();
     const leaf = leafRequestFromWire({ ...wire, blocks: [] });
     const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
     const deletedMs = new Map(wire.symbolizedTenants.map((each) => [each.tenant, Number(each.deletedMs)]));
@@ -99,14 +107,14 @@ async function answerLeaf(
     );
     const leafDeps = { ...deps, ...(objects && inMemory(objects)), namer, turns };
     const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
-    const runMs = systemClock.monotonicMs() - startMs;
     reportProgress();
-    return toBinary(InvokeResponseSchema, {
+    const response = {
       ...leafResponseToWire(answer, new ResponseLimit(Number(wire.maxResponseBytes) || Infinity)),
       warnings: [...namer.warnings],
       naming: namer.usage,
-      runMs,
-    });
+    };
+    if (key) keepResponse(key, response);
+    return toBinary(InvokeResponseSchema, response);
   };
   const run = () => leafTurns.run(owner, execute, signal);
   const stackCount = blocks
@@ -115,6 +123,25 @@ async function answerLeaf(
   const isLarge = stackCount > limits.smallStacks && wire.queries.some(readsStacks);
   const response = await (isLarge ? largeLeaves.run(owner, run, signal) : run());
   return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
+}
+
+/**
+ * Sorting or searching the list of functions asks the backends the same again, and the totals by
+ * service are most of its cost. So we cache those responses. Returns undefined for all others.
+ */
+function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): string | undefined {
+  if (!request.queries.every(({ query }) => query.case === "tree" && query.value.byService)) return undefined;
+  const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [] });
+  return `response/${hash("sha256", rest)}/${hash("sha256", blockNumbers)}`;
+}
+
+/** A response that depends on debug files or on damage may be different the next time. */
+function keepResponse(key: string, response: InvokeResponse): void {
+  const { naming, warnings, omissions, unusableRollups, usage } = response;
+  if (naming || warnings.length + omissions.length + Object.keys(unusableRollups).length > 0) return;
+  const value = toBinary(InvokeResponseSchema, { ...response, usage: { ...usage!, fetchedBytes: 0n } });
+  // Like the parts of a segment, it is dropped after a minute without use.
+  caches.sections.set(key, { value, sizeBytes: value.buffer.byteLength, isBulk: true, level: 0 });
 }
 
 function inMemory(

@@ -98,7 +98,26 @@ describe("QueryWorkers", () => {
       { block: 3, dataset: 1 },
     ]);
     expect(response.usage?.profileCount).toBe(3n);
-    expect(response.runMs).toBeGreaterThan(0);
+  });
+
+  it("repeats a response by service only for the same blocks, range and deletions", async () => {
+    const { queries } = create(InvokeRequestSchema, {
+      queries: [{ query: { case: "tree", value: { byService: true } } }],
+    });
+    const deleted = {
+      deletions: [{ number: 1n, tenant: "acme", startTimeMs: 0n, endTimeMs: 10n }],
+      blockDeletions: [{ block: 0, deletions: [0] }],
+    };
+    const requests = [
+      request([SECOND]),
+      request([FIRST]),
+      request([SECOND], { endTimeMs: 2n }),
+      request([SECOND], deleted),
+    ];
+    const counts = [];
+    for (const each of [...requests, ...requests])
+      counts.push((await workers.invoke({ ...each, queries }, never)).usage?.profileCount);
+    expect(counts).toEqual([3n, 1n, 2n, 0n, 3n, 1n, 2n, 0n]);
   });
 
   it("sends metadata again if the request that contained it could not be encoded", async () => {

@@ -10,8 +10,8 @@ import { childController, type Clock, TaskGroup, throwIfAborted } from "@hearth/
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
 import { StatefulThreads, type TaskThreads, type ThreadCall, type ThreadSetup } from "@hearth/worker-pool";
-import { DEFAULT_WORKING_BYTES } from "../leaf/memory-limits.ts";
-import { SWEEP_INTERVAL_MS } from "../leaf/section-cache.ts";
+import { DEFAULT_WORKING_BYTES } from "../leaf/stacks/memory-limits.ts";
+import { SWEEP_INTERVAL_MS } from "../leaf/fetch/section-cache.ts";
 import type { SampleBlock } from "./sample-blocks.ts";
 import { BlockSender } from "./block-exchange.ts";
 import { CacheBudget } from "./cache-budget.ts";

@@ -1,7 +1,7 @@
 /*
- * The copies of a profile belong to the same tenant and service, so different services of a leaf
- * can be read by different threads. We hash services into a few groups, because a block may hold
- * thousands of services and this code runs on the main thread.
+ * The duplicates of a profile belong to the same tenant and service, so different services of a
+ * leaf can be read by different threads. We hash services into a few groups, because a block may
+ * hold thousands of services and this code runs on the main thread.
  */
 import { crc32 } from "node:zlib";
 import { create } from "@bufbuild/protobuf";
@@ -77,12 +77,16 @@ export function partOf(leaf: InvokeRequest, works: readonly LeafWork[]): LeafPar
 export function joinResponses(
   parts: readonly (LeafPart & { readonly response: InvokeResponse })[],
 ): InvokeResponse {
+  const usages = parts.flatMap(({ response }) => response.usage ?? []);
   const sumOf = (field: "fetchedBytes" | "profileCount" | "sampleCount"): bigint =>
-    parts.reduce((sum, { response }) => sum + (response.usage?.[field] ?? 0n), 0n);
+    usages.reduce((sum, usage) => sum + usage[field], 0n);
+  const datasets: Record<string, number> = {};
+  for (const [kind, count] of usages.flatMap((usage) => Object.entries(usage.datasets)))
+    datasets[kind] = (datasets[kind] ?? 0) + count;
   const omissions = parts.flatMap(({ origins, response }) =>
     response.omissions.map((omission) => {
-      const { block, datasets } = origins[omission.block]!;
-      return { ...omission, block, dataset: datasets[omission.dataset]! };
+      const origin = origins[omission.block]!;
+      return { ...omission, block: origin.block, dataset: origin.datasets[omission.dataset]! };
     }),
   );
   return create(InvokeResponseSchema, {
@@ -91,12 +95,14 @@ export function joinResponses(
       fetchedBytes: sumOf("fetchedBytes"),
       profileCount: sumOf("profileCount"),
       sampleCount: sumOf("sampleCount"),
+      total: usages.reduce((sum, { total }) => sum + total, 0),
+      quantum: Math.max(...usages.map(({ quantum }) => quantum)),
+      datasets,
     },
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
-    unreadableSummaries: parts.flatMap(({ response }) => response.unreadableSummaries),
+    unusableRollups: Object.assign({}, ...parts.map(({ response }) => response.unusableRollups)),
     warnings: parts.flatMap(({ response }) => response.warnings),
     naming: joinNamingUsage(parts.map(({ response }) => response.naming)),
-    runMs: Math.max(...parts.map(({ response }) => response.runMs)),
   });
 }
 

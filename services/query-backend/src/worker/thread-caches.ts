@@ -1,5 +1,5 @@
-import { SectionCache } from "../leaf/section-cache.ts";
-import { SharedTables } from "../leaf/shared-tables.ts";
+import { SectionCache } from "../leaf/fetch/section-cache.ts";
+import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { BlockReceiver } from "./block-exchange.ts";
 import type { CacheBudget } from "./cache-budget.ts";
 

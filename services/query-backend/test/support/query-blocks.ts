@@ -3,7 +3,6 @@ import {
   type BlockMeta,
   BlockWriter,
   buildSegment,
-  type DatasetMeta,
   decodeBlockMeta,
   MemoryPartSink,
   mergeBlocks,
@@ -12,18 +11,12 @@ import {
 import { encodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { systemClock, Turns } from "@hearth/runtime";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
-import { executeLeaf, type LeafDeps } from "../../src/execute-leaf.ts";
-import type {
-  LeafQuery,
-  LeafReport,
-  LeafRequest,
-  LeafUsage,
-  SampleSelector,
-} from "../../src/leaf/leaf-request.ts";
-import type { FrameNamer } from "../../src/leaf/frame-naming.ts";
-import { KnownFaults } from "../../src/leaf/known-faults.ts";
-import { SectionCache } from "../../src/leaf/section-cache.ts";
-import { SharedTables } from "../../src/leaf/shared-tables.ts";
+import { executeLeaf, type LeafAnswer, type LeafDeps } from "../../src/execute-leaf.ts";
+import type { LeafQuery, LeafRequest, SampleSelector } from "../../src/leaf/leaf-request.ts";
+import type { FrameNamer } from "../../src/leaf/fetch/frame-naming.ts";
+import { KnownFaults } from "../../src/leaf/fetch/known-faults.ts";
+import { SectionCache } from "../../src/leaf/fetch/section-cache.ts";
+import { SharedTables } from "../../src/leaf/stacks/shared-tables.ts";
 import { built } from "./read-reports.ts";
 
 const never = new AbortController().signal;
@@ -98,9 +91,7 @@ export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0
   return outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }));
 }
 
-export interface Answer {
-  readonly reports: LeafReport[];
-  readonly usage: LeafUsage;
+export interface Answer extends LeafAnswer {
   /**
    * The kinds of sections that were fetched. This includes sections that were fetched only because
    * they lie between two needed sections.
@@ -113,8 +104,6 @@ export interface Answer {
 }
 
 interface RunOptions {
-  /** If true, the summaries are removed from the metadata, so the queries have to read rows. */
-  readonly hidden?: boolean;
   /** By default, nothing is cached. */
   readonly cache?: SectionCache;
   /** Runs that share a cache must share the tables too. */
@@ -126,7 +115,7 @@ interface RunOptions {
 export async function runQueries(
   blocks: readonly StoredBlock[],
   request: Partial<LeafRequest>,
-  { hidden = false, cache = new SectionCache(0), tables = new SharedTables(), ...naming }: RunOptions = {},
+  { cache = new SectionCache(0), tables = new SharedTables(), ...naming }: RunOptions = {},
 ): Promise<Answer> {
   const read = new Set<SectionKind>();
   let requestCount = 0;
@@ -158,13 +147,13 @@ export async function runQueries(
     endMs: Number.MAX_SAFE_INTEGER,
     matchers: [],
     queries: [TREE],
-    blocks: blocks.map(({ meta }) => (hidden ? withoutSummaries(meta) : meta)),
+    blocks: blocks.map(({ meta }) => meta),
     deletions: new Map(),
     omit: "nothing" as const,
     ...request,
   };
-  const { reports, usage } = await executeLeaf(whole, deps, never);
-  return { reports: reports.map(built), usage, read, requestCount, roundTrips };
+  const answer = await executeLeaf(whole, deps, never);
+  return { ...answer, reports: answer.reports.map(built), read, requestCount, roundTrips };
 }
 
 /**
@@ -177,11 +166,3 @@ export function damaged({ meta, bytes }: StoredBlock, kinds: readonly SectionKin
     if (kinds.includes(kind)) harmed.fill(0xff, offset, offset + sizeBytes);
   return { meta, bytes: harmed };
 }
-
-const withoutSummaries = (meta: BlockMeta): BlockMeta => ({
-  ...meta,
-  datasets: meta.datasets.map((dataset: DatasetMeta) => ({
-    ...dataset,
-    sections: dataset.sections.filter(({ kind }) => kind !== "summary" && kind !== "sums"),
-  })),
-});

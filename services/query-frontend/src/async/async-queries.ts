@@ -18,7 +18,7 @@ import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
 import { isOutdatedBy, type QuerySources, type TenantDeletions } from "@hearth/tenant-store";
 
-import { uuid } from "../queries/time-series/answer/series-answer.ts";
+import { uuid } from "../merge/time-series/series-answer.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { failedResult, runQuery } from "./run-query.ts";
 import {

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { isDaySummary } from "@hearth/block";
+import { isDerived } from "@hearth/block";
 import { InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { TaskGroup } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
@@ -8,13 +8,14 @@ import { expect, it } from "@jest/globals";
 
 import { type RepairDeps, withRepairs } from "./repairs.ts";
 
-const BLOCKS = Array.from({ length: 16 }, (_, level) => ({ id: `level-${level}`, level }));
-const DAY = BLOCKS.find(isDaySummary)!;
+const BLOCKS = Array.from({ length: 11 }, (_, level) => ({ id: `level-${level}`, level }));
+const DAY = BLOCKS.at(-1)!;
 
 function setUp(unreadable: typeof BLOCKS, unreadableIndexes = {}) {
   const clock = new ManualClock();
   const givenUp: unknown[] = [];
-  const response = { unreadableSummaries: unreadable.map(({ id }) => id), naming: { unreadableIndexes } };
+  const unusableRollups = { ...Object.fromEntries(unreadable.map(({ id }) => [id, true])), coarse: false };
+  const response = { unusableRollups, naming: { unreadableIndexes } };
   const deps: RepairDeps = {
     backend: { invoke: async () => create(InvokeResponseSchema, response) },
     giveUpBlock: async (id) => givenUp.push(id),
@@ -24,14 +25,17 @@ function setUp(unreadable: typeof BLOCKS, unreadableIndexes = {}) {
   };
   const tasks = new TaskGroup(() => {});
   const backend = withRepairs(deps, tasks);
-  const blocks = [...unreadable, { ...DAY, id: "healthy" }];
+  const blocks = [...unreadable, { ...DAY, id: "healthy" }, { ...DAY, id: "coarse" }];
   return { clock, givenUp, query: () => backend.invoke({ blocks }, tasks.signal).then(settled) };
 }
 
 it("gives up unreadable derived data once, and never a block with profiles", async () => {
   const { givenUp, query } = setUp(BLOCKS, { "acme/ab12": "index" });
   await Promise.all([query(), query()]);
-  expect(givenUp).toEqual([DAY.id, { tenant: "acme", buildId: "ab12", id: "index" }]);
+  expect(givenUp).toEqual([
+    ...BLOCKS.filter(isDerived).map(({ id }) => id),
+    { tenant: "acme", buildId: "ab12", id: "index" },
+  ]);
 });
 
 it("starts at most 16 repairs in ten minutes", async () => {

@@ -1,7 +1,7 @@
-import { isDaySummary } from "@hearth/block";
 import type { BuildLocation } from "@hearth/object-store";
 import { type Clock, type TaskGroup, withTimeLimit } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { isDerived } from "@hearth/block";
 
 import type { BackendClient } from "../clients.ts";
 
@@ -20,8 +20,8 @@ const PERIOD_MS = 10 * 60_000;
 const TIME_LIMIT = { ms: 30_000, what: "giving up derived data" };
 
 /**
- * Wraps the backend to give up the summaries of days and the indexes of debug files that it cannot
- * read. Compaction workers then build them again.
+ * Wraps the backend to give up the rollups and the indexes of debug files that it cannot read.
+ * Compaction workers then build them again.
  */
 export function withRepairs(deps: RepairDeps, tasks: TaskGroup): BackendClient {
   const { backend, clock, logger } = deps;
@@ -36,10 +36,9 @@ export function withRepairs(deps: RepairDeps, tasks: TaskGroup): BackendClient {
   return {
     async invoke(request, signal) {
       const response = await backend.invoke(request, signal);
-      // Other blocks have summaries too, but they also hold the only copy of their profiles.
       for (const { id = "", level = 0 } of request.blocks ?? [])
-        if (isDaySummary({ level }) && response.unreadableSummaries.includes(id))
-          repair(`summary ${id}`, (stop) => deps.giveUpBlock(id, stop));
+        if (isDerived({ level }) && response.unusableRollups[id])
+          repair(`rollup ${id}`, (stop) => deps.giveUpBlock(id, stop));
       for (const [build, id] of Object.entries(response.naming?.unreadableIndexes ?? {})) {
         const [tenant = "", buildId = ""] = build.split("/");
         repair(`index of ${build}`, (stop) => deps.giveUpIndex({ tenant, buildId }, id, stop));

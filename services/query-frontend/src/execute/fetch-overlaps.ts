@@ -4,11 +4,11 @@ import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Report } from "@hearth/proto/hearth/query/v1";
 
 import type { QueryContext } from "../answer-warnings.ts";
-import { TIME_SERIES_SECTIONS } from "./planned-blocks.ts";
+import { TIME_SERIES_SECTIONS } from "../plan/planned-blocks.ts";
 import { type Matcher, PROFILE_TYPE_LABEL } from "../request/selectors.ts";
-import type { QueryScope } from "./query-scope.ts";
-import type { Overlap } from "./find-overlaps.ts";
-import { OVERLAP_GROUPS } from "./match-recorders.ts";
+import type { QueryScope } from "../plan/query-scope.ts";
+import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
+import { OVERLAP_GROUPS } from "../merge/overlaps/match-recorders.ts";
 
 type Selection = Pick<QueryScope, "tenants" | "range" | "matchers">;
 

@@ -4,8 +4,8 @@ import { type DataDeletion, DataDeletionSchema, MatchType } from "@hearth/proto/
 import type { Stepwise } from "@hearth/runtime";
 
 import type { SourcePreference } from "../source-preference.ts";
-import type { PlannedBlock } from "./planned-blocks.ts";
-import type { Overlap } from "./find-overlaps.ts";
+import type { PlannedBlock } from "../plan/planned-blocks.ts";
+import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
 
 /** Returns the blocks of a query with deletions, because backends know how to skip deleted rows. */
 export function* hideOverlaps(

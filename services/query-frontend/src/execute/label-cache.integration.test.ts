@@ -3,7 +3,7 @@ import fc from "fast-check";
 
 import { blockMeta, callOf, END_MS, START_MS, testFrontend, type TestFrontend } from "../../test/fakes.ts";
 import type { LabelQuery } from "./label-cache.ts";
-import { LABEL_SECTIONS } from "./planned-blocks.ts";
+import { LABEL_SECTIONS } from "../plan/planned-blocks.ts";
 
 const NAMES: LabelQuery = { case: "labelNames", value: {} };
 const PODS: LabelQuery = { case: "labelValues", value: { name: "pod" } };

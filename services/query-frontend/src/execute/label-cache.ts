@@ -3,7 +3,7 @@ import type { Report } from "@hearth/proto/hearth/query/v1";
 import { allowance, RecentMap } from "@hearth/runtime";
 
 import type { Matcher } from "../request/selectors.ts";
-import type { PlannedBlock } from "./planned-blocks.ts";
+import type { PlannedBlock } from "../plan/planned-blocks.ts";
 
 /*
  * The labels of the matching series in a block depend only on the matchers, the label name, the

@@ -6,7 +6,7 @@ import type { QueryPlan } from "../plan/plan-query.ts";
 
 import { type Matcher, PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import type { LabelQuery } from "./label-cache.ts";
-import type { PlannedBlock } from "./planned-blocks.ts";
+import type { PlannedBlock } from "../plan/planned-blocks.ts";
 
 /** A block in which some datasets could not be read and were left out of the query result. */
 export interface OmittedBlock {

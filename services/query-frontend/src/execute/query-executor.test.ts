@@ -12,9 +12,10 @@ import { AllowedOmissions } from "@hearth/proto/hearth/query/v1";
 import { MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
 
 import { blockMeta, callOf, END_MS, START_MS, testFrontend, type TestFrontend } from "../../test/fakes.ts";
-import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "./planned-blocks.ts";
-import { TIMEOUT_MESSAGE } from "./query-errors.ts";
-import type { Query } from "./query-executor.ts";
+import { CallReading } from "../call-reading.ts";
+import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "../plan/planned-blocks.ts";
+import { TIMEOUT_MESSAGE } from "../query-errors.ts";
+import type { Query } from "./query-attempt.ts";
 
 const scope = {
   tenants: ["acme", "umbrella"],
@@ -270,8 +271,12 @@ describe("QueryExecutor.run", () => {
     const HOUR_MS = 3_600_000;
 
     /** Runs the query with a backend that takes `leafMs` for one leaf after the other. */
-    async function runSlowly(leafMs: number, reportedMs = leafMs) {
-      const test = testFrontend({}, { leafBytes: 1, maxConcurrentReads: 1 });
+    async function runSlowly(leafMs: number, { exact = false, allowEstimates = true } = {}) {
+      const test = testFrontend(
+        { allowEstimates },
+        { leafBytes: 1, maxConcurrentReads: 1, exactTimeoutMs: 45_000 },
+      );
+      const reading = new CallReading(new Headers({ "X-Hearth-Exact": `${exact}` }), test.clock);
       const startMs = END_MS + 1 - 60 * HOUR_MS;
       test.metastore.blocks = [
         Array.from({ length: 60 }, (_, hour) =>
@@ -282,16 +287,15 @@ describe("QueryExecutor.run", () => {
           }),
         ),
       ];
-      test.backend.runMs = reportedMs;
       test.backend.answer = async ({ blocks = [] }, signal) => {
         await test.clock.sleep(leafMs, signal);
         return { case: "labelNames", value: { names: [blocks[0]!.id!] } };
       };
       const outcome = test.frontend.executor
-        .run({ ...scope, range: { startMs, endMs: END_MS } }, query, callOf())
+        .run({ ...scope, range: { startMs, endMs: END_MS } }, query, callOf({ reading }))
         .catch((error: unknown) => error)
         .then((result) => ({ result, endMs: test.clock.monotonicMs() }));
-      await test.clock.advance(30_000);
+      await test.clock.advance(45_000);
       return outcome;
     }
 
@@ -301,25 +305,17 @@ describe("QueryExecutor.run", () => {
       );
     });
 
-    it("stops early if it cannot finish, and names the limit and a range", async () => {
-      expect(await runSlowly(4000)).toMatchObject({
-        endMs: 8000,
+    it.each([
+      { how: {}, seconds: 30, setting: "-query-backend.client-timeout" },
+      { how: { exact: true }, seconds: 45, setting: "-query-frontend.exact-timeout" },
+      { how: { allowEstimates: false }, seconds: 45, setting: "-query-frontend.exact-timeout" },
+    ])("stops at its time limit, and names it: $how", async ({ how, seconds, setting }) => {
+      expect(await runSlowly(4000, how)).toMatchObject({
+        endMs: 1000 * seconds,
         result: {
           code: Code.DeadlineExceeded,
-          message:
-            `${TIMEOUT_MESSAGE}. The query needs about 3m56s or more, and the limit is 30s ` +
-            "(-query-backend.client-timeout); try the last 1h of its range",
-          rejection: { reason: "query_too_slow", suggestedRangeMs: HOUR_MS },
-        },
-      });
-    });
-
-    it("suggests a range after a real timeout too", async () => {
-      expect(await runSlowly(900, 0)).toMatchObject({
-        endMs: 30_000,
-        result: {
-          message: expect.stringMatching(/needs more time, .* try the last 6h of its range$/u),
-          rejection: { reason: "query_too_slow", suggestedRangeMs: 6 * HOUR_MS },
+          message: `${TIMEOUT_MESSAGE}. The query needs more time, and the limit is ${seconds}s (${setting})`,
+          rejection: { reason: "query_too_slow" },
         },
       });
     });

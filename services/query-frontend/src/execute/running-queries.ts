@@ -1,9 +1,16 @@
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import { Ledger } from "@hearth/runtime";
+import type { CallReading } from "../call-reading.ts";
 
-/** Limits the number of queries that each tenant runs concurrently. */
+interface RunningCall {
+  readonly tenants: readonly string[];
+  readonly reading?: CallReading | undefined;
+}
+
+/** Limits the number of queries that each tenant runs concurrently, and knows their progress. */
 export class RunningQueries {
   readonly #running: Ledger;
+  readonly #watched = new Set<RunningCall>();
 
   /** Creates a limiter that allows up to `limit` concurrent queries per tenant. */
   constructor(limit: number) {
@@ -15,7 +22,7 @@ export class RunningQueries {
    *
    * @throws {ResourceExhaustedError} if any of the tenants has already reached the limit.
    */
-  async run<T>(tenants: readonly string[], query: () => Promise<T>): Promise<T> {
+  async run<T>({ tenants, reading }: RunningCall, query: () => Promise<T>): Promise<T> {
     if (!tenants.every((tenant) => this.#running.fits(tenant, 1))) {
       throw new ResourceExhaustedError(
         `too many concurrent queries of this tenant: limit=${this.#running.ceiling} ` +
@@ -24,10 +31,21 @@ export class RunningQueries {
       );
     }
     for (const tenant of tenants) this.#running.add(tenant, 1);
+    const call = { tenants, reading };
+    if (reading?.id) this.#watched.add(call);
     try {
       return await query();
     } finally {
+      this.#watched.delete(call);
       for (const tenant of tenants) this.#running.add(tenant, -1);
     }
+  }
+
+  /** Returns the JSON form of `hearth.v1.QueryProgress`. */
+  progressOf(tenants: readonly string[], id: string): CallReading["progress"] {
+    for (const call of this.#watched)
+      if (call.reading?.id === id && call.tenants.join("|") === tenants.join("|"))
+        return call.reading.progress;
+    return { readCount: 0, finishedCount: 0 };
   }
 }

@@ -3,7 +3,7 @@ import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
 import { entryKey, type FindingEntry } from "@hearth/tenant-store";
 
 import { fetchOwnCodePrefixes } from "../queries/functions/own-code-prefixes.ts";
-import type { Review, ReviewTask } from "./answer/findings-task.ts";
+import type { Review, ReviewTask } from "../merge/findings/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 import type { QueryRange } from "../request/time-range.ts";
 import {

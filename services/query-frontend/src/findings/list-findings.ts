@@ -7,7 +7,7 @@ import {
 import { create } from "@bufbuild/protobuf";
 import { writtenAnswer } from "@hearth/rpc";
 
-import type { KnownRegression } from "./answer/findings-task.ts";
+import type { KnownRegression } from "../merge/findings/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 import type { CheckingFrontend } from "./check-runner.ts";
 

@@ -8,8 +8,8 @@ import { type CheckingFrontend, CHECKS_PER_TENANT } from "./check-runner.ts";
 import { CheckSession } from "./check-session.ts";
 import { fetchLastSeen, planReviews, withRunningVersions } from "./review-schedule.ts";
 import { narrowToService, planReview, type ReviewPlan } from "./review-task.ts";
-import type { UsageParts } from "../queries/usage/answer/decode-usage.ts";
-import type { Review } from "./answer/findings-task.ts";
+import type { UsageParts } from "../merge/usage/decode-usage.ts";
+import type { Review } from "../merge/findings/findings-task.ts";
 import type { QueryCall } from "../query-frontend.ts";
 
 /** A service is scanned in each of its turns, or every four hours if it has versions. */

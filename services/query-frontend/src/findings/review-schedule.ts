@@ -9,7 +9,7 @@ import { crc32 } from "node:zlib";
 import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 
-import { LABEL_SECTIONS } from "../execute/planned-blocks.ts";
+import { LABEL_SECTIONS } from "../plan/planned-blocks.ts";
 import { fetchSeries, type LabelScope } from "../queries/labels/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { type Matcher, SERVICE_NAME_LABEL } from "../request/selectors.ts";

@@ -7,7 +7,7 @@ import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListChangesRequest } from "@hearth/proto/hearth/v1";
 
 import { halfOpenRange, type UsageQuery } from "../queries/usage/usage-query.ts";
-import type { ReviewTask } from "./answer/findings-task.ts";
+import type { ReviewTask } from "../merge/findings/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import {

@@ -8,7 +8,7 @@ import { fetchComparison } from "../queries/cells/comparison-query.ts";
 import type { SampleSelection } from "../queries/analysis-request.ts";
 import { fetchCells, fetchCellUsage, sampleOf } from "../queries/cells/cells-query.ts";
 import { fetchLabelValues } from "../queries/labels/label-queries.ts";
-import type { CheckTask, EncodedRecord } from "./answer/findings-task.ts";
+import type { CheckTask, EncodedRecord } from "../merge/findings/findings-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { labelMatchers, PROFILE_TYPE_LABEL, profileSelection } from "../request/selectors.ts";

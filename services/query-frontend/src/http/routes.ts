@@ -12,6 +12,7 @@ import { pgo } from "../queries/pprof/pgo.ts";
 import { QueryParameters } from "../request/query-parameters.ts";
 import { renderDiff } from "../queries/trees/render-diff.ts";
 import { render, renderDot } from "../queries/trees/render.ts";
+import { CallReading, EXPLANATION_HEADER } from "../call-reading.ts";
 
 /**
  * A route handler. If it returns a string, the string is sent as plain text. Bytes are sent as they
@@ -21,7 +22,7 @@ type Answer = (
   frontend: CheckingFrontend,
   parameters: QueryParameters,
   call: QueryCall,
-) => Promise<string | Uint8Array | readonly string[] | null>;
+) => Promise<string | Uint8Array | object | null>;
 
 /**
  * Registers the query routes for older clients and scripts. The handlers throw on failure and rely
@@ -33,12 +34,16 @@ export function registerRenderRoutes(app: FastifyInstance, frontend: CheckingFro
     ["/pyroscope/render-diff", renderDiff],
     ["/pyroscope/label-values", listLabelValues],
     ["/api/v1/changes", changes],
+    ["/api/v1/query-progress", queryProgress],
     ["/api/v1/pgo", pgo, "application/octet-stream"],
   ];
   for (const [path, answer, type = "application/json"] of answers) {
     app.get(path, needs("read"), (request, reply) => respond(frontend, { answer, type }, request, reply));
   }
 }
+
+const queryProgress: Answer = async ({ executor }, parameters, { tenants }) =>
+  executor.running.progressOf(tenants, parameters.get("id") ?? "");
 
 const renderInFormat: Answer = (frontend, parameters, call) =>
   parameters.get("format") === "dot"
@@ -62,10 +67,13 @@ async function respond(
       answerForm: { type: "message" as const },
       signal: gone.signal,
       warnings: new AnswerWarnings(),
+      reading: new CallReading(header, frontend.clock),
     };
     const parameters = new QueryParameters(new URL(request.url, "http://localhost").searchParams);
     const body = await frontend.counter.count(call.tenants, () => answer(frontend, parameters, call));
     call.warnings.addIgnored("parameters", parameters.unused());
+    if (call.reading.warning) call.warnings.add(call.reading.warning);
+    if (call.reading.explanation) void reply.header(EXPLANATION_HEADER, call.reading.explanation);
     const warning = call.warnings.header;
     if (warning !== undefined) void reply.header(WARNING_HEADER, warning);
     if (typeof body === "string") return reply.type("text/plain").send(body);

@@ -13,16 +13,12 @@ import { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { encodeResult } from "../encode-result.ts";
-import {
-  analyzeFunctions,
-  decodeReduced,
-  totalsByService,
-} from "../queries/functions/answer/function-data.ts";
+import { analyzeFunctions, decodeReduced, totalsByService } from "./functions/function-data.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { decodeComparison } from "../queries/cells/answer/decode-comparison.ts";
-import { decodeHistory } from "../queries/functions/answer/decode-history.ts";
-import { decodeUsage } from "../queries/usage/answer/decode-usage.ts";
-import { mergeProfileLists } from "../queries/profiles/answer/profile-list.ts";
+import { decodeComparison } from "./cells/decode-comparison.ts";
+import { decodeHistory } from "./functions/decode-history.ts";
+import { decodeUsage } from "./usage/decode-usage.ts";
+import { mergeProfileLists } from "./profiles/profile-list.ts";
 
 /**
  * Runs a task and encodes its response. The analysis library returns objects that already follow
@@ -34,10 +30,15 @@ export function encodeAnalysis(
   limit: ResponseLimit,
 ): Uint8Array<ArrayBuffer> {
   const [schema, result] = analyze(task);
-  return encodeResult(schema, result, format, limit);
+  return encodeResult(
+    schema,
+    { ...result, ...(task.estimate && { estimate: task.estimate }) },
+    format,
+    limit,
+  );
 }
 
-function analyze(task: AnalysisTask): [DescMessage, unknown] {
+function analyze(task: AnalysisTask): [DescMessage, object] {
   const { method } = AnalysisService;
   switch (task.type) {
     case "profile":
@@ -57,7 +58,10 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
     }
     case "history": {
       const sums = decodeHistory(task.reports, task.names, task.times.grid.stepCount);
-      return [method.getFunctionHistory.output, reportHistory(sums, task.times, isGauge(task.profileTypeId))];
+      return [
+        method.getFunctionHistory.output,
+        reportHistory(sums, task.times, isGauge(task.profileTypeId), task.estimates),
+      ];
     }
     case "profile-list":
       return [method.listProfiles.output, mergeProfileLists(task.reports, task.maxProfiles)];

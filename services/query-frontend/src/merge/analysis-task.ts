@@ -1,13 +1,16 @@
 import type { JsonValue } from "@bufbuild/protobuf";
-import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions } from "@hearth/analysis";
+import type { AnalysisOptions, HistoryTimes, TopFunctionsOptions, EstimatedTime } from "@hearth/analysis";
+import type { Estimate } from "@hearth/analysis/estimate";
 
-import type { KnownRegression } from "../findings/answer/findings-task.ts";
-import type { ComparisonInputs } from "../queries/cells/answer/decode-comparison.ts";
-import type { FunctionData } from "../queries/functions/answer/function-data.ts";
-import type { UsageParts } from "../queries/usage/answer/decode-usage.ts";
+import type { KnownRegression } from "./findings/findings-task.ts";
+import type { ComparisonInputs } from "./cells/decode-comparison.ts";
+import type { FunctionData } from "./functions/function-data.ts";
+import type { UsageParts } from "./usage/decode-usage.ts";
 
 /** The computation that turns the backends' reports into a `hearth.v1.AnalysisService` response. */
-export type AnalysisTask =
+export type AnalysisTask = AnalysisInputs & { readonly estimate?: Estimate | undefined };
+
+type AnalysisInputs =
   | { readonly type: "profile"; readonly data: FunctionData; readonly options: AnalysisOptions }
   | ({
       readonly type: "comparison";
@@ -20,6 +23,7 @@ export type AnalysisTask =
       readonly profileTypeId: string;
       readonly times: HistoryTimes;
       readonly names: readonly string[];
+      readonly estimates: readonly EstimatedTime[];
       /** Encoded `TimeSeriesReport` messages. */
       readonly reports: readonly Uint8Array[];
     }

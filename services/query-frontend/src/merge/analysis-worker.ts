@@ -1,13 +1,13 @@
 import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
-import { largestFunctions, overviewOf } from "../queries/functions/answer/function-data.ts";
-import { decodeRecordings } from "../queries/usage/answer/decode-usage.ts";
-import { findOverlaps } from "../execute/find-overlaps.ts";
+import { largestFunctions, overviewOf } from "./functions/function-data.ts";
+import { decodeRecordings } from "./usage/decode-usage.ts";
+import { findOverlaps } from "./overlaps/find-overlaps.ts";
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { finishCheck, hashVersions, review } from "../findings/answer/findings-answers.ts";
-import type { ReviewTask } from "../findings/answer/findings-task.ts";
+import { finishCheck, hashVersions, review } from "./findings/findings-answers.ts";
+import type { ReviewTask } from "./findings/findings-task.ts";
 
 interface AnalysisCall {
   readonly task: AnalysisTask;

@@ -11,14 +11,14 @@ import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
-import { encodeBinariesAnswer } from "../queries/pprof/answer/binaries-answer.ts";
-import { encodeGroupTotalsAnswer } from "../queries/time-series/answer/group-totals-answer.ts";
-import { encodeHeatmapAnswer } from "../queries/time-series/answer/heatmap-answer.ts";
-import { encodeLabelSetsAnswer } from "../queries/labels/answer/label-sets-answer.ts";
-import { mergePprof, type PprofParts } from "../queries/pprof/answer/merge-pprof.ts";
-import { encodeRender, encodeRenderDiff } from "../queries/trees/answer/render-answers.ts";
-import { encodeSeriesAnswer } from "../queries/time-series/answer/series-answer.ts";
-import { encodeStringsAnswer } from "../queries/labels/answer/strings-answer.ts";
+import { encodeBinariesAnswer } from "./pprof/binaries-answer.ts";
+import { encodeGroupTotalsAnswer } from "./time-series/group-totals-answer.ts";
+import { encodeHeatmapAnswer } from "./time-series/heatmap-answer.ts";
+import { encodeLabelSetsAnswer } from "./labels/label-sets-answer.ts";
+import { mergePprof, type PprofParts } from "./pprof/merge-pprof.ts";
+import { encodeRender, encodeRenderDiff } from "./trees/render-answers.ts";
+import { encodeSeriesAnswer } from "./time-series/series-answer.ts";
+import { encodeStringsAnswer } from "./labels/strings-answer.ts";
 import { namesCost, stacksCost } from "./expansion.ts";
 
 /**

@@ -6,7 +6,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { encodedColumns } from "../../test/answers.ts";
 import { AnswerWarnings } from "../answer-warnings.ts";
-import { PartialResults } from "../execute/partial-results.ts";
+import { PartialResults } from "../partial-results.ts";
 import { queryFrontendMetrics } from "../metrics.ts";
 import { type MergeCall, Merger } from "./merger.ts";
 

@@ -13,15 +13,15 @@ import type { Round, Settlement } from "@hearth/tree";
 import { type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
-import type { PartialResults } from "../execute/partial-results.ts";
-import { queryError } from "../execute/query-errors.ts";
+import type { PartialResults } from "../partial-results.ts";
+import { queryError } from "../query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
-import type { largestFunctions, Overview, overviewOf } from "../queries/functions/answer/function-data.ts";
-import type { Overlap } from "../execute/find-overlaps.ts";
+import type { largestFunctions, Overview, overviewOf } from "./functions/function-data.ts";
+import type { Overlap } from "./overlaps/find-overlaps.ts";
 import { analysisParts, type AnalysisTask, functionParts } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { CheckTask, EncodedRecord, Review, ReviewTask } from "../findings/answer/findings-task.ts";
-import type { EncodedLabelSets } from "../queries/labels/answer/label-sets-answer.ts";
+import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings/findings-task.ts";
+import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
 

@@ -44,18 +44,6 @@ describe("planQuery", () => {
     expect(plan(blocks, { minLeafMs: 20 })).toEqual([blocks.slice(0, 2), blocks.slice(2)]);
   });
 
-  it("divides a chain of days only between their summaries", () => {
-    const days = ["s1 0-29 10B", "s1 40-69 10B"].map((text) => ({ ...block(text), isWhole: true }));
-    const chain = [0, 10, 20, 29, 40, 50, 60].map((start) =>
-      block(`s1 ${start}-${start === 29 ? 40 : start + 9} 40B`),
-    );
-    const { leaves } = atOnce(planQuery([...days, ...chain], bounds));
-    expect(leaves.map(({ fromMs, beforeMs }) => [fromMs, beforeMs])).toEqual([
-      [-Infinity, 40],
-      [40, Infinity],
-    ]);
-  });
-
   it.each([
     { name: "no blocks need no leaf", blocks: [], want: [] },
     {

@@ -19,8 +19,6 @@ export interface BlockToRead {
   readonly maxTimeMs: number;
   /** The number of bytes that the query needs from the block, according to the block's metadata. */
   readonly readBytes: number;
-  /** Keeps the block's time range in one leaf, as the summary of a day needs. */
-  readonly isWhole?: boolean;
 }
 
 export interface PlanBounds {
@@ -73,13 +71,13 @@ export interface QueryPlan<B extends BlockToRead> {
 /**
  * Divides a query's blocks among leaves, each of which is executed by one backend.
  *
- * If a profile was pushed twice, a backend has to read both copies in order to drop the duplicate.
- * The copies have the same timestamp and are normally in the same shard, so all rows with the same
+ * If a profile was pushed twice, a backend has to read both in order to drop the duplicate.
+ * They have the same timestamp and are normally in the same shard, so all rows with the same
  * shard and timestamp must go to the same leaf. Overlapping blocks in a shard are therefore either
  * kept in one leaf or divided by time. A block that crosses a dividing point is read by both
  * neighboring leaves, but each leaf uses only the rows in its own time range.
  *
- * The copies can also be in different shards, if placement changed between the two pushes. To cover
+ * Duplicates can also be in different shards, if placement changed between the two pushes. To cover
  * this case, shards that have a service in common are treated as a single shard, unless doing so
  * makes a leaf too large (see {@link MAX_LINKED_GROWTH}).
  *
@@ -117,7 +115,8 @@ export function* planBlocks<B extends BlockToRead>(
   return { readBytes, leaves: yield* pack(groups, bounds) };
 }
 
-function readBytesOf(blocks: readonly BlockToRead[], { maxReadBytes }: PlanBounds): number {
+/** @throws {ResourceExhaustedError} if the sum exceeds `maxReadBytes`. */
+export function readBytesOf(blocks: readonly BlockToRead[], { maxReadBytes }: PlanBounds): number {
   const readBytes = blocks.reduce((sum, block) => sum + block.readBytes, 0);
   if (maxReadBytes > 0 && readBytes > maxReadBytes) {
     throw new ResourceExhaustedError(
@@ -236,7 +235,6 @@ function* cutTime<B extends BlockToRead>(group: readonly B[], size: Size): Stepw
   let costBytes = 0;
   let fromMs = -Infinity;
   let nextSplitBytes = size.leafBytes;
-  let keptUntilMs = -Infinity;
   for (const block of group) {
     const beforeMs = block.minTimeMs;
     const blockBytes = block.readBytes + size.blockCostBytes;
@@ -244,9 +242,7 @@ function* cutTime<B extends BlockToRead>(group: readonly B[], size: Size): Stepw
     // would end up in a leaf whose time range contains none of its rows.
     const maySplit =
       beforeMs > (blocks.at(-1)?.minTimeMs ?? beforeMs) &&
-      beforeMs > keptUntilMs &&
       leavesEnough(Math.max(fromMs, group[0]!.minTimeMs), block, group, size.minLeafMs);
-    if (block.isWhole) keptUntilMs = Math.max(keptUntilMs, block.maxTimeMs);
     if (maySplit && costBytes + blockBytes > nextSplitBytes) {
       yield;
       const across = blocks.filter(({ maxTimeMs }) => maxTimeMs >= beforeMs);

@@ -1,4 +1,4 @@
-import { type BlockMeta, isDaySummary } from "@hearth/block";
+import { type BlockMeta, isDerived } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 import { MAX_STEP_MS } from "../../compaction/orphans/orphan-watch.ts";
 
@@ -39,8 +39,8 @@ export function hasTooManyUnknown(
  *
  * - `unfinished`: all of the output's source blocks are still registered, so the job may yet
  *   register the output.
- * - `orphan`: at least one source is no longer registered, so the job can never complete. The
- *   summary of a day is always an orphan, because a repeated job gives its output another ID.
+ * - `orphan`: at least one source is no longer registered, so the job can never complete. A
+ *   rollup is always an orphan, because a repeated job gives its output another ID.
  * - `unreadable`: the sources cannot be determined, so the object is left alone.
  *
  * @param isRegistered - looks up a block in the index. The lookup must reflect every registration
@@ -50,7 +50,7 @@ export function judgeOutput(
   meta: Pick<BlockMeta, "level" | "origin"> | undefined,
   isRegistered: (id: string) => boolean,
 ): "orphan" | "unfinished" | "unreadable" {
-  if (meta && isDaySummary(meta)) return "orphan";
+  if (meta && isDerived(meta)) return "orphan";
   if (!meta?.origin) return "unreadable";
   return meta.origin.sources.every((id) => isRegistered(id)) ? "unfinished" : "orphan";
 }

@@ -1,4 +1,4 @@
-import { isDaySummary, maySucceed } from "@hearth/block";
+import { isDerived, maySucceed } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
 import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
 import { mapAhead, type Clock, type Random } from "@hearth/runtime";
@@ -57,12 +57,12 @@ export async function restoreBlocks(
   const segments = objects.filter(({ isSegment }) => isSegment);
   const recent: RecentBlock[] = segments.map(({ id }) => ({ id, sources: undefined }));
   const outputs = objects.filter(({ isSegment }) => !isSegment);
-  /** Registering the summary of a day is safe too: if it is unknown, that gets it removed. */
-  const summaries = new Set<string>();
+  /** Registering a rollup is safe too: if it is unknown, that gets it removed. */
+  const rollups = new Set<string>();
   const unknown: BlockPlace[] = [];
   for await (const { meta } of readAll(deps, outputs, signal)) {
     recent.push({ id: meta.id, sources: meta.origin?.sources });
-    if (isDaySummary(meta)) summaries.add(meta.id);
+    if (isDerived(meta)) rollups.add(meta.id);
     else if (!state().compaction.isKnown(meta.id)) unknown.push(placeOf(meta));
   }
   const verdict = await judgeRecent(recent, {
@@ -86,7 +86,7 @@ export async function restoreBlocks(
   if (wanted.size > 0)
     await register(
       deps,
-      objects.filter(({ id, isSegment }) => wanted.has(id) && (isSegment || summaries.has(id))),
+      objects.filter(({ id, isSegment }) => wanted.has(id) && (isSegment || rollups.has(id))),
       signal,
     );
 }

@@ -1,4 +1,4 @@
-import { type BlockMeta, DAY_SUMMARY_LEVEL } from "@hearth/block";
+import { type BlockMeta, FIRST_DERIVED_LEVEL } from "@hearth/block";
 import type { Clock } from "@hearth/runtime";
 import { packOrigin, type MergedBlock } from "./output-group.ts";
 import { parseBlockKey } from "../../bucket/judge-object.ts";
@@ -80,7 +80,7 @@ export class BucketInventory {
 
   placeOf({ key, id, shard, sizeBytes }: InventoryEntry): BlockPlace {
     const tenant = parseBlockKey(key)?.tenant ?? "";
-    const level = tenant === "" ? 0 : (this.#merged.get(key)?.level ?? DAY_SUMMARY_LEVEL);
+    const level = tenant === "" ? 0 : (this.#merged.get(key)?.level ?? FIRST_DERIVED_LEVEL);
     return { id, tenant, shard, level, sizeBytes };
   }
 

@@ -1,5 +1,5 @@
 import { createClient, type Transport } from "@connectrpc/connect";
-import { isDaySummary } from "@hearth/block";
+import { isDerived } from "@hearth/block";
 import type { ObjectStore } from "@hearth/object-store";
 import { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { bufferAhead, type Clock, mapAhead, type Random } from "@hearth/runtime";
@@ -198,8 +198,8 @@ class Rebuild {
     for await (const { entry, outcome } of this.#readAll(merged, signal)) {
       if (outcome.type !== "read") continue;
       this.#count({ read: this.#counts.read + 1 });
-      // The summary of a day replaces nothing. The metastore removes it unless it knows it.
-      if (!isDaySummary(outcome.meta)) this.#inventory.noteMerged(entry, outcome.meta);
+      // A rollup replaces nothing. The metastore removes it unless it knows it.
+      if (!isDerived(outcome.meta)) this.#inventory.noteMerged(entry, outcome.meta);
     }
   }
 

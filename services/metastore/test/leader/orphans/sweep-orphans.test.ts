@@ -376,7 +376,7 @@ describe("judgeOutput", () => {
     expect(judgeOutput(block(first), () => false)).toBe("unreadable");
   });
 
-  it("takes the summary of a day for an orphan, although it has no origin", () => {
+  it("takes a derived block for an orphan, although it has no origin", () => {
     expect(judgeOutput({ level: 7 }, () => true)).toBe("orphan");
   });
 });

@@ -134,7 +134,7 @@ describe("an older copy of a metastore's disk", () => {
     { name: "alone", compacted: [], want: [early] },
     { name: "in a rebuild", compacted: [late, ...outputs], want: outputs },
   ])(
-    "has an unknown summary of a day removed, and takes it for nothing else: $name",
+    "has an unknown derived block removed, and takes it for nothing else: $name",
     async ({ compacted, want }) => {
       await store((await restart("disk")).nodes, early);
       const summary = blockObject(ulidAt(START_MS, random), { shard: 1, tenant: "acme", level: 7, datasets });

@@ -5,12 +5,13 @@ import { ExactSums, LARGEST_HIGH, WORD } from "@hearth/columns";
 import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { encodeProfileColumns, ProfileCounter } from "@hearth/profile";
 import { pickSymbols } from "@hearth/symbols";
-import { GroupSums, type StackPage, stackPageOf } from "../../leaf/group-sums.ts";
+import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
 import type { CellsQuery, CellsReport, LabelSet } from "../../leaf/leaf-request.ts";
-import { SampleFilter } from "../../leaf/sample-filter.ts";
+import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Needs, Selection } from "../../leaf/selection.ts";
-import type { SharedSymbols } from "../../leaf/shared-symbols.ts";
-import type { Accumulator, LeafTables } from "../../leaf/accumulator.ts";
+import type { SharedSymbols } from "../../leaf/stacks/shared-symbols.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
+import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /** Sums samples by cell and stack trace. See `CellsQuery` in `query.proto`. */
 export function cellsAccumulator(query: CellsQuery, { tables, symbols }: LeafTables): Accumulator {

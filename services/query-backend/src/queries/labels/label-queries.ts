@@ -1,6 +1,6 @@
 import { labelNames, labelValues } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
-import type { Accumulator } from "../../leaf/accumulator.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { DistinctByBlock } from "./distinct-by-block.ts";
 
 export function labelNamesAccumulator(blockCount: number): Accumulator {

@@ -1,10 +1,11 @@
 import { addLineSums, type LineSums, LineTreeBuilder, sumLines } from "@hearth/analysis";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { pickSymbols } from "@hearth/symbols";
-import { GroupSums, type StackPage, stackPageOf } from "../../leaf/group-sums.ts";
+import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
 import type { LinesQuery } from "../../leaf/leaf-request.ts";
-import { SampleFilter } from "../../leaf/sample-filter.ts";
-import type { Accumulator, LeafTables } from "../../leaf/accumulator.ts";
+import { SampleFilter } from "../../leaf/select/sample-filter.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
+import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /** Reduces each part of a leaf to the lines of a function. See `LinesQuery` in `query.proto`. */
 export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTables): Accumulator {

@@ -3,8 +3,8 @@ import { describe, expect, it } from "@jest/globals";
 import { ALL, runQueries, segment } from "../../../test/support/query-blocks.ts";
 import { contentOf } from "../../../test/support/read-reports.ts";
 import type { LeafReport, PprofQuery } from "../../leaf/leaf-request.ts";
-import { memoryLimitsOf } from "../../leaf/memory-limits.ts";
-import { SharedTables } from "../../leaf/shared-tables.ts";
+import { memoryLimitsOf } from "../../leaf/stacks/memory-limits.ts";
+import { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 
 const STACKS = ["a;b;c;d", "a;b;e", "a;f", "a;0x1;0x2;f"];
 const blocks = [1, 2, 3].map((id) => {

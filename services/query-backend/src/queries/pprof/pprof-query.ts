@@ -1,12 +1,13 @@
 import { type ExactColumn, ExactSums } from "@hearth/columns";
 import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { pickSymbols, PrefixTree, type Symbols, SymbolsBuilder } from "@hearth/symbols";
-import type { Reducer } from "../../leaf/dataset-results.ts";
+import type { Reducer } from "../../leaf/sum/dataset-results.ts";
 import type { PprofQuery } from "../../leaf/leaf-request.ts";
-import { SampleFilter } from "../../leaf/sample-filter.ts";
-import { SampleSums, type TakenSums } from "../../leaf/sample-sums.ts";
-import type { Accumulator, LeafTables } from "../../leaf/accumulator.ts";
+import { SampleFilter } from "../../leaf/select/sample-filter.ts";
+import { SampleSums, type TakenSums } from "../../leaf/sum/sample-sums.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { binariesOnly, lastLocations, type Shorten, withinTree } from "./shorten-stacks.ts";
+import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /** Sums by stack trace. A stack trace may occur several times. */
 interface StackSums extends TakenSums {

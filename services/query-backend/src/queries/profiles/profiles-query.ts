@@ -3,8 +3,8 @@ import { labelsOf } from "@hearth/labels";
 import { ProfileCounter } from "@hearth/profile";
 import type { LabelSet, ProfilesQuery, ProfilesReport } from "../../leaf/leaf-request.ts";
 import { commonLabels, type ObservedDataset, rowValue } from "../time-series/observations.ts";
-import type { Accumulator } from "../../leaf/accumulator.ts";
-import type { SharedTables } from "../../leaf/shared-tables.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
+import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import { rowReader } from "../time-series/row-reader.ts";
 
 export function profilesAccumulator(

@@ -1,8 +1,26 @@
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
-import type { LabelSet } from "../../leaf/leaf-request.ts";
+import { InvalidArgumentError } from "@hearth/errors";
+import type { LabelSet, UsageQuery } from "../../leaf/leaf-request.ts";
 
 /** The limit on the groups per value of the first label, such as the versions of one service. */
-const MAX_SUBGROUPS = 200;
+export const MAX_SUBGROUPS = 200;
+
+/** The limit on the number of steps in all groups together. A step takes 16 bytes. */
+const MAX_REPORTED_STEPS = 4_000_000;
+
+/** @throws {InvalidArgumentError} if the report would be too large with this many groups. */
+export function checkGroupCount(count: number, { grid, groupBy }: UsageQuery): void {
+  if (count * grid.stepCount <= MAX_REPORTED_STEPS) return;
+  throw new InvalidArgumentError(
+    `too many combinations of ${groupBy.join(", ")}: count=${count} ` +
+      `limit=${Math.floor(MAX_REPORTED_STEPS / grid.stepCount)}; narrow the label selector`,
+  );
+}
+
+/** Returns the labels that still keep groups apart once there are too many. */
+export function mainLabels(groupBy: readonly string[]): string[] {
+  return groupBy.filter((name, i) => i === 0 || name === PROFILE_TYPE_LABEL);
+}
 
 /**
  * Groups series by the values of some labels. If one value of the first label has too many groups,
@@ -15,7 +33,7 @@ export function groupSeries<Series extends { readonly labels: LabelSet }>(
   series: readonly Series[],
   groupBy: readonly string[],
 ): Map<string, Series[]> {
-  const kept = groupBy.filter((name, i) => i === 0 || name === PROFILE_TYPE_LABEL);
+  const kept = mainLabels(groupBy);
   return new Map(
     [...byLabels(series, kept).values()].flatMap((members) => {
       const subgroups = byLabels(members, groupBy);

@@ -2,7 +2,7 @@ import { ResourceExhaustedError } from "@hearth/errors";
 import type { HeatmapQuery, LeafReport, TimeSeries } from "../../leaf/leaf-request.ts";
 import { Observations } from "./observations.ts";
 import { timeBucket } from "./points.ts";
-import type { Accumulator } from "../../leaf/accumulator.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 
 export function heatmapAccumulator(query: HeatmapQuery): Accumulator {
   const observations = new Observations(query.kind, query.groupBy);

@@ -12,7 +12,7 @@ import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { allowance } from "@hearth/runtime";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { Exemplar, LabelSet, ObservationKind } from "../../leaf/leaf-request.ts";
-import type { SamplePredicate } from "../../leaf/select-samples.ts";
+import type { SamplePredicate } from "../../leaf/select/select-samples.ts";
 
 /** The maximum number of observations per leaf. An observation takes about 70 bytes. */
 const MAX_OBSERVATIONS = allowance(2 ** 21);

@@ -1,7 +1,7 @@
-import type { Accumulator } from "../../leaf/accumulator.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SampleSelector } from "../../leaf/leaf-request.ts";
-import { ALL_SAMPLES, SampleFilter } from "../../leaf/sample-filter.ts";
-import type { SharedTables } from "../../leaf/shared-tables.ts";
+import { ALL_SAMPLES, SampleFilter } from "../../leaf/select/sample-filter.ts";
+import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import type { ObservedDataset } from "./observations.ts";
 
 /** Hands the rows of each dataset to `target`, along with a test for the selected samples. */

@@ -1,12 +1,13 @@
+import { grown } from "@hearth/columns";
 import { callPairs, type PairRules, PartOwners } from "@hearth/analysis";
 import type { CallTree } from "../../leaf/call-table.ts";
-import type { Reducer } from "../../leaf/dataset-results.ts";
-import { FunctionMarks } from "../../leaf/function-marks.ts";
+import type { Reducer } from "../../leaf/sum/dataset-results.ts";
+import { FunctionMarks } from "../../leaf/select/function-marks.ts";
 import type { TimeSeriesQuery } from "../../leaf/leaf-request.ts";
-import type { SampleFilter } from "../../leaf/sample-filter.ts";
+import type { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Numbered, Selection } from "../../leaf/selection.ts";
-import type { SharedTables } from "../../leaf/shared-tables.ts";
-import { Subtrees } from "../../leaf/subtrees.ts";
+import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
+import { Subtrees } from "../../leaf/stacks/subtrees.ts";
 import { type ObservedDataset, rowValue, valueAt } from "./observations.ts";
 import type { TimeSeriesSum } from "./time-series-query.ts";
 
@@ -95,16 +96,30 @@ export class RowReducer implements Reducer<RowSums[]> {
 function ownFunctionMarker(functions: readonly string[], rules: PairRules, tables: SharedTables): Marker {
   const markOf = new Map(functions.map((name, i) => [name, i + 1]));
   const [owners, subtrees] = [new PartOwners(rules), new Subtrees()];
-  return ({ table, isShared, numberOf }) => {
-    const own = isShared ? subtrees.of(table.view(), numberOf) : { ...table.view(), nodeOf: numberOf };
-    const tree = tables.identities().functionsOf(own);
+  const Column = functions.length < 2 ** 8 - 1 ? Uint8Array : Int32Array;
+  const marksOf = (calls: CallTree, nodes: Uint32Array): Marks => {
+    const tree = tables.identities().functionsOf(calls);
     const { pairs, pairOf } = callPairs({ ...tree, self: [] }, owners.of(tree));
     const byPair = Int32Array.from(pairs, ({ caller, callee }) => markOf.get(caller || callee) ?? 0);
-    const marks = new (functions.length < 2 ** 8 ? Uint8Array : Int32Array)(numberOf.length);
+    const marks = new Column(nodes.length);
     for (let i = 0; i < marks.length; i++) {
-      const node = tree.nodeOf[own.nodeOf[i]!]!;
+      const node = tree.nodeOf[nodes[i]!]!;
       if (node !== 0) marks[i] = byPair[pairOf[node]!]!;
     }
+    return marks;
+  };
+  /** For each node of the shared table that an earlier dataset had, 1 plus its mark. */
+  let known: Marks = new Column(0);
+  return ({ table, isShared, numberOf }) => {
+    if (!isShared) return marksOf(table.view(), numberOf);
+    const byNode = (known = grown(known, table.count));
+    const unknown: number[] = [];
+    for (let i = 0; i < numberOf.length; i++) if (byNode[numberOf[i]!] === 0) unknown.push(numberOf[i]!);
+    const own = subtrees.of(table.view(), new Uint32Array(unknown));
+    const found = marksOf(own, own.nodeOf);
+    for (let i = 0; i < found.length; i++) byNode[unknown[i]!] = 1 + found[i]!;
+    const marks = new Column(numberOf.length);
+    for (let i = 0; i < marks.length; i++) marks[i] = byNode[numberOf[i]!]! - 1;
     return marks;
   };
 }

@@ -73,7 +73,7 @@ export class Spreader {
       if (functionSums && this.#isWithin(timeMs)) this.#addToTotals(functionSums);
       const widthMs = kind === "gauge" ? 0 : statedWidthMs(rows, row, resolutionMs);
       if (widthMs > 0 || kind === "statedRate") {
-        current.startMs = widthMs > 0 ? statedStartMs(timeMs, widthMs, resolutionMs) + shiftMs : timeMs;
+        current.startMs = widthMs > 0 ? statedStartMs(rows, row, widthMs, resolutionMs) + shiftMs : timeMs;
         current.endMs = current.startMs + (widthMs || 1);
         this.#spreadRow(functionSums);
       } else {
@@ -225,18 +225,21 @@ export function rowsInReach({ kind, startMs, endMs }: Spread): Needs["chooseRows
   return (rows, selected, resolutionMs) =>
     selected.filter((row) => {
       const widthMs = statedWidthMs(rows, row, resolutionMs);
-      const fromMs = statedStartMs(rows.timeMs[row]!, widthMs, resolutionMs);
+      const fromMs = statedStartMs(rows, row, widthMs, resolutionMs);
       return widthMs === 0 || (fromMs < endMs && fromMs + widthMs >= startMs);
     });
 }
 
 /** Returns the length of the time that a row of a rate covers, or 0 if that is unknown. */
 function statedWidthMs(rows: RowColumns, row: number, resolutionMs: number): number {
+  if (rows.firstTimeMs) return rows.timeMs[row]! + meanDurationMs(rows, row) - rows.firstTimeMs[row]!;
   // The distributor sums profiles that were recorded side by side, so we take the mean duration.
   return Math.max(resolutionMs, meanDurationMs(rows, row));
 }
 
-function statedStartMs(timeMs: number, widthMs: number, resolutionMs: number): number {
+function statedStartMs(rows: RowColumns, row: number, widthMs: number, resolutionMs: number): number {
+  if (rows.firstTimeMs) return rows.firstTimeMs[row]!;
+  const timeMs = rows.timeMs[row]!;
   return resolutionMs > 0 && widthMs === resolutionMs ? timeMs - (timeMs % resolutionMs) : timeMs;
 }
 

@@ -6,6 +6,8 @@ import {
   sumFunctions,
   totalsOf,
   TotalsSum,
+  type NodeIndex,
+  rememberingParser,
 } from "@hearth/analysis";
 import { roughValues } from "@hearth/tree";
 import type { TotalsQuery } from "../../leaf/leaf-request.ts";
@@ -14,6 +16,7 @@ import type { FunctionPart } from "./tree-views.ts";
 /** Sums parts by service, function and call pair. See `TotalsQuery` in `query.proto`. */
 export class ServiceTotals {
   readonly #query: TotalsQuery;
+  readonly #parse = rememberingParser();
   readonly #services = new Map<string, { readonly owners: PartOwners; readonly sum: TotalsSum }>();
 
   constructor(query: TotalsQuery) {
@@ -23,12 +26,14 @@ export class ServiceTotals {
   add(part: FunctionPart, service: string): void {
     const { rules, prefixes, search } = this.#query;
     const tree = { ...part, self: roughValues(part.self) };
+    let index: NodeIndex | undefined;
     if (!this.#services.has(service)) {
-      const { guess, usesLeaves } = rules.get(service) ?? indexFunctions(tree, { prefixes });
+      const { guess, usesLeaves } =
+        rules.get(service) ?? (index = indexFunctions(tree, { prefixes, search }, this.#parse));
       this.#services.set(service, { owners: new PartOwners({ guess, usesLeaves }), sum: new TotalsSum() });
     }
     const { owners, sum } = this.#services.get(service)!;
-    const index = indexNodes(tree, owners.of(tree), search);
+    index ??= indexNodes(tree, owners.of(tree, this.#parse), search);
     sum.add(totalsOf(index, sumFunctions(index, tree.self)));
   }
 

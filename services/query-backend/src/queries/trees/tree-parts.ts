@@ -2,17 +2,15 @@ import { type ExactColumn, ExactSums } from "@hearth/columns";
 import { type Symbols, withAncestors } from "@hearth/symbols";
 import { GrowableSums } from "@hearth/tree";
 import { CallTable, type CallTree, NO_ID } from "../../leaf/call-table.ts";
-import type { Reducer } from "../../leaf/dataset-results.ts";
-import type { SampleFilter } from "../../leaf/sample-filter.ts";
-import { SampleSums, type TakenSums } from "../../leaf/sample-sums.ts";
-import type { Selection, SummarySelection } from "../../leaf/selection.ts";
-import { Subtrees } from "../../leaf/subtrees.ts";
+import type { Reducer } from "../../leaf/sum/dataset-results.ts";
+import type { SampleFilter } from "../../leaf/select/sample-filter.ts";
+import { SampleSums, type TakenSums } from "../../leaf/sum/sample-sums.ts";
+import type { Selection } from "../../leaf/selection.ts";
+import { Subtrees } from "../../leaf/stacks/subtrees.ts";
 
-/** The selected samples of some datasets. See `SketchPart` for the values. */
+/** The selected samples of some datasets.  */
 export interface TreePart extends CallTree {
   readonly self: ExactColumn;
-  readonly hidden?: ExactColumn | undefined;
-  readonly isFromSamples?: boolean;
 }
 
 export interface TreePartsOptions {
@@ -24,8 +22,7 @@ export interface TreePartsOptions {
   readonly maxWaiting: number;
   /** Large parts are added up to this many nodes first, if that costs less than taking each. */
   readonly mergedNodes: number;
-  /** Returns false if it cannot do without the part's hidden nodes. */
-  readonly take: (part: TreePart, service: string) => boolean;
+  readonly take: (part: TreePart, service: string) => void;
 }
 
 /**
@@ -70,25 +67,6 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     return result.numbers.length;
   }
 
-  /** Returns false, and adds nothing, if more of the summary must be read. */
-  addSummary(summary: SummarySelection): boolean {
-    const { calls, self, hidden } = summary;
-    const { table, numberOf } = calls;
-    const kept = this.#options.filter.stacks(summary);
-    // A spread would lose `high`, which may be a getter.
-    const sums = { numbers: numberOf, low: self.low, high: self.high };
-    if (kept) {
-      this.#sums.reserve(table.count);
-      this.#sums.addTaken(sums, kept);
-      this.add(summary, this.take(summary));
-    } else if (calls.isShared) this.add(summary, sums);
-    else {
-      const part = { ...table.view(), self: byNode(self, calls), hidden: hidden && byNode(hidden, calls) };
-      return this.#addLarge(part, this.#serviceOf(summary));
-    }
-    return true;
-  }
-
   /** Turns all that is waiting into parts. Call this after the last dataset. */
   flush(): void {
     this.#flushMerged();
@@ -110,10 +88,10 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     return this.#options.byService ? service : "";
   }
 
-  #addLarge(part: TreePart, service: string): boolean {
+  #addLarge(part: TreePart, service: string): void {
     const { mergedNodes, take } = this.#options;
     const { length } = part.parent;
-    if (part.hidden || 2 * length > mergedNodes) return take(part, service);
+    if (2 * length > mergedNodes) return take(part, service);
     if (this.#merged?.service !== service || this.#merged.table.count + length > mergedNodes)
       this.#flushMerged();
     this.#merged ??= { service, table: new CallTable(NO_ID, length), self: new GrowableSums() };
@@ -123,7 +101,6 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
     // Most nodes have no value of their own, and looking up their sums would miss the caches.
     for (let node = 1; node < length; node++)
       if (low[node] !== 0 || high) self.addFrom(nodeOf[node]!, part.self, node);
-    return true;
   }
 
   #flushMerged(): void {
@@ -140,7 +117,7 @@ export class TreeParts implements Reducer<TakenSums | TreePart> {
 
   #partOf(whole: CallTree, sums: TakenSums): TreePart {
     const { nodeOf, ...tree } = this.#subtrees.of(whole, sums.numbers);
-    return { ...tree, self: sumsByNode(sums, nodeOf, tree.parent.length), isFromSamples: true };
+    return { ...tree, self: sumsByNode(sums, nodeOf, tree.parent.length) };
   }
 }
 
@@ -151,28 +128,14 @@ function partOfStacks(symbols: Symbols, sums: TakenSums): TreePart {
   const ofStack = table.merge(symbols, withAncestors(parent, sums.numbers));
   const nodeOf = new Uint32Array(sums.numbers.length);
   for (let i = 0; i < nodeOf.length; i++) nodeOf[i] = ofStack[sums.numbers[i]!]!;
-  return { ...table.view(), self: sumsByNode(sums, nodeOf, table.count), isFromSamples: true };
+  return { ...table.view(), self: sumsByNode(sums, nodeOf, table.count) };
 }
 
-function byNode(
-  values: ExactColumn,
-  { table, numberOf, isAsStored }: SummarySelection["calls"],
-): ExactColumn {
-  const hasEmptyRoot = values.low[0] === 0 && !values.high;
-  return isAsStored && hasEmptyRoot ? values : sumsByNode(values, numberOf, table.count);
-}
-
-/** Like {@link movedSums}, but the root stays 0, because a sample without frames doesn't count. */
-export function sumsByNode(values: ExactColumn, nodeOf: Uint32Array, count: number): ExactColumn {
-  const sums = movedSums(values, nodeOf, count);
-  sums.clear(0);
-  return { low: sums.low, high: sums.high };
-}
-
-/** Adds each value to its node. */
-export function movedSums({ low, high }: ExactColumn, nodeOf: Uint32Array, count: number): ExactSums {
+/** Adds each value to its node. The root stays 0, because a sample without frames doesn't count. */
+export function sumsByNode({ low, high }: ExactColumn, nodeOf: Uint32Array, count: number): ExactColumn {
   const sums = new ExactSums(count);
   for (let i = 0; i < nodeOf.length; i++)
     if (low[i] !== 0 || high) sums.add(nodeOf[i]!, low[i]!, high ? high[i]! : 0);
-  return sums;
+  sums.clear(0);
+  return { low: sums.low, high: sums.high };
 }

@@ -1,10 +1,10 @@
 import { assertNever, InvalidArgumentError } from "@hearth/errors";
-import { encodeSketch, SKETCH_MARGIN, SketchBuilder, type SketchPart } from "@hearth/tree";
+import { encodeSketch, SketchBuilder, type SketchPart } from "@hearth/tree";
 import type { TreeQuery } from "../../leaf/leaf-request.ts";
-import { SampleFilter } from "../../leaf/sample-filter.ts";
-import type { Accumulator, LeafTables } from "../../leaf/accumulator.ts";
+import { SampleFilter } from "../../leaf/select/sample-filter.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { ServiceTotals } from "./service-totals.ts";
-import { movedSums, sumsByNode, type TreePart, TreeParts } from "./tree-parts.ts";
+import { sumsByNode, type TreePart, TreeParts } from "./tree-parts.ts";
 import {
   calleeView,
   callerViews,
@@ -14,6 +14,7 @@ import {
   namedView,
   nameView,
 } from "./tree-views.ts";
+import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /** Reduces the parts of a leaf to a sketch. See `TreeQuery` in `query.proto`. */
 export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables): Accumulator {
@@ -22,21 +23,16 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
   const heldNodes = Math.max(limits.heldNodes, 2 * maxNodes);
   const sketch = new SketchBuilder({ maxNodes, reportNodes: reportNodes || heldNodes, heldNodes, pins });
   const totals = query.totals && new ServiceTotals(query.totals);
-  const take = (part: TreePart, service: string): boolean => {
+  const take = (part: TreePart, service: string): void => {
     let known: FunctionPart | undefined;
     const functions = (): FunctionPart => {
       if (known) return known;
       const tree = tables.identities().functionsOf(part);
-      const hidden = part.hidden && movedSums(part.hidden, tree.nodeOf, tree.parent.length);
-      return (known = { ...tree, self: sumsByNode(part.self, tree.nodeOf, tree.parent.length), hidden });
+      return (known = { ...tree, self: sumsByNode(part.self, tree.nodeOf, tree.parent.length) });
     };
     totals?.add(functions(), service);
-    for (const tree of viewsOf(query, { part, service, functions }, heldNodes)) {
-      if (!sketch.canAdd(tree)) return false;
-      sketch.add(tree, { isCostly: part.isFromSamples ?? false });
-    }
+    for (const tree of viewsOf(query, { part, service, functions }, heldNodes)) sketch.add(tree);
     if (maxNodes === 0 && sketch.nodeCount > limits.maxNodes) throw tooManyNodes(limits.maxNodes);
-    return true;
   };
   const filter = new SampleFilter(query.selector, tables);
   const parts = new TreeParts({
@@ -52,10 +48,8 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
       rows: true,
       calls: true,
       buildsOwnCalls: !filter.needs.calls,
-      ...(filter.allowsSummaries && { summaryNodes: summaryNodesOf(query, filter, sketch) }),
     },
     reducer: parts,
-    addSummary: (summary) => parts.addSummary(summary),
     report() {
       const last = view === "names" && !totals && !byService ? parts.takeSmall("") : undefined;
       const whole = last && sketch.asSketch(nameView(last));
@@ -90,14 +84,6 @@ function viewsOf(
     default:
       return assertNever(view);
   }
-}
-
-/** Totals, filters and searches need the light nodes of a summary too. */
-function summaryNodesOf(query: TreeQuery, filter: SampleFilter, sketch: SketchBuilder): number {
-  const { path = [], maxNodes, totals } = query;
-  const needsAll = path.length > 0 || filter.dropsSamples || totals || sketch.isSearching;
-  // Many of the nodes that are read are light children of heavy ones.
-  return maxNodes && !needsAll ? 2 * SKETCH_MARGIN * maxNodes : Infinity;
 }
 
 function tooManyNodes(limit: number): Error {

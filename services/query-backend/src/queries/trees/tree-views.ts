@@ -3,13 +3,11 @@ import type { FunctionTree } from "@hearth/analysis";
 import type { ExactColumn } from "@hearth/columns";
 import { PrefixTree, type StringColumn } from "@hearth/symbols";
 import { frameKeys, GrowableSums, type SketchPart, treeTotals } from "@hearth/tree";
-import { movedSums, sumsByNode, type TreePart } from "./tree-parts.ts";
+import { sumsByNode, type TreePart } from "./tree-parts.ts";
 
 /** A part by the identities of its functions. */
 export interface FunctionPart extends FunctionTree {
   readonly self: ExactColumn;
-  /** Only the view of all functions allows hidden values. */
-  readonly hidden: ExactColumn | undefined;
 }
 
 export function nameView({ frames, frame, ...rest }: TreePart): SketchPart {
@@ -20,35 +18,23 @@ export function nameView({ frames, frame, ...rest }: TreePart): SketchPart {
 
 /** The values and the callees of an address go to its caller. */
 export function namedView(part: TreePart): SketchPart {
-  const { frames, frame, self, hidden } = part;
+  const { frames, frame, self } = part;
   const parent = new Uint32Array(frame.length);
   const nodeOf = new Uint32Array(frame.length);
   for (let node = 1; node < frame.length; node++) {
     parent[node] = nodeOf[part.parent[node]!]!;
     nodeOf[node] = frames.isAddress[frame[node]!] ? parent[node]! : node;
   }
-  const movedSelf = sumsByNode(self, nodeOf, nodeOf.length);
-  return {
-    ...nameView(part),
-    parent,
-    self: movedSelf,
-    hidden: hidden && movedSums(hidden, nodeOf, nodeOf.length),
-  };
+  return { ...nameView(part), parent, self: sumsByNode(self, nodeOf, nodeOf.length) };
 }
 
 /** The service becomes the only child of the root, so all other nodes move up by one. */
-export function frameView({ frames, frame, self, hidden, ...part }: TreePart, service: string): SketchPart {
+export function frameView({ frames, frame, self, ...part }: TreePart, service: string): SketchPart {
   const [parent, name] = [new Uint32Array(frame.length + 1), new Uint32Array(frame.length + 1)];
   for (let node = 1; node < frame.length; node++) parent[node + 1] = part.parent[node]! + 1;
   name.set(frame, 1);
   name[1] = frames.name.length;
-  return {
-    names: frameKeys(frames, service),
-    parent,
-    name,
-    self: shifted(self),
-    hidden: hidden && shifted(hidden),
-  };
+  return { names: frameKeys(frames, service), parent, name, self: shifted(self) };
 }
 
 /** Keeps the stacks that start with `focus`. */

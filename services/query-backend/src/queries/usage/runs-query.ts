@@ -1,7 +1,7 @@
 import { joinRuns, limitGaps, PAUSE_MS, type Run } from "@hearth/analysis/usage";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { ProfileCounter, profilesInRow } from "@hearth/profile";
-import type { Accumulator } from "../../leaf/accumulator.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { UsageQuery } from "../../leaf/leaf-request.ts";
 import { valueAt } from "../time-series/observations.ts";
 

@@ -3,21 +3,22 @@ import {
   emptyTally,
   type LabelTally,
   measureUsage,
+  type SumExtent,
   type SeriesProfiles,
   tallyOf,
 } from "@hearth/analysis/usage";
-import { PROFILE_TYPE_LABEL } from "@hearth/block";
-import { InvalidArgumentError } from "@hearth/errors";
+import { PROFILE_TYPE_LABEL, MINUTE_MS } from "@hearth/block";
 import { checkLabelListSize, labelListEntrySize, namedAsAsked } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { Holds, meanDurationMs, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
-import { groupSeries } from "../time-series/group-series.ts";
+import { groupSeries, checkGroupCount } from "../time-series/group-series.ts";
 import type { LabelSet, UsageQuery, UsageReport } from "../../leaf/leaf-request.ts";
 import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
-import type { Accumulator } from "../../leaf/accumulator.ts";
-import type { SharedTables } from "../../leaf/shared-tables.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
+import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import { rowReader } from "../time-series/row-reader.ts";
 import { runsAccumulator } from "./runs-query.ts";
+import { MinuteUsage } from "./minute-usage.ts";
 
 export function usageAccumulator(query: UsageQuery, tables: SharedTables): Accumulator {
   if (query.asRecordings) return runsAccumulator(query);
@@ -33,6 +34,8 @@ interface Rows {
   readonly timesMs: number[];
   readonly totals: number[];
   readonly resolutionsMs: number[];
+  /** Only the hours of rollups have an entry here. */
+  readonly extents: (SumExtent | undefined)[];
   /** Each row's set in the `ProfileCounter`, and its `profilesInRow`. */
   readonly sets: number[];
   readonly inRows: number[];
@@ -52,8 +55,6 @@ interface Series {
   lastRow: number;
 }
 
-/** The limit on the number of steps in all groups together. A step takes 16 bytes. */
-const MAX_REPORTED_STEPS = 4_000_000;
 const NO_ROW = -1;
 
 /**
@@ -74,16 +75,19 @@ export class UsageSum {
   readonly #profiles = new ProfileCounter();
   readonly #shared = new SharedProfiles();
   readonly #holds = new Holds();
+  readonly #minutes: MinuteUsage;
   readonly #tallies = new Map<string, LabelTally>();
   #talliesSize = 0;
   #valueCount = 0;
 
   constructor(query: UsageQuery) {
     this.#query = query;
+    this.#minutes = new MinuteUsage(query);
   }
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
     const { rows, includes, resolutionMs = 0 } = dataset;
+    if (resolutionMs === MINUTE_MS) return this.#minutes.add(dataset, selected);
     const seriesOf = this.#seriesIn(dataset);
     const known: (Series | undefined)[] = [];
     for (const row of selected) {
@@ -97,7 +101,9 @@ export class UsageSum {
       series.lastRow = position;
       this.#rows.timesMs.push(rows.timeMs[row]!);
       this.#rows.totals.push(total);
-      this.#rows.resolutionsMs.push(resolutionMs);
+      this.#rows.resolutionsMs.push(rows.firstTimeMs ? 0 : resolutionMs);
+      if (rows.firstTimeMs)
+        this.#rows.extents[position] = { firstMs: rows.firstTimeMs[row]!, holdMs: meanDurationMs(rows, row) };
 
       this.#rows.sets.push(set);
       this.#rows.inRows.push(profilesInRow(rows, row));
@@ -111,12 +117,7 @@ export class UsageSum {
     const { grid, groupBy } = this.#query;
     const all = [...this.#series.values()];
     const byGroup = groupSeries(all, groupBy);
-    if (byGroup.size * grid.stepCount > MAX_REPORTED_STEPS) {
-      throw new InvalidArgumentError(
-        `too many combinations of ${groupBy.join(", ")}: count=${byGroup.size} ` +
-          `limit=${Math.floor(MAX_REPORTED_STEPS / grid.stepCount)}; narrow the label selector`,
-      );
-    }
+    checkGroupCount(byGroup.size, this.#query);
     const holdsMs = this.#holds.byRow();
     const groups = Array.from(byGroup, ([key, series]) => {
       const sources = this.#sourcesOf(series).map((source) => this.#shareOf(this.#rowsOf(source)));
@@ -131,7 +132,11 @@ export class UsageSum {
     });
     for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
       this.#tallySource(source);
-    return { groups, tallies: [...this.#tallies.values()], valueCount: this.#valueCount };
+    return {
+      groups: [...groups, ...this.#minutes.report()],
+      tallies: [...this.#tallies.values()],
+      valueCount: this.#valueCount,
+    };
   }
 
   #weightedTotal(series: readonly Series[], weights: Float64Array): number {
@@ -178,15 +183,16 @@ export class UsageSum {
 
   /** Returns the rows of some series, in which those that belong to the same set are summed. */
   #rowsOf(series: readonly Series[]): Rows {
-    const { timesMs, totals, resolutionsMs, sets, inRows } = this.#rows;
+    const { timesMs, totals, resolutionsMs, extents, sets, inRows } = this.#rows;
     const parts = series.map(({ firstRow }) => {
       const own = [firstRow];
       for (let row = this.#nextRows[firstRow]!; row !== NO_ROW; row = this.#nextRows[row]!) own.push(row);
-      const pick = (column: readonly number[]): number[] => own.map((row) => column[row]!);
+      const pick = <T>(column: readonly T[]): T[] => own.map((row) => column[row]!);
       return {
         timesMs: pick(timesMs),
         totals: pick(totals),
         resolutionsMs: pick(resolutionsMs),
+        extents: extents.length > 0 ? pick(extents) : [],
         sets: pick(sets),
         inRows: pick(inRows),
       };
@@ -202,12 +208,12 @@ export class UsageSum {
    * Counts the profiles of a group. If sample labels put a profile into several groups, each gets a
    * share of it, because the frontend adds up the groups of a service.
    */
-  #shareOf({ timesMs, totals, resolutionsMs, sets, inRows }: Rows): SeriesProfiles {
+  #shareOf({ sets, inRows, ...rest }: Rows): SeriesProfiles {
     const profiles = this.#profiles;
     const profileCounts = sets.map(
       (set, i) => profiles.profilesIn(set) * (inRows[i]! / profiles.addedTo(set)),
     );
-    return { timesMs, totals, profileCounts, resolutionsMs };
+    return { ...rest, profileCounts };
   }
 
   #tallySource(source: readonly Series[]): void {
@@ -227,7 +233,7 @@ export class UsageSum {
    *
    * @param taken - for each set, the sum of `inRows` for the label's earlier values. It is updated.
    */
-  #tallyPart(tally: LabelTally, { timesMs, totals, sets, inRows }: Rows, taken: Map<number, number>): void {
+  #tallyPart(tally: LabelTally, { sets, inRows, ...rest }: Rows, taken: Map<number, number>): void {
     const profiles = this.#profiles;
     const profileCounts = sets.map((set, i) => {
       const own = inRows[i]!;
@@ -238,7 +244,7 @@ export class UsageSum {
       tally.sharedCount += count - nowhereElse;
       return count;
     });
-    addTally(tally, tallyOf({ timesMs, totals, profileCounts }));
+    addTally(tally, tallyOf({ ...rest, profileCounts }));
   }
 
   #tallyOf(name: string, value: string): LabelTally {
@@ -253,7 +259,7 @@ export class UsageSum {
 }
 
 function noRows(): Rows {
-  return { timesMs: [], totals: [], resolutionsMs: [], sets: [], inRows: [] };
+  return { timesMs: [], totals: [], resolutionsMs: [], extents: [], sets: [], inRows: [] };
 }
 
 /** Sums the rows that belong to the same set. Each sum takes the latest time of its rows. */
@@ -261,13 +267,15 @@ function joinRows(parts: readonly Rows[]): Rows {
   if (parts.length === 1) return parts[0]!;
   const joined = noRows();
   const positions = new Map<number, number>();
-  for (const { timesMs, totals, resolutionsMs, sets, inRows } of parts) {
+  for (const { timesMs, totals, resolutionsMs, extents, sets, inRows } of parts) {
     for (const [i, set] of sets.entries()) {
       let at = positions.get(set);
       if (at === undefined) positions.set(set, (at = joined.sets.push(set) - 1));
       joined.timesMs[at] = Math.max(joined.timesMs[at] ?? -Infinity, timesMs[i]!);
       joined.totals[at] = (joined.totals[at] ?? 0) + totals[i]!;
       joined.resolutionsMs[at] = resolutionsMs[i]!;
+      const extent = extents[i];
+      if (extent && extent.firstMs < (joined.extents[at]?.firstMs ?? Infinity)) joined.extents[at] = extent;
       joined.inRows[at] = (joined.inRows[at] ?? 0) + inRows[i]!;
     }
   }

@@ -1,21 +1,25 @@
+import type { PlanReader, Query } from "../../execute/query-attempt.ts";
 import { mergeUsage, planSample, type ProfileSample } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/cell-layout";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { CellsReport } from "@hearth/proto/hearth/query/v1";
 
-import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
-import type { EncodedCells } from "./answer/decode-cells.ts";
+import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
+import type { EncodedCells } from "../../merge/cells/decode-cells.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { profilesOf } from "../../request/sample-filter.ts";
 import { NOT_STRIPPED } from "../../request/selectors.ts";
 import type { SampleSelection } from "../analysis-request.ts";
-import { decodeUsage, type UsageParts } from "../usage/answer/decode-usage.ts";
+import { decodeUsage, type UsageParts } from "../../merge/usage/decode-usage.ts";
 import { fetchUsage, type UsageQuery } from "../usage/usage-query.ts";
+import type { QueryScope } from "../../plan/query-scope.ts";
 
 export interface CellSelection extends SampleSelection {
   /** Undefined if all profiles are read. */
   readonly sample: ProfileSample | undefined;
+  /** For an estimate, the plan that the caller has opened. */
+  readonly plan?: Pick<PlanReader, "leafCount" | "read">;
 }
 
 export interface TimeBuckets {
@@ -51,7 +55,7 @@ export function fetchCellUsage(
   frontend: QueryFrontend,
   { range, matchers, selector }: SampleSelection,
   call: MergeCall,
-  layout: Pick<UsageQuery, "grid" | "groupBy"> = {},
+  layout: Pick<UsageQuery, "grid" | "groupBy" | "countsValues"> = {},
 ): Promise<UsageParts> {
   const query = { range, matchers: [...matchers, NOT_STRIPPED], selector: profilesOf(selector) };
   return fetchUsage(frontend, { ...query, ...layout }, call);
@@ -110,8 +114,9 @@ async function fetchReports(
   query: CellSelection & { readonly layout: CellLayout; readonly maxSums: number },
   call: MergeCall,
 ): Promise<CellsReport[]> {
-  const { range, matchers, selector = {}, sample, layout, maxSums } = query;
-  if (!range) return [];
+  const { selector = {}, sample, plan, layout, maxSums } = query;
+  const scope = cellScopeOf(query, call);
+  if (!scope) return [];
   // If a coarser layout is possible, the backends give up before their reports pile up here.
   const shareOf = (leafCount: number): number => (coarser(layout) ? Math.min(1, 3 / leafCount) : 1);
   const cells = {
@@ -123,18 +128,20 @@ async function fetchReports(
     stepMs: BigInt(layout.stepMs),
     maxCells: MAX_CELLS,
   };
-  const scope = {
-    tenants: call.tenants,
-    range,
-    matchers: [...matchers, NOT_STRIPPED],
-    sections: SAMPLE_SECTIONS,
-  };
-  const reports = await frontend.executor.run(
-    { ...scope, ...(sample && { maxLeaves: MAX_SAMPLE_LEAVES }) },
-    (leafCount) => ({ case: "cells", value: { ...cells, maxSums: Math.ceil(maxSums * shareOf(leafCount)) } }),
-    call,
-  );
+  const queryOf = (leafCount: number): Query => ({
+    case: "cells",
+    value: { ...cells, maxSums: Math.ceil(maxSums * shareOf(leafCount)) },
+  });
+  const reports = await (plan?.read(queryOf(plan.leafCount)) ??
+    frontend.executor.run({ ...scope, ...(sample && { maxLeaves: MAX_SAMPLE_LEAVES }) }, queryOf, call));
   return reports.flatMap(({ report }) => (report.case === "cells" ? [report.value] : []));
+}
+
+export function cellScopeOf(
+  { range, matchers }: SampleSelection,
+  { tenants }: MergeCall,
+): QueryScope | undefined {
+  return range && { tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS };
 }
 
 function tooManyStacks(maxSums: number): Error {

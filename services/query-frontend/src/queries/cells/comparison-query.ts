@@ -2,21 +2,36 @@ import type { AnalysisOptions } from "@hearth/analysis";
 import { cellStepMs } from "@hearth/analysis/cell-layout";
 import { isGauge } from "@hearth/analysis/usage";
 import { BUILD_LABELS } from "@hearth/labels/identity";
+import { HOUR_MS } from "@hearth/block";
 
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
 import type { SampleSelection } from "../analysis-request.ts";
 import { oneStep } from "../usage/usage-query.ts";
-import { fetchCells, fetchCellUsage, sampleOf } from "./cells-query.ts";
-import type { ComparisonInputs } from "./answer/decode-comparison.ts";
+import {
+  fetchCells,
+  fetchCellUsage,
+  sampleOf,
+  type CellSelection,
+  type TimeBuckets,
+  cellScopeOf,
+} from "./cells-query.ts";
+import type { ComparisonInputs } from "../../merge/cells/decode-comparison.ts";
+import { joinEstimates } from "../../execute/query-attempt.ts";
+import { sampleTolerance } from "../../plan/query-scope.ts";
+
+/** Beside an estimate, a side that fits the budget keeps at least this many picks. */
+const SMALL_SIDE_PICKS = 85_000;
+/** With this many picks, a function with 5% is within 8% of its value on each side. */
+const MIN_PICKS = 12_000;
 
 export interface ComparisonQuery {
   readonly profileTypeId: string;
   /** The matchers of each side must select the profile type. */
   readonly a: SampleSelection;
   readonly b: SampleSelection;
-  /** Asks for exact lists and graphs. A caller that needs only the finding leaves it out. */
+  /** Asks for lists and graphs. A caller that needs only the finding leaves it out. */
   readonly options?: AnalysisOptions;
 }
 
@@ -36,10 +51,22 @@ export async function fetchComparison(
       grid: oneStep(side.range),
       groupBy: Object.values(BUILD_LABELS).flat(),
     });
-  const [usages, builds] = await Promise.all([
-    Promise.all([a, b].map((side) => fetchCellUsage(frontend, side, call))),
+  const [builds, estimated] = await Promise.all([
     Promise.all([a, b].map(fetchBuilds)),
+    call.reading && fetchEstimates(frontend, [a, b], buckets, call),
   ]);
+  if (estimated) {
+    const [ownA, ownB] = estimated.map((side, i) => ({
+      ...side,
+      builds: builds[i]!,
+      sampledTotal: undefined,
+    }));
+    return { profileTypeId, stepMs: buckets.stepMs, whole: undefined, a: ownA!, b: ownB! };
+  }
+
+  const usages = await Promise.all(
+    [a, b].map((side) => fetchCellUsage(frontend, side, call, { countsValues: true })),
+  );
   const isLarge = usages.some((usage) => sampleOf(usage, buckets).sample);
   const whole =
     options && isLarge
@@ -57,6 +84,49 @@ export async function fetchComparison(
     sampledTotal: sample && total,
   }));
   return { profileTypeId, stepMs: buckets.stepMs, whole, a: inputsA!, b: inputsB! };
+}
+
+/**
+ * If a side exceeds the budget, both are read from copies. These are small enough for the cells to
+ * give the lists and graphs too. Returns undefined if both sides can be exact.
+ */
+function fetchEstimates(
+  frontend: QueryFrontend,
+  sides: readonly SampleSelection[],
+  buckets: TimeBuckets,
+  call: MergeCall,
+) {
+  const scopes = sides.map((side) => {
+    const scope = cellScopeOf(side, call);
+    return (
+      scope && {
+        ...scope,
+        tolerance: sampleTolerance(side.selector, {
+          hours: buckets.stepMs % HOUR_MS === 0,
+          share: 1 / 8,
+          minPickCount: MIN_PICKS,
+        }),
+      }
+    );
+  });
+  return frontend.executor.withPlans(scopes, call, async (plans) => {
+    if (!plans.some(({ isEstimate }) => isEstimate)) return undefined;
+    const usages = await Promise.all(sides.map((side) => fetchCellUsage(frontend, side, call)));
+    const planned = plans.map((plan, i): CellSelection => {
+      const maxQuantum = sampleOf(usages[i]!, buckets).total / SMALL_SIDE_PICKS;
+      return {
+        ...sides[i]!,
+        sample: undefined,
+        plan: { ...plan, read: (query) => plan.read(query, maxQuantum) },
+      };
+    });
+    const cells = await fetchCells(frontend, planned, buckets, call);
+    return plans.map(({ estimates }, i) => ({
+      cells: cells[i]!,
+      usage: usages[i]!,
+      quantum: joinEstimates(estimates).quantum,
+    }));
+  });
 }
 
 function lengthOf({ range }: SampleSelection): number {

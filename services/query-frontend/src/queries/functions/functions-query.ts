@@ -8,6 +8,7 @@ import type { AnalysisOptions, Graphs } from "@hearth/analysis";
 import { type TreeReport, TreeView } from "@hearth/proto/hearth/query/v1";
 
 import type { MergeCall } from "../../merge/merger.ts";
+import type { Tolerance } from "../../plan/query-scope.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import {
   isWhole,
@@ -17,18 +18,22 @@ import {
   type TreeReader,
   type TreeSelection,
 } from "../rounds/tree-reader.ts";
-import type { FunctionData, Overview, ReducedFunctions } from "./answer/function-data.ts";
+import type { FunctionData, Overview, ReducedFunctions } from "../../merge/functions/function-data.ts";
 
 export interface FunctionsQuery extends AnalysisOptions {
   /** One selection, or the two sides of a comparison. */
   readonly sides: readonly TreeSelection[];
   readonly byService?: boolean;
+  readonly tolerance?: Partial<Tolerance>;
 }
 
 /** An overview has at least this many of the heaviest nodes. */
 const OVERVIEW_NODES = 4096;
 /** Trees with up to this many nodes in all reports together are analyzed in the frontend. */
 const WHOLE_NODES = 2 ** 18;
+
+/** An analysis does several times as much with each node as a flame graph. */
+const TOLERANCE = { share: 1 / 8 };
 
 /**
  * Fetches the totals of the functions and call pairs of one side, and the graphs that it asks for.
@@ -38,7 +43,11 @@ export function fetchFunctions(
   query: FunctionsQuery,
   call: MergeCall,
 ): Promise<FunctionData> {
-  return readTrees(frontend, query, call, async (reader) => {
+  return readTrees(frontend, { tolerance: TOLERANCE, ...query }, call, async (reader) => {
+    // A backend that has all of a service can guess its own code without an overview.
+    const { isEstimate, leafCount } = reader.plans[0]!;
+    if (query.byService && isEstimate && leafCount === 1)
+      return reduce(reader, query, { rules: {}, totals: [] });
     const reports = await fetchOverview(frontend, reader, query);
     if (reports.flat().every(isWhole)) return { frames: reports[0]!.map(({ tree }) => tree) };
     return reduce(reader, query, await overviewOf(frontend, reports, query, call));
@@ -51,7 +60,7 @@ export function fetchReducedFunctions(
   query: FunctionsQuery,
   call: MergeCall,
 ): Promise<ReducedFunctions> {
-  return readTrees(frontend, query, call, async (reader) => {
+  return readTrees(frontend, { tolerance: TOLERANCE, ...query }, call, async (reader) => {
     const reports = await fetchOverview(frontend, reader, query);
     return reduce(reader, query, await overviewOf(frontend, reports, query, call));
   });

@@ -3,10 +3,11 @@ import { isGauge, mergeUsage, stepFor } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { Spread_Kind } from "@hearth/proto/hearth/query/v1";
 import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
+import { HOUR_MS } from "@hearth/block";
 
-import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
-import { decodeUsage } from "../usage/answer/decode-usage.ts";
+import { decodeUsage } from "../../merge/usage/decode-usage.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import {
@@ -21,9 +22,14 @@ import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { spreadScope } from "../time-series/spread.ts";
 import { fetchUsage, halfOpenRange } from "../usage/usage-query.ts";
+import type { LeafEstimate } from "../../execute/query-attempt.ts";
+import { sampleTolerance } from "../../plan/query-scope.ts";
 
 const DEFAULT_TOP_FUNCTIONS = 7;
 const MAX_TOP_FUNCTIONS = 100;
+
+/** Choosing the largest functions takes far fewer samples than measuring them. */
+const FOR_RANKING = { share: 0, pickCount: 10_000 };
 
 interface Selection extends FilteredSelection {
   readonly range: QueryRange | undefined;
@@ -59,8 +65,8 @@ export async function fetchHistoryTask(
       ? { names }
       : await fetchLargest(frontend, selection, maxFunctions || DEFAULT_TOP_FUNCTIONS, call);
   const kind = isGauge(profileTypeId) ? Spread_Kind.GAUGE : Spread_Kind.RATE;
-  const reports = await fetchFunctionSums(frontend, selection, { ...followed, times, kind }, call);
-  return { type: "history", profileTypeId, times, names: followed.names, reports };
+  const sums = await fetchFunctionSums(frontend, selection, { ...followed, times, kind }, call);
+  return { type: "history", profileTypeId, times, names: followed.names, ...sums };
 }
 
 /** Each stack counts toward one of these functions at most, so they never exceed the total. */
@@ -71,7 +77,11 @@ async function fetchLargest(
   call: QueryCall,
 ): Promise<Followed> {
   const prefixes = await fetchOwnCodePrefixes(frontend, call);
-  const data = await fetchFunctions(frontend, { sides: [selection], prefixes, omitGraph: true }, call);
+  const data = await fetchFunctions(
+    frontend,
+    { sides: [selection], prefixes, omitGraph: true, tolerance: FOR_RANKING },
+    call,
+  );
   return frontend.merger.largest({ data, prefixes, count }, call);
 }
 
@@ -94,10 +104,11 @@ async function fetchTimes(
   const grid = { startMs: first * stepMs, stepMs, stepCount: end - first };
   // The steps in which the profiles begin and end would otherwise seem to have a lower rate.
   const hasSums = groups.some((group) => group.hasSums);
-  if (hasSums || firstMs > lastMs) return { grid, startMs, endMs };
+  if (hasSums || firstMs > lastMs) return { grid, startMs, endMs, intervalMs };
   const isContinued = firstMs < startMs + intervalMs && stepMs < intervalMs;
   return {
     grid,
+    intervalMs,
     startMs: isContinued ? startMs : firstMs,
     endMs: Math.min(endMs, Math.ceil(lastMs + intervalMs)),
   };
@@ -114,8 +125,8 @@ async function fetchFunctionSums(
     times: { grid, startMs, endMs },
   }: Followed & { times: HistoryTimes; kind: Spread_Kind },
   call: QueryCall,
-): Promise<Uint8Array[]> {
-  if (!range) return [];
+): Promise<{ reports: Uint8Array[]; estimates: LeafEstimate[] }> {
+  if (!range) return { reports: [], estimates: [] };
   const query = {
     originMs: BigInt(grid.startMs + grid.stepMs - 1),
     stepMs: BigInt(grid.stepMs),
@@ -124,15 +135,19 @@ async function fetchFunctionSums(
     pairRules,
     spread: { kind, startMs, endMs },
   };
-  const reports = await frontend.executor.run(
-    {
-      tenants: call.tenants,
-      ...spreadScope(query.spread),
-      matchers: [...matchers, NOT_STRIPPED],
-      sections: SAMPLE_SECTIONS,
-    },
-    { case: "timeSeries", value: query },
-    call,
-  );
-  return reports.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : []));
+  const steps = { startMs, endMs, stepMs: grid.stepMs };
+  const scope = {
+    tenants: call.tenants,
+    ...spreadScope(query.spread),
+    matchers: [...matchers, NOT_STRIPPED],
+    sections: SAMPLE_SECTIONS,
+    tolerance: sampleTolerance(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),
+  };
+  // An earlier estimate has only chosen the functions.
+  call.reading?.takeEstimate();
+  return frontend.executor.withPlans([scope], call, async ([plan]) => {
+    const all = await plan!.read({ case: "timeSeries", value: query });
+    const reports = all.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : []));
+    return { reports, estimates: plan!.estimates.filter(({ quantum }) => quantum > 0) };
+  });
 }

@@ -1,10 +1,13 @@
+import type { Estimate } from "@hearth/analysis/estimate";
 import { isGauge } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, formatProfileType } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListTopFunctionsRequest } from "@hearth/proto/hearth/v1";
 
+import { joinEstimates } from "../../execute/query-attempt.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
+import type { QueryScope } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import {
   labelMatchers,
@@ -15,7 +18,7 @@ import {
   SERVICE_NAME_LABEL,
 } from "../../request/selectors.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
-import type { FunctionData } from "./answer/function-data.ts";
+import type { FunctionData } from "../../merge/functions/function-data.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { checkSearch } from "../analysis-request.ts";
@@ -23,6 +26,8 @@ import { fetchUsage, halfOpenRange, oneStep } from "../usage/usage-query.ts";
 
 /** The types of CPU time differ only in their period, which is wall time for Node.js. */
 const CPU_TIME = "process_cpu:cpu:nanoseconds:";
+/** Every service has its own call pairs, which take four times as long as a flame graph. */
+const TOLERANCE = { exactShare: 1 / 4, share: 1 / 16 };
 const MEASURES = ["own", "self", "total"] as const;
 const DEFAULT_MAX_FUNCTIONS = 100;
 const MAX_FUNCTIONS = 10_000;
@@ -44,22 +49,29 @@ export async function fetchTopFunctionsTask(
     measuresHolds: true,
   };
   const [types, usage, prefixes] = await Promise.all([
-    request.profileTypeId || !range
-      ? [profileTypeId]
-      : fetchLabelValues(frontend, { range, matchers, name: PROFILE_TYPE_LABEL }, call),
+    request.profileTypeId || !range ? [profileTypeId] : fetchTypes(frontend, { range, matchers }, call),
     fetchUsage(frontend, usageQuery, call),
     fetchOwnCodePrefixes(frontend, call),
   ]);
   const byType = new Map<string, FunctionData>();
+  const estimates: Estimate[] = [];
   for (const value of new Set(types.toSorted())) {
     const sides = [
       { range, matchers: [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }] },
     ];
     byType.set(
       value,
-      await fetchFunctions(frontend, { sides, prefixes, byService: true, omitGraph: true }, call),
+      await fetchFunctions(
+        frontend,
+        { sides, prefixes, byService: true, tolerance: TOLERANCE, omitGraph: true },
+        call,
+      ),
     );
+    const estimate = call.reading?.takeEstimate();
+    if (estimate) estimates.push(estimate);
   }
+  // The list adds up the types, so a tiny one must not decide its error.
+  call.reading?.noteEstimate(joinEstimates(estimates));
   // The part of the range that lies in the future would lower the means.
   const elapsedMs = frontend.clock.nowMs() - usage.grid.startMs;
   const rangeMs = Math.min(usage.grid.stepMs, elapsedMs > 0 ? elapsedMs : Infinity);
@@ -77,6 +89,21 @@ export async function fetchTopFunctionsTask(
     omitsEbpf: Boolean(call.sources?.replaced.size),
     options: { ...listed, profileTypeId, rangeMs, prices },
   };
+}
+
+/** The metastore knows the types of the matching services, unless a deletion concerns them. */
+async function fetchTypes(
+  frontend: QueryFrontend,
+  scope: Pick<QueryScope, "range" | "matchers">,
+  call: QueryCall,
+): Promise<string[]> {
+  const name = PROFILE_TYPE_LABEL;
+  const sets = await frontend.executor.datasetLabels(
+    { ...scope, tenants: call.tenants, sections: [] },
+    [name],
+    call,
+  );
+  return sets?.map(({ labels }) => labels[0]!.value) ?? fetchLabelValues(frontend, { ...scope, name }, call);
 }
 
 function listOptionsOf(request: ListTopFunctionsRequest) {

@@ -4,8 +4,8 @@ import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { type Clock, Turns } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 
-import type { EncodedLabelSets } from "./answer/label-sets-answer.ts";
-import { LABEL_SECTIONS } from "../../execute/planned-blocks.ts";
+import type { EncodedLabelSets } from "../../merge/labels/label-sets-answer.ts";
+import { LABEL_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher } from "../../request/selectors.ts";
@@ -47,8 +47,14 @@ export async function fetchSeries(
   { labelNames, ...query }: LabelScope & { readonly labelNames: readonly string[] },
   call: QueryCall,
 ): Promise<EncodedLabelSets> {
+  const tolerance = {
+    reads: "totals",
+    minutes: labelNames.length > 0,
+    hours: true,
+    exactShare: 1 / 4,
+  } as const;
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, ...query, sections: LABEL_SECTIONS },
+    { tenants: call.tenants, ...query, sections: LABEL_SECTIONS, tolerance },
     { case: "series", value: { labelNames: [...labelNames] } },
     call,
   );

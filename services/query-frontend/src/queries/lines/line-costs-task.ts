@@ -2,12 +2,13 @@ import { SOURCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { GetLineCostsRequest } from "@hearth/proto/hearth/v1";
 
-import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { NOT_STRIPPED } from "../../request/selectors.ts";
 import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
+import { sampleTolerance } from "../../plan/query-scope.ts";
 
 /** Fetches the inputs of `GetLineCosts`. The usage tells which version is the newest. */
 export async function fetchLineCostsTask(
@@ -34,7 +35,13 @@ async function fetchLines(
   if (!range) return [];
   const groupBy = [...VERSION_LABELS, ...Object.values(SOURCE_LABELS)];
   const reports = await executor.run(
-    { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: SAMPLE_SECTIONS },
+    {
+      tenants: call.tenants,
+      range,
+      matchers: [...matchers, NOT_STRIPPED],
+      sections: SAMPLE_SECTIONS,
+      tolerance: sampleTolerance(selector),
+    },
     { case: "lines", value: { selector: selector ?? {}, groupBy, functionName } },
     call,
   );

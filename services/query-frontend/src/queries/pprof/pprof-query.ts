@@ -5,11 +5,12 @@ import type { GoPGO } from "@hearth/proto/types/v1";
 import type { Encoding } from "@hearth/runtime";
 
 import type { MergeCall } from "../../merge/merger.ts";
-import { readTrees, roundNodesOf, selectsIds, type TreeSelection } from "../rounds/tree-reader.ts";
-import type { PprofHeader, PprofParts } from "./answer/merge-pprof.ts";
+import { readTrees, roundNodesOf, type TreeSelection } from "../rounds/tree-reader.ts";
+import type { PprofHeader, PprofParts } from "../../merge/pprof/merge-pprof.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import type { Matcher, ProfileType } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
+import { selectsIds } from "../../plan/query-scope.ts";
 
 export interface PprofQuery {
   readonly range: QueryRange;
@@ -75,24 +76,29 @@ export function fetchStacks(
   call: MergeCall,
 ): Promise<Uint8Array[]> {
   const { selector = {}, maxNodes } = query;
-  return readTrees(frontend, { sides: [query], maxNodes, readsSamples: true }, call, async (reader) => {
-    const plan = reader.plans[0]!;
-    const read = async (shortening: Shortening = { case: undefined }, maxStacks = 0) => {
-      const reports = await plan.read({ case: "pprof", value: { selector, shortening, maxStacks } });
-      return reports.flatMap(({ report }) => (report.case === "pprof" ? [report.value] : []));
-    };
-    const share = Math.ceil(roundNodesOf(frontend) / Math.max(1, plan.leafCount));
-    // Each leaf would read a large dataset only to find that it has too many stacks.
-    const mayFit = maxNodes === 0 || selectsIds(selector) || USUAL_STACK_SHARE * plan.mostStacks() <= share;
-    let reports = mayFit ? await read(query.shortening, maxNodes && share) : undefined;
-    if (!reports || (maxNodes > 0 && reports.some(({ exceededStacks }) => exceededStacks > 0))) {
-      const { trees } = await reader.top({ view: TreeView.NAMED, maxNodes }, { isSettled: true });
-      reports = await read({ case: "withinTree", value: trees[0]![0]! });
-    }
-    const limit = reports.find(({ exceededStacks }) => exceededStacks > 0)?.exceededStacks;
-    if (limit) throw tooManyStacks(limit);
-    return reports.map(({ columns }) => columns).filter(({ length }) => length > 0);
-  });
+  return readTrees(
+    frontend,
+    { sides: [query], maxNodes, tolerance: { share: 1 / 4 } },
+    call,
+    async (reader) => {
+      const plan = reader.plans[0]!;
+      const read = async (shortening: Shortening = { case: undefined }, maxStacks = 0) => {
+        const reports = await plan.read({ case: "pprof", value: { selector, shortening, maxStacks } });
+        return reports.flatMap(({ report }) => (report.case === "pprof" ? [report.value] : []));
+      };
+      const share = Math.ceil(roundNodesOf(frontend) / Math.max(1, plan.leafCount));
+      // Each leaf would read a large dataset only to find that it has too many stacks.
+      const mayFit = maxNodes === 0 || selectsIds(selector) || USUAL_STACK_SHARE * plan.mostStacks() <= share;
+      let reports = mayFit ? await read(query.shortening, maxNodes && share) : undefined;
+      if (!reports || (maxNodes > 0 && reports.some(({ exceededStacks }) => exceededStacks > 0))) {
+        const { trees } = await reader.top({ view: TreeView.NAMED, maxNodes }, { isSettled: true });
+        reports = await read({ case: "withinTree", value: trees[0]![0]! });
+      }
+      const limit = reports.find(({ exceededStacks }) => exceededStacks > 0)?.exceededStacks;
+      if (limit) throw tooManyStacks(limit);
+      return reports.map(({ columns }) => columns).filter(({ length }) => length > 0);
+    },
+  );
 }
 
 function tooManyStacks(limit: number): Error {

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { ListProfilesRequest } from "@hearth/proto/hearth/v1";
 
-import { sectionsFor } from "../../execute/planned-blocks.ts";
+import { sectionsFor } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { type FilteredSelection, filteredSelection } from "../../request/sample-filter.ts";

@@ -2,12 +2,13 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { SampleSelectorSchema, TreeQuerySchema, TreeReport } from "@hearth/proto/hearth/query/v1";
 import { type Round, SKETCH_MARGIN } from "@hearth/tree";
 
-import { SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
-import type { PlanReader } from "../../execute/query-executor.ts";
+import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
+import type { PlanReader } from "../../execute/query-attempt.ts";
+import { sampleTolerance, type Tolerance } from "../../plan/query-scope.ts";
 
 /** Selects samples. Profiles whose stacks were stripped by sampling are always left out. */
 export interface TreeSelection {
@@ -36,19 +37,19 @@ const MIN_LEAVES = 3;
 /**
  * Lets `work` ask any number of questions about the same blocks. It may be started again.
  *
- * @param query.readsSamples - whether `work` also has questions that summaries cannot answer.
+ * @param query.tolerance - how it differs from that of a flame graph.
  */
 export function readTrees<T>(
   frontend: QueryFrontend,
   query: {
     readonly sides: readonly TreeSelection[];
     readonly maxNodes?: number | undefined;
-    readonly readsSamples?: true;
+    readonly tolerance?: Partial<Tolerance>;
   },
   call: MergeCall,
   work: (reader: TreeReader) => Promise<T>,
 ): Promise<T> {
-  const { sides, maxNodes = 0, readsSamples } = query;
+  const { sides, maxNodes = 0, tolerance } = query;
   const leafNodes = Math.max(MIN_LEAF_NODES, 2 * SKETCH_MARGIN * maxNodes);
   const maxLeaves = Math.max(MIN_LEAVES, Math.ceil(roundNodesOf(frontend) / sides.length / leafNodes));
   const scopes = sides.map(
@@ -58,17 +59,13 @@ export function readTrees<T>(
         range,
         matchers: [...matchers, NOT_STRIPPED],
         sections: SAMPLE_SECTIONS,
-        summaries: !readsSamples && !selectsIds(selector),
+        tolerance: sampleTolerance(selector, tolerance),
         maxLeaves,
       },
   );
   return frontend.executor.withPlans(scopes, call, (plans, signal) =>
     work(new TreeReader(frontend, { sides, plans }, { ...call, signal })),
   );
-}
-
-export function selectsIds({ spanIds, traceIds, profileIds }: TreeSelection["selector"] = {}): boolean {
-  return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
 }
 
 /**

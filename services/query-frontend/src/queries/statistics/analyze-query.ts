@@ -6,8 +6,8 @@ import type {
   QueryScopeSchema,
 } from "@hearth/proto/querier/v1";
 
-import { SAMPLE_SECTIONS, sectionBytes, type PlannedBlock } from "../../execute/planned-blocks.ts";
-import { queryError } from "../../execute/query-errors.ts";
+import { SAMPLE_SECTIONS, sectionBytes, type PlannedBlock } from "../../plan/planned-blocks.ts";
+import { queryError } from "../../query-errors.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers, type Matcher } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";

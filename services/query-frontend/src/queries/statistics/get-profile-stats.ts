@@ -2,7 +2,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { GetProfileStatsRequest, GetProfileStatsResponseSchema } from "@hearth/proto/types/v1";
 import { onlyTenant } from "@hearth/tenancy";
 
-import { queryError } from "../../execute/query-errors.ts";
+import { queryError } from "../../query-errors.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 
 /**

@@ -4,7 +4,7 @@ import { writtenAnswer } from "@hearth/rpc";
 
 import { halfOpenRange } from "../usage/usage-query.ts";
 import { UNREGISTERED_WARNING } from "../../answer-warnings.ts";
-import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../execute/planned-blocks.ts";
+import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";

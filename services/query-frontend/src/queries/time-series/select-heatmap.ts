@@ -9,8 +9,8 @@ import {
 import { ExemplarType } from "@hearth/proto/types/v1";
 import { writtenAnswer } from "@hearth/rpc";
 
-import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
-import { rowBounds } from "./answer/heatmap-answer.ts";
+import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
+import { rowBounds } from "../../merge/time-series/heatmap-answer.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount, queriedStepMs } from "../../request/query-step.ts";

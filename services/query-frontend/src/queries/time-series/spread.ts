@@ -1,6 +1,6 @@
 import { Spread_Kind } from "@hearth/proto/hearth/query/v1";
 
-import type { QueryScope } from "../../execute/query-scope.ts";
+import type { QueryScope } from "../../plan/query-scope.ts";
 
 /** See `Spread` in `query.proto`. */
 export interface Spread {

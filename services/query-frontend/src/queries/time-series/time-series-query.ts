@@ -1,15 +1,17 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { Spread_Kind } from "@hearth/proto/hearth/query/v1";
 import type { StackFrameFilter } from "@hearth/proto/types/v1";
+import { HOUR_MS } from "@hearth/block";
 
-import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../execute/planned-blocks.ts";
-import type { TimeSeriesParts } from "./answer/series-answer.ts";
-import type { Aggregation } from "./answer/time-series.ts";
+import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
+import type { TimeSeriesParts } from "../../merge/time-series/series-answer.ts";
+import type { Aggregation } from "../../merge/time-series/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import { spreadScope } from "./spread.ts";
+import { type Tolerance, sampleTolerance } from "../../plan/query-scope.ts";
 
 /**
  * The maximum number of `group_by` labels. We limit them because each label has to be looked up in
@@ -68,6 +70,7 @@ export async function fetchTimeSeries(
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
       ...(spread && spreadScope(spread)),
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
+      tolerance: toleranceOf(query, call),
       sections: readsSamples ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     (leafCount) => ({
@@ -104,4 +107,20 @@ export function distinctGroupLabels(names: readonly string[]): string[] {
   throw new InvalidArgumentError(
     `group_by has ${names.length} labels, and the limit is ${MAX_GROUP_LABELS}; group by fewer labels`,
   );
+}
+
+function toleranceOf(
+  { range, stepMs, exemplars, callSite, frameFilter, aggregation }: TimeSeriesQuery,
+  { wantsOwnCharts }: QueryCall,
+): Tolerance | undefined {
+  if (exemplars) return undefined;
+  // A step ends at a full hour in Grafana, and a millisecond before it in our own charts.
+  const hours = stepMs % HOUR_MS === 0 && (range.startMs + 1) % HOUR_MS <= 1;
+  const steps = { startMs: range.startMs + 1 - stepMs, endMs: range.endMs + 1, stepMs };
+  // A mean counts only the profiles that have a selected sample, and a copy cannot tell which do.
+  const isMean = aggregation === "average" || aggregation === "perInstance";
+  if (callSite.length > 0 || frameFilter)
+    return isMean ? undefined : sampleTolerance(undefined, { hours, steps });
+  // A sum cannot tell exactly how much of its last profile reaches into the next step.
+  return wantsOwnCharts && hours ? { reads: "totals", hours } : undefined;
 }

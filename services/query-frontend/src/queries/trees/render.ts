@@ -9,7 +9,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import { profileSelectionOfQuery } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
-import { MAX_GROUPS, timelineGrid } from "../time-series/answer/timeline.ts";
+import { MAX_GROUPS, timelineGrid } from "../../merge/time-series/timeline.ts";
 import type { QueryParameters } from "../../request/query-parameters.ts";
 
 /**

@@ -1,12 +1,14 @@
 import type { TimeGrid } from "@hearth/analysis/usage";
+import { HOUR_MS } from "@hearth/block";
 
-import { sectionsFor } from "../../execute/planned-blocks.ts";
+import { sectionsFor, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import type { SampleSelector } from "../../request/sample-filter.ts";
 import { type Matcher, NOT_STRIPPED } from "../../request/selectors.ts";
 import { queriedRange, type RequestedTimes, type QueryRange } from "../../request/time-range.ts";
-import type { UsageParts } from "./answer/decode-usage.ts";
+import type { UsageParts } from "../../merge/usage/decode-usage.ts";
+import { type Tolerance, selectsIds } from "../../plan/query-scope.ts";
 
 export interface UsageQuery {
   /** Undefined if there is nothing to read. */
@@ -18,6 +20,8 @@ export interface UsageQuery {
   readonly talliedType?: string;
   /** See `UsageQuery` in `query.proto`. */
   readonly measuresHolds?: boolean;
+  /** Only single rows tell how many values there are. */
+  readonly countsValues?: boolean;
   /** If set, only the selected samples are measured, in the profiles that have any. */
   readonly selector?: Partial<SampleSelector> | undefined;
 }
@@ -56,7 +60,14 @@ export async function fetchUsage(
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const matchers = includeStrippedProfiles ? query.matchers : [...query.matchers, NOT_STRIPPED];
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, range, matchers, sections: sectionsFor(selector), keepsRows: measuresHolds },
+    {
+      tenants: call.tenants,
+      range,
+      matchers,
+      sections: sectionsFor(selector),
+      keepsRows: measuresHolds,
+      tolerance: toleranceOf(query, grid),
+    },
     { case: "usage", value: { ...grid, groupBy: [...groupBy], talliedType, selector, measuresHolds } },
     call,
   );
@@ -70,4 +81,14 @@ export function oneStep({ startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 
 
 function gridOver({ startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 }): TimeGrid {
   return { startMs, stepMs: (endMs + 1 - startMs) / DEFAULT_STEP_COUNT, stepCount: DEFAULT_STEP_COUNT };
+}
+
+function toleranceOf(
+  { selector, countsValues, talliedType, grid: given }: UsageQuery,
+  { stepMs }: TimeGrid,
+): Tolerance | undefined {
+  if (countsValues || selectsIds(selector) || sectionsFor(selector) === SAMPLE_SECTIONS) return undefined;
+  // The default steps serve to find pauses. Sums of hours hide short ones, and are a last resort.
+  if (!given && stepMs < HOUR_MS) return { reads: "totals", minutes: !talliedType, hours: true };
+  return { reads: "totals", minutes: !talliedType, hours: stepMs >= HOUR_MS, exactShare: 1 / 16 };
 }

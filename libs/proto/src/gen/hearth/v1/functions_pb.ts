@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/functions.proto.
  */
 export const file_hearth_v1_functions: GenFile = /*@__PURE__*/
-  fileDesc("ChloZWFydGgvdjEvZnVuY3Rpb25zLnByb3RvEgloZWFydGgudjEiewoMU2FtcGxlRmlsdGVyEhYKDndpdGhfZnVuY3Rpb25zGAEgAygJEhkKEXdpdGhvdXRfZnVuY3Rpb25zGAIgAygJEhMKC3Byb2ZpbGVfaWRzGAMgAygJEhAKCHNwYW5faWRzGAQgAygJEhEKCXRyYWNlX2lkcxgFIAMoCSLRAQoZR2V0RnVuY3Rpb25IaXN0b3J5UmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEg8KB3N0ZXBfbXMYBSABKAMSFgoOZnVuY3Rpb25fbmFtZXMYBiADKAkSFQoNbWF4X2Z1bmN0aW9ucxgHIAEoDRInCgZmaWx0ZXIYCCABKAsyFy5oZWFydGgudjEuU2FtcGxlRmlsdGVyIpYBChpHZXRGdW5jdGlvbkhpc3RvcnlSZXNwb25zZRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhAKCGlzX2dhdWdlGAMgASgIEi0KCWZ1bmN0aW9ucxgEIAMoCzIaLmhlYXJ0aC52MS5GdW5jdGlvbkhpc3RvcnkSFAoMdG90YWxfcG9pbnRzGAUgAygBIj4KD0Z1bmN0aW9uSGlzdG9yeRIMCgRuYW1lGAEgASgJEg0KBXRvdGFsGAIgASgBEg4KBnBvaW50cxgDIAMoASKiAQoTR2V0TGluZUNvc3RzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhUKDWZ1bmN0aW9uX25hbWUYBSABKAkSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciJvChRHZXRMaW5lQ29zdHNSZXNwb25zZRIVCg12ZXJzaW9uX2xhYmVsGAEgASgJEikKCHZlcnNpb25zGAIgAygLMhcuaGVhcnRoLnYxLlZlcnNpb25MaW5lcxIVCg12ZXJzaW9uX2NvdW50GAMgASgNIqoBCgxWZXJzaW9uTGluZXMSDwoHdmVyc2lvbhgBIAEoCRISCgpyZXBvc2l0b3J5GAIgASgJEg8KB2dpdF9yZWYYAyABKAkSEQoJcm9vdF9wYXRoGAQgASgJEhYKDmZ1bmN0aW9uX3RvdGFsGAUgASgBEhUKDXByb2ZpbGVfdG90YWwYBiABKAESIgoFbGluZXMYByADKAsyEy5oZWFydGgudjEuTGluZUNvc3QiawoITGluZUNvc3QSDAoEZmlsZRgBIAEoCRIMCgRsaW5lGAIgASgNEgwKBHNlbGYYAyABKAESDQoFdG90YWwYBCABKAESJgoHY2FsbGVlcxgFIAMoCzIVLmhlYXJ0aC52MS5MaW5lQ2FsbGVlIikKCkxpbmVDYWxsZWUSDAoEbmFtZRgBIAEoCRINCgV0b3RhbBgCIAEoASKeAQoXTGlzdFRvcEZ1bmN0aW9uc1JlcXVlc3QSFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhYKDmxhYmVsX3NlbGVjdG9yGAIgASgJEg0KBXN0YXJ0GAMgASgDEgsKA2VuZBgEIAEoAxIPCgdtZWFzdXJlGAUgASgJEhUKDW1heF9mdW5jdGlvbnMYBiABKA0SDgoGc2VhcmNoGAcgASgJIt8BChhMaXN0VG9wRnVuY3Rpb25zUmVzcG9uc2USKQoJZnVuY3Rpb25zGAEgAygLMhYuaGVhcnRoLnYxLlRvcEZ1bmN0aW9uEhYKDmZ1bmN0aW9uX2NvdW50GAIgASgNEgwKBHVuaXQYAyABKAkSFAoMdG90YWxfYW1vdW50GAQgASgBEh8KEnRvdGFsX21vbnRobHlfY29zdBgFIAEoAUgAiAEBEhAKCGN1cnJlbmN5GAYgASgJEhIKCm9taXRzX2VicGYYByABKAhCFQoTX3RvdGFsX21vbnRobHlfY29zdCKpAQoLVG9wRnVuY3Rpb24SDAoEbmFtZRgBIAEoCRINCgVvd25lchgCIAEoCRIOCgZhbW91bnQYAyABKAESGQoMbW9udGhseV9jb3N0GAQgASgBSACIAQESKgoIc2VydmljZXMYBSADKAsyGC5oZWFydGgudjEuU2VydmljZUFtb3VudBIVCg1zZXJ2aWNlX2NvdW50GAYgASgNQg8KDV9tb250aGx5X2Nvc3QiTgoNU2VydmljZUFtb3VudBIUCgxzZXJ2aWNlX25hbWUYASABKAkSFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEg4KBmFtb3VudBgDIAEoASKhAQoTTGlzdFByb2ZpbGVzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEicKBmZpbHRlchgFIAEoCzIXLmhlYXJ0aC52MS5TYW1wbGVGaWx0ZXISFAoMbWF4X3Byb2ZpbGVzGAYgASgNIlkKFExpc3RQcm9maWxlc1Jlc3BvbnNlEioKCHByb2ZpbGVzGAEgAygLMhguaGVhcnRoLnYxLkxpc3RlZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASLXAQoNTGlzdGVkUHJvZmlsZRISCgpwcm9maWxlX2lkGAEgASgJEhcKD3Byb2ZpbGVfdHlwZV9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgBEg0KBXZhbHVlGAQgASgBEjQKBmxhYmVscxgFIAMoCzIkLmhlYXJ0aC52MS5MaXN0ZWRQcm9maWxlLkxhYmVsc0VudHJ5EhQKDHN1bW1lZF9jb3VudBgGIAEoARotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBYgZwcm90bzM");
+  fileDesc("ChloZWFydGgvdjEvZnVuY3Rpb25zLnByb3RvEgloZWFydGgudjEiewoMU2FtcGxlRmlsdGVyEhYKDndpdGhfZnVuY3Rpb25zGAEgAygJEhkKEXdpdGhvdXRfZnVuY3Rpb25zGAIgAygJEhMKC3Byb2ZpbGVfaWRzGAMgAygJEhAKCHNwYW5faWRzGAQgAygJEhEKCXRyYWNlX2lkcxgFIAMoCSLRAQoZR2V0RnVuY3Rpb25IaXN0b3J5UmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEg8KB3N0ZXBfbXMYBSABKAMSFgoOZnVuY3Rpb25fbmFtZXMYBiADKAkSFQoNbWF4X2Z1bmN0aW9ucxgHIAEoDRInCgZmaWx0ZXIYCCABKAsyFy5oZWFydGgudjEuU2FtcGxlRmlsdGVyIr0BChpHZXRGdW5jdGlvbkhpc3RvcnlSZXNwb25zZRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhAKCGlzX2dhdWdlGAMgASgIEi0KCWZ1bmN0aW9ucxgEIAMoCzIaLmhlYXJ0aC52MS5GdW5jdGlvbkhpc3RvcnkSFAoMdG90YWxfcG9pbnRzGAUgAygBEiUKCGVzdGltYXRlGAYgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlIk4KD0Z1bmN0aW9uSGlzdG9yeRIMCgRuYW1lGAEgASgJEg0KBXRvdGFsGAIgASgBEg4KBnBvaW50cxgDIAMoARIOCgZlcnJvcnMYBCADKAEiogEKE0dldExpbmVDb3N0c1JlcXVlc3QSFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhYKDmxhYmVsX3NlbGVjdG9yGAIgASgJEg0KBXN0YXJ0GAMgASgDEgsKA2VuZBgEIAEoAxIVCg1mdW5jdGlvbl9uYW1lGAUgASgJEicKBmZpbHRlchgGIAEoCzIXLmhlYXJ0aC52MS5TYW1wbGVGaWx0ZXIilgEKFEdldExpbmVDb3N0c1Jlc3BvbnNlEhUKDXZlcnNpb25fbGFiZWwYASABKAkSKQoIdmVyc2lvbnMYAiADKAsyFy5oZWFydGgudjEuVmVyc2lvbkxpbmVzEhUKDXZlcnNpb25fY291bnQYAyABKA0SJQoIZXN0aW1hdGUYBCABKAsyEy5oZWFydGgudjEuRXN0aW1hdGUiqgEKDFZlcnNpb25MaW5lcxIPCgd2ZXJzaW9uGAEgASgJEhIKCnJlcG9zaXRvcnkYAiABKAkSDwoHZ2l0X3JlZhgDIAEoCRIRCglyb290X3BhdGgYBCABKAkSFgoOZnVuY3Rpb25fdG90YWwYBSABKAESFQoNcHJvZmlsZV90b3RhbBgGIAEoARIiCgVsaW5lcxgHIAMoCzITLmhlYXJ0aC52MS5MaW5lQ29zdCJrCghMaW5lQ29zdBIMCgRmaWxlGAEgASgJEgwKBGxpbmUYAiABKA0SDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoARImCgdjYWxsZWVzGAUgAygLMhUuaGVhcnRoLnYxLkxpbmVDYWxsZWUiKQoKTGluZUNhbGxlZRIMCgRuYW1lGAEgASgJEg0KBXRvdGFsGAIgASgBIp4BChdMaXN0VG9wRnVuY3Rpb25zUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEg8KB21lYXN1cmUYBSABKAkSFQoNbWF4X2Z1bmN0aW9ucxgGIAEoDRIOCgZzZWFyY2gYByABKAkihgIKGExpc3RUb3BGdW5jdGlvbnNSZXNwb25zZRIpCglmdW5jdGlvbnMYASADKAsyFi5oZWFydGgudjEuVG9wRnVuY3Rpb24SFgoOZnVuY3Rpb25fY291bnQYAiABKA0SDAoEdW5pdBgDIAEoCRIUCgx0b3RhbF9hbW91bnQYBCABKAESHwoSdG90YWxfbW9udGhseV9jb3N0GAUgASgBSACIAQESEAoIY3VycmVuY3kYBiABKAkSEgoKb21pdHNfZWJwZhgHIAEoCBIlCghlc3RpbWF0ZRgIIAEoCzITLmhlYXJ0aC52MS5Fc3RpbWF0ZUIVChNfdG90YWxfbW9udGhseV9jb3N0IqkBCgtUb3BGdW5jdGlvbhIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg4KBmFtb3VudBgDIAEoARIZCgxtb250aGx5X2Nvc3QYBCABKAFIAIgBARIqCghzZXJ2aWNlcxgFIAMoCzIYLmhlYXJ0aC52MS5TZXJ2aWNlQW1vdW50EhUKDXNlcnZpY2VfY291bnQYBiABKA1CDwoNX21vbnRobHlfY29zdCJOCg1TZXJ2aWNlQW1vdW50EhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSDgoGYW1vdW50GAMgASgBIqEBChNMaXN0UHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlchIUCgxtYXhfcHJvZmlsZXMYBiABKA0iWQoUTGlzdFByb2ZpbGVzUmVzcG9uc2USKgoIcHJvZmlsZXMYASADKAsyGC5oZWFydGgudjEuTGlzdGVkUHJvZmlsZRIVCg1wcm9maWxlX2NvdW50GAIgASgBItcBCg1MaXN0ZWRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAkSFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEg8KB3RpbWVfbXMYAyABKAESDQoFdmFsdWUYBCABKAESNAoGbGFiZWxzGAUgAygLMiQuaGVhcnRoLnYxLkxpc3RlZFByb2ZpbGUuTGFiZWxzRW50cnkSFAoMc3VtbWVkX2NvdW50GAYgASgBGi0KC0xhYmVsc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiKgoIRXN0aW1hdGUSDwoHcXVhbnR1bRgBIAEoARINCgV0b3RhbBgCIAEoAWIGcHJvdG8z");
 
 /**
  * Selects a part of the samples. A sample must pass every field that is not empty. Functions are
@@ -153,6 +153,13 @@ export type GetFunctionHistoryResponse = Message<"hearth.v1.GetFunctionHistoryRe
    * @generated from field: repeated double total_points = 5;
    */
   totalPoints: number[];
+
+  /**
+   * Absent if the answer is exact.
+   *
+   * @generated from field: hearth.v1.Estimate estimate = 6;
+   */
+  estimate?: Estimate | undefined;
 };
 
 /**
@@ -184,6 +191,13 @@ export type FunctionHistory = Message<"hearth.v1.FunctionHistory"> & {
    * @generated from field: repeated double points = 3;
    */
   points: number[];
+
+  /**
+   * For an estimate, how far each point may be off in either direction, in 95% of cases.
+   *
+   * @generated from field: repeated double errors = 4;
+   */
+  errors: number[];
 };
 
 /**
@@ -260,6 +274,13 @@ export type GetLineCostsResponse = Message<"hearth.v1.GetLineCostsResponse"> & {
    * @generated from field: uint32 version_count = 3;
    */
   versionCount: number;
+
+  /**
+   * Absent if the answer is exact.
+   *
+   * @generated from field: hearth.v1.Estimate estimate = 4;
+   */
+  estimate?: Estimate | undefined;
 };
 
 /**
@@ -493,6 +514,13 @@ export type ListTopFunctionsResponse = Message<"hearth.v1.ListTopFunctionsRespon
    * @generated from field: bool omits_ebpf = 7;
    */
   omitsEbpf: boolean;
+
+  /**
+   * Absent if the answer is exact.
+   *
+   * @generated from field: hearth.v1.Estimate estimate = 8;
+   */
+  estimate?: Estimate | undefined;
 };
 
 /**
@@ -694,4 +722,36 @@ export type ListedProfile = Message<"hearth.v1.ListedProfile"> & {
  */
 export const ListedProfileSchema: GenMessage<ListedProfile> = /*@__PURE__*/
   messageDesc(file_hearth_v1_functions, 15);
+
+/**
+ * Says that an answer comes from a part of the samples, because reading all would take too long.
+ * The request header `X-Hearth-Exact: true` prevents that.
+ *
+ * @generated from message hearth.v1.Estimate
+ */
+export type Estimate = Message<"hearth.v1.Estimate"> & {
+  /**
+   * The most that one of the samples stands for, in the unit of the profile type. In at least 95%
+   * of cases, a value `v` is off by at most `2 * sqrt(v * quantum)`, and a function that does not
+   * appear has less than `3 * quantum`.
+   *
+   * @generated from field: double quantum = 1;
+   */
+  quantum: number;
+
+  /**
+   * The exact total of the selected profiles, before any filter by function. For a comparison, the
+   * two fields are those of the side whose error is larger in relation to its total.
+   *
+   * @generated from field: double total = 2;
+   */
+  total: number;
+};
+
+/**
+ * Describes the message hearth.v1.Estimate.
+ * Use `create(EstimateSchema)` to create a new message.
+ */
+export const EstimateSchema: GenMessage<Estimate> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_functions, 16);
 

@@ -4,6 +4,7 @@ export * from "./analysis_pb.ts";
 export * from "./arrivals_pb.ts";
 export * from "./binaries_pb.ts";
 export * from "./cluster_pb.ts";
+export * from "./explanation_pb.ts";
 export * from "./findings_pb.ts";
 export * from "./functions_pb.ts";
 export * from "./limits_pb.ts";

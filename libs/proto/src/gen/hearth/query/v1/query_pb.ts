@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSL5AwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQiTQoQU3ltYm9saXplZFRlbmFudBIOCgZ0ZW5hbnQYASABKAkSFQoNbWF4X2xvY2F0aW9ucxgCIAEoDRISCgpkZWxldGVkX21zGAMgASgDIrcECgVRdWVyeRI3CgtsYWJlbF9uYW1lcxgBIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUXVlcnlIABI5CgxsYWJlbF92YWx1ZXMYAiABKAsyIS5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNRdWVyeUgAEi4KBnNlcmllcxgDIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5TZXJpZXNRdWVyeUgAEjcKC3RpbWVfc2VyaWVzGAQgASgLMiAuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXNRdWVyeUgAEioKBHRyZWUYBSABKAsyGi5oZWFydGgucXVlcnkudjEuVHJlZVF1ZXJ5SAASLAoFcHByb2YYBiABKAsyGy5oZWFydGgucXVlcnkudjEuUHByb2ZRdWVyeUgAEiwKBXVzYWdlGAcgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlVzYWdlUXVlcnlIABIwCgdoZWF0bWFwGAogASgLMh0uaGVhcnRoLnF1ZXJ5LnYxLkhlYXRtYXBRdWVyeUgAEiwKBWNlbGxzGAsgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUXVlcnlIABIyCghwcm9maWxlcxgMIAEoCzIeLmhlYXJ0aC5xdWVyeS52MS5Qcm9maWxlc1F1ZXJ5SAASLAoFbGluZXMYDSABKAsyGy5oZWFydGgucXVlcnkudjEuTGluZXNRdWVyeUgAQgcKBXF1ZXJ5IhEKD0xhYmVsTmFtZXNRdWVyeSIgChBMYWJlbFZhbHVlc1F1ZXJ5EgwKBG5hbWUYASABKAkiIgoLU2VyaWVzUXVlcnkSEwoLbGFiZWxfbmFtZXMYASADKAki4QIKD1RpbWVTZXJpZXNRdWVyeRIPCgdzdGVwX21zGAEgASgDEhAKCGdyb3VwX2J5GAIgAygJEhEKCWNhbGxfc2l0ZRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSEQoJb3JpZ2luX21zGAUgASgDEhIKCm1heF9zZXJpZXMYBiABKA0SFgoOc3Bhbl9leGVtcGxhcnMYByABKAgSEQoJc3Vtc19vbmx5GAggASgIEjEKCHNlbGVjdG9yGAkgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhEKCWZ1bmN0aW9ucxgKIAMoCRISCgpwYWlyX3J1bGVzGAsgASgJEjAKDGZyYW1lX2ZpbHRlchgMIAEoCzIaLnR5cGVzLnYxLlN0YWNrRnJhbWVGaWx0ZXISJwoGc3ByZWFkGA0gASgLMhcuaGVhcnRoLnF1ZXJ5LnYxLlNwcmVhZCKTAQoGU3ByZWFkEioKBGtpbmQYASABKA4yHC5oZWFydGgucXVlcnkudjEuU3ByZWFkLktpbmQSEAoIc3RhcnRfbXMYAiABKAESDgoGZW5kX21zGAMgASgBIjsKBEtpbmQSFAoQS0lORF9TVEFURURfUkFURRAAEg0KCUtJTkRfUkFURRABEg4KCktJTkRfR0FVR0UQAiJYCg1Qcm9maWxlc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhQKDG1heF9wcm9maWxlcxgCIAEoDSJ8CgxIZWF0bWFwUXVlcnkSEQoJb3JpZ2luX21zGAEgASgDEg8KB3N0ZXBfbXMYAiABKAMSEAoIZ3JvdXBfYnkYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEg0KBXNwYW5zGAUgASgIEhQKDGxvd2VyX2JvdW5kcxgGIAMoASImCgpWYWx1ZVJhbmdlEgsKA21pbhgBIAEoARILCgNtYXgYAiABKAEi2QEKDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkSFgoOd2l0aF9mdW5jdGlvbnMYBSADKAkSGQoRd2l0aG91dF9mdW5jdGlvbnMYBiADKAkSFQoNaWRzX2luX2xhYmVscxgHIAEoCBIwCgxmcmFtZV9maWx0ZXIYCCABKAsyGi50eXBlcy52MS5TdGFja0ZyYW1lRmlsdGVyIs0BCgpVc2FnZVF1ZXJ5EhAKCHN0YXJ0X21zGAEgASgBEg8KB3N0ZXBfbXMYAiABKAESEgoKc3RlcF9jb3VudBgDIAEoDRIQCghncm91cF9ieRgEIAMoCRIUCgx0YWxsaWVkX3R5cGUYBSABKAkSMQoIc2VsZWN0b3IYBiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISFgoObWVhc3VyZXNfaG9sZHMYByABKAgSFQoNYXNfcmVjb3JkaW5ncxgIIAEoCCKFAgoJVHJlZVF1ZXJ5EhEKCW1heF9ub2RlcxgBIAEoAxIxCghzZWxlY3RvchgCIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchInCgR2aWV3GAMgASgOMhkuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVWaWV3EgwKBHBhdGgYBCADKAkSFAoMcmVwb3J0X25vZGVzGAUgASgNEiMKBHBpbnMYBiABKAsyFS5oZWFydGgucXVlcnkudjEuUGlucxISCgpieV9zZXJ2aWNlGAcgASgIEiwKBnRvdGFscxgIIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5Ub3RhbHNRdWVyeSI0CgRQaW5zEgwKBHRyZWUYASABKAwSDwoHY2xlYXJlZBgCIAEoDBINCgV3aWR0aBgDIAEoASKiAQoLVG90YWxzUXVlcnkSPwoKcGFpcl9ydWxlcxgBIAMoCzIrLmhlYXJ0aC5xdWVyeS52MS5Ub3RhbHNRdWVyeS5QYWlyUnVsZXNFbnRyeRIQCghwcmVmaXhlcxgCIAMoCRIOCgZzZWFyY2gYAyABKAkaMAoOUGFpclJ1bGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKmAQoKUHByb2ZRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchISCgptYXhfc3RhY2tzGAIgASgNEhUKC3dpdGhpbl90cmVlGAMgASgMSAASGAoObGFzdF9sb2NhdGlvbnMYBCABKA1IABISCghiaW5hcmllcxgFIAEoCEgAQgwKCnNob3J0ZW5pbmciaAoKTGluZXNRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIQCghncm91cF9ieRgCIAMoCRIVCg1mdW5jdGlvbl9uYW1lGAMgASgJIu4BCgpDZWxsc1F1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEi4KBnNhbXBsZRgCIAEoCzIeLmhlYXJ0aC5xdWVyeS52MS5Qcm9maWxlU2FtcGxlEhkKEW9wdGlvbmFsX2dyb3VwX2J5GAMgAygJEhsKE21heF9vcHRpb25hbF92YWx1ZXMYBCABKA0SDwoHYnlfc2xvdBgFIAEoCBIPCgdzdGVwX21zGAYgASgDEhEKCW1heF9jZWxscxgHIAEoDRIQCghtYXhfc3VtcxgIIAEoDSJECg1Qcm9maWxlU2FtcGxlEhEKCXBlcmlvZF9tcxgBIAEoARIRCgl3aW5kb3dfbXMYAiABKAESDQoFc2hhcmUYAyABKAEigwIKDkludm9rZVJlc3BvbnNlEigKB3JlcG9ydHMYASADKAsyFy5oZWFydGgucXVlcnkudjEuUmVwb3J0EiUKBXVzYWdlGAIgASgLMhYuaGVhcnRoLnF1ZXJ5LnYxLlVzYWdlEiwKCW9taXNzaW9ucxgDIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5PbWlzc2lvbhIQCgh3YXJuaW5ncxgFIAMoCRIsCgZuYW1pbmcYBiABKAsyHC5oZWFydGgucXVlcnkudjEuTmFtaW5nVXNhZ2USDgoGcnVuX21zGAcgASgBEhwKFHVucmVhZGFibGVfc3VtbWFyaWVzGAggAygJSgQIBBAFIuUCCgtOYW1pbmdVc2FnZRI6CgdpbmRleGVzGAEgAygLMikuaGVhcnRoLnF1ZXJ5LnYxLk5hbWluZ1VzYWdlLkluZGV4ZXNFbnRyeRIPCgdzZWNvbmRzGAIgASgBEhQKDGxpbWl0X2Vycm9ycxgDIAEoDRITCgtyZWFkX2Vycm9ycxgEIAEoDRINCgVwYWdlcxgFIAEoDRIUCgxsb2FkZWRfcGFnZXMYBiABKA0STwoSdW5yZWFkYWJsZV9pbmRleGVzGAcgAygLMjMuaGVhcnRoLnF1ZXJ5LnYxLk5hbWluZ1VzYWdlLlVucmVhZGFibGVJbmRleGVzRW50cnkaLgoMSW5kZXhlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEaOAoWVW5yZWFkYWJsZUluZGV4ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIk4KCE9taXNzaW9uEg0KBWJsb2NrGAEgASgNEg8KB2RhdGFzZXQYAiABKA0SEgoKaXNfbWlzc2luZxgDIAEoCBIOCgZyZWFzb24YBCABKAkipgMKBlJlcG9ydBI4CgtsYWJlbF9uYW1lcxgBIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUmVwb3J0SAASOgoMbGFiZWxfdmFsdWVzGAIgASgLMiIuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUmVwb3J0SAASEAoGc2VyaWVzGAMgASgMSAASFQoLdGltZV9zZXJpZXMYBCABKAxIABIrCgR0cmVlGAUgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVSZXBvcnRIABItCgVwcHJvZhgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlJlcG9ydEgAEg8KBXVzYWdlGAcgASgMSAASMgoLdmFsdWVfcmFuZ2UYCiABKAsyGy5oZWFydGgucXVlcnkudjEuVmFsdWVSYW5nZUgAEi0KBWNlbGxzGAsgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUmVwb3J0SAASEgoIcHJvZmlsZXMYDCABKAxIABIPCgVsaW5lcxgNIAEoDEgAQggKBnJlcG9ydCIzChBMYWJlbE5hbWVzUmVwb3J0Eg0KBW5hbWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIjUKEUxhYmVsVmFsdWVzUmVwb3J0Eg4KBnZhbHVlcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSJBCgxTZXJpZXNSZXBvcnQSMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQiPwoQVGltZVNlcmllc1JlcG9ydBIrCgZzZXJpZXMYASADKAsyGy5oZWFydGgucXVlcnkudjEuVGltZVNlcmllcyKKAgoKVGltZVNlcmllcxIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIOCgZidWNrZXQYAiADKAMSCwoDc3VtGAMgAygBEg0KBWNvdW50GAQgAygDEjAKC2Fubm90YXRpb25zGAUgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkFubm90YXRpb24SLAoJZXhlbXBsYXJzGAYgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLkV4ZW1wbGFyEhQKDGZ1bmN0aW9uX3N1bRgHIAMoARISCgpwcmVzZW50X21zGAggAygBEhYKDmZ1bmN0aW9uX3RvdGFsGAkgAygBIlgKDlByb2ZpbGVzUmVwb3J0Ei8KCHByb2ZpbGVzGAEgAygLMh0uaGVhcnRoLnF1ZXJ5LnYxLkZvdW5kUHJvZmlsZRIVCg1wcm9maWxlX2NvdW50GAIgASgBIogBCgxGb3VuZFByb2ZpbGUSEgoKcHJvZmlsZV9pZBgBIAEoDBIPCgd0aW1lX21zGAIgASgBEg0KBXZhbHVlGAMgASgBEi4KBmxhYmVscxgEIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhQKDHN1bW1lZF9jb3VudBgFIAEoASI4CgpBbm5vdGF0aW9uEg4KBmJ1Y2tldBgBIAEoAxILCgNrZXkYAiABKAkSDQoFdmFsdWUYAyABKAkioQEKCEV4ZW1wbGFyEg4KBmJ1Y2tldBgBIAEoAxIPCgd0aW1lX21zGAIgASgDEhIKCnByb2ZpbGVfaWQYAyABKAwSDQoFdmFsdWUYBCABKAESLgoGbGFiZWxzGAUgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDwoHc3Bhbl9pZBgGIAEoDBIQCgh0cmFjZV9pZBgHIAEoDCI6CgpUcmVlUmVwb3J0EgwKBHRyZWUYASABKAwSDgoGYm91bmRzGAIgASgMEg4KBnRvdGFscxgDIAEoDCKtAQoLVXNhZ2VSZXBvcnQSKwoGZ3JvdXBzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2USLAoHdGFsbGllcxgCIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFRhbGx5EhMKC3ZhbHVlX2NvdW50GAMgASgBEi4KCnJlY29yZGluZ3MYBCADKAsyGi5oZWFydGgucXVlcnkudjEuUmVjb3JkaW5nIsIBCglSZWNvcmRpbmcSNgoGbGFiZWxzGAEgAygLMiYuaGVhcnRoLnF1ZXJ5LnYxLlJlY29yZGluZy5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARITCgtpbnRlcnZhbF9tcxgDIAEoARIqCgRydW5zGAQgAygLMhwuaGVhcnRoLnF1ZXJ5LnYxLlJlY29yZGVkUnVuGi0KC0xhYmVsc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiPgoLUmVjb3JkZWRSdW4SEAoIc3RhcnRfbXMYASABKAESDgoGZW5kX21zGAIgASgBEg0KBXNoYXJlGAMgASgBIqACCgpHcm91cFVzYWdlEjcKBmxhYmVscxgBIAMoCzInLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlLkxhYmVsc0VudHJ5Eg0KBXRvdGFsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoARITCgtpbnRlcnZhbF9tcxgGIAEoARIMCgRzdW1zGAcgAygBEg4KBmNvdW50cxgIIAMoARIcChR1bnN1bW1lZF9pbnRlcnZhbF9tcxgJIAEoARIQCghoYXNfc3VtcxgKIAEoCBotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIogBCgpMYWJlbFRhbGx5EgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSDQoFdG90YWwYAyABKAESFQoNcHJvZmlsZV9jb3VudBgEIAEoARIQCghmaXJzdF9tcxgFIAEoARIPCgdsYXN0X21zGAYgASgBEhQKDHNoYXJlZF9jb3VudBgHIAEoASI3CgtQcHJvZlJlcG9ydBIPCgdjb2x1bW5zGAEgASgMEhcKD2V4Y2VlZGVkX3N0YWNrcxgCIAEoDSJ+CgtDZWxsc1JlcG9ydBIPCgdjb2x1bW5zGAEgASgMEjcKD29wdGlvbmFsX3ZhbHVlcxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEhIKCmNlbGxfY291bnQYAyABKA0SEQoJc3VtX2NvdW50GAQgASgNIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACKqUBCghUcmVlVmlldxITCg9UUkVFX1ZJRVdfTkFNRVMQABIUChBUUkVFX1ZJRVdfRlJBTUVTEAESFwoTVFJFRV9WSUVXX0ZVTkNUSU9OUxACEhUKEVRSRUVfVklFV19DQUxMRUVTEAMSFQoRVFJFRV9WSUVXX0NBTExFUlMQBBISCg5UUkVFX1ZJRVdfTk9ORRAFEhMKD1RSRUVfVklFV19OQU1FRBAGMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore, file_types_v1_types]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSKuBAoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucxIaChJtYXhfcmVzcG9uc2VfYnl0ZXMYCyABKAQSPQoSc3ltYm9saXplZF90ZW5hbnRzGAwgAygLMiEuaGVhcnRoLnF1ZXJ5LnYxLlN5bWJvbGl6ZWRUZW5hbnQSMwoMZG93bnNhbXBsaW5nGA0gASgLMh0uaGVhcnRoLnF1ZXJ5LnYxLkRvd25zYW1wbGluZyJxCgxEb3duc2FtcGxpbmcSEwoLbWF4X3F1YW50dW0YASABKAESDwoHbWludXRlcxgCIAEoCBINCgVob3VycxgDIAEoCBIsCglyb2xsZWRfdXAYBCADKAsyGS5oZWFydGgucXVlcnkudjEuVGltZVNwYW4iLAoIVGltZVNwYW4SEAoIc3RhcnRfbXMYASABKAESDgoGZW5kX21zGAIgASgBIk0KEFN5bWJvbGl6ZWRUZW5hbnQSDgoGdGVuYW50GAEgASgJEhUKDW1heF9sb2NhdGlvbnMYAiABKA0SEgoKZGVsZXRlZF9tcxgDIAEoAyLnBAoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIABIsCgVjZWxscxgLIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5DZWxsc1F1ZXJ5SAASMgoIcHJvZmlsZXMYDCABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZXNRdWVyeUgAEiwKBWxpbmVzGA0gASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLkxpbmVzUXVlcnlIABIuCgZzdXJ2ZXkYDiABKAsyHC5oZWFydGgucXVlcnkudjEuU3VydmV5UXVlcnlIAEIHCgVxdWVyeSINCgtTdXJ2ZXlRdWVyeSKEAQoMU3VydmV5UmVwb3J0EhAKCGZpcnN0X21zGAEgASgBEg8KB2xhc3RfbXMYAiABKAESEAoIc2VydmljZXMYAyADKAkSFQoNZXhhY3RfY29zdF9tcxgEIAEoARIQCghjb3N0c19tcxgFIAMoARIWCg5maW5lc3RfcXVhbnR1bRgGIAEoASIRCg9MYWJlbE5hbWVzUXVlcnkiIAoQTGFiZWxWYWx1ZXNRdWVyeRIMCgRuYW1lGAEgASgJIiIKC1Nlcmllc1F1ZXJ5EhMKC2xhYmVsX25hbWVzGAEgAygJIuECCg9UaW1lU2VyaWVzUXVlcnkSDwoHc3RlcF9tcxgBIAEoAxIQCghncm91cF9ieRgCIAMoCRIRCgljYWxsX3NpdGUYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEhEKCW9yaWdpbl9tcxgFIAEoAxISCgptYXhfc2VyaWVzGAYgASgNEhYKDnNwYW5fZXhlbXBsYXJzGAcgASgIEhEKCXN1bXNfb25seRgIIAEoCBIxCghzZWxlY3RvchgJIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIRCglmdW5jdGlvbnMYCiADKAkSEgoKcGFpcl9ydWxlcxgLIAEoCRIwCgxmcmFtZV9maWx0ZXIYDCABKAsyGi50eXBlcy52MS5TdGFja0ZyYW1lRmlsdGVyEicKBnNwcmVhZBgNIAEoCzIXLmhlYXJ0aC5xdWVyeS52MS5TcHJlYWQikwEKBlNwcmVhZBIqCgRraW5kGAEgASgOMhwuaGVhcnRoLnF1ZXJ5LnYxLlNwcmVhZC5LaW5kEhAKCHN0YXJ0X21zGAIgASgBEg4KBmVuZF9tcxgDIAEoASI7CgRLaW5kEhQKEEtJTkRfU1RBVEVEX1JBVEUQABINCglLSU5EX1JBVEUQARIOCgpLSU5EX0dBVUdFEAIiWAoNUHJvZmlsZXNRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIUCgxtYXhfcHJvZmlsZXMYAiABKA0ifAoMSGVhdG1hcFF1ZXJ5EhEKCW9yaWdpbl9tcxgBIAEoAxIPCgdzdGVwX21zGAIgASgDEhAKCGdyb3VwX2J5GAMgAygJEhEKCWV4ZW1wbGFycxgEIAEoCBINCgVzcGFucxgFIAEoCBIUCgxsb3dlcl9ib3VuZHMYBiADKAEiJgoKVmFsdWVSYW5nZRILCgNtaW4YASABKAESCwoDbWF4GAIgASgBItkBCg5TYW1wbGVTZWxlY3RvchIQCghzcGFuX2lkcxgBIAMoDBIRCgl0cmFjZV9pZHMYAiADKAwSEwoLcHJvZmlsZV9pZHMYAyADKAwSEQoJY2FsbF9zaXRlGAQgAygJEhYKDndpdGhfZnVuY3Rpb25zGAUgAygJEhkKEXdpdGhvdXRfZnVuY3Rpb25zGAYgAygJEhUKDWlkc19pbl9sYWJlbHMYByABKAgSMAoMZnJhbWVfZmlsdGVyGAggASgLMhoudHlwZXMudjEuU3RhY2tGcmFtZUZpbHRlciLNAQoKVXNhZ2VRdWVyeRIQCghzdGFydF9tcxgBIAEoARIPCgdzdGVwX21zGAIgASgBEhIKCnN0ZXBfY291bnQYAyABKA0SEAoIZ3JvdXBfYnkYBCADKAkSFAoMdGFsbGllZF90eXBlGAUgASgJEjEKCHNlbGVjdG9yGAYgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhYKDm1lYXN1cmVzX2hvbGRzGAcgASgIEhUKDWFzX3JlY29yZGluZ3MYCCABKAgihQIKCVRyZWVRdWVyeRIRCgltYXhfbm9kZXMYASABKAMSMQoIc2VsZWN0b3IYAiABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISJwoEdmlldxgDIAEoDjIZLmhlYXJ0aC5xdWVyeS52MS5UcmVlVmlldxIMCgRwYXRoGAQgAygJEhQKDHJlcG9ydF9ub2RlcxgFIAEoDRIjCgRwaW5zGAYgASgLMhUuaGVhcnRoLnF1ZXJ5LnYxLlBpbnMSEgoKYnlfc2VydmljZRgHIAEoCBIsCgZ0b3RhbHMYCCABKAsyHC5oZWFydGgucXVlcnkudjEuVG90YWxzUXVlcnkiNAoEUGlucxIMCgR0cmVlGAEgASgMEg8KB2NsZWFyZWQYAiABKAwSDQoFd2lkdGgYAyABKAEiogEKC1RvdGFsc1F1ZXJ5Ej8KCnBhaXJfcnVsZXMYASADKAsyKy5oZWFydGgucXVlcnkudjEuVG90YWxzUXVlcnkuUGFpclJ1bGVzRW50cnkSEAoIcHJlZml4ZXMYAiADKAkSDgoGc2VhcmNoGAMgASgJGjAKDlBhaXJSdWxlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEipgEKClBwcm9mUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEgoKbWF4X3N0YWNrcxgCIAEoDRIVCgt3aXRoaW5fdHJlZRgDIAEoDEgAEhgKDmxhc3RfbG9jYXRpb25zGAQgASgNSAASEgoIYmluYXJpZXMYBSABKAhIAEIMCgpzaG9ydGVuaW5nImgKCkxpbmVzUXVlcnkSMQoIc2VsZWN0b3IYASABKAsyHy5oZWFydGgucXVlcnkudjEuU2FtcGxlU2VsZWN0b3ISEAoIZ3JvdXBfYnkYAiADKAkSFQoNZnVuY3Rpb25fbmFtZRgDIAEoCSLuAQoKQ2VsbHNRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIuCgZzYW1wbGUYAiABKAsyHi5oZWFydGgucXVlcnkudjEuUHJvZmlsZVNhbXBsZRIZChFvcHRpb25hbF9ncm91cF9ieRgDIAMoCRIbChNtYXhfb3B0aW9uYWxfdmFsdWVzGAQgASgNEg8KB2J5X3Nsb3QYBSABKAgSDwoHc3RlcF9tcxgGIAEoAxIRCgltYXhfY2VsbHMYByABKA0SEAoIbWF4X3N1bXMYCCABKA0iRAoNUHJvZmlsZVNhbXBsZRIRCglwZXJpb2RfbXMYASABKAESEQoJd2luZG93X21zGAIgASgBEg0KBXNoYXJlGAMgASgBIvcCCg5JbnZva2VSZXNwb25zZRIoCgdyZXBvcnRzGAEgAygLMhcuaGVhcnRoLnF1ZXJ5LnYxLlJlcG9ydBIlCgV1c2FnZRgCIAEoCzIWLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZRIsCglvbWlzc2lvbnMYAyADKAsyGS5oZWFydGgucXVlcnkudjEuT21pc3Npb24SEgoGcnVuX21zGAcgASgBQgIYARIQCgh3YXJuaW5ncxgFIAMoCRIsCgZuYW1pbmcYBiABKAsyHC5oZWFydGgucXVlcnkudjEuTmFtaW5nVXNhZ2USTgoQdW51c2FibGVfcm9sbHVwcxgJIAMoCzI0LmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXNwb25zZS5VbnVzYWJsZVJvbGx1cHNFbnRyeRo2ChRVbnVzYWJsZVJvbGx1cHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAg6AjgBSgQIBBAFSgQICBAJIuUCCgtOYW1pbmdVc2FnZRI6CgdpbmRleGVzGAEgAygLMikuaGVhcnRoLnF1ZXJ5LnYxLk5hbWluZ1VzYWdlLkluZGV4ZXNFbnRyeRIPCgdzZWNvbmRzGAIgASgBEhQKDGxpbWl0X2Vycm9ycxgDIAEoDRITCgtyZWFkX2Vycm9ycxgEIAEoDRINCgVwYWdlcxgFIAEoDRIUCgxsb2FkZWRfcGFnZXMYBiABKA0STwoSdW5yZWFkYWJsZV9pbmRleGVzGAcgAygLMjMuaGVhcnRoLnF1ZXJ5LnYxLk5hbWluZ1VzYWdlLlVucmVhZGFibGVJbmRleGVzRW50cnkaLgoMSW5kZXhlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEaOAoWVW5yZWFkYWJsZUluZGV4ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIk4KCE9taXNzaW9uEg0KBWJsb2NrGAEgASgNEg8KB2RhdGFzZXQYAiABKA0SEgoKaXNfbWlzc2luZxgDIAEoCBIOCgZyZWFzb24YBCABKAki1wMKBlJlcG9ydBI4CgtsYWJlbF9uYW1lcxgBIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUmVwb3J0SAASOgoMbGFiZWxfdmFsdWVzGAIgASgLMiIuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUmVwb3J0SAASEAoGc2VyaWVzGAMgASgMSAASFQoLdGltZV9zZXJpZXMYBCABKAxIABIrCgR0cmVlGAUgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVSZXBvcnRIABItCgVwcHJvZhgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlJlcG9ydEgAEg8KBXVzYWdlGAcgASgMSAASMgoLdmFsdWVfcmFuZ2UYCiABKAsyGy5oZWFydGgucXVlcnkudjEuVmFsdWVSYW5nZUgAEi0KBWNlbGxzGAsgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLkNlbGxzUmVwb3J0SAASEgoIcHJvZmlsZXMYDCABKAxIABIPCgVsaW5lcxgNIAEoDEgAEi8KBnN1cnZleRgOIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5TdXJ2ZXlSZXBvcnRIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMiigIKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhchIUCgxmdW5jdGlvbl9zdW0YByADKAESEgoKcHJlc2VudF9tcxgIIAMoARIWCg5mdW5jdGlvbl90b3RhbBgJIAMoASJYCg5Qcm9maWxlc1JlcG9ydBIvCghwcm9maWxlcxgBIAMoCzIdLmhlYXJ0aC5xdWVyeS52MS5Gb3VuZFByb2ZpbGUSFQoNcHJvZmlsZV9jb3VudBgCIAEoASKIAQoMRm91bmRQcm9maWxlEhIKCnByb2ZpbGVfaWQYASABKAwSDwoHdGltZV9tcxgCIAEoARINCgV2YWx1ZRgDIAEoARIuCgZsYWJlbHMYBCADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIUCgxzdW1tZWRfY291bnQYBSABKAEiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiOgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMEg4KBmJvdW5kcxgCIAEoDBIOCgZ0b3RhbHMYAyABKAwirQEKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseRITCgt2YWx1ZV9jb3VudBgDIAEoARIuCgpyZWNvcmRpbmdzGAQgAygLMhouaGVhcnRoLnF1ZXJ5LnYxLlJlY29yZGluZyLCAQoJUmVjb3JkaW5nEjYKBmxhYmVscxgBIAMoCzImLmhlYXJ0aC5xdWVyeS52MS5SZWNvcmRpbmcuTGFiZWxzRW50cnkSDQoFdG90YWwYAiABKAESEwoLaW50ZXJ2YWxfbXMYAyABKAESKgoEcnVucxgEIAMoCzIcLmhlYXJ0aC5xdWVyeS52MS5SZWNvcmRlZFJ1bhotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIj4KC1JlY29yZGVkUnVuEhAKCHN0YXJ0X21zGAEgASgBEg4KBmVuZF9tcxgCIAEoARINCgVzaGFyZRgDIAEoASKgAgoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAESHAoUdW5zdW1tZWRfaW50ZXJ2YWxfbXMYCSABKAESEAoIaGFzX3N1bXMYCiABKAgaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKIAQoKTGFiZWxUYWxseRIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJEg0KBXRvdGFsGAMgASgBEhUKDXByb2ZpbGVfY291bnQYBCABKAESEAoIZmlyc3RfbXMYBSABKAESDwoHbGFzdF9tcxgGIAEoARIUCgxzaGFyZWRfY291bnQYByABKAEiNwoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDBIXCg9leGNlZWRlZF9zdGFja3MYAiABKA0ifgoLQ2VsbHNSZXBvcnQSDwoHY29sdW1ucxgBIAEoDBI3Cg9vcHRpb25hbF92YWx1ZXMYAiADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchISCgpjZWxsX2NvdW50GAMgASgNEhEKCXN1bV9jb3VudBgEIAEoDSLUAQoFVXNhZ2USFQoNZmV0Y2hlZF9ieXRlcxgBIAEoBBIVCg1wcm9maWxlX2NvdW50GAIgASgEEhQKDHNhbXBsZV9jb3VudBgDIAEoBBINCgV0b3RhbBgEIAEoARIPCgdxdWFudHVtGAUgASgBEjYKCGRhdGFzZXRzGAYgAygLMiQuaGVhcnRoLnF1ZXJ5LnYxLlVzYWdlLkRhdGFzZXRzRW50cnkaLwoNRGF0YXNldHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBKncKEEFsbG93ZWRPbWlzc2lvbnMSGgoWQUxMT1dFRF9PTUlTU0lPTlNfTk9ORRAAEh0KGUFMTE9XRURfT01JU1NJT05TX0RBTUFHRUQQARIoCiRBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEX09SX01JU1NJTkcQAiqlAQoIVHJlZVZpZXcSEwoPVFJFRV9WSUVXX05BTUVTEAASFAoQVFJFRV9WSUVXX0ZSQU1FUxABEhcKE1RSRUVfVklFV19GVU5DVElPTlMQAhIVChFUUkVFX1ZJRVdfQ0FMTEVFUxADEhUKEVRSRUVfVklFV19DQUxMRVJTEAQSEgoOVFJFRV9WSUVXX05PTkUQBRITCg9UUkVFX1ZJRVdfTkFNRUQQBjJiChNRdWVyeUJhY2tlbmRTZXJ2aWNlEksKBkludm9rZRIeLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXF1ZXN0Gh8uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore, file_types_v1_types]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -103,6 +103,13 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
    * @generated from field: repeated hearth.query.v1.SymbolizedTenant symbolized_tenants = 12;
    */
   symbolizedTenants: SymbolizedTenant[];
+
+  /**
+   * If absent, the backend reads every selected row and sample.
+   *
+   * @generated from field: hearth.query.v1.Downsampling downsampling = 13;
+   */
+  downsampling?: Downsampling | undefined;
 };
 
 /**
@@ -111,6 +118,72 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
  */
 export const InvokeRequestSchema: GenMessage<InvokeRequest> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 0);
+
+/**
+ * The downsampled data that a leaf may read. See docs/internals/long-ranges.md.
+ *
+ * @generated from message hearth.query.v1.Downsampling
+ */
+export type Downsampling = Message<"hearth.query.v1.Downsampling"> & {
+  /**
+   * If above 0, each dataset is read from its coarsest copy whose quantum is within this limit.
+   *
+   * @generated from field: double max_quantum = 1;
+   */
+  maxQuantum: number;
+
+  /**
+   * Whether rows may be sums of a minute, and of an hour. Only usage and series can be read from
+   * the former.
+   *
+   * @generated from field: bool minutes = 2;
+   */
+  minutes: boolean;
+
+  /**
+   * @generated from field: bool hours = 3;
+   */
+  hours: boolean;
+
+  /**
+   * The times that rollups serve, in this leaf or in another. Rollups are read only within them,
+   * and blocks only outside them.
+   *
+   * @generated from field: repeated hearth.query.v1.TimeSpan rolled_up = 4;
+   */
+  rolledUp: TimeSpan[];
+};
+
+/**
+ * Describes the message hearth.query.v1.Downsampling.
+ * Use `create(DownsamplingSchema)` to create a new message.
+ */
+export const DownsamplingSchema: GenMessage<Downsampling> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 1);
+
+/**
+ * The time `[start_ms, end_ms)`, in Unix milliseconds.
+ *
+ * @generated from message hearth.query.v1.TimeSpan
+ */
+export type TimeSpan = Message<"hearth.query.v1.TimeSpan"> & {
+  /**
+   * @generated from field: double start_ms = 1;
+   */
+  startMs: number;
+
+  /**
+   * @generated from field: double end_ms = 2;
+   */
+  endMs: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.TimeSpan.
+ * Use `create(TimeSpanSchema)` to create a new message.
+ */
+export const TimeSpanSchema: GenMessage<TimeSpan> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 2);
 
 /**
  * @generated from message hearth.query.v1.SymbolizedTenant
@@ -141,7 +214,7 @@ export type SymbolizedTenant = Message<"hearth.query.v1.SymbolizedTenant"> & {
  * Use `create(SymbolizedTenantSchema)` to create a new message.
  */
 export const SymbolizedTenantSchema: GenMessage<SymbolizedTenant> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 1);
+  messageDesc(file_hearth_query_v1_query, 3);
 
 /**
  * @generated from message hearth.query.v1.Query
@@ -216,6 +289,12 @@ export type Query = Message<"hearth.query.v1.Query"> & {
      */
     value: LinesQuery;
     case: "lines";
+  } | {
+    /**
+     * @generated from field: hearth.query.v1.SurveyQuery survey = 14;
+     */
+    value: SurveyQuery;
+    case: "survey";
   } | { case: undefined; value?: undefined };
 };
 
@@ -224,7 +303,73 @@ export type Query = Message<"hearth.query.v1.Query"> & {
  * Use `create(QuerySchema)` to create a new message.
  */
 export const QuerySchema: GenMessage<Query> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 2);
+  messageDesc(file_hearth_query_v1_query, 4);
+
+/**
+ * Finds out what reading the selected samples would cost, from the rows and the lists of copies.
+ *
+ * @generated from message hearth.query.v1.SurveyQuery
+ */
+export type SurveyQuery = Message<"hearth.query.v1.SurveyQuery"> & {
+};
+
+/**
+ * Describes the message hearth.query.v1.SurveyQuery.
+ * Use `create(SurveyQuerySchema)` to create a new message.
+ */
+export const SurveyQuerySchema: GenMessage<SurveyQuery> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 5);
+
+/**
+ * @generated from message hearth.query.v1.SurveyReport
+ */
+export type SurveyReport = Message<"hearth.query.v1.SurveyReport"> & {
+  /**
+   * The times of the first and last selected profile, in Unix milliseconds.
+   *
+   * @generated from field: double first_ms = 1;
+   */
+  firstMs: number;
+
+  /**
+   * @generated from field: double last_ms = 2;
+   */
+  lastMs: number;
+
+  /**
+   * Up to two of the services that have selected profiles.
+   *
+   * @generated from field: repeated string services = 3;
+   */
+  services: string[];
+
+  /**
+   * The predicted CPU time of an exact answer, and of one with each of the `SURVEYED_QUANTA` in
+   * `@hearth/block` as its limit.
+   *
+   * @generated from field: double exact_cost_ms = 4;
+   */
+  exactCostMs: number;
+
+  /**
+   * @generated from field: repeated double costs_ms = 5;
+   */
+  costsMs: number[];
+
+  /**
+   * Rollups have nothing finer than their copies, so no answer from them has a smaller quantum.
+   *
+   * @generated from field: double finest_quantum = 6;
+   */
+  finestQuantum: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.SurveyReport.
+ * Use `create(SurveyReportSchema)` to create a new message.
+ */
+export const SurveyReportSchema: GenMessage<SurveyReport> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 6);
 
 /**
  * @generated from message hearth.query.v1.LabelNamesQuery
@@ -237,7 +382,7 @@ export type LabelNamesQuery = Message<"hearth.query.v1.LabelNamesQuery"> & {
  * Use `create(LabelNamesQuerySchema)` to create a new message.
  */
 export const LabelNamesQuerySchema: GenMessage<LabelNamesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 3);
+  messageDesc(file_hearth_query_v1_query, 7);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesQuery
@@ -254,7 +399,7 @@ export type LabelValuesQuery = Message<"hearth.query.v1.LabelValuesQuery"> & {
  * Use `create(LabelValuesQuerySchema)` to create a new message.
  */
 export const LabelValuesQuerySchema: GenMessage<LabelValuesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 4);
+  messageDesc(file_hearth_query_v1_query, 8);
 
 /**
  * @generated from message hearth.query.v1.SeriesQuery
@@ -273,7 +418,7 @@ export type SeriesQuery = Message<"hearth.query.v1.SeriesQuery"> & {
  * Use `create(SeriesQuerySchema)` to create a new message.
  */
 export const SeriesQuerySchema: GenMessage<SeriesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 5);
+  messageDesc(file_hearth_query_v1_query, 9);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesQuery
@@ -378,7 +523,7 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
  * Use `create(TimeSeriesQuerySchema)` to create a new message.
  */
 export const TimeSeriesQuerySchema: GenMessage<TimeSeriesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 6);
+  messageDesc(file_hearth_query_v1_query, 10);
 
 /**
  * @generated from message hearth.query.v1.Spread
@@ -408,7 +553,7 @@ export type Spread = Message<"hearth.query.v1.Spread"> & {
  * Use `create(SpreadSchema)` to create a new message.
  */
 export const SpreadSchema: GenMessage<Spread> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 7);
+  messageDesc(file_hearth_query_v1_query, 11);
 
 /**
  * @generated from enum hearth.query.v1.Spread.Kind
@@ -446,7 +591,7 @@ export type Spread_Kind = (typeof Spread_Kind)[keyof typeof Spread_Kind] | Unkno
  * Describes the enum hearth.query.v1.Spread.Kind.
  */
 export const Spread_KindSchema: GenEnum<Spread_Kind> = /*@__PURE__*/
-  enumDesc(file_hearth_query_v1_query, 7, 0);
+  enumDesc(file_hearth_query_v1_query, 11, 0);
 
 /**
  * Lists the profiles that have a selected sample.
@@ -472,7 +617,7 @@ export type ProfilesQuery = Message<"hearth.query.v1.ProfilesQuery"> & {
  * Use `create(ProfilesQuerySchema)` to create a new message.
  */
 export const ProfilesQuerySchema: GenMessage<ProfilesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 8);
+  messageDesc(file_hearth_query_v1_query, 12);
 
 /**
  * Counts profiles or spans by time and value. A heatmap takes two rounds, so that no report grows
@@ -524,7 +669,7 @@ export type HeatmapQuery = Message<"hearth.query.v1.HeatmapQuery"> & {
  * Use `create(HeatmapQuerySchema)` to create a new message.
  */
 export const HeatmapQuerySchema: GenMessage<HeatmapQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 9);
+  messageDesc(file_hearth_query_v1_query, 13);
 
 /**
  * The smallest and largest value. If there are no values, `min` is greater than `max`.
@@ -548,7 +693,7 @@ export type ValueRange = Message<"hearth.query.v1.ValueRange"> & {
  * Use `create(ValueRangeSchema)` to create a new message.
  */
 export const ValueRangeSchema: GenMessage<ValueRange> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 10);
+  messageDesc(file_hearth_query_v1_query, 14);
 
 /**
  * Restricts a query to a subset of the samples.
@@ -621,7 +766,7 @@ export type SampleSelector = Message<"hearth.query.v1.SampleSelector"> & {
  * Use `create(SampleSelectorSchema)` to create a new message.
  */
 export const SampleSelectorSchema: GenMessage<SampleSelector> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 11);
+  messageDesc(file_hearth_query_v1_query, 15);
 
 /**
  * Measures groups of series over time, together with the interval between their profiles.
@@ -685,7 +830,7 @@ export type UsageQuery = Message<"hearth.query.v1.UsageQuery"> & {
  * Use `create(UsageQuerySchema)` to create a new message.
  */
 export const UsageQuerySchema: GenMessage<UsageQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 12);
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * Sums the samples by function, and reports a sketch of that tree. See
@@ -752,7 +897,7 @@ export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
  * Use `create(TreeQuerySchema)` to create a new message.
  */
 export const TreeQuerySchema: GenMessage<TreeQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 13);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * See `Pins` in `@hearth/tree`.
@@ -781,7 +926,7 @@ export type Pins = Message<"hearth.query.v1.Pins"> & {
  * Use `create(PinsSchema)` to create a new message.
  */
 export const PinsSchema: GenMessage<Pins> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 14);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * Sums the samples of each service by function and by call pair.
@@ -815,7 +960,7 @@ export type TotalsQuery = Message<"hearth.query.v1.TotalsQuery"> & {
  * Use `create(TotalsQuerySchema)` to create a new message.
  */
 export const TotalsQuerySchema: GenMessage<TotalsQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 15);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * Sums the samples by stack trace.
@@ -873,7 +1018,7 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
  * Use `create(PprofQuerySchema)` to create a new message.
  */
 export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 20);
 
 /**
  * Splits the cost of a function by line, in groups of series.
@@ -904,7 +1049,7 @@ export type LinesQuery = Message<"hearth.query.v1.LinesQuery"> & {
  * Use `create(LinesQuerySchema)` to create a new message.
  */
 export const LinesQuerySchema: GenMessage<LinesQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 21);
 
 /**
  * Sums the samples of each stack trace in cells. A cell holds the profiles that have the same
@@ -970,7 +1115,7 @@ export type CellsQuery = Message<"hearth.query.v1.CellsQuery"> & {
  * Use `create(CellsQuerySchema)` to create a new message.
  */
 export const CellsQuerySchema: GenMessage<CellsQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * See `ProfileSample` in `@hearth/analysis`.
@@ -999,7 +1144,7 @@ export type ProfileSample = Message<"hearth.query.v1.ProfileSample"> & {
  * Use `create(ProfileSampleSchema)` to create a new message.
  */
 export const ProfileSampleSchema: GenMessage<ProfileSample> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * @generated from message hearth.query.v1.InvokeResponse
@@ -1028,6 +1173,14 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
   omissions: Omission[];
 
   /**
+   * Earlier versions set this. It has no effect.
+   *
+   * @generated from field: double run_ms = 7 [deprecated = true];
+   * @deprecated
+   */
+  runMs: number;
+
+  /**
    * Sentences for the caller that explain why native frames have kept their addresses.
    *
    * @generated from field: repeated string warnings = 5;
@@ -1042,18 +1195,12 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
   naming?: NamingUsage | undefined;
 
   /**
-   * How long the leaf ran once it had its turn. The caller estimates the rest of its plan by it.
+   * The rollups that could not serve the query, by ID. If there are any, the reports are worthless.
+   * The value is true if the rollup is missing or damaged, and false if it only lacks some detail.
    *
-   * @generated from field: double run_ms = 7;
+   * @generated from field: map<string, bool> unusable_rollups = 9;
    */
-  runMs: number;
-
-  /**
-   * The IDs of the blocks with a missing or damaged summary. The reports are complete without it.
-   *
-   * @generated from field: repeated string unreadable_summaries = 8;
-   */
-  unreadableSummaries: string[];
+  unusableRollups: { [key: string]: boolean };
 };
 
 /**
@@ -1061,7 +1208,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * How a backend has named native frames.
@@ -1121,7 +1268,7 @@ export type NamingUsage = Message<"hearth.query.v1.NamingUsage"> & {
  * Use `create(NamingUsageSchema)` to create a new message.
  */
 export const NamingUsageSchema: GenMessage<NamingUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * A dataset that could not be read.
@@ -1159,7 +1306,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -1247,6 +1394,12 @@ export type Report = Message<"hearth.query.v1.Report"> & {
      */
     value: Uint8Array;
     case: "lines";
+  } | {
+    /**
+     * @generated from field: hearth.query.v1.SurveyReport survey = 14;
+     */
+    value: SurveyReport;
+    case: "survey";
   } | { case: undefined; value?: undefined };
 };
 
@@ -1255,7 +1408,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -1285,7 +1438,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 28);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -1312,7 +1465,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 29);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -1329,7 +1482,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 26);
+  messageDesc(file_hearth_query_v1_query, 30);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -1346,7 +1499,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 27);
+  messageDesc(file_hearth_query_v1_query, 31);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -1414,7 +1567,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 28);
+  messageDesc(file_hearth_query_v1_query, 32);
 
 /**
  * @generated from message hearth.query.v1.ProfilesReport
@@ -1440,7 +1593,7 @@ export type ProfilesReport = Message<"hearth.query.v1.ProfilesReport"> & {
  * Use `create(ProfilesReportSchema)` to create a new message.
  */
 export const ProfilesReportSchema: GenMessage<ProfilesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 29);
+  messageDesc(file_hearth_query_v1_query, 33);
 
 /**
  * @generated from message hearth.query.v1.FoundProfile
@@ -1481,7 +1634,7 @@ export type FoundProfile = Message<"hearth.query.v1.FoundProfile"> & {
  * Use `create(FoundProfileSchema)` to create a new message.
  */
 export const FoundProfileSchema: GenMessage<FoundProfile> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 30);
+  messageDesc(file_hearth_query_v1_query, 34);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -1508,7 +1661,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 31);
+  messageDesc(file_hearth_query_v1_query, 35);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -1557,7 +1710,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 32);
+  messageDesc(file_hearth_query_v1_query, 36);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -1588,7 +1741,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 33);
+  messageDesc(file_hearth_query_v1_query, 37);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -1622,7 +1775,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 34);
+  messageDesc(file_hearth_query_v1_query, 38);
 
 /**
  * See `Recording` in `@hearth/analysis/usage`.
@@ -1656,7 +1809,7 @@ export type Recording = Message<"hearth.query.v1.Recording"> & {
  * Use `create(RecordingSchema)` to create a new message.
  */
 export const RecordingSchema: GenMessage<Recording> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 35);
+  messageDesc(file_hearth_query_v1_query, 39);
 
 /**
  * See `Run` in `@hearth/analysis/usage`.
@@ -1685,7 +1838,7 @@ export type RecordedRun = Message<"hearth.query.v1.RecordedRun"> & {
  * Use `create(RecordedRunSchema)` to create a new message.
  */
 export const RecordedRunSchema: GenMessage<RecordedRun> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 36);
+  messageDesc(file_hearth_query_v1_query, 40);
 
 /**
  * See `Usage` in `@hearth/analysis/usage`.
@@ -1753,7 +1906,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 37);
+  messageDesc(file_hearth_query_v1_query, 41);
 
 /**
  * The profiles that have one value of one label.
@@ -1804,7 +1957,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 38);
+  messageDesc(file_hearth_query_v1_query, 42);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -1831,7 +1984,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 39);
+  messageDesc(file_hearth_query_v1_query, 43);
 
 /**
  * @generated from message hearth.query.v1.CellsReport
@@ -1871,7 +2024,7 @@ export type CellsReport = Message<"hearth.query.v1.CellsReport"> & {
  * Use `create(CellsReportSchema)` to create a new message.
  */
 export const CellsReportSchema: GenMessage<CellsReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 40);
+  messageDesc(file_hearth_query_v1_query, 44);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -1891,6 +2044,26 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
    * @generated from field: uint64 sample_count = 3;
    */
   sampleCount: bigint;
+
+  /**
+   * These two are only measured if there is a `max_quantum`. They are the total of the selected
+   * rows, and the largest quantum that was read, which is 0 if the reports are exact.
+   *
+   * @generated from field: double total = 4;
+   */
+  total: number;
+
+  /**
+   * @generated from field: double quantum = 5;
+   */
+  quantum: number;
+
+  /**
+   * See `PlanExplanation.datasets` in `hearth.v1`.
+   *
+   * @generated from field: map<string, uint32> datasets = 6;
+   */
+  datasets: { [key: string]: number };
 };
 
 /**
@@ -1898,7 +2071,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 41);
+  messageDesc(file_hearth_query_v1_query, 45);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions

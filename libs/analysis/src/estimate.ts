@@ -1,0 +1,24 @@
+/*
+ * What servers and clients must agree on about estimates. See docs/concepts/estimates.md. The file
+ * imports nothing, because the browser loads it too.
+ */
+
+/** The JSON form of `hearth.v1.Estimate`, which documents the fields. */
+export interface Estimate {
+  readonly quantum: number;
+  readonly total: number;
+}
+
+/** The warning about an estimate starts with these words. It comes last, and has no semicolon. */
+export const ESTIMATE_WARNING_START = "this answer is an estimate";
+
+/** Returns how far an estimated value may be off in either direction, in at least 95% of cases. */
+export function errorOf(value: number, quantum: number): number {
+  // With fewer than three samples, the square root would promise too much.
+  return Math.max(2 * Math.sqrt(value * quantum), 3 * quantum);
+}
+
+/** Returns the error of a value that has `share` of the total, as a fraction of that value. */
+export function relativeErrorOf(share: number, { quantum, total }: Estimate): number {
+  return errorOf(share * total, quantum) / (share * total);
+}

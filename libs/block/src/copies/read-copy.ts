@@ -1,0 +1,83 @@
+import type { RowColumns, SamplePage } from "@hearth/profile";
+import { openSection } from "../codec/section-codec.ts";
+import { fetchParts, type RangeReader } from "../dataset-reader.ts";
+import { type Copy, decodePicks } from "./copies-section.ts";
+import { pickCountOf, pickEvenly, type Picks, seedOf, shareOut, sumOf } from "./picks.ts";
+
+/**
+ * Fetches and decodes the picks of `copy.types`.
+ *
+ * @throws {DataLossError} if they are damaged.
+ */
+export async function fetchPicks(
+  copy: Copy,
+  { rows, reader, block }: { rows: RowColumns; reader: RangeReader; block: string },
+  signal: AbortSignal,
+): Promise<Picks> {
+  const parts = await fetchParts(
+    copy.types.map(({ picks }) => picks),
+    reader,
+    signal,
+  );
+  return decodePicks(
+    parts.map(({ section, stored }) => openSection(section, stored, block)),
+    copy,
+    rows,
+  );
+}
+
+/** Turns the picks of the selected rows into samples, which add up to exactly each row's total. */
+export function pageOfPicks(picks: Picks, rows: RowColumns, selected: Uint32Array): SamplePage {
+  const { first, stack, weight, frameless } = picks;
+  const room = selected.reduce((sum, row) => sum + first[row + 1]! - first[row]! + 1, 0);
+  const [stacktrace, low] = [new Uint32Array(room), new Float64Array(room)];
+  const firstSample = new Uint32Array(rows.count + 1);
+  let count = 0;
+  for (const row of selected) {
+    firstSample[row] = count;
+    if (frameless[row]! > 0) low[count++] = frameless[row]!;
+    const start = count;
+    for (let i = first[row]!; i < first[row + 1]!; i++) {
+      stacktrace[count] = stack[i]!;
+      low[count++] = weight[i]!;
+    }
+    shareOut(low.subarray(start, count), rows.total.low[row]! - frameless[row]!, seedOf(rows, row, row));
+    firstSample[row + 1] = count;
+  }
+  const samples = {
+    count,
+    stacktrace,
+    value: { low, high: undefined },
+    spanId: undefined,
+    traceId: undefined,
+  };
+  return { rows: { ...rows, firstSample }, selected, samples };
+}
+
+/**
+ * Downsamples a page of a dataset that has no suitable copy. Samples that are not picked get the
+ * value 0, and each row keeps its exact total.
+ *
+ * @param numberOf - is 0 for the stack traces without frames, whose values stay as they are.
+ */
+export function thinPage(page: SamplePage, quantum: number, numberOf: Uint32Array): SamplePage {
+  const { rows, selected, samples } = page;
+  const { stacktrace, value } = samples;
+  if (rows.total.high || value.high) return page;
+  const low = new Float64Array(samples.count);
+  for (const row of selected) {
+    const [start, end] = [rows.firstSample[row]!, rows.firstSample[row + 1]!];
+    for (let i = start; i < end; i++) if (numberOf[stacktrace[i]!] !== 0) low[i] = value.low[i]!;
+    const values = low.subarray(start, end);
+    const total = sumOf(values);
+    const count = pickCountOf(total, quantum);
+    if (total > 0 && count < values.length) {
+      const seed = seedOf(rows, row, row + rows.count * rows.profileId[16 * row + 15]!);
+      pickEvenly(values, total, count, seed);
+      shareOut(values, total, seed);
+    }
+    if (total === rows.total.low[row]) continue;
+    for (let i = start; i < end; i++) if (numberOf[stacktrace[i]!] === 0) low[i] = value.low[i]!;
+  }
+  return { ...page, samples: { ...samples, value: { low, high: undefined } } };
+}

@@ -1,0 +1,32 @@
+/**
+ * Predicts the CPU time of a query from metadata, in milliseconds. The same data must always get
+ * the same plan, so these are fixed figures. They were measured with `npm run bench -- aging`.
+ */
+import type { DatasetCounts } from "./codec/dataset-payload.ts";
+
+const NANOS = { row: 1000, series: 3000, value: 20, decodedStack: 80, summedStack: 200, symbolByte: 10 };
+
+/** Predicts the time for adding up the totals of all rows. */
+export function rowsCostMs({
+  profileCount,
+  seriesCount,
+}: Pick<DatasetCounts, "profileCount" | "seriesCount">): number {
+  return (NANOS.row * profileCount + NANOS.series * seriesCount) / 1e6;
+}
+
+/**
+ * Predicts the time for a flame graph.
+ *
+ * @param share - the share of the values that is selected. All must be decoded, but only these
+ *   become part of a tree. They have more than their share of the stack traces.
+ */
+export function samplesCostMs(
+  { sampleCount, stacktraceCount, symbolBytes }: Omit<DatasetCounts, "profileCount" | "seriesCount">,
+  share = 1,
+): number {
+  const perStack = NANOS.decodedStack + Math.sqrt(share) * NANOS.summedStack;
+  return (NANOS.value * sampleCount + perStack * stacktraceCount + NANOS.symbolByte * symbolBytes) / 1e6;
+}
+
+/** A survey prices these limits on the quantum, which reach from 1 to beyond the largest total. */
+export const SURVEYED_QUANTA: readonly number[] = Array.from({ length: 107 }, (_, i) => 2 ** (i / 2));

@@ -1,0 +1,74 @@
+import type { RowSketch } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
+import { downsampledBlock, readCopies, readSums, rollupOf } from "../../test/support/downsampled.ts";
+import type { StoredBlock } from "../../test/support/merge-fixture.ts";
+import type { SectionKind } from "../block-meta.ts";
+import { sumOf } from "../copies/picks.ts";
+import { FaultySourcesError } from "../merge/faulty-sources-error.ts";
+import { HOUR_MS, rollupPeriodOf } from "../periods.ts";
+
+const PERIOD = rollupPeriodOf(8, 1_772_445_600_000)!;
+
+/** Each profile has stacks of its own, with a value of 1000 in all, and 5 without frames. */
+function rowOf(id: number, offsetMs = id): RowSketch {
+  const stacks = Array.from({ length: 10 }, (_, i) => `main;a${id % 10};b${id >> 3};c${i};d;e;f;g;h`);
+  return {
+    labels: { __profile_type__: "cpu", pod: `p${id % 2}`, request: `r${id}`, service_name: "shop" },
+    timeMs: PERIOD.startMs + offsetMs,
+    id,
+    samples: [...stacks.map((stack) => [stack, 100n] as const), ["", 2n, 1], ["", 3n]],
+  };
+}
+
+const ROWS = Array.from({ length: 100 }, (_, id) => rowOf(id));
+const BLOCK = downsampledBlock(ROWS, 1);
+
+async function expectProfiles(rollup: StoredBlock | undefined, count: number): Promise<void> {
+  for (const kind of ["minutes", "hours"] as const) {
+    const { total, summed } = (await readSums(rollup!, kind)).rows;
+    expect([sumOf(total.low), sumOf(new Float64Array(summed!.rowProfiles))]).toEqual([1005 * count, count]);
+  }
+  expect(new Set((await readCopies(rollup!)).map((copy) => copy.sumOf("main")))).toEqual(
+    new Set([1000 * count]),
+  );
+}
+
+function damaged(kind: SectionKind): StoredBlock {
+  const bytes = BLOCK.bytes.slice();
+  bytes[BLOCK.meta.datasets[0]!.sections.find((section) => section.kind === kind)!.offset]! ^= 1;
+  return { ...BLOCK, bytes };
+}
+
+describe("rollUp", () => {
+  it("has each profile of its period once, from any shard, with or without copies", async () => {
+    const edges = [-1, 0, HOUR_MS - 1, HOUR_MS].map((offsetMs, i) => rowOf(200 + i, offsetMs));
+    const old = downsampledBlock([...edges, ...ROWS.slice(90)], 2, { shard: 2, isOld: true });
+    const rollup = await rollupOf([BLOCK, old], PERIOD);
+    await expectProfiles(rollup, 102);
+    expect(await rollupOf([old, BLOCK], PERIOD)).toEqual(rollup);
+  });
+
+  it("builds nothing for a period between the profiles of a block", async () => {
+    expect(await rollupOf([downsampledBlock([rowOf(1, -1), rowOf(2, HOUR_MS)], 1)], PERIOD)).toBeUndefined();
+  });
+
+  it("keeps its totals with little memory, but fewer labels and stacks", async () => {
+    const [ample, scarce] = [await rollupOf([BLOCK], PERIOD), await rollupOf([BLOCK], PERIOD, 2 ** 17)];
+    await expectProfiles(scarce, 100);
+    expect((await readSums(ample!, "hours")).droppedLabels).toEqual([]);
+    expect((await readSums(scarce!, "hours")).droppedLabels).toEqual(["request"]);
+    expect((await readCopies(scarce!))[0]!.stacktraceCount).toBeLessThan(
+      (await readCopies(ample!))[0]!.stacktraceCount / 4,
+    );
+  });
+
+  it("still lists a service that fits in no way, so that queries read its blocks", async () => {
+    const { meta } = (await rollupOf([BLOCK], PERIOD, 100))!;
+    expect(meta.datasets).toMatchObject([{ service: "shop", sections: [{ kind: "series" }] }]);
+  });
+
+  it("does without damaged copies, and blames a source with damaged rows", async () => {
+    await expectProfiles(await rollupOf([damaged("copies")], PERIOD), 100);
+    await expect(rollupOf([damaged("profiles")], PERIOD)).rejects.toThrow(FaultySourcesError);
+  });
+});

@@ -1,0 +1,151 @@
+import { Arena } from "@hearth/columns";
+import type { SeriesIndex } from "@hearth/labels";
+import { throwIfAborted } from "@hearth/runtime";
+import type { Symbols } from "@hearth/symbols";
+import { type DatasetMeta, hasSection, PROFILE_TYPE_LABEL } from "../block-meta.ts";
+import { decodeCopies } from "../copies/copies-section.ts";
+import { PickList, seedOf, sequence } from "../copies/picks.ts";
+import { fetchPicks } from "../copies/read-copy.ts";
+import { fetchSections, type RangeReader } from "../dataset-reader.ts";
+import { faultOf, FaultySourcesError } from "../merge/faulty-sources-error.ts";
+import { readSamplePages } from "../read-sample-pages.ts";
+import { decodeNames } from "../sections/names-section.ts";
+import { decodeProfiles, type StoredRows } from "../sections/profiles-section.ts";
+import { decodeSeriesSection } from "../sections/series-section.ts";
+import { decodeSymbols } from "../sections/symbols-section.ts";
+import type { TimeSpan } from "../periods.ts";
+import { MAX_PICKS } from "../copies/page-sampler.ts";
+
+/** A dataset in one of the blocks that a rollup is made from. */
+export interface RollupSource {
+  readonly block: string;
+  readonly level: number;
+  readonly meta: DatasetMeta;
+  readonly reader: RangeReader;
+}
+
+export interface SourceRows extends StoredRows {
+  readonly index: SeriesIndex;
+  /** The rows that lie in the rollup's period. */
+  readonly selected: Uint32Array;
+  readonly typeOf: (row: number) => string;
+}
+
+export interface WantedPicks extends SourceRows {
+  /** The key under which the picks of each selected row are collected. */
+  readonly keys: Uint32Array;
+  readonly quantumOf: (row: number) => number;
+}
+
+interface SourcePicks {
+  readonly list: PickList;
+  readonly symbols: Symbols;
+}
+
+/** Picks that are drawn row by row are not balanced, so we draw this many times too many. */
+const UNBALANCED_EXCESS = 16;
+
+/** @throws {FaultySourcesError} if the source is missing, damaged or unreadable. */
+export function readSourceRows(
+  source: RollupSource,
+  period: TimeSpan,
+  signal: AbortSignal,
+): Promise<SourceRows> {
+  return blaming(source, signal, async () => {
+    const sections = await fetchSections(source.meta, ["series", "profiles"], source, signal);
+    const index = decodeSeriesSection(sections.get("series")!);
+    const stored = decodeProfiles(sections.get("profiles")!, {
+      series: index.count,
+      samples: source.meta.sampleCount,
+    });
+    const { count, timeMs, series } = stored.rows;
+    const selected = sequence(count).filter(
+      (row) => timeMs[row]! >= period.startMs && timeMs[row]! < period.endMs,
+    );
+    const types = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);
+    return {
+      ...stored,
+      index,
+      selected,
+      typeOf: (row) => types?.values[types.valueOf[series[row]!]! - 1] ?? "",
+    };
+  });
+}
+
+/**
+ * Reads the coarsest copy that is fine enough. Without an intact one, it draws from the samples.
+ *
+ * @throws {FaultySourcesError} if the source is missing, damaged or unreadable.
+ */
+export function readSourcePicks(
+  source: RollupSource,
+  wanted: WantedPicks,
+  signal: AbortSignal,
+): Promise<SourcePicks> {
+  return blaming(source, signal, async () => {
+    const copied = await fromCopy(source, wanted, signal).catch(() => undefined);
+    return copied ?? fromSamples(source, wanted, signal);
+  });
+}
+
+async function fromCopy(
+  source: RollupSource,
+  { rows, selected, keys, quantumOf }: WantedPicks,
+  signal: AbortSignal,
+): Promise<SourcePicks | undefined> {
+  const { meta, block } = source;
+  if (!hasSection(meta, "copies")) return undefined;
+  const copies = decodeCopies(
+    (await fetchSections(meta, ["copies"], source, signal)).get("copies")!,
+    meta,
+    block,
+  );
+  const copy = copies.findLast(({ types }) =>
+    types.every(({ quantum, firstRow }) => quantum < quantumOf(firstRow)),
+  );
+  if (!copy) return undefined;
+  const picks = await fetchPicks(copy, { ...source, rows }, signal);
+  const list = new PickList();
+  for (const row of selected) list.addRow(picks, row, keys[row]!);
+  return {
+    list,
+    symbols: await readSymbols({ ...source, meta: { ...meta, sections: copy.symbols } }, signal),
+  };
+}
+
+async function fromSamples(
+  source: RollupSource,
+  wanted: WantedPicks,
+  signal: AbortSignal,
+): Promise<SourcePicks> {
+  const symbols = await readSymbols(source, signal);
+  const stacktraceCount = symbols.stacktraces.parent.length;
+  const paged = { ...source, stored: wanted, stacktraceCount, direct: source.reader, arena: new Arena() };
+  const [list, ordinals] = [new PickList(), new Map<string, number>()];
+  for await (const { rows, selected, samples } of readSamplePages(paged, wanted.selected, signal)) {
+    const inOrder = sequence(samples.count);
+    for (const row of selected) {
+      const [first, type] = [rows.firstSample[row]!, wanted.typeOf(row)];
+      const order = inOrder.subarray(0, rows.firstSample[row + 1]! - first);
+      const seed = seedOf(rows, row, ordinals.set(type, (ordinals.get(type) ?? 0) + 1).get(type)!);
+      const quantum = wanted.quantumOf(row) / (list.count < MAX_PICKS ? UNBALANCED_EXCESS : 1);
+      list.draw(samples, { key: wanted.keys[row]!, first, order }, { quantum, seed });
+    }
+  }
+  return { list, symbols };
+}
+
+async function readSymbols(source: RollupSource, signal: AbortSignal): Promise<Symbols> {
+  const sections = await fetchSections(source.meta, ["names", "symbols"], source, signal);
+  return decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!));
+}
+
+async function blaming<T>({ block }: RollupSource, signal: AbortSignal, read: () => Promise<T>): Promise<T> {
+  try {
+    return await read();
+  } catch (error) {
+    throwIfAborted(signal);
+    const fault = faultOf(block, error);
+    throw fault ? new FaultySourcesError([fault], { cause: error }) : error;
+  }
+}

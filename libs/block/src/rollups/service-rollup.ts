@@ -1,0 +1,199 @@
+import { heap, WORD } from "@hearth/columns";
+import { labelValue } from "@hearth/labels";
+import { SymbolsBuilder } from "@hearth/symbols";
+import { INDEXED_LABELS, PROFILE_TYPE_LABEL } from "../block-meta.ts";
+import type { BlockWriter } from "../block-writer.ts";
+import type { EncodedSection } from "../codec/section-codec.ts";
+import { MAX_PICKS } from "../copies/page-sampler.ts";
+import { PickList } from "../copies/picks.ts";
+import { thin } from "../copies/thin.ts";
+import { encodeCopySections } from "../copies/write-copies.ts";
+import { depthFirst } from "../depth-first.ts";
+import { RepeatFilter } from "../repeat-filter.ts";
+import { tierOfLevel } from "../tiers.ts";
+import { HOUR_MS, MINUTE_MS, type TimeSpan } from "../periods.ts";
+import {
+  readSourcePicks,
+  readSourceRows,
+  type RollupSource,
+  type SourceRows,
+  type WantedPicks,
+} from "./rollup-source.ts";
+import { type BuiltSums, isProgramLabel, measureRows, RowSummer } from "../sums/summed-rows.ts";
+import { encodeSummedRows, type SummedKind } from "../sums/summed-section.ts";
+import type { DatasetCounts } from "../codec/dataset-payload.ts";
+import { encodeSeriesSection } from "../sections/series-section.ts";
+
+/** The finest copy has one pick for this many values. Narrow filters can still read the blocks. */
+const VALUES_PER_PICK = 256;
+/** A busy program may have few values, and must not make the quantum of a whole fleet coarse. */
+const MIN_PICKS = 4096;
+const COPY_RATIO = 3;
+
+/** A label with more values probably has one for each request, and its rows would not add up. */
+const MAX_LABEL_VALUES = 10_000;
+
+/** These divide a job's memory, of which each pick and each stack trace need about half as much. */
+const JOB_BYTES = { perPick: 256, perStack: 160 };
+const ROWS_SHARE = 1 / 4;
+const MAX_ATTEMPTS = 8;
+
+/** The dataset's counts have 32 bits. */
+const MAX_COUNT = 2 ** 32 - 1;
+
+/**
+ * Builds one service's dataset in a rollup. A first pass over the rows chooses the quanta and the
+ * labels. If the second outgrows its memory, it starts again with fewer picks or labels.
+ */
+export class ServiceRollup {
+  readonly #sources: readonly RollupSource[];
+  readonly #job: { readonly period: TimeSpan; readonly memoryBytes: number };
+  readonly #signal: AbortSignal;
+  readonly #types = new Map<string, { number: number; total: number; valueCount: number }>();
+  /** The values of each label, up to just beyond the limit. A missing label has the empty value. */
+  readonly #labels = new Map<string, Set<string>>();
+  /**
+   * These describe the profiles that are repeated, so that planners know what reading all costs.
+   */
+  readonly #counts = { seriesCount: 0, profileCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
+  readonly #times = { minTimeMs: Infinity, maxTimeMs: 0 };
+
+  /** @param sources - sorted by their start. */
+  constructor(
+    sources: readonly RollupSource[],
+    job: { period: TimeSpan; memoryBytes: number },
+    signal: AbortSignal,
+  ) {
+    this.#sources = sources;
+    this.#job = job;
+    this.#signal = signal;
+  }
+
+  async writeTo(writer: BlockWriter): Promise<void> {
+    for (const source of this.#sources)
+      this.#count(source, await readSourceRows(source, this.#job.period, this.#signal));
+    if (this.#counts.profileCount === 0) return;
+    const { tenant, service } = this.#sources[0]!.meta;
+    const all = this.#sources.flatMap(({ meta }) => meta.labelSets);
+    const labelSets = [...new Map(all.map((labels) => [JSON.stringify(labels), labels])).values()];
+    writer.addEncoded({ tenant, service, labelSets, ...this.#times, ...this.#counts }, await this.#encode());
+  }
+
+  #count({ meta }: RollupSource, { index, rows, selected, typeOf }: SourceRows): void {
+    for (const row of selected) {
+      const name = typeOf(row);
+      if (!this.#types.has(name))
+        this.#types.set(name, { number: this.#types.size, total: 0, valueCount: 0 });
+      const type = this.#types.get(name)!;
+      type.total += rows.total.low[row]! + WORD * (rows.total.high?.[row] ?? 0);
+      type.valueCount += rows.firstSample[row + 1]! - rows.firstSample[row]!;
+      this.#times.minTimeMs = Math.min(this.#times.minTimeMs, rows.timeMs[row]!);
+      this.#times.maxTimeMs = Math.max(this.#times.maxTimeMs, rows.timeMs[row]!);
+    }
+    for (const { name, values, valueOf } of index.columns) {
+      const known = this.#labels.get(name) ?? this.#labels.set(name, new Set()).get(name)!;
+      if (valueOf.includes(0)) known.add("");
+      for (const value of values) if (known.size <= MAX_LABEL_VALUES) known.add(value);
+    }
+    for (const key of Object.keys(this.#counts) as (keyof DatasetCounts)[])
+      this.#counts[key] = Math.min(
+        MAX_COUNT,
+        this.#counts[key] + Math.ceil((meta[key] * selected.length) / rows.count),
+      );
+  }
+
+  async #encode(): Promise<EncodedSection[]> {
+    const varying = [...this.#labels]
+      .filter(([name, { size }]) => size > 1 && !INDEXED_LABELS.includes(name))
+      .sort(([, a], [, b]) => b.size - a.size);
+    const names = varying.map(([name]) => name);
+    let droppedCount = varying.filter(([, { size }]) => size > MAX_LABEL_VALUES).length;
+    const maxPicks = Math.min(MAX_PICKS, this.#job.memoryBytes / JOB_BYTES.perPick);
+    const valueCount = [...this.#types.values()].reduce((sum, type) => sum + type.valueCount, 0);
+    const pickCount = Math.min(maxPicks, Math.max(MIN_PICKS, valueCount / VALUES_PER_PICK));
+    let quanta = Array.from(
+      this.#types.values(),
+      (type) => (type.total / type.valueCount) * (valueCount / pickCount),
+    );
+
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const hours = new RowSummer(HOUR_MS, names.slice(0, droppedCount));
+      const minutes = new RowSummer(
+        MINUTE_MS,
+        names.filter((name, i) => i < droppedCount || !isProgramLabel(name)),
+      );
+      const result = await this.#attempt({ hours, minutes }, quanta);
+      if (result === "too many rows") droppedCount++;
+      else if (result === "too many stacks") quanta = quanta.map((quantum) => COPY_RATIO * quantum);
+      else return result;
+    }
+    // Queries must find the service, and then read its blocks, since it has no sums.
+    return [{ kind: "series", raw: encodeSeriesSection([]), compression: "normal" }];
+  }
+
+  async #attempt(
+    { hours, minutes }: Record<SummedKind, RowSummer>,
+    quanta: readonly number[],
+  ): Promise<EncodedSection[] | "too many rows" | "too many stacks"> {
+    const { period, memoryBytes } = this.#job;
+    const repeats = new RepeatFilter(this.#sources.map(({ meta }) => meta));
+    const joined = { list: new PickList(), symbols: new SymbolsBuilder(), quanta };
+    for (const [position, source] of this.#sources.entries()) {
+      const stored = await readSourceRows(source, period, this.#signal);
+      const part = {
+        ...stored,
+        selected: repeats.newRows(position, stored.index, stored.rows, stored.selected),
+      };
+      if (part.selected.length === 0) continue;
+      const measured = measureRows(part, tierOfLevel(source.level)?.resolutionMs ?? 0);
+      const keys = hours.add(measured);
+      minutes.add(measured);
+      if (hours.sizeBytes + minutes.sizeBytes > ROWS_SHARE * memoryBytes) return "too many rows";
+      const quantumOf = (row: number): number =>
+        quanta[this.#types.get(part.typeOf(row))?.number ?? -1] || Infinity;
+      await this.#addPicks(source, { ...part, keys, quantumOf }, joined);
+      if (joined.symbols.stacktraceCount * JOB_BYTES.perStack > memoryBytes) return "too many stacks";
+    }
+    const sums = hours.build();
+    const [copies, picks] = this.#copiesOf(sums, joined);
+    // A query reads `hours` together with `copies`.
+    const ofMinutes = encodeSummedRows(minutes.build(), { kind: "minutes", ...this.#times });
+    return [ofMinutes, encodeSummedRows(sums, { kind: "hours", ...this.#times }), copies!, picks!];
+  }
+
+  /** Thins a source's picks before they are joined, so that memory follows only the result. */
+  async #addPicks(source: RollupSource, wanted: WantedPicks, joined: JoinedPicks): Promise<void> {
+    const { list, symbols } = await readSourcePicks(source, wanted, this.#signal);
+    const lastRows = new Map(Array.from(wanted.selected, (row) => [wanted.keys[row]!, row]));
+    const keys = Uint32Array.from(lastRows.keys());
+    const rows = {
+      timeMs: Float64Array.from(lastRows.values(), (row) => wanted.rows.timeMs[row]!),
+      type: Uint32Array.from(lastRows.values(), (row) => this.#types.get(wanted.typeOf(row))!.number),
+    };
+    const picks = thin(
+      list.build(keys),
+      symbols,
+      rows,
+      joined.quanta.map((quantum) => quantum / 2),
+    );
+    const numberOf = joined.symbols.merge(symbols, picks.stack);
+    for (const [row, key] of keys.entries()) joined.list.addRow(picks, row, key, numberOf);
+  }
+
+  #copiesOf(sums: BuiltSums, joined: JoinedPicks): EncodedSection[] {
+    const { symbols, numbers } = depthFirst(joined.symbols.view(), heap);
+    const types = sums.series.map(
+      ({ labels }) => this.#types.get(labelValue(labels, PROFILE_TYPE_LABEL))!.number,
+    );
+    const rows = { timeMs: sums.rows.timeMs, type: sums.rows.series.map((series) => types[series]!) };
+    const finest = thin(joined.list.build(sums.keys, numbers), symbols, rows, joined.quanta);
+    return encodeCopySections({ ...sums, symbols }, finest, { ratio: COPY_RATIO, hasSamples: false });
+  }
+}
+
+interface JoinedPicks {
+  readonly list: PickList;
+  readonly symbols: SymbolsBuilder;
+  /** The quantum of each profile type in the finest copy. */
+  readonly quanta: readonly number[];
+}

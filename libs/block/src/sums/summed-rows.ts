@@ -1,0 +1,212 @@
+/**
+ * Sums the rows of a service by minute or by hour, without the labels that would keep them apart.
+ * Unlike the rows of tiers, these sums record their first and last profile, and their holds, so a
+ * chart can place each over exactly the time that it stands for.
+ */
+import { ExactSums, WORD } from "@hearth/columns";
+import { fingerprint, labelsOf, type SeriesIndex } from "@hearth/labels";
+import { PROGRAM_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+import {
+  Holds,
+  ProfileCounter,
+  type ProfileRows,
+  profilesInRow,
+  type RowColumns,
+  type Series,
+  seriesKey,
+  SharedProfiles,
+} from "@hearth/profile";
+import { PairInterner } from "@hearth/symbols";
+import { PROFILE_TYPE_LABEL } from "../block-meta.ts";
+import { sequence } from "../copies/picks.ts";
+
+/** Some rows of a dataset, and the time that each stands for. */
+export interface MeasuredRows {
+  readonly index: SeriesIndex;
+  readonly rows: RowColumns;
+  readonly selected: Uint32Array;
+  /** These three are indexed by row. `sets` has the row's set in `profiles`. */
+  readonly startsMs: Float64Array;
+  readonly holdsMs: Float64Array;
+  readonly sets: Uint32Array;
+  readonly profiles: ProfileCounter;
+}
+
+/** Sums that are sorted by series and time. They have no samples, periods or profile IDs. */
+export interface BuiltSums extends ProfileRows {
+  readonly droppedLabels: readonly string[];
+  /** Sums of one interval have the same entry here, a series, if they have profiles in common. */
+  readonly linkedSeries: Uint32Array;
+  /** The number that {@link RowSummer.add} has returned for each sum. */
+  readonly keys: Uint32Array;
+}
+
+interface Sum {
+  readonly series: number;
+  firstMs: number;
+  lastMs: number;
+  low: number;
+  high: number;
+  /** Here, a profile counts once for each of its rows. */
+  rowProfiles: number;
+  heldMs: number;
+  /** Here, a profile counts in only one of the sums that it went into. */
+  ownProfiles: number;
+}
+
+/** Tells whether the sums of minutes keep a label that varies. The list of services needs these. */
+export function isProgramLabel(name: string): boolean {
+  if (name.startsWith("__")) return name !== "__session_id__";
+  return PROGRAM_LABELS.includes(name) || VERSION_LABELS.includes(name);
+}
+
+/** @param resolutionMs - the interval that a tier has summed the rows over, or 0. */
+export function measureRows(
+  { index, rows, selected }: Pick<MeasuredRows, "index" | "rows" | "selected">,
+  resolutionMs: number,
+): MeasuredRows {
+  const typeOf = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL)?.valueOf;
+  const [startsMs, holdsMs] = [new Float64Array(rows.count), new Float64Array(rows.count)];
+  const [sets, profiles] = [new Uint32Array(rows.count), new ProfileCounter()];
+  for (const [type, own] of Map.groupBy(selected, (row) => typeOf?.[rows.series[row]!] ?? 0)) {
+    const holds = new Holds();
+    holds.add(rows, new Uint32Array(own), (series) => series, resolutionMs);
+    for (const source of holds.sources()) {
+      for (let i = 0; i < source.rows.length; i++) {
+        const row = own[source.rows[i]!]!;
+        const profile = source.profileOf?.[i] ?? i;
+        startsMs[row] = Math.min(rows.timeMs[row]!, Math.floor(source.startsMs[profile]!));
+        holdsMs[row] = source.holdsMs[profile]!;
+        sets[row] = profiles.add(rows, row, type);
+      }
+    }
+  }
+  return { index, rows, selected, startsMs, holdsMs, sets, profiles };
+}
+
+/** Adds up rows by series and interval. */
+export class RowSummer {
+  readonly #intervalMs: number;
+  readonly #droppedLabels: readonly string[];
+  readonly #series: Series[] = [];
+  readonly #seriesNumbers = new Map<string, number>();
+  readonly #keys = new PairInterner();
+  readonly #sums: Sum[] = [];
+  readonly #shared = new SharedProfiles();
+
+  constructor(intervalMs: number, droppedLabels: readonly string[]) {
+    this.#intervalMs = intervalMs;
+    this.#droppedLabels = droppedLabels;
+  }
+
+  /** The memory that the sums take until they are written. */
+  get sizeBytes(): number {
+    return 300 * this.#sums.length + 2000 * this.#series.length;
+  }
+
+  /** Returns the number of the sum that each selected row went into, indexed by row. */
+  add({ index, rows, selected, startsMs, holdsMs, sets, profiles }: MeasuredRows): Uint32Array {
+    const seriesOf = this.#seriesIn(index);
+    const [keys, firstKeys] = [new Uint32Array(rows.count), new Int32Array(rows.count).fill(-1)];
+    for (const row of selected) {
+      const series = seriesOf(rows.series[row]!);
+      const key = (keys[row] = this.#keys.intern(series, (rows.timeMs[row]! / this.#intervalMs) >>> 0));
+      const sum = (this.#sums[key] ??= emptySum(series));
+      sum.firstMs = Math.min(sum.firstMs, startsMs[row]!);
+      sum.lastMs = Math.max(sum.lastMs, rows.timeMs[row]!);
+      const low = sum.low + rows.total.low[row]!;
+      sum.low = low < WORD ? low : low - WORD;
+      sum.high += (rows.total.high?.[row] ?? 0) + Number(low >= WORD);
+      sum.rowProfiles += profilesInRow(rows, row);
+      sum.heldMs += profilesInRow(rows, row) * holdsMs[row]!;
+      const set = sets[row]!;
+      if (firstKeys[set]! < 0) {
+        firstKeys[set] = key;
+        sum.ownProfiles += profiles.profilesIn(set);
+      }
+      this.#shared.link(key, firstKeys[set]!);
+    }
+    return keys;
+  }
+
+  build(): BuiltSums {
+    const all = this.#sums;
+    const sorted = [...this.#seriesNumbers.keys()].sort().map((key) => this.#seriesNumbers.get(key)!);
+    const rank = new Uint32Array(sorted.length);
+    for (const [place, number] of sorted.entries()) rank[number] = place;
+    const rankOf = (key: number): number => rank[all[key]!.series]!;
+    const keys = sequence(all.length).sort(
+      (a, b) => rankOf(a) - rankOf(b) || all[a]!.lastMs - all[b]!.lastMs,
+    );
+    const [sums, roots] = [Array.from(keys, (key) => all[key]!), keys.map((key) => this.#shared.rootOf(key))];
+
+    const [total, sizes] = [new ExactSums(sums.length), new Uint32Array(sums.length)];
+    for (const [row, { low, high, ownProfiles }] of sums.entries()) {
+      total.add(row, low, high);
+      sizes[roots[row]!]! += ownProfiles;
+    }
+    const setProfiles = roots.map((root) => sizes[root]!);
+    const rowProfiles = setProfiles.map((size, row) => Math.min(size, sums[row]!.rowProfiles));
+    const rows = {
+      ...emptyColumns(sums.length),
+      series: keys.map(rankOf),
+      timeMs: Float64Array.from(sums, ({ lastMs }) => lastMs),
+      firstTimeMs: Float64Array.from(sums, ({ firstMs }) => firstMs),
+      total,
+      durationNanos: Float64Array.from(
+        sums,
+        (sum, row) => (1e6 * sum.heldMs * rowProfiles[row]!) / sum.rowProfiles,
+      ),
+      summed: { rowProfiles, setProfiles },
+    };
+    const series = sorted.map((number) => this.#series[number]!);
+    return { series, rows, droppedLabels: this.#droppedLabels, linkedSeries: roots.map(rankOf), keys };
+  }
+
+  #seriesIn(index: SeriesIndex): (series: number) => number {
+    const dropped = new Set(this.#droppedLabels);
+    const kept = { ...index, columns: index.columns.filter(({ name }) => !dropped.has(name)) };
+    const [bySeries, byValues] = [new Uint32Array(index.count), new Map<string, number>()];
+    const find = (series: number): number => {
+      const values = kept.columns.map(({ valueOf }) => valueOf[series]).join();
+      if (!byValues.has(values)) byValues.set(values, this.#intern(labelsOf(kept, series)));
+      return byValues.get(values)!;
+    };
+    return (series) => (bySeries[series] ||= find(series) + 1) - 1;
+  }
+
+  #intern(labels: Series["labels"]): number {
+    const key = seriesKey(labels);
+    if (!this.#seriesNumbers.has(key))
+      this.#seriesNumbers.set(key, this.#series.push({ labels, fingerprint: fingerprint(labels) }) - 1);
+    return this.#seriesNumbers.get(key)!;
+  }
+}
+
+/** Returns the columns that sums don't store, filled with zeros. */
+export function emptyColumns(
+  count: number,
+): Pick<RowColumns, "count" | "timeRestNanos" | "profileId" | "firstSample" | "period"> {
+  const period = new Float64Array(count + 1).subarray(1);
+  const firstSample = new Uint32Array(period.buffer, 0, count + 1);
+  return {
+    count,
+    period,
+    firstSample,
+    timeRestNanos: firstSample.subarray(1),
+    profileId: new Uint8Array(16 * count),
+  };
+}
+
+function emptySum(series: number): Sum {
+  return {
+    series,
+    firstMs: Infinity,
+    lastMs: -Infinity,
+    low: 0,
+    high: 0,
+    rowProfiles: 0,
+    heldMs: 0,
+    ownProfiles: 0,
+  };
+}

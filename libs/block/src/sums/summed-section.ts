@@ -1,0 +1,165 @@
+/** The sections `minutes` and `hours`, which have the same encoding. */
+import { DataLossError } from "@hearth/errors";
+import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
+import { meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";
+import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
+import type { EncodedSection } from "../codec/section-codec.ts";
+import { sequence, sumOf } from "../copies/picks.ts";
+import { decodeSeriesSection, encodeSeriesSection } from "../sections/series-section.ts";
+import { tierOfLevel } from "../tiers.ts";
+import { HOUR_MS, MINUTE_MS } from "../periods.ts";
+import { type BuiltSums, emptyColumns, isProgramLabel, measureRows, RowSummer } from "./summed-rows.ts";
+
+export const SUMMED_INTERVALS_MS = { minutes: MINUTE_MS, hours: HOUR_MS } as const;
+
+export type SummedKind = keyof typeof SUMMED_INTERVALS_MS;
+
+export interface SummedRows {
+  readonly index: SeriesIndex;
+  readonly rows: RowColumns;
+  /** A query that filters or groups by one of these labels cannot use the sums. */
+  readonly droppedLabels: readonly string[];
+  /** See {@link profileMarks}. A rollup has none, since no other block is read for its time. */
+  readonly marks: Float64Array;
+}
+
+/** Stored times count from the start of the minute of the dataset's first profile. */
+interface SummedPlace {
+  readonly kind: SummedKind;
+  readonly minTimeMs: number;
+}
+
+/** A mark has a minute in its upper 20 bits, so minutes two years apart look the same. */
+const MINUTE_MARK = 2 ** 32;
+const MARK_RANGE = 2 ** 52;
+
+/**
+ * Returns a short hash of each profile's minute and ID, in ascending order. A retried push may put
+ * a profile into two blocks, and cannot be taken out of a sum. So a query reads the sums of a
+ * dataset only if it has no mark in common with any other.
+ */
+export function profileMarks({ timeMs, profileId }: RowColumns): Float64Array {
+  const ids = new DataView(profileId.buffer, profileId.byteOffset, profileId.length);
+  const marks = timeMs.map((ms, row) => {
+    let hash = 0;
+    for (let at = 16 * row; at < 16 * row + 16; at += 4) hash ^= ids.getInt32(at, true);
+    return markOfMinute(ms) + (hash >>> 0);
+  });
+  return marks.sort().filter((mark, i) => i === 0 || mark !== marks[i - 1]);
+}
+
+export function marksIntersect(a: Float64Array, b: Float64Array): boolean {
+  for (let i = 0, j = 0; i < a.length && j < b.length;) {
+    if (a[i] === b[j]) return true;
+    if (a[i]! < b[j]!) i++;
+    else j++;
+  }
+  return false;
+}
+
+/** Returns the `minutes` of a dataset in a block of `level`, unless they would save too little. */
+export function encodeMinutes({ series, rows }: ProfileRows, level: number): EncodedSection[] {
+  const index = buildSeriesIndex(series);
+  const varying = index.columns.filter(({ values, valueOf }) => values.length > 1 || valueOf.includes(0));
+  const summer = new RowSummer(
+    MINUTE_MS,
+    varying.map(({ name }) => name).filter((name) => !isProgramLabel(name)),
+  );
+  summer.add(
+    measureRows({ index, rows, selected: sequence(rows.count) }, tierOfLevel(level)?.resolutionMs ?? 0),
+  );
+  const sums = summer.build();
+  if (2 * sums.rows.count > rows.count) return [];
+  const minTimeMs = rows.timeMs.reduce((a, b) => Math.min(a, b));
+  return [encodeSummedRows(sums, { kind: "minutes", minTimeMs }, profileMarks(rows))];
+}
+
+export function encodeSummedRows(
+  { series, rows, droppedLabels, linkedSeries }: BuiltSums,
+  { kind, minTimeMs }: SummedPlace,
+  marks: Float64Array = new Float64Array(),
+): EncodedSection {
+  const writer = new SectionWriter();
+  const index = encodeSeriesSection(series);
+  writer.uint(index.length);
+  writer.bytes(index);
+  writer.uint(droppedLabels.length);
+  for (const name of droppedLabels) writer.string(name);
+
+  const column = (valueOf: (row: number) => number): void => {
+    for (let row = 0; row < rows.count; row++) writer.integer(valueOf(row));
+  };
+  writer.uint(rows.count);
+  column((row) => rows.series[row]!);
+  column((row) => linkedSeries[row]!);
+  column((row) => rows.timeMs[row]! - previousMs(rows, row, minTimeMs));
+  column((row) => rows.timeMs[row]! - rows.firstTimeMs![row]!);
+  column((row) => rows.total.low[row]!);
+  column((row) => rows.total.high?.[row] ?? 0);
+  column((row) => rows.summed!.rowProfiles[row]!);
+  column((row) => rows.summed!.setProfiles[row]!);
+  column((row) => meanDurationMs(rows, row));
+
+  writer.uint(marks.length);
+  for (const [i, mark] of marks.entries())
+    writer.integer((MARK_RANGE + mark - (marks[i - 1] ?? markOfMinute(minTimeMs))) % MARK_RANGE);
+  return { kind, raw: writer.written(), compression: "normal" };
+}
+
+/** @throws {DataLossError} if the section is damaged. */
+export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedPlace): SummedRows {
+  const reader = new SectionReader(bytes, kind);
+  const index = decodeSeriesSection(reader.bytes(reader.uint()));
+  const droppedLabels = Array.from({ length: reader.count() }, () =>
+    Buffer.from(reader.bytes(reader.uint())).toString(),
+  );
+
+  const count = reader.count();
+  const column = (length = count): Float64Array => {
+    const values = new Float64Array(length);
+    for (let i = 0; i < length; i++) values[i] = reader.integer();
+    return values;
+  };
+  const [series, linkedSeries] = [new Uint32Array(column()), column()];
+  const [timeMs, firstTimeMs, low, high] = [column(), column(), column(), column()];
+  const summed = { rowProfiles: new Uint32Array(column()), setProfiles: new Uint32Array(column()) };
+  const total = { low, high: sumOf(high) > 0 ? high : undefined };
+  const rows = {
+    ...emptyColumns(count),
+    series,
+    timeMs,
+    firstTimeMs,
+    total,
+    summed,
+    durationNanos: column(),
+  };
+  const marks = column(reader.count());
+  reader.end();
+
+  const [ids, fingerprints] = [
+    new Uint32Array(rows.profileId.buffer),
+    new Uint32Array(index.fingerprints.buffer),
+  ];
+  for (let row = 0; row < count; row++) {
+    if (Math.max(series[row]!, linkedSeries[row]!) >= index.count)
+      throw new DataLossError(`block: row refers to an unknown series: section=${kind} row=${row}`);
+    timeMs[row]! += previousMs(rows, row, minTimeMs);
+    firstTimeMs[row] = timeMs[row]! - firstTimeMs[row]!;
+    rows.durationNanos[row]! *= 1e6 * summed.rowProfiles[row]!;
+    // As in a tier, rows have the same ID if they have profiles in common.
+    ids[4 * row] = timeMs[row]! / SUMMED_INTERVALS_MS[kind];
+    ids[4 * row + 2] = fingerprints[2 * linkedSeries[row]!]!;
+    ids[4 * row + 3] = fingerprints[2 * linkedSeries[row]! + 1]!;
+  }
+  for (let i = 0, mark = markOfMinute(minTimeMs); i < marks.length; i++)
+    marks[i] = mark = (mark + marks[i]!) % MARK_RANGE;
+  return { index, rows, droppedLabels, marks };
+}
+
+function previousMs({ series, timeMs }: RowColumns, row: number, minTimeMs: number): number {
+  return row > 0 && series[row] === series[row - 1] ? timeMs[row - 1]! : minTimeMs - (minTimeMs % MINUTE_MS);
+}
+
+function markOfMinute(timeMs: number): number {
+  return ((timeMs / MINUTE_MS) & (MARK_RANGE / MINUTE_MARK - 1)) * MINUTE_MARK;
+}

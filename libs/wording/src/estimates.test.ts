@@ -1,0 +1,39 @@
+import type { Comparison } from "@hearth/findings";
+import { expect, it } from "@jest/globals";
+
+import { changedCalls } from "./changed-calls.ts";
+import { splitWarning } from "./estimates.ts";
+import { comparedQuantum } from "./scaling.ts";
+
+const SENTENCE =
+  "this answer is an estimate from a part of the samples: the total of the profiles is exact, and a value with 1% of it is within +/-2.3% (quantum=1280000000), send the header X-Hearth-Exact: true for exact numbers";
+const estimate = { quantum: 1_280_000_000, errorPercent: 2.3 };
+
+it.each([
+  { name: "no header", header: null, want: { warning: "" } },
+  { name: "only warnings", header: "a; b", want: { warning: "a; b" } },
+  { name: "only an estimate", header: SENTENCE, want: { warning: "", estimate } },
+  { name: "both", header: `a; b; ${SENTENCE}`, want: { warning: "a; b", estimate } },
+])("an estimate is not a warning: $name", ({ header, want }) => {
+  expect(splitWarning(header)).toEqual(want);
+});
+
+it.each([
+  { name: "A is the short side", a: 1000, b: 10_000, scale: 0.1, want: 10 },
+  { name: "B is scaled up", a: 10_000, b: 1000, scale: 10, want: 100 },
+  { name: "B is scaled down", a: 100, b: 1000, scale: 0.1, want: 1 },
+  { name: "a filter leaves little", a: 50, b: 5, scale: 10, want: 100 },
+])("the quantum of a comparison covers both sides: $name", ({ a, b, scale, want }) => {
+  const sides = { a: { total: a }, b: { total: b }, estimate: { quantum: 10, total: 1000 } };
+  expect(comparedQuantum(sides as Comparison, scale)).toBeCloseTo(want);
+});
+
+it("a difference within the sampling error is not listed as a change", () => {
+  const calls = [110, 200].map((b) => ({ caller: `to ${b}`, a: 100, b, sameWorkChange: (b - 100) / 1000 }));
+  const side = { total: 1000 };
+  const exact = { a: side, b: side, scales: { work: 1 }, calls } as unknown as Comparison;
+  expect(changedCalls(exact)).toHaveLength(2);
+  expect(changedCalls({ ...exact, estimate: { quantum: 1, total: 1000 } })).toMatchObject([
+    { caller: "to 200" },
+  ]);
+});

@@ -1,0 +1,42 @@
+import { errorOf, ESTIMATE_WARNING_START, type Estimate } from "@hearth/analysis/estimate";
+
+/** An estimate as the warning header states it. Unlike a body, every kind of answer has that. */
+export interface StatedEstimate extends Pick<Estimate, "quantum"> {
+  /** How far a value with 1% of the total may be off, in percent of that value. */
+  readonly errorPercent: number;
+}
+
+/** Separates the estimate in `X-Hearth-Warning` from the warnings about an incomplete answer. */
+export function splitWarning(header: string | null): { warning: string; estimate?: StatedEstimate } {
+  const sentences = (header ?? "").split("; ");
+  const last = sentences.pop()!;
+  const found = last.startsWith(ESTIMATE_WARNING_START) && /-([\d.e+]+)% \(quantum=([\d.e+]+)/u.exec(last);
+  if (!found) return { warning: header ?? "" };
+  const estimate = { quantum: Number(found[2]), errorPercent: Number(found[1]) };
+  return { warning: sentences.join("; "), estimate };
+}
+
+/** Returns the estimate with the largest error, which therefore holds for all of them. */
+export function roughest(estimates: readonly StatedEstimate[]): StatedEstimate | undefined {
+  return estimates.toSorted((a, b) => b.errorPercent - a.errorPercent)[0];
+}
+
+export function describeEstimate({ errorPercent }: StatedEstimate): string {
+  return `Estimated from a part of the samples. The total of all stacks is exact, and a value with 1% of it is within ±${errorPercent}%.`;
+}
+
+/** Says how large something may be although an estimate does not have it. */
+export function describeMissed({ quantum, total }: Estimate): string {
+  const percent = Math.min(100, (100 * errorOf(0, quantum)) / total);
+  return `estimate could have missed up to ${Number(percent.toPrecision(2))}% of the total of all stacks`;
+}
+
+/**
+ * Tells whether sampling alone could explain the difference of two values. The usual bound is
+ * doubled, because one in twenty unchanged values may exceed it, and a graph has thousands.
+ *
+ * @param quantum - 0 if the values are exact.
+ */
+export function isSamplingNoise(a: number, b: number, quantum = 0): boolean {
+  return Math.abs(b - a) < 2 * errorOf(a + b, quantum);
+}

@@ -1,0 +1,47 @@
+import type { RollupPeriod, TimeSpan } from "@hearth/block";
+
+export type RollupEntry = RollupPeriod &
+  (
+    | { readonly type: "block"; readonly id: string }
+    | { readonly type: "job"; readonly id: number }
+    /** A job has ended without a rollup. It is not repeated until the period's data changes. */
+    | { readonly type: "empty" | "failed"; readonly id: number }
+  );
+
+/**
+ * Finds rollups and their jobs by tenant and time. Nothing here is saved in snapshots. Blocks and
+ * jobs are entered again when one is read. The rest differs between nodes, so only planning may
+ * depend on it.
+ */
+export class RollupTable {
+  /** The token of the rollup job that was assigned last. */
+  lastToken = 0;
+  /** The latest end comes first, so that fresh data is compared with only one entry. */
+  readonly #byTenant = new Map<string, readonly RollupEntry[]>();
+
+  add(tenant: string, entry: RollupEntry): void {
+    const entries = [...(this.#byTenant.get(tenant) ?? []), entry];
+    entries.sort((a, b) => b.endMs - a.endMs);
+    this.#byTenant.set(tenant, entries);
+  }
+
+  delete(tenant: string, id: RollupEntry["id"]): void {
+    const left = this.#byTenant.get(tenant)?.filter((entry) => entry.id !== id) ?? [];
+    if (left.length > 0) this.#byTenant.set(tenant, left);
+    else this.#byTenant.delete(tenant);
+  }
+
+  overlapping(tenant: string, { startMs, endMs }: TimeSpan): RollupEntry[] {
+    const found: RollupEntry[] = [];
+    for (const entry of this.#byTenant.get(tenant) ?? []) {
+      if (entry.endMs <= startMs) break;
+      if (entry.startMs < endMs) found.push(entry);
+    }
+    return found;
+  }
+
+  /** Returns the IDs of all registered rollups. */
+  blocks(): string[] {
+    return [...this.#byTenant.values()].flat().flatMap(({ type, id }) => (type === "block" ? [id] : []));
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * Plans a rollup for the longest period that is over and has none. This follows from the index
+ * alone, so new, changed and restored data are all treated alike.
+ */
+import { DAY_MS, dayOf, HOUR_MS, isDerived, ROLLUPS, type RollupPeriod, rollupPeriodOf } from "@hearth/block";
+import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
+import type { BlockPlace } from "../block-index/block-place.ts";
+import { findRows } from "../block-index/found-rows.ts";
+import type { Decision } from "../compaction/decision.ts";
+import { claimOf, isOldSummaryJob, isRollupJob } from "../compaction/job-table.ts";
+import { rollupSources } from "../compaction/rollup-sources.ts";
+import type { MetastoreState } from "../state/metastore-state.ts";
+
+export interface RollupPlan {
+  readonly nowMs: number;
+  /** Periods with less data get no rollup. If it is 0, none does. */
+  readonly minBytes: number;
+  /** Returns the time before which a tenant's data expires. */
+  readonly expiryMsOf: (tenant: string) => number;
+}
+
+interface Candidate {
+  readonly tenant: string;
+  readonly period: RollupPeriod;
+  /** The tenant's stored bytes by the start of each hour. */
+  readonly hours: ReadonlyMap<number, number>;
+}
+
+/** Profiles get this long to arrive after the end of their period. */
+const SETTLE_MS = 15 * 60_000;
+const LONE_SEGMENT_MS = 60_000;
+/** A job's metadata travels in one message. Larger periods get shorter rollups. */
+export const ROLLUP_LIMITS = { jobs: 100, blocks: 5_000, datasets: 20_000 };
+/** A block that spans more has a wrong clock in it, and counts only for its first and last day. */
+const MAX_SPAN_DAYS = 100;
+
+/** Returns the decisions, newest day first. The state may change between the steps. */
+export function* planRollups(state: MetastoreState, plan: RollupPlan): Stepwise<Decision[]> {
+  const jobs = [...state.compaction.jobs.all()];
+  const decisions: Decision[] = [];
+  for (const job of jobs.filter(isOldSummaryJob)) decisions.push({ type: "cancel-job", claim: claimOf(job) });
+  for (const block of state.compaction.oldSummaries.days.keys())
+    decisions.push({ type: "drop-block", block, cause: "unwanted" });
+  const room = plan.minBytes === 0 ? 0 : ROLLUP_LIMITS.jobs - jobs.filter(isRollupJob).length;
+  const stack: Candidate[] = [];
+  for (const tenant of room > 0 ? state.index.tenants() : [])
+    stack.push(...(yield* openDays(state, tenant, plan)));
+  stack.sort((a, b) => a.period.startMs - b.period.startMs);
+  for (let next = stack.pop(); next && decisions.length < room; next = stack.pop()) {
+    yield;
+    const verdict = judge(state, next, plan);
+    if (verdict === "divide") stack.push(...partsOf(next));
+    else decisions.push(...verdict);
+  }
+  return decisions;
+}
+
+/** Returns the days on which a tenant has enough data, and no rollup of the whole day. */
+function* openDays(
+  { index, compaction }: MetastoreState,
+  tenant: string,
+  plan: RollupPlan,
+): Stepwise<Candidate[]> {
+  const { level } = ROLLUPS.at(-1)!;
+  const past = { startMs: 0, endMs: plan.nowMs, tenants: [tenant] };
+  const built = compaction.rollups
+    .overlapping(tenant, past)
+    .filter((one) => one.type === "block" && one.level === level);
+  const done = new Set(built.map(({ startMs }) => dayOf(startMs)));
+  const days = new Map<number, Map<number, number>>();
+  for (const { partition, rows } of findRows(index.partitionsOverlapping(past), past)) {
+    for (const row of rows) {
+      yield;
+      const [startMs, endMs] = [partition.minTimeOf(row), partition.maxTimeOf(row) + 1];
+      const [first, last] = [dayOf(startMs), dayOf(endMs - 1)];
+      for (let day = first; day <= last; day += last - first > MAX_SPAN_DAYS ? last - first : 1) {
+        const block = !done.has(day) && partition.place(row);
+        if (!block || block.level === 0 || isDerived(block)) continue;
+        const hours = days.get(day) ?? new Map<number, number>();
+        days.set(day, hours);
+        for (let ms = day * DAY_MS; ms < (day + 1) * DAY_MS; ms += HOUR_MS) {
+          const share = (Math.min(endMs, ms + HOUR_MS) - Math.max(startMs, ms)) / (endMs - startMs);
+          if (share > 0) hours.set(ms, (hours.get(ms) ?? 0) + Math.ceil(share * block.sizeBytes));
+        }
+      }
+    }
+  }
+  const all = Array.from(days, ([day, hours]) => ({
+    tenant,
+    period: rollupPeriodOf(level, day * DAY_MS)!,
+    hours,
+  }));
+  return all.filter((day) => bytesOf(day) >= plan.minBytes);
+}
+
+/** Decides on a period, or has the shorter periods in it judged instead. */
+function judge(state: MetastoreState, candidate: Candidate, plan: RollupPlan): Decision[] | "divide" {
+  const { index, compaction } = state;
+  const { tenant, period } = candidate;
+  if (bytesOf(candidate) < plan.minBytes) return [];
+  const known = compaction.rollups.overlapping(tenant, period).find(({ level }) => level === period.level);
+  if (known) return known.type === "failed" ? "divide" : [];
+  if (period.endMs + SETTLE_MS > plan.nowMs) return "divide";
+  if (period.startMs < plan.expiryMsOf(tenant)) return [];
+  let blocks = 0;
+  let datasets = 0;
+  for (const source of rollupSources(index, tenant, period)) {
+    if (compaction.notes.isQuarantined(source.id)) return "divide";
+    if (!compaction.canRollUp(source)) return mergeIfLone(state, source, plan);
+    datasets += source.datasetCount;
+    if (++blocks > ROLLUP_LIMITS.blocks || datasets > ROLLUP_LIMITS.datasets) return "divide";
+  }
+  return blocks > 0 ? [{ type: "add-rollup-job", tenant, period }] : [];
+}
+
+/** The last segment of an idle shard would otherwise keep its period waiting for a day. */
+function mergeIfLone(
+  { compaction }: MetastoreState,
+  { id, level }: BlockPlace,
+  { nowMs }: RollupPlan,
+): Decision[] {
+  if (level > 0 || Math.abs(nowMs - ulidTimeMs(id)) < LONE_SEGMENT_MS) return [];
+  const isLone = [...compaction.waiting.queues()].some(([first, second]) => first?.id === id && !second);
+  return isLone ? [{ type: "add-job", work: "merge", blocks: [id], outputLevel: 0 }] : [];
+}
+
+function* partsOf({ period, ...rest }: Candidate): Generator<Candidate> {
+  const shorter = ROLLUPS.findLast(({ level }) => level < period.level);
+  if (!shorter) return;
+  for (let ms = period.startMs; ms < period.endMs; ms += shorter.lengthMs)
+    yield { ...rest, period: rollupPeriodOf(shorter.level, ms)! };
+}
+
+function bytesOf({ period, hours }: Candidate): number {
+  let sum = 0;
+  for (let ms = period.startMs; ms < period.endMs; ms += HOUR_MS) sum += hours.get(ms) ?? 0;
+  return sum;
+}

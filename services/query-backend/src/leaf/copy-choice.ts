@@ -1,0 +1,91 @@
+import { type Copy, type DatasetMeta, samplesCostMs } from "@hearth/block";
+import type { RowColumns } from "@hearth/profile";
+import type { LeafRequest } from "./leaf-request.ts";
+
+/** Says which samples of a dataset an estimate reads. */
+export interface Draw {
+  /** It has only the selected profile types. Without a copy, all samples are read and thinned. */
+  readonly copy: Copy | undefined;
+  readonly quantum: number;
+}
+
+/** A part of a copy is less balanced than the whole, so the ends of a range get finer copies. */
+const CUT_FINENESS = 3;
+/** Samples that are thinned while reading are not balanced at all, but cost little to keep. */
+const THINNED_FINENESS = 16;
+
+interface SelectedPart {
+  readonly meta: DatasetMeta;
+  readonly isRollup: boolean;
+  readonly rows: RowColumns;
+  /** There must be at least one selected row. */
+  readonly selected: Uint32Array;
+}
+
+/** Chooses among the copies of a dataset, and prices them. Surveys and reads use the same rules. */
+export class CopyChoice {
+  /** The times of the first and last selected profile. */
+  firstMs = Infinity;
+  lastMs = -Infinity;
+  readonly exactCostMs: number;
+  readonly #draws: readonly (Draw & { readonly costMs: number })[];
+  readonly #isRollup: boolean;
+  readonly #fineness: number;
+
+  /** @param copies - the finest first. */
+  constructor(
+    copies: readonly Copy[],
+    { meta, isRollup, rows, selected }: SelectedPart,
+    { startMs, endMs, downsampling }: LeafRequest,
+  ) {
+    for (const row of selected) {
+      this.firstMs = Math.min(this.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
+      this.lastMs = Math.max(this.lastMs, rows.timeMs[row]!);
+    }
+    this.#isRollup = isRollup;
+    const isCut =
+      meta.minTimeMs < startMs ||
+      meta.maxTimeMs > endMs ||
+      downsampling?.rolledUp?.some((span) => span.startMs <= meta.maxTimeMs && span.endMs > meta.minTimeMs);
+    this.#fineness = isCut && !isRollup ? CUT_FINENESS : 1;
+
+    const share = selected.length / rows.count;
+    const timeShare = Math.min(1, (this.lastMs + 1 - this.firstMs) / (meta.maxTimeMs + 1 - meta.minTimeMs));
+    // Pages are in order of time, and so are the blocks behind a rollup, each with its own symbols.
+    this.exactCostMs = isRollup
+      ? timeShare * samplesCostMs(meta, Math.min(1, share / timeShare))
+      : samplesCostMs({ ...meta, sampleCount: timeShare * meta.sampleCount }, share);
+
+    this.#draws = copies.map((whole) => {
+      const types = whole.types.filter(
+        ({ firstRow, endRow }) => endRow > selected[0]! && firstRow <= selected.at(-1)!,
+      );
+      const copy = { ...whole, types };
+      return {
+        copy,
+        quantum: Math.max(...types.map(({ quantum }) => quantum)),
+        costMs: samplesCostMs(sizeOfCopy(copy), share),
+      };
+    });
+  }
+
+  /** The smallest quantum that the dataset can give. It is infinite if a rollup can give none. */
+  get finestQuantum(): number {
+    return this.#isRollup ? (this.#draws[0]?.quantum ?? Infinity) : 0;
+  }
+
+  /** Returns the cheapest way to read the dataset with at most this quantum, or else the finest. */
+  choose(maxQuantum: number): Draw & { readonly costMs: number } {
+    const limit = Math.max(this.finestQuantum, maxQuantum / this.#fineness);
+    const stored = this.#draws.findLast(({ quantum }) => quantum <= limit);
+    return stored ?? { copy: undefined, quantum: maxQuantum / THINNED_FINENESS, costMs: this.exactCostMs };
+  }
+}
+
+export function sizeOfCopy({ stacktraceCount, symbols, types }: Copy): Parameters<typeof samplesCostMs>[0] {
+  return {
+    stacktraceCount,
+    sampleCount: types.reduce((sum, { entryCount }) => sum + entryCount, 0),
+    symbolBytes: symbols.reduce((sum, { rawSizeBytes }) => sum + rawSizeBytes, 0),
+  };
+}

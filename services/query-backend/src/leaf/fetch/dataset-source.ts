@@ -1,0 +1,436 @@
+import {
+  decodeLogBatches,
+  decodeLogRows,
+  decodeNames,
+  decodeProfiles,
+  decodeSamples,
+  decodeSeriesSection,
+  decodeSymbols,
+  fetchSections,
+  isLog,
+  type BlockMeta,
+  type DatasetMeta,
+  type RangeReader,
+  type SectionKind,
+  type StoredRows,
+  type Copy,
+  type SummedKind,
+  type SummedRows,
+  decodeCopies,
+  decodeSummedRows,
+  fetchPagesWithIds,
+  fetchPicks,
+  NO_LINES,
+  hasSection,
+  isDerived,
+  pageOfPicks,
+  profileMarks,
+} from "@hearth/block";
+import { DataLossError } from "@hearth/errors";
+import {
+  joinRows,
+  joinSamples,
+  type ProfileColumns,
+  type RowColumns,
+  type SampleColumns,
+  type SamplePage,
+} from "@hearth/profile";
+import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
+import { throwIfAborted } from "@hearth/runtime";
+import type { Symbols } from "@hearth/symbols";
+import { unnamedBinaries, type FrameNamer, type FrameNaming } from "./frame-naming.ts";
+import { isFault, type KnownFaults } from "./known-faults.ts";
+import type { RunReader } from "./run-reader.ts";
+import { MAX_CACHED_PAGES, scanPages } from "./sample-pages.ts";
+import type { Cacheable, SectionCache } from "./section-cache.ts";
+import { type Draw, sizeOfCopy } from "../copy-choice.ts";
+
+const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
+  "series",
+  "profiles",
+  "copies",
+  "minutes",
+  "hours",
+  "rows",
+]);
+
+/**
+ * Provides access to one dataset in a block. Each part of the dataset is decoded on demand and then
+ * cached. A log looks like any other dataset: its rows are sorted, and each occurs only once.
+ */
+export class DatasetSource {
+  readonly meta: DatasetMeta;
+  /** The index of this dataset's block in the request's list of blocks. */
+  readonly blockPosition: number;
+  /** The dataset's index within its block. */
+  readonly position: number;
+  /**
+   * For an estimate, set this before reading any symbols or samples. They are then those of its
+   * copy.
+   */
+  draw: Draw | undefined;
+  readonly #block: BlockMeta;
+  readonly #reader: RunReader;
+  readonly #cache: SectionCache;
+  readonly #faults: KnownFaults;
+  /** The batches of a log, from which both its samples and its stack traces are taken. */
+  #batches: readonly ProfileColumns[] | undefined;
+  /** These are kept until `release`, because several parts may be derived from them. */
+  #symbols: readonly Symbols[] | undefined;
+  readonly #namer: FrameNamer | undefined;
+  #naming: FrameNaming | undefined;
+  /** If this is set, the rows of all other pages appear to have no samples. */
+  #wantedPages: readonly number[] | undefined;
+
+  /**
+   * Creates a source for the dataset at index `positions.dataset` in `block`.
+   *
+   * @param deps.reader - the block's reader, which is shared by all datasets in the block.
+   */
+  constructor(
+    block: BlockMeta,
+    positions: { block: number; dataset: number },
+    deps: { reader: RunReader; cache: SectionCache; faults: KnownFaults; namer?: FrameNamer | undefined },
+  ) {
+    this.#block = block;
+    this.meta = block.datasets[positions.dataset]!;
+    this.blockPosition = positions.block;
+    this.position = positions.dataset;
+    this.#faults = deps.faults;
+    this.#reader = deps.reader;
+    this.#cache = deps.cache;
+    this.#namer = deps.namer;
+  }
+
+  get blockId(): string {
+    return this.#block.id;
+  }
+
+  get isRollup(): boolean {
+    return isDerived(this.#block);
+  }
+
+  /** The size of the samples and symbols that are read. */
+  get size(): Pick<DatasetMeta, "sampleCount" | "stacktraceCount"> {
+    return this.draw?.copy ? sizeOfCopy(this.draw.copy) : this.meta;
+  }
+
+  /**
+   * Frees the read buffers for this dataset and for all earlier datasets in the block. Call this
+   * once you have finished reading those datasets.
+   */
+  release(): void {
+    this.#batches = this.#symbols = undefined;
+    this.#reader.release(this.meta.offset + this.meta.sizeBytes);
+  }
+
+  /**
+   * Identifies the debug information with which the stack traces are named, or is empty. It becomes
+   * empty if naming them fails.
+   */
+  get namingKey(): string {
+    return this.#naming?.key ?? "";
+  }
+
+  /** Finds the debug information for native frames. Call this before reading any stack traces. */
+  async findNaming(signal: AbortSignal): Promise<void> {
+    const { tenant } = this.meta;
+    if (!this.#namer?.isEnabled(tenant)) return;
+    const load = async (stop: AbortSignal): Promise<string[]> => buildIdsOf(await this.#storedSymbols(stop));
+    const buildIds = await this.remember(`binaries/${this.#symbolsKey}`, load, signal);
+    this.#naming = buildIds.length > 0 ? await this.#namer.namingFor(tenant, buildIds, signal) : undefined;
+  }
+
+  /** Tells whether {@link findIds} has ruled out all samples. */
+  get lacksIds(): boolean {
+    return this.#wantedPages?.length === 0;
+  }
+
+  /** Narrows the samples to the pages that may have an ID from each list, if that can be told. */
+  async findIds(lists: readonly (readonly Uint8Array[])[], signal: AbortSignal): Promise<void> {
+    const section = this.meta.sections.find(({ kind }) => kind === "ids");
+    if (!section) return;
+    try {
+      for (const ids of lists) {
+        const read = (reader: RangeReader) => fetchPagesWithIds(section, ids, reader, signal);
+        const pages = await this.#readTwice(partKey(this.#block, this.meta, "ids"), read);
+        this.#wantedPages = pages.filter((page) => this.#wantedPages?.includes(page) ?? true);
+      }
+    } catch (error) {
+      // The samples have all IDs. If they are unreadable too, that is reported then.
+      if (!isFault(error)) throw error;
+    }
+  }
+
+  async series(signal: AbortSignal): Promise<SeriesIndex> {
+    if (isLog(this.meta)) return (await this.#logRows(signal)).index;
+    return this.#part(
+      "series",
+      ["series"],
+      (sections) => decodeSeriesSection(sections.get("series")!),
+      signal,
+    );
+  }
+
+  async rows(signal: AbortSignal): Promise<RowColumns> {
+    return (await (isLog(this.meta) ? this.#logRows(signal) : this.#storedRows(signal))).rows;
+  }
+
+  sums(kind: SummedKind, signal: AbortSignal): Promise<SummedRows> {
+    const place = { kind, minTimeMs: this.meta.minTimeMs };
+    return this.#part(kind, [kind], (sections) => decodeSummedRows(sections.get(kind)!, place), signal);
+  }
+
+  /** See `profileMarks`. */
+  async marks(signal: AbortSignal): Promise<Float64Array> {
+    if (hasSection(this.meta, "minutes")) return (await this.sums("minutes", signal)).marks;
+    return this.remember("marks", async (stop) => profileMarks(await this.rows(stop)), signal);
+  }
+
+  async copies(signal: AbortSignal): Promise<readonly Copy[]> {
+    if (!hasSection(this.meta, "copies")) return [];
+    return this.#part(
+      "copies",
+      ["copies"],
+      (sections) => decodeCopies(sections.get("copies")!, this.meta, this.blockId),
+      signal,
+    );
+  }
+
+  /** Returns the samples that a copy has of the selected rows. */
+  async copiedPage(
+    copy: Copy,
+    { rows, selected }: Omit<SamplePage, "samples">,
+    signal: AbortSignal,
+  ): Promise<SamplePage> {
+    const read = (reader: RangeReader) => fetchPicks(copy, { rows, reader, block: this.blockId }, signal);
+    return pageOfPicks(await this.#readTwice(partKey(this.#block, this.meta, "picks"), read), rows, selected);
+  }
+
+  async #logRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {
+    const decode = (sections: Sections): { index: SeriesIndex; rows: RowColumns } => {
+      const { series, rows } = joinRows(decodeLogRows(sections.get("rows")!, this.meta));
+      return { index: buildSeriesIndex(series), rows };
+    };
+    return this.#part("rows", ["rows"], decode, signal);
+  }
+
+  async #storedRows(signal: AbortSignal): Promise<StoredRows> {
+    const counts = { series: this.meta.seriesCount, samples: this.meta.sampleCount };
+    return this.#part(
+      "profiles",
+      ["profiles"],
+      (sections) => decodeProfiles(sections.get("profiles")!, counts),
+      signal,
+    );
+  }
+
+  /** Yields the samples of the selected rows. A page is only valid until the next is asked for. */
+  async *samplePages(
+    selected: Uint32Array,
+    stacktraceCount: number,
+    signal: AbortSignal,
+  ): AsyncGenerator<SamplePage> {
+    const stored = isLog(this.meta) ? undefined : await this.#storedRows(signal);
+    if (stored && this.#wantedPages) {
+      const wanted = new Set(this.#wantedPages);
+      const isWanted = (row: number): boolean => wanted.has(stored.places.page?.[row] ?? 0);
+      const rows = { ...stored.rows, firstSample: new Uint32Array(stored.rows.count + 1) };
+      yield { rows, selected: selected.filter((row) => !isWanted(row)), samples: NO_LINES };
+      selected = selected.filter(isWanted);
+      if (selected.length === 0) return;
+    }
+    if (stored && stored.pages.length > (this.#wantedPages ? 1 : MAX_CACHED_PAGES)) {
+      const readers = { reader: this.#reader, direct: this.#reader.direct };
+      yield* scanPages(
+        { block: this.blockId, meta: this.meta, stored, stacktraceCount, ...readers },
+        selected,
+        signal,
+      );
+    } else {
+      const rows = stored?.rows ?? (await this.rows(signal));
+      yield { rows, selected, samples: await this.#samples(stacktraceCount, signal) };
+    }
+  }
+
+  /**
+   * Returns the dataset's samples.
+   *
+   * @param stacktraces - the number of stack traces in the dataset, which is used to validate the
+   *   samples.
+   */
+  async #samples(stacktraces: number, signal: AbortSignal): Promise<SampleColumns> {
+    if (isLog(this.meta)) return this.#fromBatches("batches", joinSamples, signal);
+    const stored = await this.#storedRows(signal);
+    return this.#part(
+      "samples",
+      ["samples"],
+      (sections) => decodeSamples(sections.get("samples")!, { stored, stacktraceCount: stacktraces }),
+      signal,
+    );
+  }
+
+  /** Returns the symbols, of which a log has one set for each batch. They are not cached. */
+  symbols(signal: AbortSignal): Promise<readonly Symbols[]> {
+    return this.#namedIfPossible((naming) => this.#namedSymbols(naming, signal), signal);
+  }
+
+  /** Returns a part that is derived from the {@link symbols}, and caches it. */
+  fromSymbols<T>(part: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
+    return this.#namedIfPossible((naming) => {
+      const load = async (stop: AbortSignal): Promise<T> => take(await this.#namedSymbols(naming, stop));
+      return this.remember(`${part}/${this.#symbolsKey}/${naming?.key ?? ""}`, load, signal, true);
+    }, signal);
+  }
+
+  /** Returns a cached value that belongs to this dataset, and loads it first if necessary. */
+  remember<T>(
+    part: string,
+    load: (signal: AbortSignal) => Promise<T>,
+    signal: AbortSignal,
+    isBulk = false,
+  ): Promise<T> {
+    const measured = async (stop: AbortSignal): Promise<Cacheable<T>> => {
+      const value = await load(stop);
+      return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.level };
+    };
+    return this.#cache.get(partKey(this.#block, this.meta, part), measured, signal);
+  }
+
+  /** If native frames cannot be named, they keep their addresses. */
+  async #namedIfPossible<T>(
+    read: (naming: FrameNaming | undefined) => Promise<T>,
+    signal: AbortSignal,
+  ): Promise<T> {
+    try {
+      return await read(this.#naming);
+    } catch (error) {
+      throwIfAborted(signal);
+      if (!(error instanceof NamingError)) throw error;
+      this.#namer?.reportFailure(error.cause);
+      return read((this.#naming = undefined));
+    }
+  }
+
+  async #namedSymbols(naming: FrameNaming | undefined, signal: AbortSignal): Promise<readonly Symbols[]> {
+    return withNames(await this.#storedSymbols(signal), naming, signal);
+  }
+
+  async #storedSymbols(signal: AbortSignal): Promise<readonly Symbols[]> {
+    const decode = (sections: Sections): readonly Symbols[] => {
+      if (!isLog(this.meta))
+        return [decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!))];
+      this.#batches = decodeLogBatches(sections.get("batches")!, this.meta);
+      return this.#batches.map(({ symbols }) => symbols);
+    };
+    const kinds: SectionKind[] = isLog(this.meta) ? ["batches"] : ["names", "symbols"];
+    const meta = { ...this.meta, sections: this.draw?.copy?.symbols ?? this.meta.sections };
+    const read = async (reader: RangeReader) =>
+      decode(await fetchSections(meta, kinds, { reader, block: this.blockId }, signal));
+    return (this.#symbols ??= await this.#readTwice(
+      partKey(this.#block, meta, `symbols/${this.#symbolsKey}`),
+      read,
+    ));
+  }
+
+  /** Tells the symbols of the copies apart in caches. */
+  get #symbolsKey(): number {
+    return this.draw?.copy?.symbols[0]!.offset ?? 0;
+  }
+
+  async #fromBatches<T>(
+    part: string,
+    take: (batches: readonly ProfileColumns[]) => T,
+    signal: AbortSignal,
+  ): Promise<T> {
+    const known = this.#batches;
+    if (known) return this.#part(part, [], () => take(known), signal);
+    const decode = (sections: Sections): T =>
+      take((this.#batches = decodeLogBatches(sections.get("batches")!, this.meta)));
+    return this.#part(part, ["batches"], decode, signal);
+  }
+
+  async #part<T>(
+    part: string,
+    kinds: readonly SectionKind[],
+    decode: Decoder<T>,
+    signal: AbortSignal,
+  ): Promise<T> {
+    const key = partKey(this.#block, this.meta, part);
+    const isBulk = !kinds.some((kind) => SMALL_SECTIONS.has(kind));
+    return this.remember(part, (stop) => this.#read(key, kinds, decode, stop), signal, isBulk);
+  }
+
+  #read<T>(key: string, kinds: readonly SectionKind[], decode: Decoder<T>, signal: AbortSignal): Promise<T> {
+    return this.#readTwice(key, async (reader) =>
+      decode(await fetchSections(this.meta, kinds, { reader, block: this.blockId }, signal), signal),
+    );
+  }
+
+  /**
+   * Reads one part of the dataset. If the data appears to be damaged, we fetch it once more
+   * directly from object storage, in case our copy is corrupt but the stored object is intact.
+   */
+  async #readTwice<T>(key: string, read: (reader: RangeReader) => Promise<T>): Promise<T> {
+    const fault = this.#faults.get(key) ?? this.#faults.get(this.blockId);
+    if (fault) throw fault;
+    try {
+      return await read(this.#reader);
+    } catch (error) {
+      if (!(error instanceof DataLossError)) throw error;
+    }
+    try {
+      return await read(this.#reader.direct);
+    } catch (error) {
+      if (error instanceof DataLossError) this.#faults.remember(key, error);
+      throw error;
+    }
+  }
+}
+
+/**
+ * Returns the cache key for one part of a dataset.
+ *
+ * @param part - the name of the part. A part that consists of a single section is named after the
+ *   section's kind.
+ */
+export function partKey({ id }: Pick<BlockMeta, "id">, { offset }: DatasetMeta, part: string): string {
+  return `${id}/${offset}/${part}`;
+}
+
+type Sections = ReadonlyMap<SectionKind, Uint8Array>;
+type Decoder<T> = (sections: Sections, signal: AbortSignal) => T | Promise<T>;
+
+/** Keeps a failure of the debug information from being taken for damage to the block. */
+class NamingError extends Error {}
+
+async function withNames(
+  all: readonly Symbols[],
+  naming: FrameNaming | undefined,
+  signal: AbortSignal,
+): Promise<readonly Symbols[]> {
+  if (!naming) return all;
+  const named: Symbols[] = [];
+  try {
+    for (const symbols of all) named.push(await naming.apply(symbols, signal));
+  } catch (cause) {
+    throw new NamingError("", { cause });
+  }
+  return named;
+}
+
+/** Returns the build IDs of the binaries that have unnamed frames, in sorted order. */
+function buildIdsOf(all: readonly Symbols[]): string[] {
+  return [...new Set(all.flatMap((symbols) => [...unnamedBinaries(symbols).values()]))].sort();
+}
+
+/**
+ * Estimates how much memory a value uses by adding up the sizes of its typed arrays and strings,
+ * plus a fixed overhead per object.
+ */
+export function estimateSizeBytes(value: unknown): number {
+  if (ArrayBuffer.isView(value)) return value.byteLength + 64;
+  if (typeof value === "string") return value.length * 2 + 16;
+  if (typeof value !== "object" || value === null) return 8;
+  return Object.values(value).reduce<number>((sum, part) => sum + estimateSizeBytes(part), 64);
+}

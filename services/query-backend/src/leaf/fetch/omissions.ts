@@ -1,0 +1,45 @@
+import { DataLossError, NotFoundError } from "@hearth/errors";
+import type { DatasetSource } from "./dataset-source.ts";
+import type { KnownFaults } from "./known-faults.ts";
+import type { LeafRequest, Omission } from "../leaf-request.ts";
+
+/**
+ * Collects the datasets that were skipped because they could not be read. If the request does not
+ * allow a dataset to be skipped, the leaf fails instead.
+ */
+export class Omissions {
+  readonly #all: Omission[] = [];
+  readonly #omit: LeafRequest["omit"];
+  readonly #faults: KnownFaults;
+
+  constructor(omit: LeafRequest["omit"], faults: KnownFaults) {
+    this.#omit = omit;
+    this.#faults = faults;
+  }
+
+  /**
+   * The omitted datasets, sorted in request order so that the result does not depend on which read
+   * failed first.
+   */
+  get all(): Omission[] {
+    return this.#all.toSorted((a, b) => a.block - b.block || a.dataset - b.dataset);
+  }
+
+  /**
+   * Records that a dataset is being left out of the result because it could not be read.
+   *
+   * @param error - the error that the read failed with.
+   * @throws {Error} rethrows `error` if it does not indicate damaged or missing data, or if the
+   *   request does not allow such data to be skipped.
+   */
+  add({ blockPosition, position, blockId }: DatasetSource, error: unknown): undefined {
+    const isMissing = error instanceof NotFoundError;
+    if (this.#omit === "nothing" || !(isMissing || error instanceof DataLossError)) throw error;
+    // A missing object may simply have been replaced by compaction, so we fail and let the frontend
+    // replan the query with fresh metadata. However, if the object was still missing after a recent
+    // replan, another attempt would not help, so we skip the dataset instead.
+    if (isMissing && this.#omit !== "damaged-or-missing" && !this.#faults.get(blockId)) throw error;
+    if (isMissing && this.#omit === "damaged-or-missing") this.#faults.remember(blockId, error);
+    this.#all.push({ block: blockPosition, dataset: position, isMissing, reason: error.message });
+  }
+}

@@ -1,0 +1,64 @@
+import {
+  type BlockMeta,
+  type DatasetMeta,
+  INDEXED_LABELS,
+  isLog,
+  type Section,
+  type SectionKind,
+  hasSection,
+} from "@hearth/block";
+import type { LeafRequest } from "../leaf-request.ts";
+import { type Needs, readsSamples } from "../selection.ts";
+import { type Run, runsOf } from "./run-reader.ts";
+import { hasFewPages } from "./sample-pages.ts";
+
+export interface RunRequest extends Pick<LeafRequest, "matchers" | "downsampling"> {
+  readonly needs: Needs;
+}
+
+/**
+ * Predicts which byte ranges (runs) of a block the query will read. Unless every dataset is likely
+ * to have a matching series, the series sections are fetched separately. That way, we can
+ * skip the other sections when no series matches.
+ *
+ * @param isKnown - returns whether a section is already cached.
+ */
+export function wantedRuns(
+  { datasets }: Pick<BlockMeta, "datasets">,
+  request: RunRequest,
+  isKnown: (dataset: DatasetMeta, section: Section) => boolean,
+): Run[] {
+  const wanted = datasets.flatMap((dataset) => {
+    const kinds = wantedKinds(dataset, request);
+    return dataset.sections.filter((section) => kinds.has(section.kind) && !isKnown(dataset, section));
+  });
+  // A matcher that accepts a missing label only excludes some values, so it rarely excludes all.
+  const selecting = request.matchers.filter((matcher) => !matcher.matches(""));
+  if (mustMatch({ ...request, matchers: selecting })) return runsOf(wanted);
+  const isSeries = ({ kind }: Section): boolean => kind === "series";
+  return [...runsOf(wanted.filter(isSeries)), ...runsOf(wanted.filter((section) => !isSeries(section)))];
+}
+
+/**
+ * Returns whether every dataset is guaranteed to have a matching series. This is the case when the
+ * matchers only use indexed labels, because the metastore has already filtered the datasets by
+ * those labels.
+ */
+function mustMatch({ matchers }: RunRequest): boolean {
+  return matchers.every(({ name }) => INDEXED_LABELS.includes(name));
+}
+
+function wantedKinds(dataset: DatasetMeta, { needs, downsampling }: RunRequest): ReadonlySet<SectionKind> {
+  const readsStacks = readsSamples(needs);
+  // A log is small, so one request for all of it is better than looking at its series first.
+  if (isLog(dataset)) return new Set(readsStacks ? ["rows", "batches"] : ["rows"]);
+  const kinds = new Set<SectionKind>(["series"]);
+  if (downsampling?.minutes && hasSection(dataset, "minutes")) return new Set(["minutes"]);
+  if (!needs.rows) return kinds;
+  kinds.add("profiles").add("hours");
+  if (downsampling?.maxQuantum && hasSection(dataset, "copies")) return kinds.add("copies");
+  if (needs.ids && hasSection(dataset, "ids")) return kinds;
+  if (readsStacks && hasFewPages(dataset)) kinds.add("samples");
+  if (needs.calls || needs.symbols) kinds.add("names").add("symbols");
+  return kinds;
+}

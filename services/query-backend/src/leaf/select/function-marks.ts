@@ -1,0 +1,85 @@
+import type { IdentifiedFrame } from "@hearth/analysis";
+import { grown } from "@hearth/columns";
+import type { CallTree } from "../call-table.ts";
+import type { Numbered } from "../selection.ts";
+import type { SharedTables } from "../stacks/shared-tables.ts";
+
+/** Each group of names takes one bit of a 32-bit word, and {@link IS_KNOWN} takes another. */
+export const MAX_MARKED_GROUPS = 30;
+/** Distinguishes an entry without marks from one that has not been looked at yet. */
+const IS_KNOWN = 1 << MAX_MARKED_GROUPS;
+
+/** Derives the mark of a stack from its frames. The root has the mark 0. All are below 2^30. */
+interface MarkRule {
+  readonly ofFrame: (frame: IdentifiedFrame) => number;
+  readonly ofNode: (ofParent: number, ofFrame: number) => number;
+}
+
+/** Marks stack traces. It examines each node of a table once, however many datasets contain it. */
+export class FunctionMarks {
+  readonly #rule: MarkRule;
+  readonly #tables: SharedTables;
+  readonly #known = new WeakMap<object, { byNode: Int32Array; byFrame: Int32Array }>();
+
+  /**
+   * Sets bit `i` for the stack traces that contain any function of `groups[i]`. A name matches a
+   * frame, inlined or not, if it equals the frame's stored name or its identity.
+   */
+  static containing(groups: readonly (readonly string[])[], tables: SharedTables): FunctionMarks {
+    const bits = new Map<string, number>();
+    for (const [bit, names] of groups.entries())
+      for (const name of names) bits.set(name, (bits.get(name) ?? 0) | (1 << bit));
+    return new FunctionMarks(tables, {
+      ofFrame: ({ name, identity }) => (bits.get(name) ?? 0) | (bits.get(identity) ?? 0),
+      ofNode: (ofParent, ofFrame) => ofParent | ofFrame,
+    });
+  }
+
+  /** Sets bit `i` for the stack traces with a frame whose stored name passes `tests[i]`. */
+  static matching(tests: readonly ((name: string) => boolean)[], tables: SharedTables): FunctionMarks {
+    return new FunctionMarks(tables, {
+      ofFrame: ({ name }) => tests.reduce((bits, test, bit) => (test(name) ? bits | (1 << bit) : bits), 0),
+      ofNode: (ofParent, ofFrame) => ofParent | ofFrame,
+    });
+  }
+
+  /** Gives the mark `names.length` to the stack traces that start with these stored names. */
+  static startingWith(names: readonly string[], tables: SharedTables): FunctionMarks {
+    const numbers = new Map(names.map((name, i) => [name, i + 1]));
+    const wanted = names.map((name) => numbers.get(name));
+    const hasDiverged = names.length + 1;
+    return new FunctionMarks(tables, {
+      ofFrame: ({ name }) => numbers.get(name) ?? 0,
+      ofNode: (matched, name) =>
+        matched >= names.length ? matched : wanted[matched] === name ? matched + 1 : hasDiverged,
+    });
+  }
+
+  private constructor(tables: SharedTables, rule: MarkRule) {
+    this.#tables = tables;
+    this.#rule = rule;
+  }
+
+  /** Returns the mark of each stack trace of a dataset. */
+  of({ table, numberOf }: Numbered<CallTree>): Int32Array {
+    const { frames, parent, frame } = table.view();
+    const known = this.#known.get(table);
+    const byNode = grown(known?.byNode ?? Int32Array.of(IS_KNOWN), parent.length);
+    const byFrame = grown(known?.byFrame ?? new Int32Array(0), frames.name.length);
+    this.#known.set(table, { byNode, byFrame });
+    const { ofFrame, ofNode } = this.#rule;
+    const identities = this.#tables.identities();
+    const marks = new Int32Array(numberOf.length);
+    const path: number[] = [];
+    for (let i = 0; i < marks.length; i++) {
+      for (let node = numberOf[i]!; byNode[node] === 0; node = parent[node]!) path.push(node);
+      while (path.length > 0) {
+        const node = path.pop()!;
+        const own = (byFrame[frame[node]!] ||= IS_KNOWN | ofFrame(identities.of(frames, frame[node]!)));
+        byNode[node] = IS_KNOWN | ofNode(byNode[parent[node]!]! & ~IS_KNOWN, own & ~IS_KNOWN);
+      }
+      marks[i] = byNode[numberOf[i]!]! & ~IS_KNOWN;
+    }
+    return marks;
+  }
+}

@@ -1,0 +1,105 @@
+import { frameTests, type StackTest } from "./frame-filter.ts";
+import { FunctionMarks } from "./function-marks.ts";
+import type { SampleSelector } from "../leaf-request.ts";
+import { selectProfiles } from "./select-rows.ts";
+import { idPredicate, type SamplePredicate, seriesWithIds } from "./select-samples.ts";
+import { type Needs, readsSamples, type Selection } from "../selection.ts";
+import type { SharedTables } from "../stacks/shared-tables.ts";
+
+export const ALL_SAMPLES: SampleSelector = {
+  spanIds: [],
+  traceIds: [],
+  profileIds: [],
+  callSite: [],
+  withFunctions: [],
+  withoutFunctions: [],
+};
+
+/** Applies the selector of one query to each dataset of a leaf. */
+export class SampleFilter {
+  /** The parts of a dataset that the filter reads. A query adds them to its own needs. */
+  readonly needs: Needs;
+  /** Whether the filter can drop some of the samples of a row. */
+  readonly dropsSamples: boolean;
+  readonly selector: SampleSelector;
+  readonly #tests: StackTest[] = [];
+  /** All pages of a dataset have the same stack traces. */
+  readonly #kept = new WeakMap<object, Uint8Array>();
+
+  constructor(selector: SampleSelector, tables: SharedTables) {
+    const { spanIds, traceIds, callSite, withFunctions, withoutFunctions, frameFilter } = selector;
+    const hasSpans = spanIds.length + traceIds.length > 0;
+    this.selector = selector;
+    if (withFunctions.length + withoutFunctions.length > 0) {
+      const groups = [...withFunctions.map((name) => [name]), withoutFunctions];
+      // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
+      this.#tests.push({
+        marks: FunctionMarks.containing(groups, tables),
+        wanted: 2 ** withFunctions.length - 1,
+      });
+    }
+    if (callSite.length > 0)
+      this.#tests.push({ marks: FunctionMarks.startingWith(callSite, tables), wanted: callSite.length });
+    if (frameFilter) this.#tests.push(...frameTests(frameFilter, tables));
+    this.needs = { samples: hasSpans, calls: this.#tests.length > 0 };
+    this.dropsSamples = readsSamples(this.needs);
+  }
+
+  /** Returns the selected rows that belong to the wanted profiles. */
+  rows({ index, rows, selected }: Selection): Uint32Array {
+    const { profileIds, idsInLabels } = this.selector;
+    const labeled = idsInLabels ? seriesWithIds(index, ["profile_id"], profileIds) : undefined;
+    return rows ? selectProfiles(rows, selected, profileIds, labeled) : selected;
+  }
+
+  /** Returns a 1 for each stack trace of the dataset that passes, or undefined if all do. */
+  stacks({ calls }: Pick<Selection, "calls">): Uint8Array | undefined {
+    if (!calls || !this.needs.calls) return undefined;
+    if (this.#kept.has(calls)) return this.#kept.get(calls);
+    const kept = new Uint8Array(calls.numberOf.length).fill(1);
+    for (const { marks, wanted } of this.#tests) {
+      const found = marks.of(calls);
+      for (let i = 0; i < kept.length; i++) kept[i]! &= found[i] === wanted ? 1 : 0;
+    }
+    this.#kept.set(calls, kept);
+    return kept;
+  }
+
+  /** Tests only the span and trace of a sample. Use it together with {@link stacks}. */
+  spans(selection: Selection): SamplePredicate {
+    const { spanIds, traceIds } = this.selector;
+    const bySpan = idPredicate(selection.samples?.spanId, spanIds, 8);
+    const byTrace = idPredicate(selection.samples?.traceId, traceIds, 16);
+    return both(
+      // Older SDKs call the span ID `profile_id`.
+      bySpan && this.#orLabeled(bySpan, selection, ["span_id", "profile_id"], spanIds),
+      byTrace && this.#orLabeled(byTrace, selection, ["trace_id"], traceIds),
+    );
+  }
+
+  /** Tests the stack trace, span and trace of a sample. */
+  samples(selection: Selection): SamplePredicate {
+    const kept = this.stacks(selection);
+    const stacktrace = selection.samples?.stacktrace;
+    return both(kept && stacktrace && ((sample) => kept[stacktrace[sample]!] === 1), this.spans(selection));
+  }
+
+  /** Extends `hasId` to all samples of the series that have one of the IDs as a label. */
+  #orLabeled(
+    hasId: NonNullable<SamplePredicate>,
+    { index, rows, samples, selected }: Selection,
+    names: readonly string[],
+    ids: readonly Uint8Array[],
+  ): SamplePredicate {
+    const labeled = this.selector.idsInLabels && seriesWithIds(index, names, ids);
+    if (!labeled || !rows || !samples) return hasId;
+    const mask = new Uint8Array(samples.count);
+    for (const row of selected)
+      mask.fill(labeled[rows.series[row]!]!, rows.firstSample[row], rows.firstSample[row + 1]);
+    return (sample) => mask[sample] === 1 || hasId(sample);
+  }
+}
+
+function both(a: SamplePredicate, b: SamplePredicate): SamplePredicate {
+  return a && b ? (sample) => a(sample) && b(sample) : (a ?? b);
+}

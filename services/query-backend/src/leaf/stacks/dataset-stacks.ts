@@ -1,0 +1,83 @@
+import type { Symbols } from "@hearth/symbols";
+import { CallTable, NO_ID, type CallTree } from "../call-table.ts";
+import type { DatasetSource } from "../fetch/dataset-source.ts";
+import type { Needs, Numbered, Selection } from "../selection.ts";
+import { SharedSymbols } from "./shared-symbols.ts";
+import type { LeafTables } from "./shared-tables.ts";
+
+/** A dataset with more samples has several pages, so it is not read ahead. */
+const SMALL_SAMPLES = 2 ** 18;
+
+type Table = CallTable | SharedSymbols;
+
+/** Numbers the stack traces of datasets: in the shared tables if they fit, or else in their own. */
+export class DatasetStacks {
+  readonly #tables: LeafTables;
+  readonly #needs: Needs;
+
+  constructor(tables: LeafTables, needs: Needs) {
+    this.#tables = tables;
+    this.#needs = needs;
+  }
+
+  /** Tells whether a dataset takes so little memory that it may be read before its turn. */
+  isSmall({ stacktraceCount, sampleCount }: DatasetSource["size"]): boolean {
+    return stacktraceCount <= this.#tables.tables.limits.smallStacks && sampleCount <= SMALL_SAMPLES;
+  }
+
+  async of(source: DatasetSource, signal: AbortSignal): Promise<Pick<Selection, "calls" | "stacks">> {
+    const { calls, symbols } = this.#tables;
+    const own = (): Promise<readonly Symbols[]> => source.symbols(signal);
+    const large = async (): Promise<Pick<Selection, "calls" | "stacks">> =>
+      this.#needs.buildsOwnCalls ? { stacks: ownStacks(await own()) } : { calls: ownCalls(await own()) };
+    const sharedCalls = this.#needs.calls && (await this.#shared(calls, source, signal));
+    return {
+      ...(this.#needs.calls && (sharedCalls ? { calls: sharedCalls } : await large())),
+      ...(this.#needs.symbols && {
+        stacks: (await this.#shared(symbols, source, signal)) ?? ownStacks(await own()),
+      }),
+    };
+  }
+
+  /** We cache the numbers in a shared table rather than the symbols, which are much larger. */
+  async #shared<T extends Table>(table: T, source: DatasetSource, signal: AbortSignal) {
+    if (source.lacksIds) return { table, isShared: true, numberOf: new Uint32Array(1) };
+    if (source.size.stacktraceCount > this.#tables.tables.limits.smallStacks || !this.#hasRoom(table))
+      return undefined;
+    const numberOf = await source.fromSymbols(`numbers/${table.id}`, (all) => mergeAll(table, all), signal);
+    return { table, isShared: true, numberOf };
+  }
+
+  #hasRoom({ sizeBytes }: Table): boolean {
+    return sizeBytes < this.#tables.tables.limits.tableBytes;
+  }
+}
+
+function ownCalls(all: readonly Symbols[]): Numbered<CallTree> {
+  const table = new CallTable(NO_ID, all[0]?.stacktraces.parent.length);
+  return { table, isShared: false, numberOf: mergeAll(table, all) };
+}
+
+function ownStacks(all: readonly Symbols[]): Numbered<Symbols> {
+  if (all.length === 1) return asItIs(all[0]!, all[0]!.stacktraces.parent.length);
+  const table = new SharedSymbols(NO_ID);
+  return { table, isShared: false, numberOf: mergeAll(table, all) };
+}
+
+function asItIs<View>(view: View, count: number): Numbered<View> {
+  const numberOf = new Uint32Array(count);
+  for (let i = 0; i < count; i++) numberOf[i] = i;
+  return { table: { count, view: () => view }, isShared: false, numberOf, isAsStored: true };
+}
+
+/** A log has one set of symbols for each batch. Their stack traces are numbered consecutively. */
+function mergeAll(table: Table, all: readonly Symbols[]): Uint32Array {
+  if (all.length === 1) return table.merge(all[0]!);
+  const whole = new Uint32Array(all.reduce((sum, { stacktraces }) => sum + stacktraces.parent.length, 0));
+  let at = 0;
+  for (const symbols of all) {
+    whole.set(table.merge(symbols), at);
+    at += symbols.stacktraces.parent.length;
+  }
+  return whole;
+}

@@ -1,0 +1,169 @@
+import { tierOfLevel, type TimeSpan, thinPage } from "@hearth/block";
+import { namedAsAsked, selectSeries } from "@hearth/labels";
+import type { RowColumns } from "@hearth/profile";
+import type { DatasetResults, ResultSlot } from "./dataset-results.ts";
+import type { DatasetSource } from "../fetch/dataset-source.ts";
+import type { DatasetStacks } from "../stacks/dataset-stacks.ts";
+import { deletedSpansOf, visibleRows, visibleSeries } from "../select/deleted-series.ts";
+import type { LeafRequest } from "../leaf-request.ts";
+import { selectRows, ownRows } from "../select/select-rows.ts";
+import { type Needs, readsSamples, type Selection } from "../selection.ts";
+import { CopyChoice } from "../copy-choice.ts";
+import { type SumSelector, UnsuitableRollup } from "../select/select-sums.ts";
+import { isFault } from "../fetch/known-faults.ts";
+
+export interface ReadPlan {
+  readonly request: LeafRequest;
+  readonly needs: Needs;
+  readonly stacks: DatasetStacks;
+  readonly sums: SumSelector;
+  /** The IDs of the blocks whose copies have turned out to be unreadable. */
+  readonly faultyCopies: ReadonlySet<string>;
+  readonly results: DatasetResults | undefined;
+}
+
+/** What is read of a dataset before its turn. Its rows still include repeated profiles. */
+export interface SelectedRows {
+  readonly selection: Selection;
+  /** The sums of some minutes, whose single rows are not in `selection`. */
+  readonly minutes?: Selection;
+  readonly slot?: ResultSlot | undefined;
+  /** Present for a small dataset whose result is not cached. */
+  readonly pages?: AsyncIterable<Selection>;
+}
+
+const NO_ROWS = new Uint32Array(0);
+
+/**
+ * Selects the series, rows and copy of a dataset. Returns undefined if no series or ID matches.
+ *
+ * @throws {UnsuitableRollup} if the dataset is in a rollup that cannot serve the query.
+ */
+export async function readRows(
+  source: DatasetSource,
+  plan: ReadPlan,
+  signal: AbortSignal,
+): Promise<SelectedRows | undefined> {
+  const { request, needs, stacks, sums } = plan;
+  if (needs.ids) await source.findIds(needs.ids.lists, signal);
+  if (source.lacksIds && needs.ids?.otherwise === "nothing") return undefined;
+  const summed = request.downsampling?.minutes && !source.isRollup && (await sums.ofBlock(source, signal));
+  if (summed) return needs.rows ? withCutMinutes(source, summed, plan, signal) : { selection: summed.sums };
+
+  let selection = await (source.isRollup
+    ? sums.ofRollup(source, signal)
+    : selectSingleRows(source, plan, signal));
+  if (!selection || selection.selected.length === 0) return selection && { selection };
+  if (request.downsampling?.maxQuantum) {
+    const copies = await choiceOf(source, selection, plan, signal);
+    if (readsSamples(needs)) source.draw = copies.choose(request.downsampling.maxQuantum);
+    selection = { ...selection, copies };
+  }
+  if (!readsSamples(needs) || !stacks.isSmall(source.size)) return { selection };
+  const slot = await findResult(source, selection, plan, signal);
+  if (slot?.found) return { selection, slot };
+  return { selection, slot, pages: await started(readPages(source, selection, stacks, signal)) };
+}
+
+async function selectSingleRows(
+  source: DatasetSource,
+  { request, needs }: ReadPlan,
+  signal: AbortSignal,
+): Promise<Selection | undefined> {
+  const { meta, blockPosition: block } = source;
+  const stored = await source.series(signal);
+  const index = namedAsAsked(stored, request.matchers);
+  const matching = selectSeries(index, request.matchers);
+  const spans = deletedSpansOf(stored, meta, request.deletions.get(block) ?? []);
+  const loadRows = (): Promise<RowColumns> => source.rows(signal);
+  const series = spans ? await visibleSeries(matching, spans, meta, loadRows) : matching;
+  if (series.length === 0) return undefined;
+  const resolutionMs = tierOfLevel(request.blocks[block]!.level)?.resolutionMs ?? 0;
+  const head = { block, service: meta.service, resolutionMs, index, series };
+  if (!needs.rows || (source.lacksIds && needs.ids?.otherwise === "series"))
+    return { ...head, selected: NO_ROWS };
+
+  const rows = await loadRows();
+  const inRange = ownRows(rows, selectRows(rows, series, index.count, request), source, request);
+  const visible = spans ? visibleRows(rows, inRange, spans) : inRange;
+  return { ...head, rows, selected: needs.chooseRows?.(rows, visible, resolutionMs) ?? visible };
+}
+
+/** Adds the single rows of the minutes in which the range begins and ends. */
+async function withCutMinutes(
+  source: DatasetSource,
+  { sums, startMs, endMs }: TimeSpan & { sums: Selection },
+  plan: ReadPlan,
+  signal: AbortSignal,
+): Promise<SelectedRows> {
+  const isCut = plan.request.startMs < startMs || plan.request.endMs >= endMs;
+  const single = isCut && (await selectSingleRows(source, plan, signal));
+  if (!single) return { minutes: sums, selection: { ...sums, selected: NO_ROWS } };
+  const { timeMs } = single.rows!;
+  const selected = single.selected.filter((row) => timeMs[row]! < startMs || timeMs[row]! >= endMs);
+  return { minutes: sums, selection: { ...single, selected } };
+}
+
+async function choiceOf(
+  source: DatasetSource,
+  { rows, selected }: Selection,
+  { request, faultyCopies }: ReadPlan,
+  signal: AbortSignal,
+): Promise<CopyChoice> {
+  const { meta, isRollup, blockId } = source;
+  const ignoreFault = (error: unknown): [] => {
+    if (isRollup || !isFault(error)) throw error;
+    return [];
+  };
+  const copies = faultyCopies.has(blockId) ? [] : await source.copies(signal).catch(ignoreFault);
+  const choice = new CopyChoice(copies, { meta, isRollup, rows: rows!, selected }, request);
+  if (choice.finestQuantum === Infinity) throw new UnsuitableRollup();
+  return choice;
+}
+
+/** Returns the place of the dataset's result in the cache, unless it is not worth caching. */
+export async function findResult(
+  source: DatasetSource,
+  selection: Selection,
+  { needs, results }: ReadPlan,
+  signal: AbortSignal,
+): Promise<ResultSlot | undefined> {
+  if (source.lacksIds) return undefined;
+  if (needs.calls || needs.symbols) await source.findNaming(signal);
+  return results?.lookUp(source, selection);
+}
+
+/** Yields the selection page by page. A page is valid until the next one is asked for. */
+export async function* readPages(
+  source: DatasetSource,
+  selection: Selection,
+  stacks: DatasetStacks,
+  signal: AbortSignal,
+): AsyncGenerator<Selection> {
+  const { draw } = source;
+  const [numbered, copied] = await Promise.all([
+    stacks.of(source, signal),
+    draw?.copy && source.copiedPage(draw.copy, { ...selection, rows: selection.rows! }, signal),
+  ]);
+  if (copied) {
+    yield { ...selection, ...numbered, ...copied };
+    return;
+  }
+  const numberOf = (numbered.calls ?? numbered.stacks)?.numberOf;
+  const count = numberOf?.length ?? source.meta.stacktraceCount;
+  for await (const page of source.samplePages(selection.selected, count, signal))
+    yield {
+      ...selection,
+      ...numbered,
+      ...(draw && numberOf ? thinPage(page, draw.quantum, numberOf) : page),
+    };
+}
+
+/** Reads the first page now, and returns all pages. */
+async function started(pages: AsyncGenerator<Selection>): Promise<AsyncIterable<Selection>> {
+  const first = await pages.next();
+  return (async function* () {
+    if (!first.done) yield first.value;
+    yield* pages;
+  })();
+}

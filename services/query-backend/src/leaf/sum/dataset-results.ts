@@ -1,0 +1,111 @@
+/*
+ * A dashboard repeats its queries over a range that has moved a little, so most datasets give the
+ * same result as before. We cache what a query has taken from the samples of each dataset.
+ *
+ * Such a result depends only on the dataset, its copy, its debug information, the query and which
+ * rows were summed. Selectors, deletions and repeated profiles do nothing but choose those rows. So
+ * we still choose the rows for every query, which is cheap, and use a result only if it was made
+ * from exactly the same ones. A cached answer can therefore never differ from an uncached one.
+ */
+import { hash } from "node:crypto";
+import { crc32 } from "node:zlib";
+import { type DatasetSource, estimateSizeBytes, partKey } from "../fetch/dataset-source.ts";
+import type { LeafRequest } from "../leaf-request.ts";
+import type { SectionCache } from "../fetch/section-cache.ts";
+import type { Selection } from "../selection.ts";
+
+/** A dataset below both sizes takes hardly more memory in the cache than its result would. */
+const MIN_PROFILES = 8;
+const MIN_SAMPLES = 256;
+/** A larger result is cached as bulk, so that it doesn't push out many small ones. */
+const SMALL_RESULT_BYTES = 2 ** 20;
+
+/** Sums the samples of a query in two steps, so that the first can be cached. */
+export interface Reducer<Value extends object = object> {
+  /** Everything besides the dataset and its rows that a result depends on, as JSON data. */
+  readonly identity: unknown;
+  /** Tells whether a result is worth its memory. By default, all are. */
+  isCached?(result: Value): boolean;
+  read(page: Selection): void;
+  /** Returns the result of the pages that were read since the last call, as plain data. */
+  take(lastPage: Selection): Value;
+  /** Adds the result of `selection`, which has no samples. Returns the number of sums read. */
+  add(selection: Selection, result: Value): number;
+}
+
+interface Result {
+  /** The rows that were summed. */
+  readonly rows: Uint32Array;
+  /** The checksum of the rows including repeats, which predicts whether `rows` will fit. */
+  readonly checksum: number;
+  readonly value: object;
+}
+
+/** The place of one dataset's result in the cache, and what was there when we looked. */
+export interface ResultSlot {
+  readonly key: string;
+  readonly namingKey: string;
+  readonly level: number;
+  readonly checksum: number;
+  readonly found: Result | undefined;
+}
+
+/** The cached results of one query. */
+export class DatasetResults {
+  readonly #request: LeafRequest;
+  readonly #cache: SectionCache;
+  readonly #reducer: Reducer;
+  readonly #queryKey: string;
+
+  constructor(reducer: Reducer, request: LeafRequest, cache: SectionCache) {
+    this.#reducer = reducer;
+    this.#request = request;
+    this.#cache = cache;
+    this.#queryKey = hash("sha256", JSON.stringify(reducer.identity), "base64url");
+  }
+
+  /**
+   * Looks for a result, before repeated profiles are dropped from the selection. Returns undefined
+   * if the dataset is too small for caching its result.
+   */
+  lookUp(
+    { meta, blockPosition, namingKey, draw }: DatasetSource,
+    { series, selected }: Selection,
+  ): ResultSlot | undefined {
+    if (meta.profileCount < MIN_PROFILES && meta.sampleCount < MIN_SAMPLES) return undefined;
+    const { blocks, startMs, endMs } = this.#request;
+    const block = blocks[blockPosition]!;
+    // Each refresh cuts the datasets at the edges anew. Such a result replaces the one before it.
+    const cuts = [meta.minTimeMs < startMs, meta.maxTimeMs >= endMs].join();
+    const key = partKey(
+      block,
+      meta,
+      `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}/${draw?.quantum}/${draw?.copy?.types[0]?.picks.offset}`,
+    );
+    const checksum = crc32(selected);
+    const known = this.#cache.find(key) as Result | undefined;
+    return {
+      key,
+      namingKey,
+      level: block.level,
+      checksum,
+      found: known?.checksum === checksum ? known : undefined,
+    };
+  }
+
+  /** Returns the result that was found, if it is the one for these rows. */
+  resultFor({ found }: ResultSlot, selected: Uint32Array): object | undefined {
+    return found && Buffer.compare(bytesOf(found.rows), bytesOf(selected)) === 0 ? found.value : undefined;
+  }
+
+  keep({ key, checksum, level }: ResultSlot, selected: Uint32Array, result: object): void {
+    if (this.#reducer.isCached?.(result) === false) return;
+    const value: Result = { rows: selected.slice(), checksum, value: result };
+    const sizeBytes = estimateSizeBytes(value);
+    this.#cache.set(key, { value, sizeBytes, isBulk: sizeBytes > SMALL_RESULT_BYTES, level });
+  }
+}
+
+function bytesOf({ buffer, byteOffset, byteLength }: Uint32Array): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, byteLength);
+}

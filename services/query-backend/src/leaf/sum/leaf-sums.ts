@@ -1,0 +1,107 @@
+import { throwIfAborted } from "@hearth/runtime";
+import { RepeatFilter } from "@hearth/block";
+import { WORD } from "@hearth/columns";
+import type { Accumulator } from "./accumulator.ts";
+import { findResult, readPages, type ReadPlan, type SelectedRows } from "./dataset-reads.ts";
+import type { DatasetSource } from "../fetch/dataset-source.ts";
+
+import { readsSamples, type Selection } from "../selection.ts";
+import type { LeafUsage } from "../leaf-request.ts";
+
+/** Hands the datasets of a leaf to its queries, in order, and each profile only once. */
+export class LeafSums {
+  readonly usage: LeafUsage = {
+    fetchedBytes: 0,
+    profileCount: 0,
+    sampleCount: 0,
+    total: 0,
+    quantum: 0,
+    datasets: {},
+  };
+  readonly #accumulators: readonly Accumulator[];
+  readonly #plan: ReadPlan;
+  readonly #sources: readonly DatasetSource[];
+  readonly #repeats: RepeatFilter;
+
+  constructor(accumulators: readonly Accumulator[], sources: readonly DatasetSource[], plan: ReadPlan) {
+    this.#accumulators = accumulators;
+    this.#plan = plan;
+    this.#sources = sources;
+    this.#repeats = new RepeatFilter(plan.needs.rows ? sources.map(({ meta }) => meta) : []);
+  }
+
+  /**
+   * Adds the dataset at `position` among the leaf's sources.
+   *
+   * @throws the error of a page that cannot be read. The pages before it have then been added.
+   */
+  async addRows(position: number, read: SelectedRows, signal: AbortSignal): Promise<void> {
+    const source = this.#sources[position]!;
+    const { needs, results, stacks } = this.#plan;
+    const { index, rows, selected: withRepeats } = read.selection;
+    const selected =
+      rows && needs.rows ? this.#repeats.newRows(position, index, rows, withRepeats) : withRepeats;
+    const selection = { ...read.selection, selected };
+    this.#count(source, selection, read);
+    if (read.minutes) for (const accumulator of this.#accumulators) accumulator.add?.(read.minutes);
+    if (selected.length === 0 || !readsSamples(needs)) {
+      for (const accumulator of this.#accumulators) accumulator.add?.(selection);
+      return;
+    }
+    const slot = "slot" in read ? read.slot : await findResult(source, read.selection, this.#plan, signal);
+    const cached = slot && results!.resultFor(slot, selected);
+    if (cached) {
+      this.usage.sampleCount += this.#accumulators[0]!.reducer!.add(selection, cached);
+      return;
+    }
+    const isReadAhead = read.pages && selected.length === withRepeats.length;
+    const pages = isReadAhead ? read.pages : readPages(source, selection, stacks, signal);
+    const [result] = await this.#addPages(selection, pages, signal);
+    // If the frames could not be named, the result must not be cached as if they had been.
+    if (result && slot?.namingKey === source.namingKey) results!.keep(slot, selected, result);
+  }
+
+  #count(
+    { blockPosition, isRollup, draw }: DatasetSource,
+    { rows, selected, copies }: Selection,
+    { minutes }: SelectedRows,
+  ): void {
+    const { usage } = this;
+    const whole = this.#plan.request.blocks[blockPosition]!.level === 0 ? "segments" : "blocks";
+    const kind = isRollup ? "rollups" : (draw?.copy ?? minutes) ? "copies" : whole;
+    usage.datasets[kind] = (usage.datasets[kind] ?? 0) + 1;
+    usage.profileCount += selected.length;
+    usage.quantum = Math.max(usage.quantum, draw?.quantum ?? 0);
+    if (copies)
+      for (const row of selected)
+        usage.total += rows!.total.low[row]! + WORD * (rows!.total.high?.[row] ?? 0);
+  }
+
+  /** Returns the result of each query that has a reducer. */
+  async #addPages(
+    selection: Selection,
+    pages: AsyncIterable<Selection>,
+    signal: AbortSignal,
+  ): Promise<object[]> {
+    const results: object[] = [];
+    let last: Selection | undefined;
+    try {
+      for await (last of pages) {
+        throwIfAborted(signal);
+        for (const accumulator of this.#accumulators) {
+          if (accumulator.reducer) accumulator.reducer.read(last);
+          else this.usage.sampleCount += accumulator.add!(last);
+        }
+      }
+    } finally {
+      // The leaf may go on after damage, and the next dataset must not inherit any sums.
+      for (const accumulator of last ? this.#accumulators : []) {
+        accumulator.endDataset?.();
+        if (!accumulator.reducer) continue;
+        results.push(accumulator.reducer.take(last!));
+        this.usage.sampleCount += accumulator.reducer.add(selection, results.at(-1)!);
+      }
+    }
+    return results;
+  }
+}

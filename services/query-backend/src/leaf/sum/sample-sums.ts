@@ -1,0 +1,144 @@
+import { type ExactColumn, grown } from "@hearth/columns";
+import type { RowColumns, SampleColumns } from "@hearth/profile";
+import type { SampleFilter } from "../select/sample-filter.ts";
+import type { SamplePredicate } from "../select/select-samples.ts";
+import type { Numbered, Selection } from "../selection.ts";
+
+/**
+ * A local copy of `WORD` from `@hearth/columns`. Reading the imported binding for every
+ * sample makes summing 10% slower.
+ */
+const WORD = 2 ** 52;
+const LARGEST_HIGH = 2 ** 11 - 1;
+
+/** The parts of a dataset that are needed to sum its samples. */
+export interface SampledDataset {
+  readonly rows: RowColumns;
+  readonly samples: SampleColumns;
+  /** Maps each of the dataset's stack traces to its entry in a table. */
+  readonly numberOf: Uint32Array;
+  /** Has a 1 for each stack trace that is summed. Undefined if all are. */
+  readonly kept: Uint8Array | undefined;
+  readonly inSpan: SamplePredicate;
+}
+
+/** Some sums, and the entry of a table that each belongs to. */
+export interface TakenSums extends ExactColumn {
+  readonly numbers: Uint32Array;
+}
+
+/** Keeps one exact sum for each entry of a table: a node of a call tree, or a stack trace. */
+export class SampleSums {
+  low: Float64Array = new Float64Array(0);
+  high: Float64Array | undefined;
+  /** The entries whose sum is not 0. */
+  #touched = new Uint32Array(0);
+  #touchedCount = 0;
+  /** Whether sums were added without noting them in `#touched`. */
+  #isDense = false;
+
+  /** Makes room for a table with `count` entries. */
+  reserve(count: number): void {
+    this.low = grown(this.low, count);
+    this.#touched = grown(this.#touched, count);
+    if (this.high) this.high = grown(this.high, count);
+  }
+
+  /** Adds the samples of a page that pass the filter. */
+  addPage(page: Selection, { table, numberOf, isAsStored }: Numbered<unknown>, filter: SampleFilter): void {
+    const rows = page.rows!;
+    const dataset = {
+      rows,
+      samples: page.samples!,
+      numberOf,
+      kept: filter.stacks(page),
+      inSpan: filter.spans(page),
+    };
+    this.reserve(table.count);
+    const isPlain = isAsStored && !dataset.kept && !dataset.inSpan && !dataset.samples.value.high;
+    for (const row of filter.rows(page)) {
+      const [start, end] = [rows.firstSample[row]!, rows.firstSample[row + 1]!];
+      if (isPlain) this.#addDensely(dataset.samples, start, end);
+      else this.#addSamples(dataset, start, end);
+    }
+  }
+
+  /**
+   * Adds sums, and returns their number. Call {@link reserve} first.
+   *
+   * @param kept - has a 0 for each sum that is left out.
+   */
+  addTaken({ numbers, low, high }: TakenSums, kept?: Uint8Array): number {
+    for (let i = 0; i < numbers.length; i++)
+      if (!kept || kept[i] !== 0) this.#add(numbers[i]!, low[i]!, high ? high[i]! : 0);
+    return numbers.length;
+  }
+
+  /** Returns the sums that are not 0, and starts again from zero. */
+  take(): TakenSums {
+    if (this.#isDense) this.#findTouched();
+    const numbers = this.#touched.slice(0, this.#touchedCount);
+    this.#touchedCount = 0;
+    return { numbers, low: takeValues(this.low, numbers), high: this.high && takeValues(this.high, numbers) };
+  }
+
+  /**
+   * The sums of a large dataset don't fit the processor's caches. Without a branch that depends on
+   * them, it can wait for many at once, which makes this loop several times faster.
+   */
+  #addDensely({ stacktrace, value: { low } }: SampleColumns, start: number, end: number): void {
+    const sums = this.low;
+    this.#isDense = true;
+    for (let sample = start; sample < end; sample++) {
+      const number = stacktrace[sample]!;
+      const sum = sums[number]! + low[sample]!;
+      if (sum < WORD) sums[number] = sum;
+      else this.#add(number, low[sample]!, 0);
+    }
+  }
+
+  #findTouched(): void {
+    const { low, high } = this;
+    const touched = this.#touched;
+    let count = 0;
+    for (let number = 0; number < low.length; number++)
+      if (low[number] !== 0 || (high && high[number] !== 0)) touched[count++] = number;
+    this.#touchedCount = count;
+    this.#isDense = false;
+  }
+
+  #addSamples({ samples, numberOf, kept, inSpan }: SampledDataset, start: number, end: number): void {
+    const { low, high } = samples.value;
+    for (let sample = start; sample < end; sample++) {
+      const stacktrace = samples.stacktrace[sample]!;
+      if ((kept && kept[stacktrace] === 0) || (inSpan && !inSpan(sample))) continue;
+      this.#add(numberOf[stacktrace]!, low[sample]!, high ? high[sample]! : 0);
+    }
+  }
+
+  /** Adds `high · 2^52 + low`. As in `ExactSums`, the sum is clamped to 2^63 - 1. */
+  #add(number: number, low: number, high: number): void {
+    const before = this.low[number]!;
+    if (before === 0 && low + high > 0 && !this.high?.[number]) this.#touched[this.#touchedCount++] = number;
+    const sum = before + low;
+    if (sum < WORD && high === 0) {
+      this.low[number] = sum;
+      return;
+    }
+    this.high ??= new Float64Array(this.low.length);
+    const carried = sum >= WORD;
+    const sumHigh = this.high[number]! + high + (carried ? 1 : 0);
+    const isTooLarge = sumHigh > LARGEST_HIGH;
+    this.low[number] = isTooLarge ? WORD - 1 : carried ? sum - WORD : sum;
+    this.high[number] = isTooLarge ? LARGEST_HIGH : sumHigh;
+  }
+}
+
+function takeValues(values: Float64Array, numbers: Uint32Array): Float64Array {
+  const taken = new Float64Array(numbers.length);
+  for (let i = 0; i < numbers.length; i++) {
+    taken[i] = values[numbers[i]!]!;
+    values[numbers[i]!] = 0;
+  }
+  return taken;
+}

@@ -1,0 +1,77 @@
+import { create, toJsonString } from "@bufbuild/protobuf";
+import { type Estimate, ESTIMATE_WARNING_START, relativeErrorOf } from "@hearth/analysis/estimate";
+import { InvalidArgumentError } from "@hearth/errors";
+import { ExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
+import type { Clock } from "@hearth/runtime";
+
+export const EXPLANATION_HEADER = "x-hearth-explanation";
+
+/** Proxies often limit all headers of a response to 4 KiB. */
+const MAX_EXPLAINED_PLANS = 6;
+const MAX_ID_LENGTH = 64;
+
+/** Holds how a client wants its call to be read, and notes how it was. */
+export class CallReading {
+  readonly wantsExact: boolean;
+  /** The ID under which the client asks for the progress, or an empty string. */
+  readonly id: string;
+  readonly progress = { readCount: 0, finishedCount: 0 };
+  /** The coarsest estimate that went into the answer. */
+  estimate: Estimate | undefined;
+  /** Undefined unless the client has asked for an explanation. */
+  readonly plans: PlanExplanation[] | undefined;
+  readonly #clock: Clock;
+  readonly #startMs: number;
+
+  /** @throws {InvalidArgumentError} if one of our headers has an invalid value. */
+  constructor(headers: Headers, clock: Clock) {
+    this.wantsExact = isSet(headers, "X-Hearth-Exact");
+    this.plans = isSet(headers, "X-Hearth-Explain") ? [] : undefined;
+    this.id = headers.get("x-hearth-query-id") ?? "";
+    if (this.id.length > MAX_ID_LENGTH)
+      throw new InvalidArgumentError(
+        `the header X-Hearth-Query-Id is too long: limit=${MAX_ID_LENGTH} (not configurable)`,
+      );
+    this.#clock = clock;
+    this.#startMs = clock.monotonicMs();
+  }
+
+  noteEstimate(next: Estimate): void {
+    const { quantum = 0, total = 1 } = this.estimate ?? {};
+    if (next.total > 0 && next.quantum / next.total > quantum / total) this.estimate = next;
+  }
+
+  /** Returns the estimate so far, and forgets it. */
+  takeEstimate(): Estimate | undefined {
+    const { estimate } = this;
+    this.estimate = undefined;
+    return estimate;
+  }
+
+  /** The sentence for the warning header, if the answer is an estimate. */
+  get warning(): string | undefined {
+    if (!this.estimate) return undefined;
+    const percent = Math.ceil(1000 * relativeErrorOf(0.01, this.estimate)) / 10;
+    return (
+      `${ESTIMATE_WARNING_START} from a part of the samples: the total of the profiles is exact, and a value with 1% of it ` +
+      `is within +/-${percent}% (quantum=${this.estimate.quantum}), send the header X-Hearth-Exact: true for exact numbers`
+    );
+  }
+
+  /** The value for {@link EXPLANATION_HEADER}, if the client has asked for it. */
+  get explanation(): string | undefined {
+    if (!this.plans) return undefined;
+    const byTime = this.plans.toSorted((a, b) => b.planningMs + b.readingMs - a.planningMs - a.readingMs);
+    const slowest = new Set(byTime.slice(0, MAX_EXPLAINED_PLANS));
+    const plans = this.plans.filter((plan) => slowest.has(plan));
+    const elapsedMs = Math.round(this.#clock.monotonicMs() - this.#startMs);
+    return toJsonString(ExplanationSchema, create(ExplanationSchema, { plans, elapsedMs }));
+  }
+}
+
+/** A misspelled value must not silently get an estimate. */
+function isSet(headers: Headers, name: string): boolean {
+  const value = (headers.get(name) ?? "false").toLowerCase();
+  if (value === "true" || value === "false") return value === "true";
+  throw new InvalidArgumentError(`the header ${name} must be true or false`);
+}

@@ -1,0 +1,432 @@
+import { type MessageInitShape, create } from "@bufbuild/protobuf";
+import { DataLossError, UnavailableError } from "@hearth/errors";
+import {
+  AllowedOmissions,
+  type InvokeResponse,
+  type QuerySchema,
+  type Report,
+  type InvokeRequestSchema,
+} from "@hearth/proto/hearth/query/v1";
+import { planBlocks, type PlanBounds } from "../plan/plan-query.ts";
+import type { QueryLimits } from "@hearth/limits";
+import {
+  childController,
+  ResponseLimit,
+  Semaphore,
+  sizeOf,
+  type Clock,
+  type Stepwise,
+  Turns,
+} from "@hearth/runtime";
+import { type Logger, withSpan } from "@hearth/telemetry";
+import { shareOf } from "@hearth/tenancy";
+import { joinIndexIds, MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
+import { type AnswerWarnings, UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
+import type { DamagedBlocks } from "../damage/damaged-blocks.ts";
+import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
+import type { QueryFrontendMetrics } from "../metrics.ts";
+import { fetchOverlaps, type OverlapDeps } from "./fetch-overlaps.ts";
+import { hideOverlaps } from "./hide-overlaps.ts";
+import type { BackendClient, MetadataClient } from "../clients.ts";
+import { type LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
+import { joinLabelLists } from "./join-label-lists.ts";
+import type { HeldResults, PartialResults } from "../partial-results.ts";
+import {
+  LABEL_SECTIONS,
+  leafDeletions,
+  mostStacksOf,
+  plannedBlocks,
+  type PlannedBlock,
+} from "../plan/planned-blocks.ts";
+import { withServiceName } from "../query-errors.ts";
+import { isInScope, leafRange, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
+import { PlanExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
+import type { Estimate } from "@hearth/analysis/estimate";
+import { SURVEYED_QUANTA, type TimeSpan } from "@hearth/block";
+import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
+import { type PlannedLeaf, layOutExact } from "../plan/lay-out.ts";
+import { type PlannerDeps, type ReadPlan, planWithinBudget } from "../plan/plan-within-budget.ts";
+import { sum } from "../plan/choose-quantum.ts";
+
+/** Runs queries over a fixed set of blocks. */
+export interface PlanReader {
+  readonly leafCount: number;
+  readonly isEstimate: boolean;
+  /** After a read, this says how finely each leaf was read. */
+  readonly estimates: readonly LeafEstimate[];
+  /** The number of stack traces in the dataset that has the most, or 0 for an estimate. */
+  mostStacks(): number;
+  /** @param maxQuantum - makes an estimate out of a plan that would be exact. */
+  read(query: Query, maxQuantum?: number): Promise<Report[]>;
+}
+
+export type LeafEstimate = Estimate & Pick<PlannedLeaf, "fromMs" | "beforeMs">;
+
+/** Debug information has changed between two reads of a plan, so their stacks don't match. */
+export class FramesRenamed extends Error {}
+
+/** Some rollups are damaged or too coarse for the query, which must be planned without them. */
+export class RollupsUnusable extends Error {
+  readonly ids: readonly string[];
+
+  constructor(ids: readonly string[]) {
+    super(`cannot use rollups: ids=${ids.join()}`);
+    this.ids = ids;
+  }
+}
+
+export type Query = NonNullable<MessageInitShape<typeof QuerySchema>["query"]>;
+
+export interface QueryExecutorSettings extends PlanBounds {
+  /** Maximum number of reads that one query runs concurrently. */
+  readonly maxConcurrentReads: number;
+  /** How long a query may run before it is canceled. */
+  readonly timeoutMs: number;
+  readonly exactTimeoutMs: number;
+  /** Maximum number of queries that one tenant runs concurrently. */
+  readonly maxConcurrentQueries: number;
+  readonly maxResponseBytes: number;
+  readonly maxMetadataBytes: number;
+}
+
+/**
+ * How many times as large as a response the partial results of a query may be. They are larger
+ * because they repeat each other and are not truncated yet.
+ */
+const PARTIAL_RESULTS_FACTOR = 8;
+
+type ExecutorLimits = Pick<
+  QueryLimits,
+  | "symbolizerEnabled"
+  | "symbolizerMaxUnresolvedLocations"
+  | "failIncompleteAnswers"
+  | "allowEstimates"
+  | "timeBudgetMs"
+>;
+
+export interface QueryExecutorDeps {
+  readonly metadata: MetadataClient;
+  readonly backend: BackendClient;
+  readonly damagedBlocks: DamagedBlocks;
+  readonly merger: OverlapDeps["merger"];
+  readonly partialResults: PartialResults;
+  readonly limitsFor: (tenants: readonly string[]) => ExecutorLimits;
+  readonly clock: Clock;
+  readonly metrics: QueryFrontendMetrics;
+  readonly logger: Logger;
+}
+
+export interface AttemptTerms extends QueryContext {
+  /** Counts the metadata of the query for as long as the attempt runs. */
+  readonly heldMetadata?: HeldResults;
+  /** A retry leaves out the blocks whose objects are still missing. */
+  readonly isRetry: boolean;
+  readonly unusableRollups: readonly string[];
+}
+
+/** One attempt to answer a query: it finds the blocks, plans the reads, and calls the backends. */
+export class QueryAttempt {
+  readonly signal: AbortSignal;
+  readonly #settings: QueryExecutorSettings;
+  readonly #deps: QueryExecutorDeps;
+  readonly #terms: AttemptTerms;
+  /** When tenants were deleted. The metastore reports that together with the blocks. */
+  readonly #tenantsDeletedMs = new Map<string, bigint>();
+
+  constructor(settings: QueryExecutorSettings, deps: QueryExecutorDeps, terms: AttemptTerms) {
+    this.signal = terms.signal;
+    this.#settings = settings;
+    this.#deps = deps;
+    this.#terms = terms;
+  }
+
+  async planExact(scope: QueryScope): Promise<ReadPlan & { hasEbpf: boolean }> {
+    const { blocks, hasEbpf } = await this.#findBlocks(scope);
+    return {
+      ...(await this.#inTurns(layOutExact(blocks, scope, this.#settings))),
+      scope,
+      reason: "",
+      hasEbpf,
+    };
+  }
+
+  /** @throws {RollupsUnusable} here or from any read. */
+  async openPlan(scope: QueryScope): Promise<PlanReader> {
+    const { reading } = this.#terms;
+    const note = create(PlanExplanationSchema);
+    const plan = await this.#timed("planningMs", note, () => this.#plan(scope, note));
+    const [earlier, estimates] = [new Map<string, string>(), [] as LeafEstimate[]];
+    const read = async (query: Query, maxQuantum = 0): Promise<Report[]> => {
+      if (!note.query) reading?.plans?.push(note);
+      note.query ||= query.case!;
+      const own =
+        maxQuantum > 0 ? { downsampling: { maxQuantum, minutes: false, hours: false }, ...plan } : plan;
+      const responses = await this.#timed("readingMs", note, () => this.#read(query, own, note));
+      this.#checkNaming(responses, earlier);
+      await this.#reportOmissions(omittedBlocks(plan, responses), scope);
+      for (const [leaf, { fromMs, beforeMs }] of plan.leaves.entries()) {
+        const { total = 0, quantum = 0 } = responses[leaf]!.usage ?? {};
+        estimates[leaf] = { fromMs, beforeMs, total, quantum: Math.ceil(quantum) };
+      }
+      reading?.noteEstimate(joinEstimates(estimates));
+      return responses.flatMap(({ reports }) => reports);
+    };
+    const isEstimate = Boolean(plan.downsampling?.maxQuantum);
+    return {
+      leafCount: plan.leaves.length,
+      isEstimate,
+      estimates,
+      mostStacks: () => (isEstimate ? 0 : mostStacksOf(plan.leaves)),
+      read,
+    };
+  }
+
+  async labels(scope: QueryScope, query: LabelQuery, labelCache: LabelCache): Promise<string[]> {
+    const cache = labelCache.get(query, scope.matchers);
+    const { known, unknown } = cache.lookUp((await this.#findBlocks(scope)).blocks);
+    if (unknown.length === 0) return joinLabelLists([cache.union(known, [])], this.#deps.clock);
+    const plan = await this.#inTurns(planBlocks(unknown, this.#settings));
+    const responses = await this.#read(query, { ...plan, scope, reason: "" });
+    const uncached: string[][] = [];
+    const fresh = responses.flatMap(({ reports, omissions }, leaf) => {
+      const incomplete = new Set(omissions.map(({ block }) => block));
+      return reports.flatMap((report) => {
+        const strings = uncacheableLabels(report);
+        if (strings) uncached.push(strings);
+        return strings ? [] : [cache.add(plan.leaves[leaf]?.blocks ?? [], report, incomplete)];
+      });
+    });
+    const omitted = omittedBlocks(plan, responses);
+    const services = omittedServices(query, scope.matchers, omitted);
+    await this.#reportOmissions(omitted, scope, { isComplete: services !== undefined });
+    return joinLabelLists([cache.union(known, fresh), services ?? [], ...uncached], this.#deps.clock);
+  }
+
+  async #plan(scope: QueryScope, note: PlanExplanation): Promise<ReadPlan> {
+    const { reading } = this.#terms;
+    const { allowEstimates, timeBudgetMs } = this.#deps.limitsFor(scope.tenants);
+    const isTolerant =
+      reading && !reading.wantsExact && (allowEstimates || scope.tolerance?.reads === "totals");
+    const plan = await planWithinBudget(isTolerant ? scope : { ...scope, tolerance: undefined }, {
+      bounds: this.#settings,
+      budgetMs: timeBudgetMs,
+      findBlocks: this.#preferredFinder(scope),
+      inTurns: (steps) => this.#inTurns(steps),
+      survey: async (draft) => {
+        const responses = await this.#read({ case: "survey", value: {} }, draft, note);
+        return responses.flatMap(({ reports, usage, omissions }, leaf) => {
+          const more = {
+            total: usage?.total ?? 0,
+            refinement: draft.leaves[leaf]!.refinement ?? 0,
+            hasOmissions: omissions.length > 0,
+          };
+          return reports.flatMap(({ report }) =>
+            report.case === "survey" ? [{ ...report.value, ...more }] : [],
+          );
+        });
+      },
+    });
+    note.reason = plan.reason;
+    return plan;
+  }
+
+  /** Adds the time of a stage to the explanation, and records it as a span. */
+  #timed<T>(stage: "planningMs" | "readingMs", note: PlanExplanation, work: () => Promise<T>): Promise<T> {
+    const { clock } = this.#deps;
+    return withSpan(stage === "planningMs" ? "query.plan" : "query.read", {}, async (span) => {
+      const startMs = clock.monotonicMs();
+      try {
+        return await work();
+      } finally {
+        note[stage] += Math.round(clock.monotonicMs() - startMs);
+        span.setAttributes({
+          "query.kind": note.query,
+          "query.reason": note.reason,
+          "query.fetched_bytes": note.fetchedBytes,
+        });
+        for (const [kind, count] of Object.entries(note.datasets))
+          span.setAttribute(`query.datasets.${kind}`, count);
+      }
+    });
+  }
+
+  /** Fetches the metadata of blocks that may hold matching profiles. */
+  async #findBlocks(
+    scope: QueryScope,
+    window?: TimeSpan,
+  ): Promise<{ blocks: readonly PlannedBlock[]; hasEbpf: boolean }> {
+    const { tenants, matchers, sections } = scope;
+    const { signal, warnings, heldMetadata, unusableRollups } = this.#terms;
+    const request = {
+      tenants: [...tenants],
+      ...wireRange(outerRange(scope)),
+      matchers: [...matchers],
+      ...(window && { rollups: { ...wireRange(window), except: [...unusableRollups] } }),
+      maxMemoryBytes: BigInt(this.#settings.maxMetadataBytes),
+    };
+    const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
+    heldMetadata?.add(Number(response.memoryBytes));
+    if (response.newBlocksWait)
+      reportIncomplete(UNREGISTERED_WARNING, this.#deps.limitsFor(tenants), warnings);
+    for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs))
+      this.#tenantsDeletedMs.set(tenant, ms);
+    const found = await this.#inTurns(plannedBlocks(response, sections));
+    this.#countFetched(tenants, "metastore", sum(found.map(({ metaSizeBytes }) => metaSizeBytes)));
+    return { blocks: found.filter((block) => isInScope(block, scope)), hasEbpf: response.hasEbpf };
+  }
+
+  /** A query for a whole tenant can have too many blocks to handle without a pause. */
+  #inTurns<Result>(steps: Stepwise<Result>): Promise<Result> {
+    return new Turns(this.#deps.clock).finish(steps, this.signal);
+  }
+
+  /** The blocks that it finds hide repeated eBPF profiles, if the caller prefers other sources. */
+  #preferredFinder(whole: QueryScope): PlannerDeps["findBlocks"] {
+    const { sources } = this.#terms;
+    const known = new Map<string, Overlap[]>();
+    const read: OverlapDeps["read"] = async (own, query) =>
+      (await this.#read(query, await this.planExact(own))).flatMap(({ reports }) => reports);
+    return async (scope, window) => {
+      const found = await this.#findBlocks(scope, window);
+      let { blocks } = found;
+      // Lists of series count nothing, and must show what can be selected.
+      if (!sources || scope.sections === LABEL_SECTIONS || !found.hasEbpf) return blocks;
+      for (const tenant of scope.tenants) {
+        const overlaps =
+          known.get(tenant) ??
+          (await fetchOverlaps({ ...whole, tenants: [tenant] }, this.#terms, {
+            merger: this.#deps.merger,
+            read,
+          }));
+        known.set(tenant, overlaps);
+        blocks = await this.#inTurns(hideOverlaps(blocks, { tenant, overlaps }, sources));
+      }
+      return blocks;
+    };
+  }
+
+  /** @param earlier - the indexes that earlier reads of the plan have used. It is updated. */
+  #checkNaming(responses: readonly InvokeResponse[], earlier: Map<string, string>): void {
+    const indexes = responses.flatMap(({ naming }) => Object.entries(naming?.indexes ?? {}));
+    if (
+      indexes.some(
+        ([build, id]) => earlier.has(build) && joinIndexIds(earlier.get(build), id) === MIXED_INDEXES,
+      )
+    ) {
+      if (!this.#terms.isRetry) throw new FramesRenamed();
+      this.#terms.warnings.add(
+        'debug information changed during the query, so some frames may be in "other"',
+      );
+    }
+    for (const [build, id] of indexes) earlier.set(build, joinIndexIds(earlier.get(build), id));
+  }
+
+  /** Sends every leaf of the plan to a backend. If one fails, the others are canceled. */
+  async #read(query: Query, plan: ReadPlan, note?: PlanExplanation): Promise<InvokeResponse[]> {
+    const { signal, warnings, usedIndexes, reading } = this.#terms;
+    const limit = new ResponseLimit(this.#settings.maxResponseBytes);
+    let receivedBytes = 0;
+    using held = this.#deps.partialResults.hold(shareOf(plan.scope.tenants));
+    const slots = new Semaphore(this.#settings.maxConcurrentReads);
+    using stop = childController(signal);
+    if (reading) reading.progress.readCount += plan.leaves.length;
+    const readLeaf = async (leaf: PlannedLeaf): Promise<InvokeResponse> => {
+      const invoke = () => this.#deps.backend.invoke(this.#requestOf(query, plan, leaf), stop.signal);
+      const response = await slots.run(() => withServiceName("query backend", invoke()), stop.signal);
+      if (reading) reading.progress.finishedCount++;
+      const sizeBytes = sizeOf(response.reports);
+      limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
+      held.add(sizeBytes);
+      for (const text of response.warnings) warnings.add(text);
+      for (const [build, id] of Object.entries(response.naming?.indexes ?? {}))
+        usedIndexes?.set(build, joinIndexIds(usedIndexes.get(build), id));
+      return response;
+    };
+    try {
+      const responses = await Promise.all(plan.leaves.map(readLeaf));
+      this.#countRead(plan, responses, note);
+      const unusable = responses.flatMap(({ unusableRollups }) => Object.keys(unusableRollups));
+      if (unusable.length > 0) throw new RollupsUnusable(unusable);
+      return responses;
+    } catch (error) {
+      stop.abort(error);
+      throw error;
+    }
+  }
+
+  #requestOf(
+    query: Query,
+    { scope, downsampling, rolledUp = [] }: ReadPlan,
+    leaf: PlannedLeaf,
+  ): MessageInitShape<typeof InvokeRequestSchema> {
+    const symbolizedTenants = scope.tenants.flatMap((tenant) => {
+      const { symbolizerEnabled, symbolizerMaxUnresolvedLocations } = this.#deps.limitsFor([tenant]);
+      const maxLocations = Math.min(symbolizerMaxUnresolvedLocations, 2 ** 32 - 1);
+      const deletedMs = this.#tenantsDeletedMs.get(tenant);
+      return symbolizerEnabled ? [{ tenant, maxLocations, ...(deletedMs && { deletedMs }) }] : [];
+    });
+    const maxQuantum = (downsampling?.maxQuantum ?? 0) / SURVEYED_QUANTA[leaf.refinement ?? 0]!;
+    return {
+      tenants: [...scope.tenants],
+      ...leafRange(scope, leaf),
+      matchers: [...scope.matchers],
+      queries: [{ query }],
+      blocks: leaf.blocks.map(({ meta }) => meta),
+      ...leafDeletions(leaf.blocks),
+      allowedOmissions: this.#terms.isRetry ? AllowedOmissions.DAMAGED_OR_MISSING : AllowedOmissions.DAMAGED,
+      maxResponseBytes: BigInt(this.#settings.maxResponseBytes),
+      symbolizedTenants,
+      ...(downsampling && { downsampling: { ...downsampling, maxQuantum, rolledUp } }),
+    };
+  }
+
+  /**
+   * Records the blocks that the query had to omit, so that the operator can investigate. Also warns
+   * the caller, unless the result is complete even without those blocks.
+   */
+  async #reportOmissions(
+    blocks: readonly OmittedBlock[],
+    scope: QueryScope,
+
+    { isComplete } = { isComplete: false },
+  ): Promise<void> {
+    if (blocks.length === 0) return;
+    await Promise.all(blocks.map((block) => this.#deps.damagedBlocks.note(block, this.signal)));
+    if (isComplete) return;
+    this.#deps.metrics.incompleteQueries.inc();
+    reportIncomplete(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants), this.#terms.warnings);
+  }
+
+  #countRead(plan: ReadPlan, responses: readonly InvokeResponse[], note: PlanExplanation | undefined): void {
+    const fetchedBytes = sum(responses.map(({ usage }) => Number(usage?.fetchedBytes ?? 0n)));
+    this.#countFetched(plan.scope.tenants, "object_storage", fetchedBytes);
+    if (fetchedBytes > 0) this.#deps.metrics.estimationAccuracy.observe(plan.readBytes / fetchedBytes);
+    if (!note) return;
+    note.readCount += responses.length;
+    note.fetchedBytes += fetchedBytes;
+    // A survey only looks at the datasets.
+    if (!note.query) return;
+    for (const [kind, count] of responses.flatMap(({ usage }) => Object.entries(usage?.datasets ?? {})))
+      note.datasets[kind] = (note.datasets[kind] ?? 0) + count;
+  }
+
+  #countFetched(tenants: readonly string[], kind: "metastore" | "object_storage", sizeBytes: number): void {
+    // A query that found nothing may name an invented tenant, which must not take a label value.
+    if (sizeBytes > 0) this.#deps.metrics.fetchedBytes.inc({ tenant: shareOf(tenants), kind }, sizeBytes);
+  }
+}
+
+/** Returns the estimate for the sum of several parts. Its quantum is 0 if they are all exact. */
+export function joinEstimates(parts: readonly Estimate[]): Estimate {
+  return {
+    quantum: Math.max(0, ...parts.map(({ quantum }) => quantum)),
+    total: sum(parts.map(({ total }) => total)),
+  };
+}
+
+/** Warns that profiles are missing, or fails if a tenant's clients cannot show warnings. */
+export function reportIncomplete(text: string, limits: ExecutorLimits, warnings: AnswerWarnings): void {
+  if (!limits.failIncompleteAnswers) return warnings.add(text);
+  const message = `${text} (this is an error because of -querier.fail-incomplete-answers)`;
+  throw text === UNREGISTERED_WARNING ? new UnavailableError(message) : new DataLossError(message);
+}

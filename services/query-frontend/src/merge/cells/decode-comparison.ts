@@ -1,0 +1,70 @@
+import { type Cell, coverageOf, isGauge } from "@hearth/analysis";
+import { sum } from "@hearth/analysis/statistics";
+import { mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis/usage";
+import { buildOf, type ComparedProfiles } from "@hearth/findings";
+
+import type { ReducedFunctions } from "../functions/function-data.ts";
+import { decodeUsage, type UsageParts } from "../usage/decode-usage.ts";
+import { decodeCellsOfSides, type EncodedCells } from "./decode-cells.ts";
+
+interface CellsAndUsage {
+  readonly cells: EncodedCells;
+  readonly usage: UsageParts;
+  /** The same usage in one step, grouped by the labels that describe a build. */
+  readonly builds: UsageParts;
+  /** If the cells are only a sample, the total of all selected samples. */
+  readonly sampledTotal: number | undefined;
+  /** If the cells are an estimate, its quantum. */
+  readonly quantum?: number;
+}
+
+export interface ComparisonInputs {
+  readonly profileTypeId: string;
+  /** The length of the time buckets that was asked for. The cells may have longer ones. */
+  readonly stepMs: number;
+  /** The sums of all profiles, if a side is large and the caller needs them. */
+  readonly whole: ReducedFunctions | undefined;
+  readonly a: CellsAndUsage;
+  readonly b: CellsAndUsage;
+}
+
+/** Turns the result of `fetchComparison` into the input of `compareProfiles`. */
+export function decodeComparison(inputs: ComparisonInputs): ComparedProfiles {
+  const { tree, sides } = decodeCellsOfSides([inputs.a.cells, inputs.b.cells]);
+  const [a, b] = [inputs.a, inputs.b].map(({ usage, sampledTotal, quantum }, i) => {
+    const whole = mergeUsage(decodeUsage(usage).groups, usage.grid);
+    const cells = sampledTotal === undefined ? sides[i]! : scaledTo(sampledTotal, sides[i]!);
+    return {
+      ...coverageOf(whole, usage.grid),
+      cells: quantum ? cells.map((cell) => ({ ...cell, quantum })) : cells,
+      bucketsMs: bucketsOf(whole, usage.grid, inputs.stepMs),
+    };
+  });
+  const isSampled = inputs.a.sampledTotal !== undefined || inputs.b.sampledTotal !== undefined;
+  return {
+    tree,
+    a: a!,
+    b: b!,
+    isGauge: isGauge(inputs.profileTypeId),
+    builds: {
+      a: buildOf(decodeUsage(inputs.a.builds).groups),
+      b: buildOf(decodeUsage(inputs.b.builds).groups),
+    },
+    ...(isSampled && { sampledBucketsMs: { a: a!.bucketsMs, b: b!.bucketsMs } }),
+  };
+}
+
+/** All cells get the same factor, so that the smallest values still show what one sample weighs. */
+function scaledTo(total: number, cells: readonly Cell[]): Cell[] {
+  const factor = total / (sum(cells.map(({ values }) => sum(values))) || 1);
+  return cells.map((cell) => ({
+    ...cell,
+    profileCount: factor * cell.profileCount,
+    values: Float64Array.from(cell.values).map((value) => factor * value),
+  }));
+}
+
+function bucketsOf({ counts }: Usage, grid: TimeGrid, stepMs: number): number[] {
+  const timesMs = counts.flatMap((count, step) => (count > 0 ? grid.startMs + step * grid.stepMs : []));
+  return timesMs.map((timeMs) => Math.floor(timeMs / stepMs) * stepMs);
+}

@@ -1,0 +1,61 @@
+import type { Acceptance, ChangeOptions, DueCheck, PlannedComparison, Scan, Subject } from "@hearth/findings";
+import type { Encoding } from "@hearth/runtime";
+import type { FindingEntry } from "@hearth/tenant-store";
+
+import type { EncodedCells } from "../cells/decode-cells.ts";
+import type { ComparisonInputs } from "../cells/decode-comparison.ts";
+import type { UsageParts } from "../usage/decode-usage.ts";
+
+/** A stored check or regression of a service, as JSON. */
+export interface KnownRecord {
+  readonly serviceName: string;
+  readonly profileTypeId: string;
+  readonly json: string;
+}
+
+/** A stored regression, with the acceptances of its service. */
+export interface KnownRegression extends KnownRecord {
+  readonly acceptances: readonly Acceptance[];
+}
+
+/** The part of a stored entry that the analysis thread writes and reads. */
+export type EncodedRecord = Omit<FindingEntry, "lastDeletion" | "createdMs" | "ownCode">;
+
+/** Plans the checks of all services, and reports on them as far as the results are known. */
+export interface ReviewTask {
+  readonly usage: UsageParts;
+  /** See `SourcePreference.replaced`. */
+  readonly replaced?: ReadonlyMap<string, string>;
+  readonly options: Omit<ChangeOptions, "grid">;
+  /** An outdated record is a regression whose frames would now have other names. */
+  readonly known: readonly (KnownRecord & { readonly isOutdated: boolean })[];
+  readonly acceptances: readonly Acceptance[];
+  /** Identifies the current setting for own code. */
+  readonly ownCode: string;
+  /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
+  readonly format: Encoding | undefined;
+}
+
+export interface Review {
+  readonly answer: Uint8Array<ArrayBuffer>;
+  /** The most urgent of the checks that are due, and the number of all of them. */
+  readonly due: readonly DueCheck[];
+  readonly dueCount: number;
+  readonly serviceCount: number;
+  /** The time of the latest release of any reported service, or 0. */
+  readonly latestReleaseMs: number;
+  /** Whether any reported service has a regression that still lasts. */
+  readonly hasRegression: boolean;
+  readonly regressions: readonly (Subject & { readonly records: readonly EncodedRecord[] })[];
+}
+
+/** The profiles that a check has fetched. */
+export type CheckTask = Subject & {
+  readonly prefixes: readonly string[];
+  readonly ownCode: string;
+  readonly symbols: string | undefined;
+  readonly isIncomplete?: true | undefined;
+} & (
+    | { readonly check: PlannedComparison; readonly inputs: ComparisonInputs }
+    | { readonly check: Scan; readonly cells: EncodedCells }
+  );

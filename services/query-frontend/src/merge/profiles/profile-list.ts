@@ -1,0 +1,42 @@
+import { fromBinary } from "@bufbuild/protobuf";
+import { type FoundProfile, ProfilesReportSchema } from "@hearth/proto/hearth/query/v1";
+
+import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
+import { uuid } from "../time-series/series-answer.ts";
+
+interface ListedProfile extends Pick<FoundProfile, "timeMs" | "value" | "summedCount"> {
+  readonly profileId: string;
+  readonly profileTypeId: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/**
+ * Merges the backends' `ProfilesReport` messages into a `ListProfilesResponse`. All rows with the
+ * same time are in one leaf, so the largest profiles are among the largest of each report.
+ */
+export function mergeProfileLists(
+  encoded: readonly Uint8Array[],
+  maxProfiles: number,
+): { profiles: ListedProfile[]; profileCount: number } {
+  const reports = encoded.map((report) => fromBinary(ProfilesReportSchema, report));
+  const profiles = reports
+    .flatMap((report) => report.profiles)
+    .sort((a, b) => b.value - a.value || a.timeMs - b.timeMs || Buffer.compare(a.profileId, b.profileId))
+    .slice(0, maxProfiles);
+  return {
+    profiles: profiles.map(listed),
+    profileCount: reports.reduce((sum, { profileCount }) => sum + profileCount, 0),
+  };
+}
+
+function listed({ profileId, timeMs, value, labels, summedCount }: FoundProfile): ListedProfile {
+  const shown = labels.filter(({ name }) => !name.startsWith("__"));
+  return {
+    profileId: uuid(profileId),
+    profileTypeId: labels.find(({ name }) => name === PROFILE_TYPE_LABEL)?.value ?? "",
+    timeMs,
+    value,
+    labels: Object.fromEntries(shown.map((label) => [label.name, label.value])),
+    summedCount,
+  };
+}

@@ -1,0 +1,124 @@
+/**
+ * Divides a range between rollups and blocks. Rollups serve whole hours, and blocks all the time
+ * before, between and after them. Every leaf is told which time is whose, so no profile counts
+ * twice.
+ */
+import { HOUR_MS, isDerived, rollupPeriodOf, type TimeSpan, SURVEYED_QUANTA } from "@hearth/block";
+import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
+import type { Stepwise } from "@hearth/runtime";
+import { planBlocks, type PlanBounds, planQuery, type QueryLeaf, readBytesOf } from "./plan-query.ts";
+import { type PlannedBlock, TIME_SERIES_SECTIONS, sectionBytes } from "./planned-blocks.ts";
+import { type QueryScope, boundsOf, leafRange } from "./query-scope.ts";
+import { sum } from "./choose-quantum.ts";
+
+export interface PlannedLeaf extends QueryLeaf<PlannedBlock> {
+  /** See `LeafSurvey`. */
+  readonly refinement?: number;
+}
+
+export interface Layout {
+  readonly leaves: readonly PlannedLeaf[];
+  readonly readBytes: number;
+  /** See `Downsampling` in `query.proto`. */
+  readonly rolledUp?: TimeSpan[];
+}
+
+/**
+ * The copy is not chosen yet when leaves are sized. It usually has about this share of the picks.
+ */
+const USUAL_PICKS_SHARE = 1 / 16;
+
+/** A step that is cut to less than this share gets no finer data for being shorter still. */
+const MIN_STEP_SHARE = 1 / 64;
+
+/** Returns the whole hours, or the whole steps of a series, that rollups may serve. */
+export function rollupWindowOf({ range, tolerance }: QueryScope): TimeSpan | undefined {
+  if (!tolerance?.hours && !tolerance?.minutes) return undefined;
+  const { startMs, endMs, stepMs } = tolerance.steps ?? { ...range, endMs: range.endMs + 1, stepMs: HOUR_MS };
+  const window = {
+    startMs: Math.ceil(Math.max(0, startMs) / stepMs) * stepMs,
+    endMs: Math.floor(endMs / stepMs) * stepMs,
+  };
+  return window.startMs < window.endMs ? window : undefined;
+}
+
+/** Plans a query that reads every row of blocks, none of which may be a rollup. */
+export function* layOutExact(
+  blocks: readonly PlannedBlock[],
+  scope: QueryScope,
+  bounds: PlanBounds,
+): Stepwise<Layout> {
+  const { leaves, readBytes } = yield* planQuery(blocks, boundsOf(scope, bounds));
+  return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes };
+}
+
+/** Plans a query that reads downsampled data. Any rollups must be those of its window. */
+export function* layOutDownsampled(
+  found: readonly PlannedBlock[],
+  scope: QueryScope,
+  bounds: PlanBounds,
+): Stepwise<Layout> {
+  const [rollups, blocks]: [PlannedBlock[], PlannedBlock[]] = [[], []];
+  for (const block of found) {
+    const readBytes = sum(block.meta.datasets.map((dataset) => downsampledBytes(dataset, scope)));
+    (isDerived(block.meta) ? rollups : blocks).push({ ...block, readBytes });
+    yield;
+  }
+  const window = rollupWindowOf(scope);
+  if (!window || rollups.length === 0) return yield* layOutExact(blocks, scope, bounds);
+
+  const own = boundsOf(scope, bounds);
+  const leaves: PlannedLeaf[] = (yield* planBlocks(rollups, own)).leaves.map((leaf) => clipped(leaf, window));
+  for (const { refinement, ...part } of partsOf(window, scope)) {
+    const inPart = blocks.filter(
+      ({ minTimeMs, maxTimeMs }) => minTimeMs < part.endMs && maxTimeMs >= part.startMs,
+    );
+    for (const leaf of (yield* planQuery(inPart, own)).leaves)
+      leaves.push({ ...clipped(leaf, part), refinement });
+  }
+  const rolledUp = rollups
+    .map(({ meta, minTimeMs }) => rollupPeriodOf(meta.level, minTimeMs)!)
+    .map(({ startMs, endMs }) => ({
+      startMs: Math.max(startMs, window.startMs),
+      endMs: Math.min(endMs, window.endMs),
+    }));
+  const all = [...rollups, ...blocks];
+  const readBytes = readBytesOf(all, bounds);
+  // Each leaf works through the names of all its functions, so one is much cheaper than several.
+  if (!scope.tolerance?.steps && readBytes + all.length * own.blockCostBytes <= own.leafBytes)
+    return { leaves: [{ blocks: all, fromMs: -Infinity, beforeMs: Infinity }], readBytes, rolledUp };
+  return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes, rolledUp };
+}
+
+/** A step that the range cuts has less data but needs as many picks, so it is read by itself. */
+function partsOf(window: TimeSpan, { tolerance }: QueryScope): (TimeSpan & { refinement: number })[] {
+  const steps = tolerance?.steps;
+  if (!steps) return [{ startMs: -Infinity, endMs: Infinity, refinement: 0 }];
+  const refinementOf = (lengthMs: number): number =>
+    lengthMs &&
+    SURVEYED_QUANTA.findIndex((factor) => factor * Math.max(MIN_STEP_SHARE, lengthMs / steps.stepMs) >= 1);
+  return [
+    { startMs: -Infinity, endMs: window.startMs, refinement: refinementOf(window.startMs - steps.startMs) },
+    { ...window, refinement: 0 },
+    { startMs: window.endMs, endMs: Infinity, refinement: refinementOf(steps.endMs - window.endMs) },
+  ];
+}
+
+function downsampledBytes(dataset: Dataset, { tolerance, sections }: QueryScope): number {
+  const bytesOf = (wanted: SectionKind): number =>
+    Number(dataset.optionalSections.find(({ kind }) => kind === wanted)?.sizeBytes ?? 0);
+  const rowBytes = bytesOf(SectionKind.HOURS) + sectionBytes(dataset, TIME_SERIES_SECTIONS);
+  if (tolerance?.reads === "totals") return (tolerance.minutes && bytesOf(SectionKind.MINUTES)) || rowBytes;
+  const pickBytes = Math.ceil(USUAL_PICKS_SHARE * bytesOf(SectionKind.PICKS));
+  return pickBytes > 0 ? rowBytes + pickBytes : sectionBytes(dataset, sections);
+}
+
+function clipped(leaf: PlannedLeaf, { startMs, endMs }: TimeSpan): PlannedLeaf {
+  return { ...leaf, fromMs: Math.max(leaf.fromMs, startMs), beforeMs: Math.min(leaf.beforeMs, endMs) };
+}
+
+/** Blocks can extend beyond the range, so dividing them by time can give leaves outside it. */
+function hasTime(leaf: PlannedLeaf, scope: QueryScope): boolean {
+  const { startTimeMs, endTimeMs } = leafRange(scope, leaf);
+  return startTimeMs <= endTimeMs;
+}

@@ -1,0 +1,150 @@
+/**
+ * Decides which data a query reads: all of it if that fits the budget, and otherwise the finest
+ * downsampled data that does. Only metadata and rows go into the decision, never a clock or the
+ * load, so the same question about the same data gets the same answer.
+ */
+import { isDerived, rowsCostMs, samplesCostMs, type TimeSpan } from "@hearth/block";
+import { SectionKind } from "@hearth/proto/hearth/block/v1";
+import type { Stepwise } from "@hearth/runtime";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import { chooseQuantum, type LeafSurvey, sum, surveyedRange, MAX_OVERDRAFT } from "./choose-quantum.ts";
+import { layOutDownsampled, layOutExact, type Layout, rollupWindowOf } from "./lay-out.ts";
+import type { PlanBounds } from "./plan-query.ts";
+import type { PlannedBlock } from "./planned-blocks.ts";
+import type { QueryScope, Tolerance } from "./query-scope.ts";
+import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
+
+export interface ReadPlan extends Layout {
+  /** It may be narrower than the scope that was asked for, but selects the same profiles. */
+  readonly scope: QueryScope;
+  /** See `Downsampling` in `query.proto`. */
+  readonly downsampling?: { readonly maxQuantum: number; readonly minutes: boolean; readonly hours: boolean };
+  /** Tells people why this data was chosen. */
+  readonly reason: string;
+}
+
+export interface PlannerDeps {
+  readonly bounds: PlanBounds;
+  readonly budgetMs: number;
+  /** With a window, the result has rollups in place of the blocks that they repeat. */
+  readonly findBlocks: (scope: QueryScope, window?: TimeSpan) => Promise<readonly PlannedBlock[]>;
+  readonly survey: (plan: ReadPlan) => Promise<LeafSurvey[]>;
+  readonly inTurns: <Result>(steps: Stepwise<Result>) => Promise<Result>;
+}
+
+/** A survey only decodes rows, which costs this share of adding them up. */
+const SURVEY_SHARE = 1 / 2;
+
+export async function planWithinBudget(scope: QueryScope, deps: PlannerDeps): Promise<ReadPlan> {
+  return planFrom(await deps.findBlocks(scope, rollupWindowOf(scope)), scope, deps);
+}
+
+async function planFrom(
+  blocks: readonly PlannedBlock[],
+  scope: QueryScope,
+  deps: PlannerDeps,
+): Promise<ReadPlan> {
+  const { bounds, budgetMs, inTurns } = deps;
+  const { tolerance } = scope;
+  const hasRollups = blocks.some(({ meta }) => isDerived(meta));
+  const exact = async (reason: string, own = scope): Promise<ReadPlan> => {
+    const all = hasRollups ? await deps.findBlocks(own) : blocks;
+    return {
+      ...(await inTurns(layOutExact(all, own, bounds))),
+      scope: own,
+      reason: `Exact, because ${reason}.`,
+    };
+  };
+  if (!tolerance) return exact("the caller or the kind of query demands it");
+
+  const { reads, minutes = false, hours } = tolerance;
+  const allMs = await inTurns(costOf(blocks, scope, reads));
+  const limitMs = (tolerance.exactShare ?? 1) * budgetMs;
+  const weighed = (costMs: number): string =>
+    `all ${reads} take about ${Math.ceil(costMs)} ms to read, and the budget is ${Math.ceil(limitMs)} ms`;
+  if (allMs <= limitMs) return exact(weighed(allMs));
+  if (!hasRollups && !blocks.some((block) => isDownsampled(block, tolerance)))
+    return exact("these blocks have no suitable downsampled data");
+
+  const layout = { ...(await inTurns(layOutDownsampled(blocks, scope, bounds))), scope };
+  const planOf = (maxQuantum: number, reason = ""): ReadPlan => ({
+    ...layout,
+    downsampling: { maxQuantum, minutes, hours },
+    reason,
+  });
+  if (reads === "totals") return planOf(0, `Exact totals from summed rows, because ${weighed(allMs)}.`);
+
+  // Metadata knows no labels but the service and the type, so the backends must look at the rows.
+  const surveys = await deps.survey(planOf(Infinity));
+  if (surveys.every(({ services }) => services.length === 0)) return planOf(1, "No profile matches.");
+  const exactMs = sum(surveys.map(({ exactCostMs }) => exactCostMs));
+  const narrow = narrowed(scope, surveys);
+  if (exactMs <= limitMs) return exact(weighed(exactMs), narrow);
+  const { maxQuantum, costMs, isAccurate } = chooseQuantum(surveys, tolerance, budgetMs);
+  if (!hasRollups && costMs >= exactMs) return exact("no copy that is fine enough would save much");
+
+  if (
+    hasRollups &&
+    !isAccurate &&
+    SURVEY_SHARE * (await inTurns(costOf(blocks, narrow, "totals"))) <= budgetMs
+  ) {
+    const finer = await planFrom(await deps.findBlocks(narrow), narrow, deps);
+    if (finer.downsampling ? finer.downsampling.maxQuantum < maxQuantum : exactMs <= MAX_OVERDRAFT * budgetMs)
+      return finer;
+  }
+  return planOf(
+    maxQuantum,
+    `An estimate from copies that take about ${Math.ceil(costMs)} ms, because ${weighed(exactMs)}.`,
+  );
+}
+
+/** Predicts the cost of an exact answer. A rollup has the counts of the data that it repeats. */
+function* costOf(
+  blocks: readonly PlannedBlock[],
+  { range, matchers }: QueryScope,
+  reads: Tolerance["reads"],
+): Stepwise<number> {
+  const service = matchers.find(
+    ({ name, type }) => name === SERVICE_NAME_LABEL && type === MatchType.EQUAL,
+  )?.value;
+  let costMs = 0;
+  for (const { meta } of blocks) {
+    for (const dataset of meta.datasets) {
+      if (service !== undefined && meta.stringTable[dataset.name] !== service) continue;
+      const [minMs, maxMs] = [Number(dataset.minTimeMs), Number(dataset.maxTimeMs)];
+      const withinMs = Math.min(maxMs, range.endMs) + 1 - Math.max(minMs, range.startMs);
+      if (withinMs <= 0) continue;
+      const wholeMs =
+        reads === "totals"
+          ? rowsCostMs(dataset)
+          : samplesCostMs({ ...dataset, sampleCount: Number(dataset.sampleCount) });
+      costMs += isDerived(meta) ? (wholeMs * withinMs) / (maxMs + 1 - minMs) : wholeMs;
+    }
+    yield;
+  }
+  return costMs;
+}
+
+function isDownsampled({ meta }: PlannedBlock, { reads, minutes }: Tolerance): boolean {
+  const wanted = reads === "samples" ? SectionKind.COPIES : minutes && SectionKind.MINUTES;
+  return meta.datasets.some(({ optionalSections }) => optionalSections.some(({ kind }) => kind === wanted));
+}
+
+/** A pod lives for hours in one service, so most blocks of a month need not be opened for it. */
+function narrowed(scope: QueryScope, surveys: readonly LeafSurvey[]): QueryScope {
+  // The query must meet the unreadable data again, or its answer would seem complete.
+  if (surveys.some(({ hasOmissions }) => hasOmissions)) return scope;
+  const { startMs, endMs } = surveyedRange(surveys);
+  const [value, other] = new Set(surveys.flatMap(({ services }) => services));
+  const ofService =
+    value && other === undefined ? [{ name: SERVICE_NAME_LABEL, type: MatchType.EQUAL, value }] : [];
+  return {
+    ...scope,
+    // Sums that reach into the range may have their own times outside it.
+    range: {
+      startMs: Math.min(Math.max(startMs, scope.range.startMs), scope.range.endMs),
+      endMs: Math.max(Math.min(endMs, scope.range.endMs), scope.range.startMs),
+    },
+    matchers: [...scope.matchers, ...ofService],
+  };
+}

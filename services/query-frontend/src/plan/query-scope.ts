@@ -1,0 +1,106 @@
+import { tierOfLevel, TIERS, type TimeSpan, isDerived } from "@hearth/block";
+import type { SectionKind } from "@hearth/proto/hearth/block/v1";
+
+import type { PlanBounds, QueryLeaf } from "./plan-query.ts";
+import type { Matcher } from "../request/selectors.ts";
+import type { QueryRange } from "../request/time-range.ts";
+import type { PlannedBlock } from "./planned-blocks.ts";
+
+/** Selects the profiles that a query reads. */
+export interface QueryScope {
+  /** The tenants to query, in sorted order. There is always at least one. */
+  readonly tenants: readonly string[];
+  readonly range: QueryRange;
+  /** The label matchers. A profile is selected only if it satisfies all of them. */
+  readonly matchers: readonly Matcher[];
+  /** The sections that the query reads from each dataset. */
+  readonly sections: readonly SectionKind[];
+  /** What the query can do with if it exceeds its budget. Without this, it reads everything. */
+  readonly tolerance?: Tolerance | undefined;
+  /** A lower limit than usual on the number of leaves, for a query with large reports. */
+  readonly maxLeaves?: number;
+  /** Whether a summed row is read if its interval touches the range, even if its time does not. */
+  readonly wholeSums?: boolean;
+  /** Whether backends keep all rows of a leaf, to measure the intervals between profiles. */
+  readonly keepsRows?: boolean;
+}
+
+/** Describes the downsampled data that can answer a query. */
+export interface Tolerance {
+  /** Whether the query needs only the totals of rows, which stay exact, or their samples. */
+  readonly reads: "totals" | "samples";
+  /** Whether rows may be sums of a minute, and of an hour. Samples need the latter for rollups. */
+  readonly minutes?: boolean;
+  readonly hours: boolean;
+  /** The share of the budget that an exact answer may be predicted to take. By default, all. */
+  readonly exactShare?: number;
+  /** The same for an estimate. Some queries do more with the data than a flame graph does. */
+  readonly share?: number;
+  /** The number of picks to aim for, if fewer than usual will do. */
+  readonly pickCount?: number;
+  /** With fewer picks the answer is of no use, so a small budget is stretched to get them. */
+  readonly minPickCount?: number;
+  /** If the answer is a time series, its steps. They start at multiples of their length. */
+  readonly steps?: TimeSpan & { readonly stepMs: number };
+}
+
+/** Returns the tolerance of a query for samples. Copies have no IDs, so lookups have none. */
+export function sampleTolerance(
+  selector: IdSelector | undefined,
+  more: Partial<Tolerance> = {},
+): Tolerance | undefined {
+  return selectsIds(selector) ? undefined : { reads: "samples", hours: true, ...more };
+}
+
+type IdSelector = Partial<Record<"spanIds" | "traceIds" | "profileIds", readonly Uint8Array[]>>;
+
+export function selectsIds({ spanIds, traceIds, profileIds }: IdSelector = {}): boolean {
+  return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
+}
+
+/** Leaves that keep their rows are this many times smaller, but span at least this long. */
+const KEEPING_LEAF = { divisor: 8, minLeafMs: 30 * 60_000 };
+
+export function boundsOf(scope: QueryScope, usual: PlanBounds): PlanBounds {
+  const bounds = { ...usual, maxLeaves: Math.min(usual.maxLeaves, scope.maxLeaves ?? Infinity) };
+  if (!scope.keepsRows) return bounds;
+  const { divisor, minLeafMs } = KEEPING_LEAF;
+  return {
+    ...bounds,
+    leafBytes: usual.leafBytes / divisor,
+    blockCostBytes: usual.blockCostBytes / divisor,
+    minLeafMs,
+  };
+}
+
+/** Returns the times of the rows that are read from blocks of a level, by default of any level. */
+export function outerRange({ range, wholeSums }: QueryScope, level = TIERS.at(-1)!.level): QueryRange {
+  const resolutionMs = wholeSums && tierOfLevel(level)?.resolutionMs;
+  if (!resolutionMs) return range;
+  const floor = (timeMs: number): number => Math.floor(timeMs / resolutionMs) * resolutionMs;
+  return { startMs: floor(range.startMs), endMs: floor(range.endMs) + resolutionMs - 1 };
+}
+
+/** Tells whether a block that the metastore has found in the {@link outerRange} must be read. */
+export function isInScope({ meta, minTimeMs, maxTimeMs }: PlannedBlock, scope: QueryScope): boolean {
+  const { startMs, endMs } = outerRange(scope, meta.level);
+  return !scope.wholeSums || (minTimeMs <= endMs && maxTimeMs >= startMs);
+}
+
+/** Returns the intersection of the query's time range and the leaf's time range. */
+export function leafRange(
+  scope: QueryScope,
+  { blocks, fromMs, beforeMs }: QueryLeaf<PlannedBlock>,
+): { startTimeMs: bigint; endTimeMs: bigint; wholeEndMs: true } {
+  const level = blocks.reduce(
+    (highest, { meta }) => (isDerived(meta) ? highest : Math.max(highest, meta.level)),
+    0,
+  );
+  const { startMs, endMs } = outerRange(scope, level);
+  const range = { startMs: Math.max(startMs, fromMs), endMs: Math.min(endMs, beforeMs - 1) };
+  return { ...wireRange(range), wholeEndMs: true };
+}
+
+export function wireRange({ startMs, endMs }: QueryRange): { startTimeMs: bigint; endTimeMs: bigint } {
+  return { startTimeMs: BigInt(startMs), endTimeMs: BigInt(endMs) };
+}

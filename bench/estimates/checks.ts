@@ -149,7 +149,7 @@ function checkBounds(title: string, answer: Answer<FlameAnswer>, exact: Readonly
   );
   const [share, isTotalExact] = [within.length / shown.size, shown.get(";total") === exact.get(";total")];
   report(
-    isTotalExact && share >= TARGETS.withinBounds,
+    shown.size > 1 && isTotalExact && share >= TARGETS.withinBounds,
     `${title}: ${percent(share)} of ${shown.size} nodes within bounds, ${isTotalExact ? "exact" : "WRONG"} total; ${sourceOf(answer, title.startsWith("cpu"))}`,
   );
 }

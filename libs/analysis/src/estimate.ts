@@ -1,6 +1,6 @@
 /*
- * What servers and clients must agree on about estimates. See docs/concepts/estimates.md. The file
- * imports nothing, because the browser loads it too.
+ * Servers and clients share these definitions for estimates; see docs/concepts/estimates.md. The
+ * file imports nothing, because the browser loads it too.
  */
 
 /** The JSON form of `hearth.v1.Estimate`, which documents the fields. */

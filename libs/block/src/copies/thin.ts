@@ -15,7 +15,7 @@ const HALVINGS = 5;
 /** A query rarely selects all times of a dataset, so each such stretch is balanced by itself. */
 const STRETCH_MS = 20 * 60_000;
 
-/** What thinning needs to know about the rows. */
+/** Thinning needs the time and the profile type of each row. */
 export interface ThinnedRows {
   readonly timeMs: Float64Array;
   /** The number of each row's profile type. */

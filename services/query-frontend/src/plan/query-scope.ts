@@ -15,7 +15,7 @@ export interface QueryScope {
   readonly matchers: readonly Matcher[];
   /** The sections that the query reads from each dataset. */
   readonly sections: readonly SectionKind[];
-  /** What the query can do with if it exceeds its budget. Without this, it reads everything. */
+  /** Says which coarser data may be read to meet the budget. If unset, all data is read. */
   readonly tolerance?: Tolerance | undefined;
   /** A lower limit than usual on the number of leaves, for a query with large reports. */
   readonly maxLeaves?: number;

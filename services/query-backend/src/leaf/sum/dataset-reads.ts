@@ -22,7 +22,7 @@ export interface ReadPlan {
   readonly results: DatasetResults | undefined;
 }
 
-/** What is read of a dataset before its turn. Its rows still include repeated profiles. */
+/** These rows are read ahead of their dataset's turn, so they still include repeated profiles. */
 export interface SelectedRows {
   readonly selection: Selection;
   /** The sums of some minutes, whose single rows are not in `selection`. */

@@ -21,7 +21,7 @@ import type { ComparisonInputs } from "../../merge/cells/decode-comparison.ts";
 import { joinEstimates } from "../../execute/query-attempt.ts";
 import { sampleTolerance } from "../../plan/query-scope.ts";
 
-/** Beside an estimate, a side that fits the budget keeps at least this many picks. */
+/** If only one side exceeds the budget, the other side keeps at least this many picks. */
 const SMALL_SIDE_PICKS = 85_000;
 /** With this many picks, a function with 5% is within 8% of its value on each side. */
 const MIN_PICKS = 12_000;

@@ -43,6 +43,7 @@ const CHANGES = new Set(["slower", "faster", "moved", "mix", "leak"]);
 const EXPLAIN = { "x-hearth-explain": "true" };
 /** A node that is too small for the exact graph counts as 0, which only makes its error larger. */
 const EXACT_NODES = 2 ** 17;
+const PROGRESS_STEP = 10;
 const TARGETS = { withinBounds: 0.93, falseChanges: 0.01, foundChanges: 0.95 };
 
 export class Checks {
@@ -93,10 +94,10 @@ export class Checks {
       const grown = changed.body.functions.find(({ name }) => name === this.#pushed.grownFunction);
       if (grown?.isSignificant && grown.sameWorkChange! > 0) foundChanges++;
       if (grown && growsBeyondError(grown, changed)) shownChanges++;
-      if (i < count) continue;
+      if (i < count && i % PROGRESS_STEP !== 0) continue;
       const share = percent((grown?.totalA ?? 0) / changed.body.a.total);
       console.log(
-        `        ${count} comparisons: ${falseChanges} false changes, ${foundChanges} find the function with ${share}, ${shownChanges} show growth beyond the error; ${sourceOf(changed, true)}`,
+        `        ${i} comparisons: ${falseChanges} false changes, ${foundChanges} find the function with ${share}, ${shownChanges} show growth beyond the error; ${sourceOf(changed, true)}`,
       );
     }
     this.#counts.comparisons += count;

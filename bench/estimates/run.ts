@@ -9,8 +9,7 @@
  * stated bounds. It also compares random halves of the pods, with and without a function that has
  * grown by half. `--keep` keeps the stored data for later runs.
  *
- * That growth counts as found if it is significant. This target is missed, by exact answers too:
- * comparisons allow for more noise between runs than that (`NOISE_FLOOR` in `libs/findings`).
+ * That growth counts as found if it is significant.
  *
  * To record DIR, create DIR/javac and DIR/heap, and run this with a JDK and Go:
  *

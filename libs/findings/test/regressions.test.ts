@@ -304,6 +304,37 @@ describe("the rows of a comparison", () => {
     }
   });
 
+  it.each([
+    {
+      name: "eight pods beside eight",
+      instanceCount: 8,
+      firstBucket: 0,
+      factor: 1.5,
+      want: ["main.validate"],
+    },
+    { name: "equal pods", instanceCount: 8, firstBucket: 0, factor: 1, want: [] },
+    { name: "two pods beside two", instanceCount: 2, firstBucket: 0, factor: 1.5, want: [] },
+    { name: "eight pods after eight", instanceCount: 8, firstBucket: 6, factor: 1.5, want: [] },
+  ])(
+    "mark a small change only if many pods show it side by side: $name",
+    ({ instanceCount, firstBucket, factor, want }) => {
+      const builder = new CellBuilder();
+      const sideOf = (program: Program, run: Run) => ({
+        cells: simulateRun(builder, program, { ...run, instanceCount, runNoise: 0.01 }),
+        profileCount: 6 * instanceCount,
+        coveredMs: 6 * BUCKET_MS,
+      });
+      const a = sideOf(SHOP, { seed: 1 });
+      const b = sideOf(scaled(SHOP, "checkout:11", factor), { seed: 2, firstBucket });
+      const { functions } = compareProfiles(
+        { tree: builder.tree, isGauge: false, a, b },
+        { profileTypeId: CPU, version: "1.5.0" },
+      );
+      const marked = functions.filter(({ name, isSignificant }) => isSignificant && name !== "main.checkout");
+      expect(marked.map(({ name }) => name)).toEqual(want);
+    },
+  );
+
   it("don't count a runtime that ignores the load as a change", () => {
     const { calls } = comparisonOf({ b: scaled(SHOP, "runtime.", 0.8), run: { load: 0.3 } }, 0);
     expect(calls.find(({ callee }) => callee === "runtime.gcBgMarkWorker")?.sameWorkChange).toBe(0);

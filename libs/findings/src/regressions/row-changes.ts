@@ -55,10 +55,19 @@ interface Layers<Value> {
 /** A row that holds more of the unchanged code than this leaves too little to test it against. */
 const MAX_OVERLAP = 0.75;
 
+/** With this many instance slots on each side, their scatter measures the noise between runs. */
+const MIN_REPLICAS = 5;
 /**
- * Estimates the change of every function and call pair. A row is significant only if most of its
- * change is in code that the finding regards as changed, so that the two never disagree. The
- * rows of a gauge are not corrected for load.
+ * Student's t for two sides of five exceeds this by chance once in 30,000 times. That makes one
+ * comparison in 100, since a few hundred rows are tested.
+ */
+const MIN_REPLICATED_Z = 8.3;
+
+/**
+ * Estimates the change of every function and call pair. A row is significant if most of its change
+ * is in code that the finding regards as changed, or if many instances that ran side by side agree
+ * on it. The latter shows changes that are too small for a finding. The rows of a gauge are not
+ * corrected for load.
  *
  * @param read - the sums of the cells, before their traffic mix was evened out.
  */
@@ -136,8 +145,12 @@ function rowChange(
   const change = changeOf(all.a - runtime.a, all.b - expected);
   let below = plainMargin(Math.max(all.a, all.b / load) / layout.a.total, layout);
   let above = below;
+  let isReplicated = false;
   if (columns && sum(columns.overlap.a) <= MAX_OVERLAP * sum(unchanged.a)) {
-    const test = testShare(layout, columns.all, subtractColumn(unchanged, columns.overlap));
+    const reference = subtractColumn(unchanged, columns.overlap);
+    const amongReplicas = testShare(layout, columns.all, reference, 0);
+    isReplicated = Math.sign(change) * amongReplicas.z >= MIN_REPLICATED_Z && ranSideBySide(layout);
+    const test = isReplicated ? amongReplicas : testShare(layout, columns.all, reference);
     [below, above] = [test.change - test.changeLow, test.changeHigh - test.change];
   }
   const isClear = Math.abs(change) >= MIN_CHANGE / 2 && (change - below > 0 || change + above < 0);
@@ -145,8 +158,17 @@ function rowChange(
     sameWorkChange: change,
     sameWorkChangeLow: Math.max(change - below, -all.a / layout.a.total),
     sameWorkChangeHigh: change + above,
-    isSignificant: isClear && changeOf(changed.a, changed.b) / change >= 0.5,
+    isSignificant: isClear && (isReplicated || changeOf(changed.a, changed.b) / change >= 0.5),
   };
+}
+
+/**
+ * Tells whether both sides have several instances, and cover the same time. Sides from different
+ * times differ in ways that affect all of their instances alike, which no scatter shows.
+ */
+function ranSideBySide({ a, b }: Layout): boolean {
+  const isSameTime = a.startsMs[0] === b.startsMs[0] && a.startsMs.at(-1) === b.startsMs.at(-1);
+  return isSameTime && Math.min(new Set(a.slots).size, new Set(b.slots).size) >= MIN_REPLICAS;
 }
 
 /** Returns half the width of the interval that a row of this share has without any scatter. */

@@ -38,14 +38,16 @@ const NO_EVIDENCE: ShareTest = { z: 0, change: 0, changeLow: 0, changeHigh: 0, c
 /**
  * Tests whether `code` has changed against `reference`, which must not contain it. Changes are
  * fractions of side A's total.
+ *
+ * @param floor - the noise that the scatter of the rows does not show, as an angle.
  */
-export function testShare(layout: Layout, code: Column, reference: Column): ShareTest {
+export function testShare(layout: Layout, code: Column, reference: Column, floor = NOISE_FLOOR): ShareTest {
   const [referenceA, referenceB] = [sum(reference.a), sum(reference.b)];
   // A reference that was computed by subtraction may keep a rounding error instead of being 0.
   if (referenceA <= 1e-9 * layout.a.total || referenceB <= 1e-9 * layout.b.total) return NO_EVIDENCE;
   const a = shareOf(layout.a, code.a, reference.a);
   const b = shareOf(layout.b, code.b, reference.b);
-  const error = Math.sqrt(a.variance + b.variance + NOISE_FLOOR ** 2);
+  const error = Math.sqrt(a.variance + b.variance + floor ** 2);
   const changeAt = (z: number): number =>
     ((oddsOf(a.angle + z * error) - oddsOf(a.angle)) * referenceA) / layout.a.total;
   const z = (b.angle - a.angle) / error;

@@ -4,17 +4,7 @@
  * old or the new version of an object, and never loses an acknowledged write. All operations are
  * asynchronous, and several processes may share the folder.
  */
-import {
-  link,
-  open,
-  readdir,
-  rename,
-  rmdir,
-  stat,
-  unlink,
-  type FileHandle,
-  writeFile,
-} from "node:fs/promises";
+import { link, open, readdir, rename, rmdir, stat, unlink, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { dirname, join, resolve } from "node:path";
 
@@ -37,6 +27,7 @@ import { expectBucket, expectWritable, makeStaging } from "./bucket-folder.ts";
 import { DurableFolders, syncFolder } from "./durable-folders.ts";
 import { errnoOf, objectFailure, readFailure, writeFailure } from "./file-errors.ts";
 import { listFolder } from "./list-folder.ts";
+import { openReadable, type ReadableFile } from "./readable-file.ts";
 import { isAbandoned, stagedFileName } from "./staged-file.ts";
 
 /**
@@ -221,11 +212,11 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
     await rmdir(folder).catch(ignoreUsed);
   }
 
-  async #read<T>(key: string, signal: AbortSignal, use: (handle: FileHandle) => Promise<T>): Promise<T> {
+  async #read<T>(key: string, signal: AbortSignal, use: (handle: ReadableFile) => Promise<T>): Promise<T> {
     checkKey(key);
     throwIfAborted(signal);
     const read = async (): Promise<T> => {
-      const handle = await open(join(this.#root, key), "r");
+      const handle = await openReadable(join(this.#root, key));
       try {
         return await use(handle);
       } finally {
@@ -336,7 +327,7 @@ async function moveUnlessTaken(from: string, to: string): Promise<void> {
   await unlink(from);
 }
 
-async function readExactly(handle: FileHandle, key: string, range: ByteRange): Promise<Uint8Array> {
+async function readExactly(handle: ReadableFile, key: string, range: ByteRange): Promise<Uint8Array> {
   // The length may come from damaged metadata, so check it before allocating memory.
   if (range.length > CHECKED_LENGTH) await checkEnd(handle, key, range);
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(range.length).buffer);
@@ -348,7 +339,7 @@ async function readExactly(handle: FileHandle, key: string, range: ByteRange): P
   return bytes;
 }
 
-async function checkEnd(handle: FileHandle, key: string, range: ByteRange): Promise<void> {
+async function checkEnd(handle: ReadableFile, key: string, range: ByteRange): Promise<void> {
   const { size } = await handle.stat();
   if (range.offset + range.length > size) throw rangeBeyondEnd(key, range);
 }

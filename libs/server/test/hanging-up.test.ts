@@ -18,7 +18,7 @@ it("a client that hangs up in the middle of a long answer leaves nothing in the 
   try {
     const call = request(`${server.baseUrl}/querier.v1.QuerierService/LabelNames`, {
       method: "POST",
-      // Without a length, this is no short call.
+
       headers: {
         "content-type": "application/proto",
         "transfer-encoding": "chunked",

@@ -39,7 +39,6 @@ import { tenantInterceptor } from "../access/tenant-interceptor.ts";
 import { withConnectCorrections } from "./connect-corrections.ts";
 import { methodNotAllowed, sendText } from "./not-found.ts";
 import { noteTrailer } from "../observation/observed-requests.ts";
-import { answerShortCall, isShortCall } from "./short-calls.ts";
 import { answerStreamedCall } from "./streamed-calls.ts";
 import { withAnswerForm } from "./answer-form.ts";
 
@@ -116,9 +115,7 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
       // The UI shows this ID with an error, so that operators can find the request in the log.
       if (request.headers.origin !== undefined) reply.raw.setHeader("X-Request-Id", request.id);
       if (refuse(request, reply, handler)) return;
-      if (handler.method.methodKind === "unary" && isShortCall(request.raw))
-        void answerShortCall(handler, { request, reply, contextValues: contextOf(request) }, done);
-      else if (!refuseInvalidHost(request, reply)) done();
+      if (!refuseInvalidHost(request, reply)) done();
     });
     const router = createConnectRouter(routerOptions(options));
     mountRpcs(router, options);

@@ -3,7 +3,7 @@ import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import type { FastifyReply, FastifyRequest } from "fastify";
 
-export interface Call {
+interface Call {
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
   readonly contextValues: ContextValues;

@@ -42,8 +42,7 @@ interface Answer {
 /**
  * Sends a `LabelNames` call and returns the raw response.
  *
- * @param hasLength - whether to send a `content-length` header. Without that header, the request
- *   does not qualify as a short call, and is streamed.
+ * @param hasLength - whether to send a `content-length` header.
  */
 function send(server: RunningServer, { headers, body }: RequestOptions, hasLength: boolean) {
   const bytes = Buffer.from(body);
@@ -69,7 +68,7 @@ function send(server: RunningServer, { headers, body }: RequestOptions, hasLengt
   });
 }
 
-describe("a short call", () => {
+describe("a unary call", () => {
   const proto = toBinary(LabelNamesRequestSchema, create(LabelNamesRequestSchema, { matchers: ["a"] }));
   it.each<RequestOptions & { name: string; status: number }>([
     {
@@ -125,12 +124,12 @@ describe("a short call", () => {
     },
     { name: "a refusal", headers: { ...JSON_TYPE, ...TENANT }, body: '{"matchers":["busy"]}', status: 429 },
     { name: "a defect", headers: { ...JSON_TYPE, ...TENANT }, body: '{"matchers":["defect"]}', status: 500 },
-  ])("gets the same response as a streamed call: $name", async ({ status, ...request }) => {
+  ])("gets the same response with and without a length: $name", async ({ status, ...request }) => {
     await using server = await startServer({ services });
-    const short = await send(server, request, true);
-    expect(short.status).toBe(status);
-    const viaPlugin = await send(server, request, false);
-    expect(short).toEqual(viaPlugin);
+    const whole = await send(server, request, true);
+    expect(whole.status).toBe(status);
+    const chunked = await send(server, request, false);
+    expect(whole).toEqual(chunked);
   });
 
   it("is counted, and has a request id in logs", async () => {

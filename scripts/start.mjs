@@ -7,10 +7,11 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
+// We rely on a few of Node's internals, which another major version may change without notice.
 const major = Number(process.versions.node.split(".")[0]);
-if (major < 24) {
+if (major !== 24) {
   process.stderr.write(
-    `hearth: Node 24 or later is required, found ${process.version}; install it from https://nodejs.org\n`,
+    `hearth: Node 24 is required, found ${process.version}; install it from https://nodejs.org\n`,
   );
   process.exit(1);
 }
@@ -26,8 +27,14 @@ const isInstalledByNpm = import.meta.url.includes("/node_modules/");
 // To make glibc return that memory to the system, we limit it to two arenas and have it mmap large
 // arrays individually. glibc only reads these settings at startup, so we re-execute the process
 // with `execve`, which keeps the process ID. macOS ignores the settings, but needs the flags below.
-const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "131072" };
-const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
+// In a small container, the 64 KiB buffers of sockets are mapped too. The gaps that they leave in
+// the arenas would otherwise take 25 MB after a flood of connections.
+const isSmall = (process.constrainedMemory() || Infinity) < 2 ** 30;
+const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: isSmall ? "65536" : "131072" };
+const hasImageDefault = process.env["MALLOC_MMAP_THRESHOLD_"] === "131072";
+const isMallocSet =
+  Object.keys(mallocSettings).some((name) => process.env[name] !== undefined) &&
+  !(isSmall && hasImageDefault);
 if (isServer && process.platform !== "win32" && process.execve !== undefined && !isMallocSet) {
   // `npm start` and the image pass both flags, but npm's link to an installed command cannot.
   // Without the first, each thread keeps over 100 MB of garbage. The second spares the early

@@ -67,7 +67,7 @@ it(
 );
 
 it(
-  "refuses an upload that has no room to be decompressed, before it costs a thread",
+  "refuses an upload that can never fit into memory, before it costs a thread",
   async () => {
     const dir = join(folder.path, "generous");
     await using generous = await ServerProcess.start({
@@ -78,7 +78,9 @@ it(
     const body = gzipSync(randomBytes(2 ** 20));
     body.writeUInt32LE(950 * 2 ** 20, body.length - 4);
     const response = await fetch(`${generous.url}/ingest?name=shop&format=jfr`, { method: "POST", body });
-    expect(`${response.status} ${await response.text()}`).toMatch(/^429.*short of memory/su);
+    expect(`${response.status} ${await response.text()}`).toMatch(
+      /^4\d\d(?!.*retry).*needs more memory.*predicted_bytes=/su,
+    );
   },
   TIMEOUT_MS,
 );

@@ -26,7 +26,6 @@ const FAULTS = [
   { fault: "crash", reasons: "crash" },
 ];
 
-/** Each fault has its own tenant, because one that keeps costing threads is paused. */
 const RED_TENANTS = FAULTS.map(({ fault }) => `red-${fault}`);
 
 const folder = temporaryFolder("containment");

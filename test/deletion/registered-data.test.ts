@@ -66,6 +66,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "series-frequency.ts",
     "tenant-names.ts",
     "thread-loads.ts",
+    "time-slices.ts",
     "upload-rate.ts",
   ],
   none: [

@@ -2,11 +2,17 @@ import type { Client } from "./client.ts";
 import type { FirstTry, RequestKind } from "./good-tenant.ts";
 
 const MIN_SUCCESS = 0.99;
+const MAX_MEMORY_SHARE = 0.95;
 const MAX_LISTED = 10;
 
 export interface Results {
   /** Says how the server ended, if it did. */
   readonly death: string | undefined;
+  readonly limitBytes: number;
+  /**
+   * The number of blocks that compaction has written for the good tenant in each half of the run.
+   */
+  readonly mergedBlocks: readonly number[];
   readonly peakResidentBytes: number;
   readonly peakCgroupBytes: number;
   readonly attacks: ReadonlyMap<string, Client["outcomes"]>;
@@ -15,11 +21,21 @@ export interface Results {
   readonly losses: readonly string[];
 }
 
-/** Returns the report, and whether the server has passed. Probes are shown, but not judged. */
+/** Returns the report, and whether the server has passed. */
 export function report(results: Results, isVerbose: boolean): { text: string; hasPassed: boolean } {
   const { death, attacks, firstTries, losses } = results;
   const idle = [...attacks].filter(([, outcomes]) => outcomes.size === 0).map(([name]) => name);
+  const mib = (bytes: number): number => Math.round(bytes / 2 ** 20);
   const verdicts = [
+    {
+      isRight: results.peakResidentBytes <= MAX_MEMORY_SHARE * results.limitBytes,
+      text: `peak memory: ${mib(results.peakResidentBytes)} MiB resident, ${mib(results.peakCgroupBytes)} MiB charged to the cgroup with its page cache`,
+    },
+    {
+      isRight: results.mergedBlocks.every((count) => count > 0),
+      text: `blocks merged in each half: ${results.mergedBlocks.join(", ")}`,
+    },
+    successOf("probe", firstTries),
     { isRight: death === undefined, text: `the server ${death ?? "kept running"}` },
     {
       isRight: losses.length === 0,
@@ -29,7 +45,6 @@ export function report(results: Results, isVerbose: boolean): { text: string; ha
     successOf("query", firstTries),
     { isRight: idle.length === 0, text: `attacks without any outcome: ${idle.join(", ") || "none"}` },
   ];
-  const mib = (bytes: number): number => Math.round(bytes / 2 ** 20);
   const lines = [
     "Attacks:",
     ...[...attacks].flatMap(([name, outcomes]) => describeAttack(name, outcomes, isVerbose)),
@@ -37,8 +52,6 @@ export function report(results: Results, isVerbose: boolean): { text: string; ha
     ...describeFailures(firstTries),
     ...losses.slice(0, MAX_LISTED).map((loss) => `  loss: ${loss}`),
     "",
-    `      peak memory: ${mib(results.peakResidentBytes)} MiB resident, ${mib(results.peakCgroupBytes)} MiB charged to the cgroup`,
-    `      ${successOf("probe", firstTries).text}`,
     ...verdicts.map(({ isRight, text }) => `${isRight ? "ok   " : "WRONG"} ${text}`),
   ];
   return { text: lines.join("\n"), hasPassed: verdicts.every(({ isRight }) => isRight) };
@@ -50,7 +63,7 @@ function successOf(kind: RequestKind, firstTries: readonly FirstTry[]): { isRigh
   const durations = tries.map(({ durationMs }) => Math.round(durationMs)).toSorted((a, b) => a - b);
   const share = goodCount / tries.length;
   return {
-    isRight: share >= MIN_SUCCESS,
+    isRight: share >= (kind === "probe" ? 1 : MIN_SUCCESS),
     text:
       `${kind}: ${goodCount} of ${tries.length} succeeded at the first try (${(100 * share).toFixed(2)}%); ` +
       `median ${durations[durations.length >> 1]} ms, slowest ${durations.at(-1)} ms`,

@@ -5,13 +5,15 @@
  *
  * Meanwhile, a well-behaved tenant pushes and queries. The exit code is 1 if the server ends, if
  * that tenant loses anything, or if less than 99% of its pushes or of its queries succeed at the
- * first try. `--verbose` shows an example of each answer to an attack, and the server's log.
+ * first try. It is also 1 if a readiness probe fails, if memory exceeds 95% of the limit, or if
+ * compaction stands still for half of the run. `--verbose` shows an example of each answer to an
+ * attack, and the server's log.
  *
  * The suite needs Linux and root, to create the cgroup.
  */
 import { execFileSync } from "node:child_process";
 import { setMaxListeners } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 
@@ -66,7 +68,7 @@ async function main(): Promise<number> {
 
   // Unlike the image, a clone builds the UI when it is first opened, in a process of about 100 MB.
   await (await fetch(server.url)).text();
-  const results = await besiege(server, cgroup, cluster);
+  const results = await besiege(server, cgroup, cluster, folder.path);
   const { text, hasPassed } = report(results, values.verbose);
   if (values.verbose) say(server.logs.replaceAll(/^.* component=audit .*\n/gmu, ""));
   else if (results.death !== undefined) say(server.logs.slice(-3_000));
@@ -105,6 +107,7 @@ function startServer(dir: string, cgroup: MemoryCgroup, cluster: FakeCluster): P
       `-auth.file=${join(dir, "auth.yaml")}`,
       `-scrape.config-file=${join(dir, "jobs.yaml")}`,
       `-scrape.max-targets=${MAX_TARGETS}`,
+
       "-ruler.enabled",
       "-ruler.evaluation-interval=15s",
       `-ruler.remote-write-url=${cluster.url}/write`,
@@ -112,7 +115,12 @@ function startServer(dir: string, cgroup: MemoryCgroup, cluster: FakeCluster): P
   });
 }
 
-async function besiege(server: ServerProcess, cgroup: MemoryCgroup, cluster: FakeCluster): Promise<Results> {
+async function besiege(
+  server: ServerProcess,
+  cgroup: MemoryCgroup,
+  cluster: FakeCluster,
+  dir: string,
+): Promise<Results> {
   const [gone, over] = [new AbortController(), new AbortController()];
   setMaxListeners(0, gone.signal, over.signal);
   const attacks = names.map((name, index) => {
@@ -126,6 +134,13 @@ async function besiege(server: ServerProcess, cgroup: MemoryCgroup, cluster: Fak
   const startMs = systemClock.monotonicMs();
   let death: string | undefined;
   let peakResidentBytes = 0;
+  /** The half of the run in which each of the good tenant's blocks appeared. */
+  const halfOfBlock = new Map<string, number>();
+  using _blocks = setInterval(() => {
+    const half = Math.floor((systemClock.monotonicMs() - startMs) / (seconds * 500));
+    for (const path of globSync(`bucket/blocks/*/${GOOD_TENANT}/*`, { cwd: dir }))
+      if (!halfOfBlock.has(path)) halfOfBlock.set(path, half);
+  }, 5_000);
   using _watch = setInterval(() => {
     const second = Math.floor((systemClock.monotonicMs() - startMs) / 1000);
     if (server.isRunning) peakResidentBytes = Math.max(peakResidentBytes, peakResidentBytesOf(server.pid));
@@ -141,6 +156,8 @@ async function besiege(server: ServerProcess, cgroup: MemoryCgroup, cluster: Fak
   return {
     death,
     peakResidentBytes,
+    limitBytes: LIMIT_BYTES,
+    mergedBlocks: [0, 1].map((half) => [...halfOfBlock.values()].filter((each) => each === half).length),
     peakCgroupBytes: cgroup.peakBytes(),
     attacks: new Map(attacks.map(({ name, client }) => [name, client.outcomes])),
     firstTries: good.firstTries,

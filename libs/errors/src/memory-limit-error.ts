@@ -12,7 +12,8 @@ export class MemoryLimitError extends ResourceExhaustedError {
         reason: "overloaded",
         problem: `the server is short of memory: used_bytes=${usedBytes} limit_bytes=${limitBytes} (-memory-limit)`,
         setting: "-memory-limit",
-        remedy: "retry, send or ask for less at once, or give the server more memory",
+        // Work that was stopped for its own size would probably be stopped again.
+        remedy: `${failureClass === "too_large" ? "" : "retry, "}send or ask for less at once, or give the server more memory`,
       },
       { retryAfterMs: RETRY_AFTER_MS, failureClass },
     );

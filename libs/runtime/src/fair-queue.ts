@@ -19,11 +19,6 @@ export class FairQueue<T extends { readonly owner: string }> {
     return this.#waiting.has(owner);
   }
 
-  /** Returns whether any other owner has a task waiting. */
-  hasOtherThan(owner: string): boolean {
-    return this.#waiting.size > (this.has(owner) ? 1 : 0);
-  }
-
   add(task: T): void {
     const queue = this.#waiting.get(task.owner);
     if (queue === undefined) this.#waiting.set(task.owner, [task]);

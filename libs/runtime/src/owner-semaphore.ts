@@ -19,11 +19,6 @@ export class OwnerSemaphore {
     this.#shared = new Semaphore(total);
   }
 
-  /** Returns whether an owner has calls that run or wait. */
-  has(owner: string): boolean {
-    return this.#queues.has(owner);
-  }
-
   async run<T>(owner: string, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const queue = this.#queues.get(owner) ?? { slots: new Semaphore(this.#perOwner), callCount: 0 };
     this.#queues.set(owner, queue);

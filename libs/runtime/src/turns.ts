@@ -41,14 +41,11 @@ export class Turns {
   /**
    * Yields to the event loop if the computation has used up its time slice. The call is very cheap
    * when it does not yield, so await it after every small unit of work.
-   *
-   * @param rest - a function that waits for the computation's in-flight work to finish. We await
-   *   this function before yielding.
    */
-  async pass(rest?: () => Promise<unknown>): Promise<void> {
+  async pass(): Promise<void> {
     if (!this.#isOver) return;
     // If several concurrent parts of the computation get here, they all wait for the same pause.
-    await (this.#pause ??= this.#letOthers(rest));
+    await (this.#pause ??= this.#letOthers());
   }
 
   /** Runs a computation to its end, and yields to the event loop whenever its time is up. */
@@ -66,8 +63,7 @@ export class Turns {
     return this.#clock.monotonicMs() - this.#startMs >= this.#turnMs;
   }
 
-  async #letOthers(rest?: () => Promise<unknown>): Promise<void> {
-    await rest?.();
+  async #letOthers(): Promise<void> {
     await this.#giveWay();
     this.#startMs = this.#clock.monotonicMs();
     this.#pause = undefined;

@@ -33,7 +33,7 @@ import { plainErrorHandler } from "./routing/plain-errors.ts";
 import { compressPlainAnswers } from "./routing/response-gzip.ts";
 import { reportCutResponses, ResponseMemory } from "./limits/response-memory.ts";
 import { requestPath } from "./routing/request-path.ts";
-import { type MemoryShortage, RequestMemory } from "./limits/request-memory.ts";
+import { RequestMemory } from "./limits/request-memory.ts";
 import { admission } from "./limits/admission.ts";
 import { rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
 import { traceRequests } from "./observation/trace-requests.ts";
@@ -119,8 +119,6 @@ export interface ServerDeps {
   readonly operator?: OperatorFunctions | undefined;
   /** Learns how requests end, including those that are refused before they reach a handler. */
   readonly observer?: RequestObserver | undefined;
-  /** While the process is short of memory, the requests of clients get less of it. */
-  readonly shortage?: MemoryShortage | undefined;
   /** The limit that all ports of a process share. By default, `settings.limits` makes one. */
   readonly connections?: OpenConnections | undefined;
 }

@@ -78,11 +78,10 @@ describe("a burst of large bodies", () => {
   /** A tenant may read two of these bodies at once, and 86 may wait. */
   function burst(count: number) {
     const clock = new ManualClock();
-    const shortage = { isShort: false, refusal: () => new Error("short") };
-    const memory = new RequestMemory(64 * MIB, { clock, shortage });
+    const memory = new RequestMemory(64 * MIB, { clock });
     const sent = Array.from({ length: count }, () => requestOf(memory, "a", MIB));
     const begun = (): number[] => sent.flatMap(({ hasBegun }, index) => (hasBegun ? index : []));
-    return { clock, shortage, memory, sent, begun };
+    return { clock, memory, sent, begun };
   }
 
   it("is read a few at a time and in order, except for clients that have gone", () => {
@@ -118,20 +117,6 @@ describe("a burst of large bodies", () => {
     countBody(sent[88]!.request, 16 * MIB);
     expect(() => countBody(sent[89]!.request, 1)).toThrow(ResourceExhaustedError);
     for (const { request } of sent.slice(0, 2)) countBody(request, 8 * MIB);
-  });
-
-  it("gets less memory while the process is short of it, but still some", () => {
-    const { shortage, sent } = burst(2);
-    shortage.isShort = true;
-    countBody(sent[0]!.request, 8 * MIB);
-    expect(() => countBody(sent[1]!.request, 1)).toThrow("short");
-  });
-
-  it("does not shut out a small tenant when a shortage begins", () => {
-    const { memory, shortage, sent } = burst(1);
-    countBody(sent[0]!.request, 20 * MIB);
-    shortage.isShort = true;
-    expect(() => countBody(requestOf(memory, "b", 1000).request, 1000)).not.toThrow();
   });
 
   it("counts the work on a body, but not so much that the body could never pass", () => {

@@ -2,7 +2,7 @@ import type { Failure } from "./failure.ts";
 
 /** A message from a `Thread` to `serveCalls`. */
 export type ToThread<Input> =
-  | { readonly type: "start"; readonly progress: SharedArrayBuffer }
+  | { readonly type: "start"; readonly progress: SharedArrayBuffer; readonly meter: Int32Array }
   | { readonly type: "call"; readonly id: number; readonly input: Input }
   | { readonly type: "cancel"; readonly id: number; readonly reason: Failure };
 

@@ -6,17 +6,12 @@ export { serveCalls } from "./serve-calls.ts";
 export { StatefulThreads, type StatefulThreadsOptions, type ThreadSetup } from "./stateful-threads.ts";
 export { type TaskThreads, type ThreadCall, Threads, type ThreadsSettings } from "./threads.ts";
 export { Watchdog } from "./watchdog.ts";
-export { WorkerPool, type WorkerPoolSettings } from "./worker-pool.ts";
-export {
-  loaderOf,
-  runPoolTask,
-  type TaskCall,
-  transferring,
-  workerTask,
-  type WorkerTask,
-} from "./worker-task.ts";
+export { type PoolTask, WorkerPool, type WorkerPoolSettings } from "./worker-pool.ts";
+export { runPoolTask, type TaskCall, transferring, workerTask, type WorkerTask } from "./worker-task.ts";
 export { lowerThreadPriority } from "./low-priority.ts";
-export { MemoryGuard } from "./memory/memory-guard.ts";
+export { MemoryGuard, useOf } from "./memory/memory-guard.ts";
+export { type Lane, MemoryLedger, type MemoryLedgerSettings } from "./memory/memory-ledger.ts";
+export { type MemoryNeed, SMALL_TASK_BYTES, THRESHOLDS } from "./memory/memory-need.ts";
 export { processMemory, sizeThreadHeaps, type ThreadHeap } from "./memory/process-memory.ts";
-export { expectRoomFor, shareMemoryLimit } from "./memory/room.ts";
-export { bufferCollector, collectWhenIdle, onMemoryShort } from "./memory/thread-garbage.ts";
+export { askForMemory, reportCacheSize, shareMemoryLimit } from "./memory/thread-memory.ts";
+export { bufferCollector, collectWhenIdle } from "./memory/thread-garbage.ts";

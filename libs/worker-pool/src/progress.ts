@@ -2,9 +2,6 @@
  * A thread that is stuck cannot send messages. So each thread notes its progress in memory that it
  * shares with the main thread, where the watchdog reads it.
  */
-import { getHeapStatistics } from "node:v8";
-import { GrowthByOwner } from "./memory/growth-by-owner.ts";
-import { threadBytes } from "./memory/thread-garbage.ts";
 
 const STEPS_WORD = 0;
 const INPUT_KIB_WORD = 1;
@@ -13,12 +10,10 @@ const OWNER_LENGTH_WORD = 2;
  * Counts the loads of code that are under way. It is negative once the thread may be terminated.
  */
 const LOADS_WORD = 3;
-const STEP_KIB_WORD = 4;
+
 /** Has the bit `IN_CALL` during a protected call, and `ENDING` once no other may begin. */
-const CALL_WORD = 5;
-const INHERITED_KIB_WORD = 6;
-const EARLIER_GROWTH_KIB_WORD = 7;
-const WORD_COUNT = 8;
+const CALL_WORD = 4;
+const WORD_COUNT = 5;
 const IN_CALL = 1;
 const ENDING = 2;
 const SEALED = -(2 ** 30);
@@ -30,7 +25,6 @@ export class Progress {
   readonly buffer: SharedArrayBuffer;
   readonly #words: Int32Array;
   readonly #owner: Buffer;
-  readonly #growth = new GrowthByOwner();
 
   constructor(buffer = new SharedArrayBuffer(4 * WORD_COUNT + MAX_OWNER_BYTES)) {
     this.buffer = buffer;
@@ -46,21 +40,6 @@ export class Progress {
   /** How much input the current work has received. */
   get inputBytes(): number {
     return Atomics.load(this.#words, INPUT_KIB_WORD) * 1024;
-  }
-
-  /** How much of that input belongs to the current step. */
-  get stepBytes(): number {
-    return Atomics.load(this.#words, STEP_KIB_WORD) * 1024;
-  }
-
-  /** The size of the thread when the current work began. */
-  get inheritedBytes(): number {
-    return Atomics.load(this.#words, INHERITED_KIB_WORD) * 1024;
-  }
-
-  /** How much of that size earlier work of the same owner has added. */
-  get earlierGrowthBytes(): number {
-    return Atomics.load(this.#words, EARLIER_GROWTH_KIB_WORD) * 1024;
   }
 
   /** The owner whose work began last. */
@@ -97,19 +76,14 @@ export class Progress {
     return (Atomics.or(this.#words, CALL_WORD, ENDING) & IN_CALL) === 0;
   }
 
-  begin(owner: string, sizeBytes: number): void {
-    const earlierGrowthBytes = this.#growth.beginTurn(owner, sizeBytes);
-    Atomics.store(this.#words, EARLIER_GROWTH_KIB_WORD, Math.floor(earlierGrowthBytes / 1024));
-    Atomics.store(this.#words, INHERITED_KIB_WORD, Math.ceil(sizeBytes / 1024));
+  begin(owner: string): void {
     Atomics.store(this.#words, OWNER_LENGTH_WORD, this.#owner.write(owner));
     Atomics.store(this.#words, INPUT_KIB_WORD, 0);
     this.step(0);
   }
 
   step(inputBytes: number): void {
-    const kib = Math.ceil(inputBytes / 1024);
-    Atomics.add(this.#words, INPUT_KIB_WORD, kib);
-    Atomics.store(this.#words, STEP_KIB_WORD, kib);
+    Atomics.add(this.#words, INPUT_KIB_WORD, Math.ceil(inputBytes / 1024));
     Atomics.add(this.#words, STEPS_WORD, 1);
   }
 }
@@ -143,9 +117,9 @@ export function withoutTermination<T>(call: () => T): T {
   }
 }
 
-/** Notes that this thread now works for `owner`, who is blamed if it stalls or dies. */
+/** Notes that this thread now works for `owner`, whom the log names if it stalls or dies. */
 export function beginWork(owner: string): void {
-  own?.begin(owner, threadBytes(getHeapStatistics()));
+  own?.begin(owner);
 }
 
 /**

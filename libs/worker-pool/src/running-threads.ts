@@ -15,30 +15,34 @@ export interface RunningThread {
   readonly lost: Promise<ThreadLoss>;
   /** Resolves only when the thread can be interrupted, which a call of native code delays. */
   cpuMs(): Promise<number>;
-  /** Resolves only when the thread can be interrupted. */
-  sizeBytes(): Promise<number>;
-  /** Ends the thread. With a `cause`, the owner of its current work is normally blamed for it. */
-  end(cause?: DomainError, options?: { readonly blamesOwner: boolean }): Promise<void>;
+  readonly memory: ThreadMemory;
+  /** Updates {@link memory} as soon as the thread can be interrupted. */
+  measure(): void;
+  /** Ends the thread. With a `cause`, that counts as a loss. */
+  end(cause?: DomainError): Promise<void>;
 }
 
 export interface ThreadLoss {
   readonly cause: unknown;
-  /** The owner that is to blame, or an empty string. */
+  /** The owner whose work began last, or an empty string. */
   readonly owner: string;
 }
 
-/** What the watchdog and the memory guard know about a thread's current work. */
+/** A thread's memory at its latest reading. All of it is 0 once the thread has been ended. */
+export interface ThreadMemory {
+  readonly isBusy: boolean;
+  readonly sizeBytes: number;
+  /** What its running tasks have reserved, and what they have taken. */
+  readonly reservedBytes: number;
+  readonly growthBytes: number;
+  readonly cacheBytes: number;
+}
+
+/** What the watchdog knows about a thread's current work. */
 export interface ThreadWork {
   /** This number changes with every step. */
   readonly steps: number;
-  /** How much input the work has received. */
-  readonly inputBytes: number;
-  /** How much of that input belongs to the current step. */
-  readonly stepBytes: number;
-  /** How large the thread was when the work began. Earlier work has left that behind. */
-  readonly inheritedBytes: number;
-  /** How much of that is due to earlier work of the same owner. */
-  readonly earlierGrowthBytes: number;
+
   /** How many times the watchdog's limit the current step may take. */
   readonly patience: number;
   /** Whether a caller of the work has given up. */

@@ -4,7 +4,9 @@ import { invariant } from "@hearth/errors";
 import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
 import { lowerThreadPriority } from "./low-priority.ts";
-import { tendWorkerMemory } from "./memory/thread-garbage.ts";
+import { SMALL_TASK_BYTES } from "./memory/memory-need.ts";
+import { noteGarbage, tendWorkerMemory } from "./memory/thread-garbage.ts";
+import { readMeter, shareMeter } from "./memory/thread-memory.ts";
 import { shareProgress } from "./progress.ts";
 import { protectZlib } from "./protect-zlib.ts";
 import { Transferring } from "./worker-task.ts";
@@ -33,9 +35,10 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
 
   async function answer(id: number, input: Input): Promise<void> {
     const abort = new AbortController();
+    if (running.size === 0) readMeter().restart();
     running.set(id, abort);
     try {
-      const result = await handle(input, abort.signal);
+      const result = await handle(input, abort.signal).finally(readMeter);
       const { value, buffers } = result instanceof Transferring ? result : { value: result, buffers: [] };
       const message: FromThread<Output> = { type: "result", id, output: value };
       port.postMessage(message, buffers as readonly ArrayBuffer[]);
@@ -44,12 +47,16 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
       port.postMessage(message);
     } finally {
       running.delete(id);
+      const { growthBytes } = readMeter();
+      if (growthBytes > SMALL_TASK_BYTES) noteGarbage(growthBytes);
     }
   }
 
   port.on("message", (message: ToThread<Input>) => {
-    if (message.type === "start") shareProgress(message.progress);
-    else if (message.type === "call") void answer(message.id, message.input);
+    if (message.type === "start") {
+      shareProgress(message.progress);
+      shareMeter(message.meter);
+    } else if (message.type === "call") void answer(message.id, message.input);
     else running.get(message.id)?.abort(decodeFailure(message.reason));
   });
 }

@@ -1,9 +1,10 @@
 import type { Transferable } from "node:worker_threads";
-import { MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
-import { type Clock, OwnerSemaphore, untilAborted } from "@hearth/runtime";
+import { failureClassOf, ResourceExhaustedError, StalledError, UnavailableError } from "@hearth/errors";
+import { OwnerSemaphore, untilAborted } from "@hearth/runtime";
 
-import { SUSPECT_MS, Suspects } from "./suspects.ts";
-import { Thread, ThreadLostError } from "./thread.ts";
+import type { MemoryLedger } from "./memory/memory-ledger.ts";
+import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
+import { type CallOptions, Thread, ThreadLostError } from "./thread.ts";
 
 export interface StatefulThreadsOptions<Request> {
   /** The kind of work that the threads do. It is their label in the server's own profiles. */
@@ -17,9 +18,10 @@ export interface StatefulThreadsOptions<Request> {
   readonly setUp: (slot: number) => ThreadSetup<Request>;
   /** Called when a slot has lost its thread, which has died or was ended. */
   readonly onVacated?: (slot: number) => void;
-  /** The slot for the calls of owners whose work has recently stalled or killed a thread. */
-  readonly isolatedSlot: number;
-  readonly clock: Pick<Clock, "monotonicMs">;
+  /** The slot in which the calls of a lost thread run again, one at a time. */
+  readonly retrySlot: number;
+  /** The ledger in which calls reserve their memory. */
+  readonly memory?: MemoryLedger | undefined;
   /**
    * The error messages for calls made after shutdown (`closed`), and for calls whose thread exits
    * before responding (`died`).
@@ -47,16 +49,11 @@ export interface SlotCall {
   readonly slot: number;
   /** It must be the owner that the thread passes to `beginWork`, or empty for housekeeping. */
   readonly owner: string;
+  readonly need?: MemoryNeed | undefined;
 }
 
-type Outcome = { readonly output: unknown } | { readonly loss: ThreadLostError; readonly mayRepeat: boolean };
-
-/**
- * This ends the retries if threads keep dying and nobody is to blame, as when they cannot start.
- */
+/** This ends the retries if threads keep dying, as when they cannot start. */
 const MAX_ATTEMPTS = 4;
-/** How many calls of an owner run at once in a slot that is working off a backlog. */
-const BACKLOG_CONCURRENCY = 4;
 /** A step that holds up no other owner may take this many times the watchdog's limit. */
 const PATIENCE = 4;
 
@@ -65,24 +62,18 @@ const PATIENCE = 4;
  * `WorkerPool` thread, each of these threads runs many calls concurrently, and a call can be
  * canceled without affecting other calls.
  *
- * Threads start lazily, on their first call. If a thread dies or stalls, the owner that it was
- * working for is moved to the isolated slot for a while, and the calls of all other owners run
- * again in a new thread. Calls are normally not queued, so the caller must limit their concurrency.
+ * Threads start lazily, on their first call. If a thread is lost, we cannot tell which of its calls
+ * was the cause. So those that may have been run again one at a time, in a thread of their own, and
+ * only one that fails alone is refused. Calls wait only for memory, so the caller must limit their
+ * number.
  */
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
   /** The running threads, keyed by slot. */
   readonly #threads = new Map<number, { thread: Thread; encode: ThreadSetup<Request>["encode"] }>();
-  readonly #suspects = new Suspects();
-  /**
-   * The calls that run again after memory has run out, and later calls of the same owner and slot.
-   * All at once, they would fill each new thread before any of them has finished.
-   */
-  readonly #backlogs = new OwnerSemaphore({ perOwner: BACKLOG_CONCURRENCY, total: Infinity });
-  readonly #blamedThreads = new WeakSet<Thread>();
-  /** The number of unanswered calls in the isolated slot. */
-  #isolatedCount = 0;
-  #isolatedUntilMs = -Infinity;
+  readonly #retries = new OwnerSemaphore({ perOwner: 1, total: 1 });
+  /** The number of calls that run in the retry slot, or wait for it. */
+  #retryCount = 0;
   #isClosed = false;
 
   constructor(options: StatefulThreadsOptions<Request>) {
@@ -94,25 +85,20 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     return [...this.#threads.keys()];
   }
 
-  isIsolated(owner: string): boolean {
-    return this.#suspects.has(owner, this.#options.clock.monotonicMs());
-  }
-
   /**
    * Sends a request to one of the threads and returns the result. The request may run more than
    * once, so it is always copied.
    *
    * @throws the handler's error, or the abort reason if `signal` aborts. A `DomainError` keeps its
    *   code.
-   * @throws {StalledError | MemoryLimitError} if the owner's work has stalled the thread or filled
-   *   the memory.
-   * @throws {ResourceExhaustedError} if that has happened repeatedly, and its work is paused.
-   * @throws {UnavailableError} if the threads have been shut down, or if the owner's work has
-   *   killed the thread.
+   * @throws {StalledError | MemoryLimitError} if the call has stalled a thread or filled the memory
+   *   by itself.
+   * @throws {UnavailableError} if the threads have been shut down, or if the call has killed one.
+   * @throws what `MemoryLedger.reserve` throws.
    */
   async call(request: Request, target: SlotCall, signal: AbortSignal): Promise<Output> {
     signal.throwIfAborted();
-    // The attempts outlive an abort, so that a caller cannot escape the blame by leaving.
+    // The attempts outlive an abort, because the memory is in use until the thread has answered.
     return (await untilAborted(this.#attempt(request, target, signal), signal)) as Output;
   }
 
@@ -121,60 +107,59 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     await this.#threads.get(slot)?.thread.end();
   }
 
-  /** Ends the thread of the isolated slot if no owner needs it anymore. */
-  async endUnusedIsolation(): Promise<void> {
-    const { clock, isolatedSlot } = this.#options;
-    if (this.#isolatedCount === 0 && clock.monotonicMs() >= this.#isolatedUntilMs)
-      await this.end(isolatedSlot);
-  }
-
   /** Terminates the threads. Calls that are still running fail with an `UnavailableError`. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     await Promise.all(this.slots.map((slot) => this.end(slot)));
   }
 
-  async #attempt(request: Request, target: SlotCall, signal: AbortSignal): Promise<unknown> {
-    const backlog = `${target.slot} ${target.owner}`;
-    const send = () => this.#send(request, target, signal);
-    let hasLackedMemory = false;
+  async #attempt(request: Request, { slot, owner, need }: SlotCall, signal: AbortSignal): Promise<unknown> {
+    const { memory, messages } = this.#options;
+    using reservation = memory && need && (await memory.reserve(need, owner, signal));
+    const call = { owner, signal, reservation };
     for (let attempt = 1; ; attempt++) {
-      const isQueued: boolean = hasLackedMemory || this.#backlogs.has(backlog);
-      const outcome: Outcome = await (isQueued ? this.#backlogs.run(backlog, send, signal) : send());
-      if ("output" in outcome) return outcome.output;
-      if (!outcome.mayRepeat || attempt === MAX_ATTEMPTS || signal.aborted)
-        throw outcome.loss.forCaller(this.#options.messages.died);
-      hasLackedMemory = outcome.loss.cause instanceof MemoryLimitError;
+      try {
+        return await this.#send(request, slot, call);
+      } catch (loss) {
+        if (this.#hasStoppedForOthers(loss, slot)) return await this.#retryAlone(request, call);
+        if (!(loss instanceof ThreadLostError)) throw loss;
+        if (owner === "" || attempt === MAX_ATTEMPTS) throw loss.forCaller(messages.died);
+        // Any call may have filled the memory, and so may the cache. But only the work that was
+        // running can have stalled or crashed.
+        const lackedMemory = failureClassOf(loss) === "too_large" && !(loss.cause instanceof StalledError);
+        if (lackedMemory || (loss.wasRunning && loss.wasShared)) return await this.#retryAlone(request, call);
+        if (loss.wasRunning) throw loss.forCaller(messages.died);
+      }
     }
   }
 
-  async #send(request: Request, { owner, ...target }: SlotCall, signal: AbortSignal): Promise<Outcome> {
-    const { isolatedSlot, messages } = this.#options;
-    if (this.#isClosed) throw new UnavailableError(messages.closed);
-    this.#suspects.throwIfPaused(owner, this.#options.clock.monotonicMs());
-    const slot = this.isIsolated(owner) ? isolatedSlot : target.slot;
-    const { thread, encode } = this.#threads.get(slot) ?? this.#start(slot);
-    if (slot === isolatedSlot) this.#isolatedCount++;
+  /** Memory is measured by thread, so a call may stop itself for what its neighbors have taken. */
+  #hasStoppedForOthers(error: unknown, slot: number): boolean {
+    const othersBytes = this.#threads.get(slot)?.thread.memory.reservedBytes ?? 0;
+    return (
+      error instanceof ResourceExhaustedError &&
+      error.rejection?.setting === "-memory-limit" &&
+      othersBytes > SMALL_TASK_BYTES
+    );
+  }
+
+  async #retryAlone(request: Request, call: CallOptions): Promise<unknown> {
+    const { retrySlot, messages } = this.#options;
+    this.#retryCount++;
     try {
-      return { output: await thread.call(encode(request), { owner, signal }) };
-    } catch (loss) {
-      if (!(loss instanceof ThreadLostError)) throw loss;
-      if (loss.isBlamed) this.#isolate(owner, thread);
-      // Work that was only too slow to share a thread gets more time in the isolated one.
-      const mayMove = loss.cause instanceof StalledError && loss.wasShared && slot !== isolatedSlot;
-      return { loss, mayRepeat: owner !== "" && (!loss.isBlamed || mayMove) };
+      return await this.#retries.run(call.owner, () => this.#send(request, retrySlot, call), call.signal);
+    } catch (error) {
+      throw error instanceof ThreadLostError ? error.forCaller(messages.died) : error;
     } finally {
-      if (slot === isolatedSlot) this.#isolatedCount--;
+      if (--this.#retryCount === 0) void this.end(retrySlot);
     }
   }
 
-  #isolate(owner: string, lost: Thread): void {
-    // All of the owner's calls report the same loss.
-    if (this.#blamedThreads.has(lost)) return;
-    this.#blamedThreads.add(lost);
-    const nowMs = this.#options.clock.monotonicMs();
-    this.#suspects.add(owner, nowMs);
-    this.#isolatedUntilMs = nowMs + SUSPECT_MS;
+  async #send(request: Request, slot: number, call: CallOptions): Promise<unknown> {
+    if (this.#isClosed) throw new UnavailableError(this.#options.messages.closed);
+    call.signal.throwIfAborted();
+    const { thread, encode } = this.#threads.get(slot) ?? this.#start(slot);
+    return await thread.call(encode(request), call);
   }
 
   #start(slot: number): { thread: Thread; encode: ThreadSetup<Request>["encode"] } {

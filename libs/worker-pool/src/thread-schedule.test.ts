@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { SUSPECT_MS } from "./suspects.ts";
+
 import { PATIENCE_MS, RESERVE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 
 interface Task extends ScheduledTask {
@@ -117,13 +117,4 @@ it("gives owners equal time, however long their tasks take", () => {
     schedule.end(next, nowMs);
   }
   expect(order).toEqual(["a1", "b1", "b2", "b3", "b4", "a2", "b5", "a3"]);
-});
-
-it("keeps the spare thread from an owner whose task has cost a thread", () => {
-  const schedule = scheduleOf(1, ["a1"]);
-  schedule.end(schedule.start(0)!, 0, { isSuspect: true });
-  for (const name of ["b1", "a2"]) schedule.add(task(name));
-  expect(schedule.start(0)?.name).toBe("b1");
-  expect(schedule.start(PATIENCE_MS)).toBeUndefined();
-  expect(schedule.start(SUSPECT_MS)?.name).toBe("a2");
 });

@@ -1,7 +1,5 @@
 import { FairQueue } from "@hearth/runtime";
 
-import { Suspects } from "./suspects.ts";
-
 /** A task that is running or waiting for a thread. */
 export interface ScheduledTask {
   /**
@@ -27,8 +25,7 @@ export const RESERVE_MS = 10_000;
  *
  * One owner's tasks could still occupy every thread for seconds, so we allow one spare thread. It
  * becomes available once all regular threads have been busy with their current tasks for {@link
- * PATIENCE_MS}. Only an owner with no running tasks may use it, and only if none of its tasks
- * has recently cost a thread.
+ * PATIENCE_MS}. Only an owner with no running tasks may use it.
  *
  * The last regular thread can be held in reserve. It is then used only during a backlog, which
  * means that the queue has not been empty for {@link PATIENCE_MS}.
@@ -38,7 +35,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
   readonly #usualThreads: number;
   readonly #urgent = new FairQueue<T>();
   readonly #ordinary = new FairQueue<T>();
-  readonly suspects: Suspects = new Suspects();
+
   /** Start time of each running task. */
   readonly #running = new Map<T, number>();
   /** The time since which tasks have been waiting without a break. */
@@ -73,11 +70,10 @@ export class ThreadSchedule<T extends ScheduledTask> {
     return task;
   }
 
-  /** Marks a running task as finished. It is a suspect if it has stalled or killed its thread. */
-  end(task: T, nowMs: number, { isSuspect = false } = {}): void {
+  /** Marks a running task as finished. */
+  end(task: T, nowMs: number): void {
     this.#queueOf(task).charge(task.owner, nowMs - this.#running.get(task)!);
     this.#running.delete(task);
-    if (isSuspect) this.suspects.add(task.owner, nowMs);
   }
 
   /** Removes a task from the queue. Returns false if the task was not queued. */
@@ -98,7 +94,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
     if (this.#running.size > this.#maxThreads) return undefined;
     for (const startMs of this.#running.values()) if (nowMs - startMs < PATIENCE_MS) return undefined;
     const busy = new Set(Array.from(this.#running.keys(), ({ owner }) => owner));
-    const isEligible = ({ owner }: T): boolean => !busy.has(owner) && !this.suspects.has(owner, nowMs);
+    const isEligible = ({ owner }: T): boolean => !busy.has(owner);
     const urgent = this.#urgent.takeIf(isEligible);
     // Shared tasks (whose owner is `""`) may use the spare thread only if they are urgent. The
     // reason is that a shared task may include work for an owner that already occupies a thread.

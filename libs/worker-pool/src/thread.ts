@@ -4,9 +4,16 @@ import { systemClock } from "@hearth/runtime";
 
 import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
-import { threadBytes } from "./memory/thread-garbage.ts";
+import type { Reservation } from "./memory/memory-ledger.ts";
+import { MemoryMeter } from "./memory/thread-memory.ts";
 import { Progress } from "./progress.ts";
-import { announceThread, type RunningThread, type ThreadLoss, type ThreadWork } from "./running-threads.ts";
+import {
+  announceThread,
+  type RunningThread,
+  type ThreadLoss,
+  type ThreadMemory,
+  type ThreadWork,
+} from "./running-threads.ts";
 
 export interface ThreadOptions {
   readonly role: string;
@@ -27,25 +34,27 @@ export interface CallOptions {
   /** The parts of the input that are transferred instead of copied. */
   readonly transfer?: readonly Transferable[];
   readonly signal: AbortSignal;
+  readonly reservation?: Reservation | undefined;
 }
 
 /** A call's thread has ended before it answered. Pools never pass this error on. */
 export class ThreadLostError extends Error {
   /** Whether the thread was working for the call's owner at that moment. */
-  readonly isBlamed: boolean;
-  /** Whether the thread had calls of several owners. */
+  readonly wasRunning: boolean;
+  /** Whether the thread had other calls too. */
   readonly wasShared: boolean;
 
-  constructor(cause: unknown, { isBlamed, wasShared }: { isBlamed: boolean; wasShared: boolean }) {
+  constructor(cause: unknown, { wasRunning, wasShared }: { wasRunning: boolean; wasShared: boolean }) {
     super("the thread has ended", { cause });
-    this.isBlamed = isBlamed;
+    this.wasRunning = wasRunning;
     this.wasShared = wasShared;
   }
 
   /** Returns the error for the caller. `message` describes a death without a known cause. */
   forCaller(message: string): DomainError {
     const { cause } = this;
-    const isExplained = cause instanceof MemoryLimitError || (cause instanceof StalledError && this.isBlamed);
+    const isExplained =
+      cause instanceof MemoryLimitError || (cause instanceof StalledError && this.wasRunning);
     // The cause tells `failureClassOf` whether the thread has run out of memory.
     return isExplained ? cause : new UnavailableError(message, { cause });
   }
@@ -58,7 +67,15 @@ const LOAD_POLL_MS = 10;
 /** A load that takes longer than this is stuck, and no reason to wait any more. */
 const MAX_LOAD_MS = 20_000;
 
-interface Call extends PromiseWithResolvers<unknown>, Pick<CallOptions, "owner" | "signal"> {}
+interface Call extends PromiseWithResolvers<unknown>, Omit<CallOptions, "transfer"> {}
+
+const NO_MEMORY: ThreadMemory = {
+  isBusy: false,
+  sizeBytes: 0,
+  reservedBytes: 0,
+  growthBytes: 0,
+  cacheBytes: 0,
+};
 
 /** A worker thread and its unanswered calls. Every pool is made of these. */
 export class Thread implements RunningThread {
@@ -68,10 +85,14 @@ export class Thread implements RunningThread {
   readonly lost: Promise<ThreadLoss>;
   readonly #options: Pick<ThreadOptions, "patience" | "onEnd">;
   readonly #progress = new Progress();
+  readonly #meter = new MemoryMeter();
   readonly #calls = new Map<number, Call>();
   readonly #lost = Promise.withResolvers<ThreadLoss>();
   #nextId = 0;
   #hasEnded = false;
+  #isMeasuring = false;
+  /** The call that has had the thread to itself so far. Only its memory can be told apart. */
+  #loneCall: Call | undefined;
 
   constructor({ role, entry, workerData, transferList = [], ...options }: ThreadOptions) {
     this.role = role;
@@ -83,23 +104,22 @@ export class Thread implements RunningThread {
     this.worker.on("message", (message: FromThread<unknown>) => this.#settle(message));
     this.worker.on("error", (error) => this.#failCalls(error));
     this.worker.once("exit", (code) => this.#failCalls(new Error(`worker thread exited: code=${code}`)));
-    this.#post({ type: "start", progress: this.#progress.buffer });
+    this.#post({ type: "start", progress: this.#progress.buffer, meter: this.#meter.words });
     announceThread(this);
   }
 
   get work(): ThreadWork | undefined {
-    const { steps, owner, inputBytes, stepBytes, inheritedBytes, earlierGrowthBytes } = this.#progress;
-    const measures = { steps, inputBytes, stepBytes, inheritedBytes, earlierGrowthBytes };
+    const { steps, owner, inputBytes } = this.#progress;
     if (this.#calls.size === 0 && !this.#hasEnded) return undefined;
     // Before its first step, a thread is loading our own code. After its end, it may be stuck in
     // native code. Ending it would help in neither case.
-    if (steps === 0 || this.#hasEnded) return { ...measures, patience: Infinity, isAbandoned: false };
+    if (steps === 0 || this.#hasEnded) return { steps, patience: Infinity, isAbandoned: false };
     const signals = [...this.#calls.values()]
       .filter((call) => call.owner === owner)
       .map(({ signal }) => signal);
     const mayTakeLong = signals.some(({ aborted }) => !aborted) && !this.#isShared;
     return {
-      ...measures,
+      steps,
       patience: mayTakeLong ? (this.#options.patience ?? 1) + inputBytes / PATIENCE_BYTES : 1,
       isAbandoned: signals.some(({ aborted }) => aborted),
     };
@@ -110,8 +130,20 @@ export class Thread implements RunningThread {
     return (user + system) / 1000;
   }
 
-  sizeBytes(): Promise<number> {
-    return this.worker.getHeapStatistics().then(threadBytes, () => 0);
+  get memory(): ThreadMemory {
+    if (this.#hasEnded) return NO_MEMORY;
+    const meter = this.#meter;
+    return {
+      isBusy: this.#calls.size > 0,
+      sizeBytes: meter.get("size"),
+      reservedBytes: meter.get("reserved"),
+      growthBytes: meter.growthBytes,
+      cacheBytes: meter.get("cache"),
+    };
+  }
+
+  measure(): void {
+    if (!this.#isMeasuring && !this.#hasEnded && this.#progress.steps > 0) void this.#measure();
   }
 
   /**
@@ -121,12 +153,14 @@ export class Thread implements RunningThread {
    * @throws the handler's error. A `DomainError` keeps its code.
    * @throws {ThreadLostError} if the thread ends first.
    */
-  async call(input: unknown, { owner, transfer, signal }: CallOptions): Promise<unknown> {
+  async call(input: unknown, { owner, transfer, signal, reservation }: CallOptions): Promise<unknown> {
     const id = this.#nextId++;
-    const call = { ...Promise.withResolvers<unknown>(), owner, signal };
+    const call = { ...Promise.withResolvers<unknown>(), owner, signal, reservation };
     const cancel = (): void => this.#post({ type: "cancel", id, reason: encodeFailure(signal.reason) });
     this.#post({ type: "call", id, input }, transfer);
     this.#calls.set(id, call);
+    this.#loneCall = this.#calls.size === 1 ? call : undefined;
+    this.#sumReservations();
     this.worker.ref();
     signal.addEventListener("abort", cancel, { once: true });
     try {
@@ -136,9 +170,9 @@ export class Thread implements RunningThread {
     }
   }
 
-  async end(cause?: DomainError, { blamesOwner = true } = {}): Promise<void> {
+  async end(cause?: DomainError): Promise<void> {
     // Native code cannot be interrupted, so callers and the next thread don't wait for the exit.
-    this.#failCalls(cause, blamesOwner);
+    this.#failCalls(cause);
     // V8 aborts the whole process if a thread is terminated while it evaluates modules with a
     // top-level `await`, and so does Node during a call of zlib. A thread that has exited has the
     // ID -1.
@@ -151,22 +185,38 @@ export class Thread implements RunningThread {
     await this.worker.terminate();
   }
 
+  async #measure(): Promise<void> {
+    this.#isMeasuring = true;
+    const nextId = this.#nextId;
+    // This fails if the thread is exiting.
+    const heap = await this.worker.getHeapStatistics().catch(() => undefined);
+    this.#isMeasuring = false;
+    // A reading from before a call must not count towards that call.
+    if (heap && (nextId === this.#nextId || !this.#loneCall)) this.#meter.add(heap);
+  }
+
+  #sumReservations(): void {
+    let bytes = 0;
+    for (const { reservation } of this.#calls.values()) bytes += reservation?.bytes ?? 0;
+    this.#meter.set("reserved", bytes);
+  }
+
   get #isShared(): boolean {
     const owners = new Set(Array.from(this.#calls.values(), ({ owner }) => owner));
     owners.delete("");
     return owners.size > 1;
   }
 
-  #failCalls(cause: unknown, blamesOwner = true): void {
+  #failCalls(cause: unknown): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#options.onEnd();
     // Without a cause, a pool has ended the thread for reasons of its own.
-    const blamed = cause !== undefined && blamesOwner ? this.#progress.owner : undefined;
-    if (cause !== undefined) this.#lost.resolve({ cause, owner: blamed ?? "" });
-    const wasShared = this.#isShared;
+    const running = cause === undefined ? undefined : this.#progress.owner;
+    if (running !== undefined) this.#lost.resolve({ cause, owner: running });
+    const wasShared = this.#calls.size > 1;
     for (const { owner, reject } of this.#calls.values())
-      reject(new ThreadLostError(cause, { isBlamed: owner === blamed, wasShared }));
+      reject(new ThreadLostError(cause, { wasRunning: owner === running, wasShared }));
     this.#calls.clear();
   }
 
@@ -177,6 +227,10 @@ export class Thread implements RunningThread {
   #settle(message: FromThread<unknown>): void {
     const call = this.#calls.get(message.id);
     this.#calls.delete(message.id);
+    this.#sumReservations();
+    if (call === this.#loneCall && message.type === "result")
+      call?.reservation?.notePeak(this.#meter.get("peak"));
+    this.#loneCall = undefined;
     if (this.#calls.size === 0 && !this.#hasEnded) this.worker.unref();
     if (message.type === "result") call?.resolve(message.output);
     else call?.reject(decodeFailure(message.failure));

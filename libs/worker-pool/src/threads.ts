@@ -1,6 +1,8 @@
 import type { MessagePort } from "node:worker_threads";
-import { StalledError, UnavailableError } from "@hearth/errors";
-import { sleepInBackground, systemClock } from "@hearth/runtime";
+import { MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
+import { OwnerSemaphore, sleepInBackground, systemClock } from "@hearth/runtime";
+import type { MemoryLedger, Reservation } from "./memory/memory-ledger.ts";
+import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
 import { Thread, ThreadLostError } from "./thread.ts";
 import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 import type { TaskCall } from "./worker-task.ts";
@@ -25,6 +27,8 @@ export interface ThreadsSettings {
    * plus the time to load its code.
    */
   readonly idleTimeoutMs: number;
+  /** The ledger in which tasks reserve their memory. */
+  readonly memory?: MemoryLedger | undefined;
 }
 
 /** A task to run in a thread. */
@@ -38,6 +42,7 @@ export interface ThreadCall extends TaskCall {
   readonly signal: AbortSignal;
   /** Whether to terminate the task's thread if the signal is aborted while the task is running. */
   readonly endsWhenAborted: boolean;
+  readonly need?: MemoryNeed | undefined;
 }
 
 /** The threads on which a `WorkerPool` runs its tasks. */
@@ -65,7 +70,10 @@ export class Threads implements TaskThreads, AsyncDisposable {
   readonly #threads = new Set<Thread>();
   /** The threads without a task, and when each got idle. */
   readonly #idle = new Map<Thread, number>();
+  /** A task that is far from getting a thread should not hold memory yet. */
+  readonly #largeTasks: OwnerSemaphore;
   #isSweeping = false;
+  #isClosed = false;
   /**
    * Whether `#retryLater` has a timer pending. When the timer fires, we check whether a waiting
    * task can now use the spare or the reserve thread.
@@ -75,6 +83,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
   constructor(settings: ThreadsSettings) {
     this.#settings = settings;
     this.maxThreads = settings.maxThreads;
+    this.#largeTasks = new OwnerSemaphore({ perOwner: settings.maxThreads + 1, total: Infinity });
     this.#schedule = new ThreadSchedule(settings.maxThreads, settings);
   }
 
@@ -91,10 +100,37 @@ export class Threads implements TaskThreads, AsyncDisposable {
     this.#urgentEntries.add(entryPath);
   }
 
+  /**
+   * A large task first waits for its memory. An urgent one does not, because many callers hold
+   * memory until it is done.
+   */
   call(call: ThreadCall): Promise<unknown> {
+    const { memory } = this.#settings;
+    const { need, owner, entryPath, signal } = call;
+    if (!memory || !need || need.bytes <= SMALL_TASK_BYTES || this.#urgentEntries.has(entryPath))
+      return this.#enqueue(call);
+    const reserveAndRun = async (): Promise<unknown> => {
+      using reservation = await memory.reserve(need, owner, signal);
+      signal.throwIfAborted();
+      if (this.#isClosed) throw new UnavailableError("worker threads are shut down");
+      return await this.#enqueue(call, reservation);
+    };
+    return this.#largeTasks.run(owner, reserveAndRun, signal);
+  }
+
+  /** Terminates the threads. All running and queued tasks fail. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    for (const { outcome } of this.#schedule.clear()) {
+      outcome.reject(new UnavailableError("worker threads are shut down"));
+    }
+    await Promise.all(Array.from(this.#threads, (thread) => thread.end()));
+  }
+
+  #enqueue(call: ThreadCall, reservation?: Reservation): Promise<unknown> {
     const outcome = Promise.withResolvers<unknown>();
     const { owner, entryPath, signal } = call;
-    const task = { call, outcome, owner, isUrgent: this.#urgentEntries.has(entryPath) };
+    const task = { call, reservation, outcome, owner, isUrgent: this.#urgentEntries.has(entryPath) };
     const drop = (): void => {
       if (this.#schedule.drop(task)) outcome.reject(signal.reason);
     };
@@ -102,14 +138,6 @@ export class Threads implements TaskThreads, AsyncDisposable {
     this.#schedule.add(task);
     this.#startTasks();
     return outcome.promise.finally(() => signal.removeEventListener("abort", drop));
-  }
-
-  /** Terminates the threads. All running and queued tasks fail. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const { outcome } of this.#schedule.clear()) {
-      outcome.reject(new UnavailableError("worker threads are shut down"));
-    }
-    await Promise.all(Array.from(this.#threads, (thread) => thread.end()));
   }
 
   #startTasks(): void {
@@ -128,28 +156,44 @@ export class Threads implements TaskThreads, AsyncDisposable {
   }
 
   async #run(task: Task): Promise<void> {
-    let isSuspect = false;
     try {
-      task.outcome.resolve(await this.#callThread(task.call, task.isUrgent));
+      task.outcome.resolve(await this.#attempt(task));
     } catch (error) {
-      isSuspect = error instanceof ThreadLostError && error.isBlamed;
       task.outcome.reject(error instanceof ThreadLostError ? errorOfLoss(error, task) : error);
     }
-    this.#schedule.end(task, systemClock.monotonicMs(), { isSuspect });
+    this.#schedule.end(task, systemClock.monotonicMs());
     this.#startTasks();
   }
 
-  async #callThread(
-    { transfer, signal, endsWhenAborted, ...call }: ThreadCall,
-    isUrgent: boolean,
-  ): Promise<unknown> {
-    if (!isUrgent) this.#schedule.suspects.throwIfPaused(call.owner, systemClock.monotonicMs());
+  /**
+   * A small task may lose its thread to memory that earlier tasks have left in it, so it runs once
+   * more. That needs a copy of its input, which is only worth making while memory is scarce.
+   */
+  async #attempt(task: Task): Promise<unknown> {
+    const { need, transfer, signal } = task.call;
+    const { free = Infinity, margin = 0 } = this.#settings.memory?.parts ?? {};
+    const isSmall = need !== undefined && need.bytes <= SMALL_TASK_BYTES;
+    if (free < margin && isSmall && transfer.every((part) => "byteLength" in part)) {
+      try {
+        return await this.#callThread({ ...task, call: { ...task.call, transfer: [] } });
+      } catch (error) {
+        const lackedMemory = error instanceof ThreadLostError && error.cause instanceof MemoryLimitError;
+        if (!lackedMemory || signal.aborted || this.#isClosed) throw error;
+      }
+    }
+    return await this.#callThread(task);
+  }
+
+  async #callThread(task: Task): Promise<unknown> {
+    const { transfer, signal, endsWhenAborted, need, ...call } = task.call;
+    using unqueued = need && !task.reservation ? this.#settings.memory?.reserveAtOnce(need) : undefined;
+    const reservation = task.reservation ?? unqueued;
     const thread = this.#idleByAge().at(0) ?? this.#startThread();
     this.#idle.delete(thread);
     const end = (): void => void thread.end();
     if (endsWhenAborted) signal.addEventListener("abort", end, { once: true });
     try {
-      return await thread.call(call, { owner: call.owner, transfer, signal });
+      return await thread.call(call, { owner: call.owner, transfer, signal, reservation });
     } finally {
       signal.removeEventListener("abort", end);
       if (this.#threads.has(thread)) this.#idle.set(thread, systemClock.monotonicMs());
@@ -206,5 +250,6 @@ function errorOfLoss(loss: ThreadLostError, { owner, isUrgent }: Task): Error {
 
 interface Task extends ScheduledTask {
   readonly call: ThreadCall;
+  readonly reservation: Reservation | undefined;
   readonly outcome: PromiseWithResolvers<unknown>;
 }

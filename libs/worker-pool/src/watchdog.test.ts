@@ -27,10 +27,7 @@ async function watch(behavior: Behavior): Promise<{ endedAt: number | undefined;
         ? undefined
         : {
             steps: Math.floor(elapsedMs() / stepMs),
-            inputBytes: 0,
-            stepBytes: 0,
-            inheritedBytes: 0,
-            earlierGrowthBytes: 0,
+
             patience,
             isAbandoned,
           };

@@ -4,11 +4,12 @@ import { fileURLToPath } from "node:url";
 import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
 import { untilAborted } from "@hearth/runtime";
 
+import type { MemoryNeed } from "./memory/memory-need.ts";
 import { OwnerRoom } from "./owner-room.ts";
 import type { TaskThreads } from "./threads.ts";
-import type { WorkerTask } from "./worker-task.ts";
+import { bytesIn, type WorkerTask } from "./worker-task.ts";
 
-export interface WorkerPoolSettings {
+export interface WorkerPoolSettings<Tasks = unknown> {
   /** File that exports the tasks. */
   readonly entry: URL;
   /**
@@ -27,7 +28,18 @@ export interface WorkerPoolSettings {
    * the task finish.
    */
   readonly endsAbandonedTasks?: boolean;
+  /**
+   * Predicts the memory of a task, which is reserved before it starts.
+   *
+   * @param inputBytes - the size of all arrays of bytes and strings in its input.
+   */
+  readonly predict?: (task: PoolTask<Tasks>, inputBytes: number) => MemoryNeed;
 }
+
+/** The name of any of a pool's tasks, together with its input. */
+export type PoolTask<Tasks> = {
+  [K in keyof Tasks]: { readonly name: K; readonly input: InputOf<Tasks[K]> };
+}[keyof Tasks];
 
 type InputOf<T> = T extends WorkerTask<infer I, infer _O> ? I : never;
 type OutputOf<T> = T extends WorkerTask<infer _I, infer O> ? O : never;
@@ -45,7 +57,7 @@ type OutputOf<T> = T extends WorkerTask<infer _I, infer O> ? O : never;
  * and then the threads.
  */
 export class WorkerPool<Tasks> implements AsyncDisposable {
-  readonly #settings: WorkerPoolSettings;
+  readonly #settings: WorkerPoolSettings<Tasks>;
   readonly #threads: TaskThreads;
   readonly #entryPath: string;
   /** Counts the running and queued tasks, including tasks whose callers have already aborted. */
@@ -54,7 +66,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   readonly #awaited = new Set<Promise<unknown>>();
   #isClosed = false;
 
-  constructor(settings: WorkerPoolSettings, threads: TaskThreads) {
+  constructor(settings: WorkerPoolSettings<Tasks>, threads: TaskThreads) {
     this.#settings = settings;
     this.#threads = threads;
     this.#outstanding = new OwnerRoom(settings.maxQueued + threads.maxThreads);
@@ -73,6 +85,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
    *   it for shared work that has no single owner.
    * @throws any error that the task throws. A `DomainError` keeps its code.
    * @throws {ResourceExhaustedError} if too many tasks are queued, or memory has run out.
+   * @throws {InvalidArgumentError} if the task can never fit into memory.
    * @throws {StalledError} if the watchdog has stopped the task.
    * @throws {UnavailableError} if the pool is closed or the thread has died.
    */
@@ -93,7 +106,8 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
       });
     }
     const endsWhenAborted = this.#settings.endsAbandonedTasks === true;
-    const call = { entryPath: this.#entryPath, name, owner, input, transfer, signal, endsWhenAborted };
+    const need = this.#settings.predict?.({ name, input }, bytesIn(input));
+    const call = { entryPath: this.#entryPath, name, owner, input, transfer, signal, endsWhenAborted, need };
     const task = this.#threads.call(call);
     this.#outstanding.enter(owner);
     const ended = (): void => this.#outstanding.leave(owner);

@@ -8,6 +8,7 @@
  */
 import { pathToFileURL } from "node:url";
 
+import { readMeter } from "./memory/thread-memory.ts";
 import { beginWork, reportProgress, whileLoading } from "./progress.ts";
 
 /** A function that {@link WorkerPool.run} can call in a worker. */
@@ -70,18 +71,12 @@ export async function runPoolTask({ entryPath, name, input, owner }: TaskCall): 
   return await tasks[name]!(input);
 }
 
-/**
- * Returns a function that loads the code of a task, unless this thread has it already. A thread
- * cannot be terminated while it loads, so it should do nothing else meanwhile.
- */
-export function loaderOf({ entryPath }: TaskCall): (() => Promise<unknown>) | undefined {
-  return tasksByPath.has(entryPath) ? undefined : () => loadTasks(entryPath);
-}
-
 async function loadTasks(entryPath: string): Promise<Tasks> {
   try {
     const tasks = (await whileLoading(() => import(pathToFileURL(entryPath).href))) as Tasks;
     tasksByPath.set(entryPath, tasks);
+    // The code stays, so it is not a part of the task's memory.
+    readMeter().restart();
     return tasks;
   } catch (error) {
     // This is no fault of the task. Dying makes it a failure of the thread, which is logged.
@@ -93,11 +88,15 @@ async function loadTasks(entryPath: string): Promise<Tasks> {
   }
 }
 
-/** Adds up the arrays of bytes in an input, which are what makes a task take long. */
-function bytesIn(value: unknown): number {
+/**
+ * Adds up the arrays of bytes and the strings in an input, which are what makes a task take long.
+ */
+export function bytesIn(value: unknown): number {
+  if (typeof value === "string") return value.length;
   if (typeof value !== "object" || value === null) return 0;
   if (ArrayBuffer.isView(value)) return value.byteLength;
   let bytes = 0;
-  for (const part of Array.isArray(value) ? value : Object.values(value)) bytes += bytesIn(part);
+  for (const part of Array.isArray(value) || value instanceof Map ? value.values() : Object.values(value))
+    bytes += bytesIn(part);
   return bytes;
 }

@@ -1,14 +1,17 @@
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { CanceledError, Code, MemoryLimitError, NotFoundError, StalledError } from "@hearth/errors";
+import { nextRound } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 
-import { MemoryGuard, RunningThreads, StatefulThreads } from "../src/index.ts";
-import { PAUSE_MS, SUSPECT_MS } from "../src/suspects.ts";
+import { MemoryLedger, RunningThreads, StatefulThreads } from "../src/index.ts";
+
 import type { Command } from "./stateful-worker.ts";
 
 const never = new AbortController().signal;
-const ISOLATED = 9;
+const RETRY = 9;
+const MIB = 2 ** 20;
+const FULL = new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }, "too_large");
 const DIED = { code: Code.Unavailable, message: "died" };
 
 describe("StatefulThreads", () => {
@@ -17,14 +20,23 @@ describe("StatefulThreads", () => {
   let ports: MessagePort[];
   /** The owner of each request that was sent to a thread. */
   let senders: string[];
-  let clock: ManualClock;
-  const call = (command: Command, { owner = "blue", slot = 0, signal = never } = {}) =>
-    threads.call({ command, owner }, { slot, owner }, signal);
+  let memory: MemoryLedger;
+  let peaks: number[];
+  const call = (command: Command, { owner = "blue", slot = 0, signal = never, mib = 0 } = {}) =>
+    threads.call({ command, owner }, { slot, owner, need: { kind: "read", bytes: mib * MIB } }, signal);
 
   beforeEach(() => {
     ports = [];
     senders = [];
-    clock = new ManualClock();
+    peaks = [];
+    memory = new MemoryLedger(
+      { limitBytes: 200 * MIB, maxTaskBytes: 170 * MIB, shares: new Map() },
+      {
+        clock: new ManualClock(),
+        measure: () => ({ baseBytes: 0, cacheBytes: 0 }),
+        onPeak: (_, bytes) => peaks.push(bytes),
+      },
+    );
     threads = new StatefulThreads({
       role: "test",
       entry: new URL("./stateful-worker.ts", import.meta.url),
@@ -40,8 +52,8 @@ describe("StatefulThreads", () => {
           },
         };
       },
-      isolatedSlot: ISOLATED,
-      clock,
+      retrySlot: RETRY,
+      memory,
       messages: { closed: "closed", died: "died" },
     });
   });
@@ -64,6 +76,7 @@ describe("StatefulThreads", () => {
   it("cancels one call in the thread while the others continue", async () => {
     const abort = new AbortController();
     const [kept, canceled] = [call("receive"), call("receive", { signal: abort.signal })];
+    await call("threadId");
     abort.abort(new CanceledError("left"));
     await expect(canceled).rejects.toThrow("left");
     expect(await call("abortReasons")).toBe("left");
@@ -81,78 +94,36 @@ describe("StatefulThreads", () => {
   });
 
   it.each<Command>(["crash", "exit"])(
-    "fails the owner's calls on %s, and repeats the others",
+    "refuses only the call that does %s, even of the same owner",
     async (command) => {
-      const innocent = call("receive");
-      const outcomes = await Promise.allSettled([
+      const outcomes = Promise.allSettled([
+        call("receive"),
         call("receive", { owner: "red" }),
         call(command, { owner: "red" }),
       ]);
-      expect(outcomes).toMatchObject([{ reason: DIED }, { reason: DIED }]);
-      ports[1]?.postMessage("hello");
-      expect(await innocent).toBe("hello");
+      await whenStarted(3);
+      for (const port of ports) port.postMessage("hello");
+      expect(await outcomes).toMatchObject([{ value: "hello" }, { value: "hello" }, { reason: DIED }]);
     },
   );
 
-  it("isolates an owner that has killed a thread, but only for a while", async () => {
-    await Promise.allSettled([call("exit", { owner: "red" })]);
-    await call("threadId", { owner: "red" });
-    await threads.endUnusedIsolation();
-    expect(threads.slots).toEqual([ISOLATED]);
-    await clock.advance(SUSPECT_MS);
-    await threads.endUnusedIsolation();
-    await call("threadId", { owner: "red" });
-    expect(threads.slots).toEqual([0]);
+  it("goes on serving an owner whose calls keep killing threads", async () => {
+    for (let i = 0; i < 3; i++) await expect(call("exit")).rejects.toMatchObject(DIED);
+    await expect(call("threadId")).resolves.toBeGreaterThan(0);
+    expect(senders).toHaveLength(4);
   });
 
-  it("pauses an owner that kills a second thread", async () => {
-    await Promise.allSettled([call("receive", { owner: "red" }), call("exit", { owner: "red" })]);
-    await expect(call("exit", { owner: "red" })).rejects.toMatchObject(DIED);
-    await expect(call("threadId", { owner: "red" })).rejects.toThrow("paused");
-    await clock.advance(PAUSE_MS);
-    await expect(call("threadId", { owner: "red" })).resolves.toBeGreaterThan(0);
-  });
-
-  it("repeats all calls if a thread is ended through no fault of theirs", async () => {
+  it("runs the calls of a full thread again one at a time, and refuses one that fails alone", async () => {
     using running = new RunningThreads();
-    const waiting = call("receive");
-    await call("threadId");
-    await running.all[0]!.end(new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }), { blamesOwner: false });
-    ports[1]?.postMessage("hello");
-    expect([await waiting, threads.slots]).toEqual(["hello", [0]]);
-  });
-
-  it("works off a backlog a few calls at a time after memory has run out", async () => {
-    using running = new RunningThreads();
-    const abort = new AbortController();
-    const backlog = Promise.allSettled(
-      Array.from({ length: 10 }, () => call("receive", { signal: abort.signal })),
-    );
+    const outcomes = Promise.allSettled([call("receive", { owner: "red" }), call("receive")]);
     await call("threadId");
     senders = [];
-    await running.all[0]!.end(new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }), { blamesOwner: false });
-    const later = call("threadId");
-    await call("threadId", { owner: "green" });
-    expect(senders).toEqual(["blue", "blue", "blue", "blue", "green"]);
-    abort.abort(new CanceledError("left"));
-    await Promise.all([backlog, later]);
-  });
-
-  it.each([
-    { filler: "red", isBlamed: false },
-    { filler: "blue", isBlamed: true },
-  ])("blames blue for a thread that $filler has filled: $isBlamed", async ({ filler, isBlamed }) => {
-    using running = new RunningThreads();
-    const memory = { usedBytes: () => 96, tidy: () => {}, shed: () => {} };
-    const guard = new MemoryGuard(100, { clock, memory, threads: running, onAction: () => {} });
-    const waiting = Promise.allSettled([call("receive")]);
-    await call("hoard", { owner: filler });
-    // Blue has the last turn, in which it adds nothing.
-    await call("threadId");
-    await guard.check();
-    ports[1]?.postMessage("hello");
-    expect(await waiting).toMatchObject([{ status: isBlamed ? "rejected" : "fulfilled" }]);
-    expect(threads.isIsolated("blue")).toBe(isBlamed);
+    await running.all[0]!.end(FULL);
+    expect([senders, threads.slots]).toEqual([["red"], [RETRY]]);
+    await running.all[0]!.end(FULL);
+    ports[2]?.postMessage("hello");
+    expect(await outcomes).toMatchObject([{ reason: FULL }, { value: "hello" }]);
+    expect(threads.slots).toEqual([]);
   });
 
   it("gives work that has stalled a shared thread one more chance, with more time", async () => {
@@ -162,14 +133,27 @@ describe("StatefulThreads", () => {
     await call("threadId", { owner: "red" });
     expect(running.all[0]?.work?.patience).toBe(1);
     await running.all[0]!.end(new StalledError(5000));
-    await call("threadId", { owner: "red" });
-    expect(threads.slots).toEqual([0, ISOLATED]);
-    const isolated = running.all.at(-1)!;
-    expect(isolated.work?.patience).toBe(4);
-    await Promise.all([expect(stalling).rejects.toThrow(StalledError), isolated.end(new StalledError(5000))]);
+    await call("threadId", { owner: "red", slot: RETRY });
+    const alone = running.all.at(-1)!;
+    expect(alone.work?.patience).toBe(4);
+    await Promise.all([expect(stalling).rejects.toThrow(StalledError), alone.end(new StalledError(5000))]);
     ports[1]?.postMessage("hello");
     expect(await innocent).toBe("hello");
   });
+
+  it("starts a call only when its memory is free, and reports its peak", async () => {
+    const [first, second] = [call("receive", { mib: 120 }), call("hoard", { owner: "red", mib: 120 })];
+    await call("threadId");
+    expect(senders).toEqual(["blue", "blue"]);
+    ports[0]?.postMessage("hello");
+    await Promise.all([first, second]);
+    expect(peaks.map((bytes) => Math.round(bytes / MIB / 10) * 10)).toEqual([100]);
+    expect(memory.parts.reserved).toBe(0);
+  });
+
+  async function whenStarted(threadCount: number): Promise<void> {
+    while (ports.length < threadCount) await nextRound();
+  }
 
   it("closes even while a thread listens on a port, and refuses later calls", async () => {
     const running = call("receive").catch((error: unknown) => error);

@@ -49,7 +49,7 @@ describe("WorkerPool", () => {
     const spinning = pool.run("spin", undefined, [], signal).catch((error: unknown) => error);
     const error = new MemoryLimitError({ usedBytes: 2, limitBytes: 1 });
     const [thread] = running.all;
-    expect(await thread!.sizeBytes()).toBeGreaterThan(0);
+    expect(thread!.memory.sizeBytes).toBeGreaterThan(0);
     await thread!.end(error);
     expect(await spinning).toBe(error);
     expect(await pool.run("double", 21, [], signal)).toBe(42);

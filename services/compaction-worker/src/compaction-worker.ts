@@ -55,8 +55,6 @@ export interface CompactionWorkerDeps {
   readonly random: Random;
   readonly metrics: CompactionWorkerMetrics;
   readonly logger: Logger;
-  /** While this returns true, the worker asks for new jobs less often. */
-  readonly isMemoryShort?: () => boolean;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;
   /** Name of this worker, unique across processes and restarts. */
@@ -68,12 +66,6 @@ export interface CompactionWorkerDeps {
  * timeout. It may take several polls to get through to a busy metastore.
  */
 const FINAL_POLLS = 3;
-
-/**
- * How long a shortage of memory keeps the worker from asking for jobs. If it never asked, segments
- * would pile up, and their index entries and queries would make the shortage worse.
- */
-const SHORTAGE_WAIT_MS = 5_000;
 
 /**
  * Runs the jobs that the metastore assigns. When the worker is closed, it either finishes its
@@ -90,7 +82,6 @@ export class CompactionWorker implements AsyncDisposable {
   readonly #stops = new Map<Job, AbortController>();
   #held: HeldJobs;
   #firstPollMs = 0;
-  #askedForJobsMs = -Infinity;
   #history = noPolls;
   #rest = noRest;
   /**
@@ -197,10 +188,8 @@ export class CompactionWorker implements AsyncDisposable {
   async #poll(): Promise<void> {
     const { clock, metrics } = this.#deps;
     const sentMs = clock.monotonicMs();
-    const sparesMemory =
-      this.#deps.isMemoryShort?.() === true && sentMs < this.#askedForJobsMs + SHORTAGE_WAIT_MS;
-    const poll = planPoll(this.#held, sentMs < this.#rest.untilMs || sparesMemory);
-    if (poll.jobCapacity > 0) this.#askedForJobsMs = sentMs;
+
+    const poll = planPoll(this.#held, sentMs < this.#rest.untilMs);
     this.#hasNews = false;
     try {
       const answer = await this.#send(poll, sentMs);

@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 import type { BucketSource, ObjectStore } from "@hearth/object-store";
 import { type Clock, type Random, RateLimit, UlidFactory } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import type { MemoryLedger } from "@hearth/worker-pool";
 
 import { CompactionWorker, type JobSource } from "./compaction-worker.ts";
 import { startDelayMs, tempDir, type CompactionWorkerSettings } from "./config.ts";
@@ -28,8 +29,7 @@ export interface CompactionWorkerServiceDeps {
    * Whether the process also runs other services. If so, compaction lets them start first.
    */
   readonly isShared: boolean;
-  /** While this returns true, the worker asks for new jobs less often. */
-  readonly isMemoryShort?: () => boolean;
+  readonly memory?: MemoryLedger | undefined;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;
 }
@@ -48,7 +48,10 @@ export class CompactionWorkerService implements AsyncDisposable {
     const metrics = compactionWorkerMetrics(deps.registry);
     this.#logger = deps.logger;
     this.#files = new TempFolder(tempDir(settings), deps);
-    this.#merger = new ThreadMerger({ ...settings, maxThreads: maxJobs, bucket: deps.bucket }, this.#files);
+    this.#merger = new ThreadMerger(
+      { ...settings, maxThreads: maxJobs, bucket: deps.bucket, memory: deps.memory },
+      this.#files,
+    );
     const writeLimit = new RateLimit(settings.maxBytesPerSecond || Infinity, deps.clock);
     const outputs = new OutputStore({ ...deps, writeLimit });
     const runner = new JobRunner(settings, { ...deps, metrics, merger: this.#merger, outputs });

@@ -43,17 +43,6 @@ describe("the first poll", () => {
   });
 });
 
-it("a lasting shortage of memory slows compaction down, but does not stop it", async () => {
-  const harness = makeHarness({ isMemoryShort: () => true, options: { jobPollIntervalMs: 1000 } });
-  await storeSegments(harness, 4);
-  await using _ = harness.runWorker();
-  await harness.clock.advance(20_000);
-  expect(outcomes(harness.metastore)).toEqual(["compacted", "deleted"]);
-  expect(harness.metastore.requests.filter(({ jobCapacity }) => jobCapacity > 0).length).toBeLessThanOrEqual(
-    5,
-  );
-});
-
 describe("a compaction", () => {
   it("stores and reports one block per tenant, after which the sources are removed", async () => {
     const harness = makeHarness();

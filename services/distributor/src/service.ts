@@ -6,7 +6,7 @@ import type { Clock, Random } from "@hearth/runtime";
 import { incomingRequestKey } from "@hearth/server";
 import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import { tenantOfPush } from "@hearth/tenancy";
-import { Threads } from "@hearth/worker-pool";
+import { type MemoryLedger, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 import type { FetchIndexUsage } from "./admit/index-quota.ts";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
@@ -29,6 +29,7 @@ import { registerOtlpRoutes } from "./receive/otlp/otlp-routes.ts";
 import { push } from "./receive/push-rpc.ts";
 
 export interface DistributorServiceDeps {
+  readonly memory?: MemoryLedger | undefined;
   readonly router: Router;
   /** See `SegmentWriterService.untilFlushMs`. It is absent if the writers are other processes. */
   readonly untilFlushMs?: (() => number) | undefined;
@@ -86,6 +87,7 @@ export class DistributorService implements AsyncDisposable {
         role: "ingest",
         maxThreads: settings.workerThreads || 1,
         reservesLastThread: true,
+        memory: deps.memory,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
       }));
     const preparer = new PoolPreparer({ maxQueued: settings.maxQueuedProfiles }, threads);

@@ -20,12 +20,12 @@ export const queryBackendSettings = defineSettings("Query backend", {
     flag: "query-backend.working-memory",
     default: DEFAULT_WORKING_BYTES,
     min: 1024,
-    doc: "Memory in which each query thread sums stacks. With less, large trees take more rounds. Long reads take turns, so that they need it only once.",
+    doc: "Memory in which each query thread sums stacks. With less, large trees take more rounds.",
   }),
   warmUp: setting.bool({
     flag: "query-backend.warm-up",
     default: true,
-    doc: "After the start, run a few queries over made-up profiles, so that the first real queries are faster. This keeps a query thread in memory even if nobody queries.",
+    doc: "After the start, start a query thread, so that the first query does not wait for it. This keeps the thread in memory even if nobody queries.",
   }),
   readAhead: setting.int({
     flag: "query-backend.read-ahead",

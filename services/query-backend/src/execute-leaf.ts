@@ -42,8 +42,8 @@ export interface LeafDeps {
    * datasets, so if it never yielded, other leaves and cancellation messages would be kept waiting.
    */
   readonly turns: Pick<Turns, "pass">;
-  /** Called between datasets. V8 would let the arrays of several large ones pile up. */
-  readonly collectGarbage?: () => void;
+  /** Called between datasets. It throws if the leaf has to stop for lack of memory. */
+  readonly checkMemory?: () => void;
 }
 
 export interface LeafAnswer {
@@ -115,20 +115,20 @@ async function attempt(
     else omissions.add(source, error);
   };
   const prefetchAfter = segmentPrefetcher(request, readers, deps, signal);
-  const reads = new PendingReads();
+
   const readAhead = deps.readAhead * (request.downsampling && !readsSamples(needs) ? SUMS_AHEAD : 1);
   const steps = mapAhead(sources.entries(), readAhead, async ([position, source]) => {
     prefetchAfter(source.blockPosition);
     const omit = (error: unknown): undefined => skip(source, error);
-    const read = await reads.track(readRows(source, plan, signal).catch(omit));
+    const read = await readRows(source, plan, signal).catch(omit);
     return { source, add: () => read && sums.addRows(position, read, signal).catch(omit) };
   });
   for await (const { source, add } of steps) {
-    await turns.pass(() => reads.settled());
+    await turns.pass();
     throwIfAborted(signal);
     await add();
     source.release();
-    deps.collectGarbage?.();
+    deps.checkMemory?.();
     if (accumulators.every((accumulator) => accumulator.hasGivenUp?.())) break;
   }
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
@@ -138,24 +138,6 @@ async function attempt(
     omissions: omissions.all,
     unusableRollups,
   };
-}
-
-/** Tracks in-flight reads so that the leaf can wait for them to settle. */
-class PendingReads {
-  readonly #pending = new Set<Promise<unknown>>();
-
-  async track<T>(read: Promise<T>): Promise<T> {
-    this.#pending.add(read);
-    try {
-      return await read;
-    } finally {
-      this.#pending.delete(read);
-    }
-  }
-
-  async settled(): Promise<void> {
-    await Promise.allSettled(this.#pending);
-  }
 }
 
 function openBlocks(

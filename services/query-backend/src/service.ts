@@ -8,11 +8,10 @@ import {
 import { implement, timeLimitMs, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { OwnerRoom, type TaskThreads } from "@hearth/worker-pool";
+import { type MemoryLedger, OwnerRoom, type TaskThreads } from "@hearth/worker-pool";
 import { shareOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
 import { countNaming, queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
-import { SampleBackend } from "./sample-backend.ts";
 import { WatchedReads } from "./watched-reads.ts";
 import { QueryWorkers } from "./worker/query-workers.ts";
 
@@ -21,6 +20,7 @@ export interface QueryBackendServiceDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly bucket: BucketSource;
+  readonly memory?: MemoryLedger | undefined;
 }
 
 /**
@@ -71,11 +71,6 @@ export class QueryBackendService implements AsyncDisposable {
   /** The query threads, on which other services may run short tasks. */
   get threads(): TaskThreads {
     return this.#workers;
-  }
-
-  /** Starts a worker thread, and returns a backend over made-up blocks for warming it up. */
-  openSample(signal: AbortSignal): Promise<SampleBackend> {
-    return SampleBackend.open(this.#workers, signal);
   }
 
   /** Starts a worker thread now, so that the first query does not have to wait for it. */

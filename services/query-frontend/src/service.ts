@@ -3,7 +3,7 @@ import type { ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { StoredFindings, TenantAcceptances, type TenantDeletions } from "@hearth/tenant-store";
-import type { TaskThreads, Threads } from "@hearth/worker-pool";
+import type { MemoryLedger, TaskThreads, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
@@ -22,6 +22,7 @@ import { registerRenderRoutes } from "./http/routes.ts";
 
 export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
   readonly metadata: MetadataClient;
+  readonly memory?: MemoryLedger | undefined;
   readonly tenantDeletions: TenantDeletions;
   /** The threads of a query backend in the same process, which then run the short merges. */
   readonly queryThreads?: TaskThreads | undefined;

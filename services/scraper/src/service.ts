@@ -2,7 +2,7 @@ import { Resolver } from "node:dns/promises";
 import { ReloadingFile } from "@hearth/config";
 import type { ServiceRegistration } from "@hearth/rpc";
 import { OwnerSemaphore } from "@hearth/runtime";
-import { Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryLedger, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { ScrapeSettings } from "./config.ts";
 import type * as tasks from "./delta/scrape-worker.ts";
@@ -17,6 +17,8 @@ export interface ScraperService extends AsyncDisposable {
 }
 
 const THREAD_IDLE_MS = 60_000;
+/** A compressed profile takes about this many times its size while it is decoded. */
+const MEMORY_PER_BYTE = 24;
 const DNS_TIMEOUT_MS = 2000;
 
 /**
@@ -26,7 +28,9 @@ const DNS_TIMEOUT_MS = 2000;
  */
 export async function openScraper(
   settings: ScrapeSettings & JobDefaults,
-  deps: Omit<ScraperDeps, "connect" | "resolver" | "prepare" | "jobs">,
+  deps: Omit<ScraperDeps, "connect" | "resolver" | "prepare" | "jobs"> & {
+    readonly memory?: MemoryLedger | undefined;
+  },
 ): Promise<ScraperService> {
   const parse = (text: string): JobConfig[] => parseJobs(text, settings);
   const jobs =
@@ -35,12 +39,28 @@ export async function openScraper(
       : await ReloadingFile.open({ flag: "-scrape.config-file", path: settings.configFile, parse });
   const resources = new AsyncDisposableStack();
   const threads = resources.use(
-    new Threads({ role: "scraping", maxThreads: settings.workerThreads, idleTimeoutMs: THREAD_IDLE_MS }),
+    new Threads({
+      role: "scraping",
+      maxThreads: settings.workerThreads,
+      idleTimeoutMs: THREAD_IDLE_MS,
+      memory: deps.memory,
+    }),
   );
   const entry = new URL("./delta/scrape-worker.ts", import.meta.url);
   // Each target has at most one task at a time, and `-scrape.max-buffer-memory` bounds their size.
   const pool = resources.use(
-    new WorkerPool<typeof tasks>({ entry, maxQueued: settings.maxTargets }, threads),
+    new WorkerPool<typeof tasks>(
+      {
+        entry,
+        maxQueued: settings.maxTargets,
+        predict: (_, inputBytes) => ({
+          kind: "upload",
+          bytes: MEMORY_PER_BYTE * inputBytes,
+          minBytes: inputBytes,
+        }),
+      },
+      threads,
+    ),
   );
   // The pool is fair to tenants. With few tasks from each group, a tenant's groups take turns too.
   const groups = new OwnerSemaphore({ perOwner: settings.workerThreads + 1, total: settings.maxTargets });

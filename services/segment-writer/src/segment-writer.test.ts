@@ -1,5 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
-import { CanceledError, Code, InternalError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
+import {
+  CanceledError,
+  Code,
+  InternalError,
+  MemoryLimitError,
+  ResourceExhaustedError,
+  UnavailableError,
+} from "@hearth/errors";
 
 import { BAD_COLUMNS, batch } from "../test/support/fakes.ts";
 import { settled } from "@hearth/testing";
@@ -21,6 +28,17 @@ function failureOf(promise: Promise<unknown>): Promise<unknown> {
 }
 
 describe("SegmentWriter", () => {
+  it("fails only the largest tenant if a segment is too much for its thread", async () => {
+    const full = new MemoryLimitError({ usedBytes: 2, limitBytes: 1 }, "too_large");
+    const failures = [full];
+    const { writer, clock, bucket } = makeHarness({ buildPlan: () => failures.pop() ?? 0 });
+    const pushes = [push("a very large profile", { tenant: "red" }), push("small")];
+    const outcomes = Promise.allSettled(pushes.map((each) => writer.push(each, signal)));
+    await clock.advance(1000);
+    expect(await outcomes).toMatchObject([{ reason: full }, { value: [] }]);
+    expect((await readBucket(bucket)).segments).toMatchObject([{ batches: ["acme/api/small"] }]);
+  });
+
   it("answers a push on an idle system after the linger, once it is stored and registered", async () => {
     const { writer, clock, bucket, index } = makeHarness();
     let answeredAtMs = 0;

@@ -14,6 +14,7 @@ import {
   assertNever,
   DeadlineExceededError,
   DomainError,
+  failureClassOf,
   InternalError,
   isStorageFailure,
   ResourceExhaustedError,
@@ -35,7 +36,8 @@ import {
   type ClosedSegment,
   type Push,
 } from "./segment/open-segment.ts";
-import type { SegmentPipeline } from "./segment/segment-pipeline.ts";
+import { bytesByTenant } from "./segment/segment-builder.ts";
+import type { SegmentPipeline, UnstoredSegment } from "./segment/segment-pipeline.ts";
 
 export interface SegmentWriterDeps {
   readonly pipeline: SegmentPipeline;
@@ -265,12 +267,39 @@ export class SegmentWriter implements AsyncDisposable {
    */
   async #store(shard: Shard, segment: ClosedSegment): Promise<ReadonlyMap<number, string>> {
     const { pipeline } = this.#deps;
-    const built = await pipeline.build(segment).finally(() => {
+    const built = await this.#build(segment).finally(() => {
       shard.buildEnded();
       this.#decideFlush(shard);
     });
     await pipeline.store(built);
     return new Map(built.failures.map(({ dataset, message }) => [dataset, message]));
+  }
+
+  /**
+   * Builds a segment. If that is too much for its thread, only the pushes of the largest tenant
+   * fail, and the others are built again.
+   */
+  async #build(segment: ClosedSegment, rebuildsLeft = 2): Promise<UnstoredSegment> {
+    try {
+      return await this.#deps.pipeline.build(segment);
+    } catch (error) {
+      const tenants = [...bytesByTenant(segment.datasets)].sort(([, a], [, b]) => b - a);
+      if (tenants.length < 2 || rebuildsLeft === 0 || failureClassOf(error) === "transient") throw error;
+      const [largest] = tenants[0]!;
+      this.#deps.logger.warn("building a segment again without its largest tenant", {
+        tenant: largest,
+        error,
+      });
+      for (const { tenant, answer } of segment.pushes)
+        if (tenant === largest) answer.reject(pushError(error));
+      const kept = segment.datasets.flatMap(({ tenant }, index) => (tenant === largest ? [] : index));
+      const datasets = kept.map((index) => segment.datasets[index]!);
+      const built = await this.#build({ ...segment, datasets }, rebuildsLeft - 1);
+      return {
+        ...built,
+        failures: built.failures.map((failure) => ({ ...failure, dataset: kept[failure.dataset]! })),
+      };
+    }
   }
 }
 

@@ -5,7 +5,7 @@ import { SegmentWriterService as SegmentWriterRpc } from "@hearth/proto/hearth/s
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { UlidFactory, withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { Threads } from "@hearth/worker-pool";
+import { type MemoryLedger, Threads } from "@hearth/worker-pool";
 
 import { flushConcurrency, type SegmentWriterSettings } from "./config.ts";
 import { segmentWriterMetrics, type SegmentWriterMetrics } from "./metrics.ts";
@@ -17,6 +17,7 @@ import { SegmentPipeline } from "./segment/segment-pipeline.ts";
 import { SegmentUploader } from "./upload/segment-uploader.ts";
 
 export interface SegmentWriterServiceDeps {
+  readonly memory?: MemoryLedger | undefined;
   /** The object store that segments are uploaded to. The caller is responsible for closing it. */
   readonly objectStore: ObjectStore;
   readonly index: BlockIndex;
@@ -54,6 +55,7 @@ export class SegmentWriterService implements AsyncDisposable {
         role: "ingest",
         maxThreads: settings.buildThreads || 1,
         reservesLastThread: true,
+        memory: deps.memory,
         idleTimeoutMs: settings.buildThreadIdleMs,
       }));
     this.#builder = new WorkerSegmentBuilder({ maxQueued: flushConcurrency(settings) }, threads);

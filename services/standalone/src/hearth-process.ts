@@ -139,7 +139,7 @@ export class HearthProcess implements AsyncDisposable {
     requireKnownPeers(this.#settings);
     if (this.#hasInternalListener) requireProtectedPorts(this.#context);
     const threads = this.#context.resources.use(new RunningThreads());
-    this.#context.memoryGuard = startMemoryWatch(this.#budget, threads, this.#context);
+    this.#context.memory = startMemoryWatch(this.#budget, threads, this.#context);
     startThreadWatch(threads, this.#context);
     await this.#startTracing();
     await this.#context.openAuth();
@@ -369,7 +369,6 @@ export class HearthProcess implements AsyncDisposable {
       logger: this.#logger.child("server"),
       metrics: this.#context.requestMetrics,
       health: isInternal ? this.#health.internal : this.#health.external,
-      shortage: this.#context.memoryGuard,
       connections: this.#context.connections,
       ...content,
       ...(isInternal ? { internalToken: this.#context.internalToken } : { auth: this.#context.auth }),

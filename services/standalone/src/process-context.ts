@@ -46,7 +46,7 @@ import {
 import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
-import { type MemoryGuard, Threads } from "@hearth/worker-pool";
+import { type MemoryLedger, Threads } from "@hearth/worker-pool";
 import { maxCallMs } from "./call-limit.ts";
 import { mutualTlsSettings } from "./mutual-tls-settings.ts";
 import type { HearthSettings } from "./settings.ts";
@@ -63,8 +63,8 @@ export class ProcessContext {
   /** The settings without the values that the memory budget has chosen. */
   readonly loadedSettings: HearthSettings;
   readonly logger: RootLogger;
-  /** It is undefined if memory has no limit. */
-  memoryGuard: MemoryGuard | undefined;
+  /** It is set before any service starts. */
+  memory: MemoryLedger | undefined;
   readonly clock: Clock = systemClock;
   readonly random: Random = systemRandom;
   readonly registry: MetricRegistry;
@@ -121,7 +121,6 @@ export class ProcessContext {
       {
         ...defaultLimits,
         maxConnectionBytes: settings.server.maxConnectionMemoryBytes,
-        isMemoryShort: () => this.memoryGuard?.isShort === true,
       },
       { clock: this.clock, logger: logger.child("server"), metrics: this.requestMetrics },
     );
@@ -133,9 +132,9 @@ export class ProcessContext {
   }
 
   /** The dependencies that nearly every service in the process needs. */
-  get shared(): Pick<ProcessContext, "clock" | "random" | "registry"> {
-    const { clock, random, registry } = this;
-    return { clock, random, registry };
+  get shared(): Pick<ProcessContext, "clock" | "memory" | "random" | "registry"> {
+    const { clock, memory, random, registry } = this;
+    return { clock, memory, random, registry };
   }
 
   runs(target: Target): boolean {
@@ -166,6 +165,7 @@ export class ProcessContext {
         maxThreads,
         reservesLastThread: true,
         idleTimeoutMs: THREAD_IDLE_MS,
+        memory: this.memory,
       });
       this.resources.use(this.#ingestThreads);
     }

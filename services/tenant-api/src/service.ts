@@ -5,9 +5,10 @@ import { VCSService } from "@hearth/proto/vcs/v1";
 import { implement, implementOnDemand, type ServiceRegistration } from "@hearth/rpc";
 import { outboundFetch } from "@hearth/rpc/outbound";
 import type { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
-import { type Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryNeed, type PoolTask, type Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { AdHocDeps, AdHocPool } from "./ad-hoc/ad-hoc-service.ts";
+import type * as tasks from "./ad-hoc/ad-hoc-worker.ts";
 import type { VcsSettings } from "./config.ts";
 import type { DeletionClient } from "./deletions/deletion-client.ts";
 import { profileDeletionService } from "./deletions/profile-deletion-service.ts";
@@ -53,7 +54,10 @@ function drilldownServices(deps: TenantApiDeps): ServiceRegistration[] {
     { readMaxBytes: MAX_SMALL_REQUEST_BYTES, roles: "read" },
   );
   const entry = new URL("ad-hoc/ad-hoc-worker.ts", import.meta.url);
-  const pool: AdHocPool = new WorkerPool({ entry, endsAbandonedTasks: true, maxQueued: 16 }, deps.threads);
+  const pool: AdHocPool = new WorkerPool(
+    { entry, endsAbandonedTasks: true, maxQueued: 16, predict },
+    deps.threads,
+  );
   return [
     // Without handlers, clients get `unimplemented` instead of a 404.
     deps.vcs.enabled ? vcs : implement(VCSService, {}, { roles: "read" }),
@@ -106,4 +110,9 @@ function drilldownServices(deps: TenantApiDeps): ServiceRegistration[] {
       },
     ),
   ];
+}
+
+/** Files are stored compressed, so drawing one takes many times its size. */
+function predict({ name }: PoolTask<typeof tasks>, inputBytes: number): MemoryNeed {
+  return { kind: "merge", bytes: (name === "draw" ? 40 : 4) * inputBytes, minBytes: 2 * inputBytes };
 }

@@ -22,12 +22,12 @@ const REMEDIES = {
  * metric, and logs a warning at most once a minute.
  */
 export function limitConnections(
-  { maxConnections, maxConnectionBytes, isMemoryShort }: ConnectionAllowance,
+  { maxConnections, maxConnectionBytes }: ConnectionAllowance,
   deps: { readonly clock: Clock; readonly logger: Logger; readonly metrics: RequestMetrics },
 ): OpenConnections {
   const allowance = { maxConnections: limitByOpenFiles(maxConnections), maxConnectionBytes };
   let nextLogMs = -Infinity;
-  return new OpenConnections({ ...allowance, isMemoryShort }, ({ owner, limit }) => {
+  return new OpenConnections(allowance, ({ owner, limit }) => {
     deps.metrics.connectionsCut.inc({ limit, authenticated: String(!UNAUTHENTICATED.includes(owner)) });
     const nowMs = deps.clock.monotonicMs();
     if (nowMs < nextLogMs) return;

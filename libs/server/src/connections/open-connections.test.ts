@@ -56,6 +56,13 @@ describe.each([
     expect(new Set(cut)).toEqual(new Set(["flood"]));
   });
 
+  it("a probe that waits for its answer outlasts strangers who hold connections", () => {
+    const { connect, cut } = limitedTo(allowance);
+    connect("probe", { state: "working" });
+    times(100, (i) => connect("stranger", { address: `${i}` }));
+    expect(new Set(cut)).toEqual(new Set(["stranger"]));
+  });
+
   it("one address doesn't displace the others", () => {
     const { connect, cut } = limitedTo(allowance);
     connect("probe", { address: "b" });
@@ -121,14 +128,4 @@ it("stays within its limits, and frees everything that ends", () => {
     expect(cut).not.toContain("new");
   });
   fc.assert(property);
-});
-
-it("takes memory back from the largest owners while the process is short of it", () => {
-  const memory = { isShort: false };
-  const { connect, cut } = limitedTo({ maxConnectionBytes: 80, isMemoryShort: () => memory.isShort });
-  times(30, () => connect("hoarder", { owner: "red" }));
-  expect(cut).toEqual([]);
-  memory.isShort = true;
-  connect("agent", { owner: "blue" });
-  expect(cut).toEqual(Array.from({ length: 20 }, () => "hoarder"));
 });

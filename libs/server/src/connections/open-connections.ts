@@ -20,8 +20,6 @@ const NEWCOMERS_CEILING = 1 / 2;
  * shut out probes, and every agent that has connected but not sent its token yet.
  */
 const STRANGERS_FLOOR = 1 / 8;
-/** While the process is short of memory, a single owner keeps at most this fraction. */
-const SHORTAGE_CEILING = 1 / 4;
 /** An idle connection ages this much faster than a request, since closing it loses no work. */
 const IDLE_AGING = 16;
 
@@ -29,8 +27,6 @@ export interface ConnectionAllowance {
   readonly maxConnections: number;
   /** The memory for all connections and their open requests, without bodies. */
   readonly maxConnectionBytes: number;
-  /** Tells whether the process as a whole is short of memory. */
-  readonly isMemoryShort?: (() => boolean) | undefined;
 }
 
 export interface OpenRequest {
@@ -87,7 +83,6 @@ export class OpenConnections {
   /** Each owner's entries, oldest first, and their bytes by address. */
   readonly #owners = new Map<string, { readonly entries: Set<Entry>; readonly byAddress: Ledger }>();
   readonly #onCut: (cut: Cut) => void;
-  readonly #isMemoryShort: ConnectionAllowance["isMemoryShort"];
   /** Ages are measured in arrivals, because only those displace anything. */
   #tick = 0;
 
@@ -95,7 +90,6 @@ export class OpenConnections {
     this.#counts = new Ledger({ capacity: allowance.maxConnections });
     this.#bytes = new Ledger({ capacity: allowance.maxConnectionBytes });
     this.#onCut = onCut;
-    this.#isMemoryShort = allowance.isMemoryShort;
   }
 
   /** The most memory that strangers may use. */
@@ -192,10 +186,7 @@ export class OpenConnections {
       return { owner: NEWCOMERS, limit: "memory" };
     if (this.#bytes.isOverdrawn) return { owner: loserOf(this.#bytes), limit: "memory" };
     if (this.#counts.isOverdrawn) return { owner: loserOf(this.#counts), limit: "count" };
-    const largest = this.#isMemoryShort?.() ? this.#bytes.largest([NEWCOMERS]) : undefined;
-    const isTooLarge =
-      largest !== undefined && this.#bytes.usedBy(largest) > this.#bytes.capacity * SHORTAGE_CEILING;
-    return isTooLarge ? { owner: largest, limit: "memory" } : undefined;
+    return undefined;
   }
 
   /**
@@ -233,7 +224,11 @@ function isShared({ owner, connection }: Entry): boolean {
 }
 
 function agingOf({ owner, request, connection }: Entry, limit: Cut["limit"]): number {
-  if (UNAUTHENTICATED.includes(owner)) return 1;
+  if (UNAUTHENTICATED.includes(owner)) {
+    // A probe has a single request, and must outlast the strangers who only hold connections open.
+    const [only, other] = connection.requests;
+    return !other && only?.request!.waitsForServer() ? 1 / IDLE_AGING : 1;
+  }
   if (request) return request.waitsForServer() ? 0 : 1;
   if (connection.requests.size === 0) return IDLE_AGING;
   // A busy connection gives up memory through its requests, which may have other owners.

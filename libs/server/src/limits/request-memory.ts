@@ -16,8 +16,6 @@ const RESERVED_FRACTION = 0.25;
 const SMALL_TENANT_FRACTION = 1 / 32;
 /** We start to read a body while this fraction of the limit suffices, as it may need more later. */
 const READING_FRACTION = 0.5;
-/** The fraction of the limit that remains while the process as a whole is short of memory. */
-const SHORTAGE_FRACTION = 0.25;
 
 /**
  * We expect no request to need more than this fraction of the limit, and count no more for the work
@@ -35,12 +33,6 @@ const EXPECTED_GROWTH = 6;
 export const RESERVATION_MS = 1_000;
 /** The longest wait for room. Clients give up after about twice this time. */
 export const MAX_WAIT_MS = 5_000;
-
-/** Tells whether the process as a whole is short of memory, whatever uses it. */
-export interface MemoryShortage {
-  readonly isShort: boolean;
-  refusal(): Error;
-}
 
 interface Account {
   /** The tenant. */
@@ -72,7 +64,6 @@ interface Account {
 export class RequestMemory {
   readonly #maxBytes: number;
   readonly #clock: Clock;
-  readonly #shortage: MemoryShortage | undefined;
   readonly #held = new Ledger();
   readonly #reserved = new Ledger();
   /** Counts the requests in `#waiting`. */
@@ -83,10 +74,9 @@ export class RequestMemory {
   #isTicking = false;
 
   /** Creates a limiter that allows `maxBytes` in total. Pass 0 to disable the limit. */
-  constructor(maxBytes: number, deps: { clock: Clock; shortage?: MemoryShortage | undefined }) {
+  constructor(maxBytes: number, deps: { clock: Clock }) {
     this.#maxBytes = maxBytes || Infinity;
     this.#clock = deps.clock;
-    this.#shortage = deps.shortage;
     const capacity = Math.ceil((this.#maxBytes * WAITING_FRACTION) / SOCKET_BYTES);
     this.#places = new Ledger({ capacity, ceiling: Math.ceil(capacity * TENANT_CEILING) });
   }
@@ -132,12 +122,9 @@ export class RequestMemory {
     const ofTenant = this.#held.usedBy(account.owner) + bytes;
     const all = this.#held.total + bytes;
     const own = account.heldBytes + bytes;
-    // What others took before a shortage began must not shut out a tenant that needs next to
-    // nothing.
-    const isTiny = ofTenant <= this.#maxBytes * SHORTAGE_FRACTION * SMALL_TENANT_FRACTION;
-    const limits = limitsFor(ofTenant, (isTiny ? this.#maxBytes : this.#currentMaxBytes) * account.fraction);
+    const limits = limitsFor(ofTenant, this.#maxBytes * account.fraction);
     if ((ofTenant > own && ofTenant > limits.maxOfTenant) || (all > own && all > limits.maxOfAll))
-      throw this.#shortage?.isShort ? this.#shortage.refusal() : tooMuch({ ofTenant, all, ...limits });
+      throw tooMuch({ ofTenant, all, ...limits });
     account.heldBytes = own;
     this.#held.add(account.owner, bytes);
     this.#addReserved(account, -Math.min(bytes, account.reservedBytes));
@@ -146,10 +133,7 @@ export class RequestMemory {
   #hasRoomFor({ owner, expectedBytes }: Account): boolean {
     const ofTenant = this.#held.usedBy(owner) + this.#reserved.usedBy(owner);
     const all = this.#held.total + this.#reserved.total;
-    const { maxOfTenant, maxOfAll } = limitsFor(
-      ofTenant + expectedBytes,
-      this.#currentMaxBytes * READING_FRACTION,
-    );
+    const { maxOfTenant, maxOfAll } = limitsFor(ofTenant + expectedBytes, this.#maxBytes * READING_FRACTION);
     return (
       (ofTenant === 0 || ofTenant + expectedBytes <= maxOfTenant) &&
       (all === 0 || all + expectedBytes <= maxOfAll)
@@ -216,10 +200,6 @@ export class RequestMemory {
 
   #capped(estimatedBytes: number): number {
     return Math.min(estimatedBytes, Math.ceil(this.#maxBytes * MAX_ESTIMATED_FRACTION));
-  }
-
-  get #currentMaxBytes(): number {
-    return this.#shortage?.isShort ? this.#maxBytes * SHORTAGE_FRACTION : this.#maxBytes;
   }
 
   #addReserved(account: Account, bytes: number): void {

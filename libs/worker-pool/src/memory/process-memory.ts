@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { collectYoungBuffers, shedEverywhere } from "./thread-garbage.ts";
+import { collectEverywhere, collectYoungBuffers } from "./thread-garbage.ts";
 
 const MIB = 2 ** 20;
 /** The code of Node and its libraries keeps less than this much of their files in memory. */
@@ -11,14 +11,14 @@ export interface ProcessMemory {
   usedBytes(): number;
   /** Frees what is cheap to free. */
   tidy(): void;
-  /** Makes all threads drop their caches and collect their garbage. */
-  shed(): void;
+  /** Makes all threads collect their garbage. */
+  collect(): void;
 }
 
 export const processMemory: ProcessMemory = {
   usedBytes: () => process.memoryUsage.rss() - mappedDataBytes(),
   tidy: collectYoungBuffers,
-  shed: shedEverywhere,
+  collect: collectEverywhere,
 };
 
 /**

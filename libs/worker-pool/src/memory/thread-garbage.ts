@@ -20,11 +20,14 @@ const SHORT_GROWTH_BYTES = 8 * 2 ** 20;
 /** A larger heap would stop the thread for too long. V8 shrinks it in steps, but later. */
 const MAX_IDLE_HEAP_BYTES = 96 * 2 ** 20;
 
-/** A thread rests this many times as long as shedding took, or it would do little else. */
-const SHED_REST_FACTOR = 15;
+/**
+ * A thread rests this many times as long as a requested collection took, or it would do little
+ * else.
+ */
+const REST_FACTOR = 7;
 
-let nextShedMs = -Infinity;
-const sheddings: (() => boolean)[] = [];
+let restUntilMs = -Infinity;
+
 let bytesAfterCollection = 0;
 let leastArrayBytes = 0;
 let gc: typeof collect | undefined;
@@ -37,25 +40,17 @@ export function threadBytes(heap: { total_physical_size: number; external_memory
 /** Makes this worker thread give memory back from now on. */
 export function tendWorkerMemory(): void {
   const channel = new BroadcastChannel(CHANNEL);
-  channel.addEventListener("message", shed);
+  channel.addEventListener("message", collectOnRequest);
   void collectWhenIdle(systemClock);
 }
 
-/**
- * Registers a function that drops this thread's caches when the process is short of memory. It
- * returns whether it has dropped anything.
- */
-export function onMemoryShort(dropCaches: () => boolean): void {
-  sheddings.push(dropCaches);
-}
-
-/** Asks all threads, including this one, to drop their caches and to collect their garbage. */
-export function shedEverywhere(): void {
+/** Asks all threads, including this one, to collect their garbage. */
+export function collectEverywhere(): void {
   const channel = new BroadcastChannel(CHANNEL);
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- it is not a window
   channel.postMessage(null);
   channel.close();
-  shed();
+  collectOnRequest();
 }
 
 /** Collects this thread's garbage whenever it has become idle, until `stop` is aborted. */
@@ -91,20 +86,29 @@ export function bufferCollector(growthBytes: number): () => void {
     const arrayBytes = getHeapStatistics().external_memory;
     leastBytes = Math.min(leastBytes, arrayBytes);
     if (arrayBytes < leastBytes + Math.max(growthBytes, SHORT_GROWTH_BYTES)) return;
-    collect({ type: "major" });
-    // V8 frees buffers in the background, and counts them until the next collection begins.
-    collect({ type: "minor" });
+    collectBuffers();
     leastBytes = getHeapStatistics().external_memory;
   };
 }
 
-function shed(): void {
-  const hasDropped = sheddings.map((dropCaches) => dropCaches()).includes(true);
-  if (systemClock.monotonicMs() < nextShedMs) return;
+/** Frees all of this thread's unused buffers now. */
+export function collectBuffers(): void {
+  collect({ type: "major" });
+  // V8 frees buffers in the background, and counts them until the next collection begins.
+  collect({ type: "minor" });
+}
+
+/** Notes that memory has become garbage which may have been in use at the last collection. */
+export function noteGarbage(bytes: number): void {
+  bytesAfterCollection -= bytes;
+}
+
+function collectOnRequest(): void {
+  if (systemClock.monotonicMs() < restUntilMs) return;
   const startMs = systemClock.monotonicMs();
-  collectIfGrown(hasDropped ? 0 : SHORT_GROWTH_BYTES);
+  collectIfGrown(SHORT_GROWTH_BYTES);
   const endMs = systemClock.monotonicMs();
-  nextShedMs = endMs + SHED_REST_FACTOR * (endMs - startMs);
+  restUntilMs = endMs + REST_FACTOR * (endMs - startMs);
 }
 
 /** @returns whether it has collected. */

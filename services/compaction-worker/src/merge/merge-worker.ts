@@ -10,7 +10,13 @@ import {
 } from "@hearth/block";
 import { blockObjectKey, openBucketHandle, type BucketHandle } from "@hearth/object-store";
 import { RateLimit, retry, systemClock, systemRandom } from "@hearth/runtime";
-import { lowerThreadPriority, transferring, workerTask } from "@hearth/worker-pool";
+import {
+  askForMemory,
+  lowerThreadPriority,
+  type MemoryNeed,
+  transferring,
+  workerTask,
+} from "@hearth/worker-pool";
 
 import { STORAGE_RETRIES } from "../storage-retry.ts";
 import type { Merged } from "./merger.ts";
@@ -36,6 +42,7 @@ export interface MergeTask {
   readonly memoryBytes: number;
   /** The memory that the whole job may take. */
   readonly jobMemoryBytes: number;
+  readonly need: MemoryNeed;
   /** The maximum rate at which this thread may read from the bucket, or 0 for no limit. */
   readonly maxBytesPerSecond: number;
   readonly niceness: number;
@@ -81,6 +88,7 @@ function openSources({ packedSources, bucket, maxBytesPerSecond }: MergeTask): M
   return packedSources.map(unpackBlockMeta).map((meta) => {
     const key = blockObjectKey(meta);
     const read = async (offset: number, length: number, stop: AbortSignal): Promise<Uint8Array> => {
+      askForMemory();
       await limit.take(length, stop);
       return retry(() => store.getRange(key, { offset, length }, stop), STORAGE_RETRIES, deps, stop);
     };

@@ -2,9 +2,10 @@ import { rm } from "node:fs/promises";
 
 import { packBlockMeta } from "@hearth/block";
 import { shareBucket, type BucketSource } from "@hearth/object-store";
-import { Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryLedger, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { CompactionJob } from "../jobs/job.ts";
+import { jobNeed } from "./job-need.ts";
 import type * as tasks from "./merge-worker.ts";
 import type { Merged, Merger } from "./merger.ts";
 import type { TempFolder } from "./temp-folder.ts";
@@ -16,6 +17,7 @@ export interface ThreadMergerSettings {
   readonly maxBytesPerSecond: number;
   readonly niceness: number;
   readonly jobMemoryBytes: number;
+  readonly memory?: MemoryLedger | undefined;
 }
 
 /**
@@ -39,12 +41,15 @@ export class ThreadMerger implements Merger, AsyncDisposable {
    *   the merger.
    */
   constructor(settings: ThreadMergerSettings, files: TempFolder) {
-    const { maxThreads } = settings;
+    const { maxThreads, memory } = settings;
     this.#settings = settings;
     this.#files = files;
-    this.#threads = new Threads({ role: "compaction", maxThreads, idleTimeoutMs: IDLE_MS });
+    this.#threads = new Threads({ role: "compaction", maxThreads, idleTimeoutMs: IDLE_MS, memory });
     const entry = new URL("./merge-worker.ts", import.meta.url);
-    this.#pool = new WorkerPool({ entry, maxQueued: maxThreads, endsAbandonedTasks: true }, this.#threads);
+    this.#pool = new WorkerPool(
+      { entry, maxQueued: maxThreads, endsAbandonedTasks: true, predict: ({ input }) => input.need },
+      this.#threads,
+    );
   }
 
   async merge<T>(job: CompactionJob, use: (merged: Merged) => Promise<T>, signal: AbortSignal): Promise<T> {
@@ -60,6 +65,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       bucket: bucket.handle,
       folder,
       memoryBytes: OUTPUT_MEMORY_BYTES,
+      need: jobNeed(job, jobMemoryBytes),
       jobMemoryBytes,
       maxBytesPerSecond: Math.ceil(maxBytesPerSecond / maxThreads),
       niceness,

@@ -22,7 +22,6 @@ export interface HarnessOptions {
   readonly options?: Partial<CompactionWorkerOptions>;
   readonly storeFault?: (operation: ObjectOperation) => Fault;
   readonly pollFault?: (request: PollJobsRequest) => PollFault;
-  readonly isMemoryShort?: () => boolean;
   /** A hook that each merge awaits before finishing. Tests use it to keep a merge running. */
   readonly pause?: (job: CompactionJob, signal: AbortSignal) => Promise<void>;
 }
@@ -31,13 +30,7 @@ export interface HarnessOptions {
  * Creates an in-memory bucket, a fake metastore and a manual clock, along with functions for
  * starting workers that use them.
  */
-export function makeHarness({
-  options,
-  storeFault,
-  pollFault,
-  pause,
-  isMemoryShort = () => false,
-}: HarnessOptions = {}) {
+export function makeHarness({ options, storeFault, pollFault, pause }: HarnessOptions = {}) {
   const clock = new ManualClock();
   const bucket = new MemoryObjectStore({ clock });
   const objectStore = new FaultyObjectStore(bucket, { clock, plan: storeFault ?? (() => ({})) });
@@ -72,7 +65,6 @@ export function makeHarness({
         ...shared,
         jobs: metastore,
         runner,
-        isMemoryShort,
         worker: `worker-${workerCount}`,
         onFatal: (problem) => problems.push(problem),
       },

@@ -1,22 +1,26 @@
 import { shareBucket, type BucketSource } from "@hearth/object-store";
 import type { IndexOutcome } from "@hearth/tenant-store/debug-files";
-import { Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryLedger, type MemoryNeed, type PoolTask, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type * as tasks from "./index-worker.ts";
 
 /** Ending the thread is what gives the memory of a large file back. */
 const IDLE_MS = 5_000;
+/** Indexing takes this much for its buffers and the demangler, and this many times the file. */
+const FIXED_BYTES = 16 * 2 ** 20;
+const MEMORY_PER_BYTE = 4;
 
 /** Indexes debug files in a thread of their own. Canceling a task terminates the thread. */
 export class IndexThread implements AsyncDisposable {
   readonly #settings: { readonly bucket: BucketSource; readonly niceness: number };
-  readonly #threads = new Threads({ role: "indexing", maxThreads: 1, idleTimeoutMs: IDLE_MS });
+  readonly #threads: Threads;
   readonly #pool: WorkerPool<typeof tasks>;
 
-  constructor(bucket: BucketSource, niceness: number) {
+  constructor(bucket: BucketSource, niceness: number, memory?: MemoryLedger) {
+    this.#threads = new Threads({ role: "indexing", maxThreads: 1, idleTimeoutMs: IDLE_MS, memory });
     this.#settings = { bucket, niceness };
     const entry = new URL("./index-worker.ts", import.meta.url);
-    this.#pool = new WorkerPool({ entry, maxQueued: 1, endsAbandonedTasks: true }, this.#threads);
+    this.#pool = new WorkerPool({ entry, maxQueued: 1, endsAbandonedTasks: true, predict }, this.#threads);
   }
 
   readonly build = async (task: tasks.IndexTask, signal: AbortSignal): Promise<IndexOutcome> => {
@@ -29,4 +33,12 @@ export class IndexThread implements AsyncDisposable {
     await this.#pool[Symbol.asyncDispose]();
     await this.#threads[Symbol.asyncDispose]();
   }
+}
+
+/** The indexer keeps to `memoryBytes` by itself, and indexes only the names if lines don't fit. */
+function predict({ input: { content, memoryBytes } }: PoolTask<typeof tasks>): MemoryNeed {
+  return {
+    kind: "indexing",
+    bytes: FIXED_BYTES + Math.min(memoryBytes, MEMORY_PER_BYTE * content.sizeBytes),
+  };
 }

@@ -46,7 +46,6 @@ function setUp(build: IndexerDeps["build"] = async () => FULL) {
         build: (task, stop) => (tasks.push(task), build(task, stop)),
         maxFileBytes: () => maxFileBytes,
         isAlone: false,
-        isMemoryShort: () => false,
         clock,
         random,
         registry: new MetricRegistry(),

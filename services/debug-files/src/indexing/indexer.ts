@@ -32,7 +32,6 @@ export interface IndexerDeps {
   readonly maxFileBytes: (tenant: string) => number;
   /** Whether all uploads arrive in this process, and are announced with `wake`. */
   readonly isAlone: boolean;
-  readonly isMemoryShort: () => boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly registry: MetricRegistry;
@@ -122,7 +121,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
 
   /** Indexes files until new ones may have arrived, and returns how long to wait afterwards. */
   async #round(stop: AbortSignal): Promise<number> {
-    const { clock, isAlone, isMemoryShort } = this.#deps;
+    const { clock, isAlone } = this.#deps;
     const { pollIntervalMs } = this.#settings;
     const failures = await this.#scan(stop);
     const requests = await this.#requests(stop);
@@ -135,7 +134,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     const waiting = this.#byTenant(requests);
     const endMs = clock.monotonicMs() + pollIntervalMs;
     let hasWorked = false;
-    while (waiting.size > 0 && !isMemoryShort()) {
+    while (waiting.size > 0) {
       if (hasWorked && (this.#isWoken || clock.monotonicMs() >= endMs)) break;
       const tenant = this.#debts.next(waiting.keys())!;
       const request = waiting.get(tenant)!.shift()!;

@@ -1,6 +1,12 @@
-/** The first word of the shared memory is for waking threads. The use of each slot follows. */
+/** The shared memory has a word for waking threads, the present limit, and the use of each slot. */
 const WAKE_WORD = 0;
-const FIRST_SLOT_WORD = 1;
+const LIMIT_WORD = 1;
+const FIRST_SLOT_WORD = 2;
+/**
+ * This part of the budget never gives way. It holds the small parts of new data, and reading those
+ * again for every query would take more memory than keeping them.
+ */
+const KEPT_SHARE = 1 / 8;
 /** Uses are stored in this unit, so that they fit into a word. */
 const UNIT_BYTES = 1024;
 
@@ -20,6 +26,7 @@ export class CacheBudget {
 
   static create(totalBytes: number, slotCount: number): CacheBudget {
     const words = new Int32Array(new SharedArrayBuffer(4 * (FIRST_SLOT_WORD + slotCount)));
+    words[LIMIT_WORD] = Math.ceil(totalBytes / UNIT_BYTES);
     return new CacheBudget({ totalBytes, words });
   }
 
@@ -35,9 +42,17 @@ export class CacheBudget {
     return units * UNIT_BYTES;
   }
 
+  /** Limits the caches to the memory that running work leaves. */
+  fitInto(roomBytes: number): void {
+    const { totalBytes, words } = this.shared;
+    const units = Math.ceil(Math.min(totalBytes, Math.max(roomBytes, totalBytes * KEPT_SHARE)) / UNIT_BYTES);
+    if (units < Atomics.exchange(words, LIMIT_WORD, units)) this.#wakeIfExceeded();
+  }
+
   /** Returns how much the thread in `slot` may use at this moment. */
   limitOf(slot: number): number {
-    const { totalBytes, words } = this.shared;
+    const { words } = this.shared;
+    const totalBytes = this.#limitBytes;
     let otherCount = 0;
     let otherUnits = 0;
     for (let word = FIRST_SLOT_WORD; word < words.length; word++) {
@@ -50,14 +65,22 @@ export class CacheBudget {
 
   /** Publishes how much the thread in `slot` uses. */
   publish(slot: number, usedBytes: number): void {
-    const { totalBytes, words } = this.shared;
+    const { words } = this.shared;
     const units = Math.floor(usedBytes / UNIT_BYTES);
     const hasGrown = units > Atomics.exchange(words, FIRST_SLOT_WORD + slot, units);
-    if (hasGrown && this.usedBytes > totalBytes) Atomics.notify(words, WAKE_WORD);
+    if (hasGrown) this.#wakeIfExceeded();
   }
 
-  /** Resolves the next time that a thread grows while the budget is exceeded. */
+  /** Resolves the next time that the caches have to shrink. */
   async whenExceeded(): Promise<void> {
     await Atomics.waitAsync(this.shared.words, WAKE_WORD, 0).value;
+  }
+
+  get #limitBytes(): number {
+    return Math.min(this.shared.totalBytes, Atomics.load(this.shared.words, LIMIT_WORD) * UNIT_BYTES);
+  }
+
+  #wakeIfExceeded(): void {
+    if (this.usedBytes > this.#limitBytes) Atomics.notify(this.shared.words, WAKE_WORD);
   }
 }

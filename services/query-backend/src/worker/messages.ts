@@ -4,7 +4,7 @@ import type { PackedBlocks } from "./block-exchange.ts";
 import type { SharedBudget } from "./cache-budget.ts";
 
 /** What the main thread asks of a query worker. */
-export type WorkerCall = LeafCall | SweepCall | PoolCall | SampleCall;
+export type WorkerCall = LeafCall | SweepCall | PoolCall;
 
 /** Executes a leaf. The worker replies with an encoded `InvokeResponse`. */
 export interface LeafCall {
@@ -15,13 +15,8 @@ export interface LeafCall {
    */
   readonly request: Uint8Array;
   readonly blocks: Omit<PackedBlocks, "unknown">;
-  /** Objects by block ID. If they are given, the leaf uses neither the bucket nor the caches. */
-  readonly objects?: ReadonlyMap<string, Uint8Array> | undefined;
-}
-
-/** Builds the blocks for warming up. The worker replies with a list of `SampleBlock`. */
-export interface SampleCall {
-  readonly type: "sample";
+  /** Whether the leaf is predicted to need little memory. */
+  readonly isSmall: boolean;
 }
 
 /** Drops what the caches have not needed for long. */

@@ -13,31 +13,31 @@ import {
   type InvokeResponse,
   InvokeResponseSchema,
 } from "@hearth/proto/hearth/query/v1";
-import { OwnerSemaphore, ResponseLimit, systemClock } from "@hearth/runtime";
+import { ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import {
+  askForMemory,
+  beginWork,
   bufferCollector,
-  loaderOf,
-  onMemoryShort,
   reportProgress,
   runPoolTask,
   serveCalls,
+  type TaskCall,
   transferring,
 } from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../execute-leaf.ts";
 import { KnownFaults } from "../leaf/fetch/known-faults.ts";
 import { memoryLimitsOf } from "../leaf/stacks/memory-limits.ts";
-import { SectionCache } from "../leaf/fetch/section-cache.ts";
 import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { leafRequestFromWire, leafResponseToWire } from "../rpc/leaf-codec.ts";
 import { IndexCatalog } from "../symbols/index-catalog.ts";
 import { LeafNamer } from "../symbols/leaf-namer.ts";
-import { sampleBlocks } from "./sample-blocks.ts";
 import { CacheBudget } from "./cache-budget.ts";
-import { LeafTurns } from "./leaf-turns.ts";
+
 import type { LeafCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
-import { readsStacks } from "./split-leaf.ts";
+
 import { ThreadCaches } from "./thread-caches.ts";
+import { TimeSlices } from "./time-slices.ts";
 
 const settings = workerData as QueryWorkerSettings;
 
@@ -45,34 +45,25 @@ const store = openBucketHandle(settings.bucket);
 const budget = new CacheBudget(settings.budget);
 const limits = memoryLimitsOf(settings.workingBytes);
 const caches = new ThreadCaches(budget, settings.slot, new SharedTables(limits));
-const deps: Omit<LeafDeps, "turns"> = {
+/** V8 would let the arrays of several large datasets pile up. */
+const collectGarbage = bufferCollector(settings.workingBytes);
+const deps: Omit<LeafDeps, "turns" | "openBlock"> = {
   cache: caches.sections,
   faults: new KnownFaults(systemClock),
   tables: caches.tables,
   readAhead: settings.readAhead,
-  collectGarbage: bufferCollector(settings.workingBytes),
-  openBlock(block) {
-    return {
-      read: (offset, length, signal) => store.getRange(blockObjectKey(block), { offset, length }, signal),
-    };
-  },
 };
 const catalog = new IndexCatalog(store, caches.sections, systemClock);
-const leafTurns = new LeafTurns(systemClock);
-/**
- * A leaf with many stacks can fill the working memory, so it waits for the one before it. A second
- * tenant may run too, since tenants take turns only between datasets, when a leaf holds little.
- */
-const largeLeaves = new OwnerSemaphore({ perOwner: 1, total: 2 });
+const slices = new TimeSlices({ clock: systemClock });
+const loadedEntries = new Set<string>();
 
 serveCalls(async (call: WorkerCall, signal) => {
   switch (call.type) {
     case "leaf":
       return answerLeaf(call, signal).finally(() => caches.fit());
     case "task":
-      return leafTurns.runTask(call.task.owner, () => runPoolTask(call.task), signal, loaderOf(call.task));
-    case "sample":
-      return sampleBlocks();
+      return runTask(call.task, signal);
+
     case "sweep":
       caches.blocks.unpack(call.blocks);
       return caches.sweep();
@@ -80,11 +71,20 @@ serveCalls(async (call: WorkerCall, signal) => {
       return assertNever(call);
   }
 });
-onMemoryShort(() => caches.shed());
+
 void makeRoomForOthers();
 
+async function runTask(task: TaskCall, signal: AbortSignal): Promise<unknown> {
+  await slices.pass(task.owner);
+  signal.throwIfAborted();
+  if (loadedEntries.has(task.entryPath)) return runPoolTask(task);
+  loadedEntries.add(task.entryPath);
+  // A thread cannot be ended while it loads code, so no leaf may fill the memory meanwhile.
+  return slices.pauseFor(() => runPoolTask(task));
+}
+
 async function answerLeaf(
-  { request, blocks: packed, objects }: LeafCall,
+  { request, blocks: packed, isSmall }: LeafCall,
   signal: AbortSignal,
 ): Promise<unknown> {
   const wire = fromBinary(InvokeRequestSchema, request);
@@ -95,34 +95,52 @@ async function answerLeaf(
   const key = responseKeyOf(wire, packed.numbers);
   const known = key && caches.sections.find(key);
   if (known) return known;
-  // All else happens during the owner's turn, so that the right owner is blamed if it stalls.
-  const execute = async (turns: LeafDeps["turns"]): Promise<Uint8Array> => {
-    const leaf = leafRequestFromWire({ ...wire, blocks: [] });
-    const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
-    const deletedMs = new Map(wire.symbolizedTenants.map((each) => [each.tenant, Number(each.deletedMs)]));
-    const namer = new LeafNamer(
-      { maxLocations, deletedMs, timeoutMs: settings.resolveTimeoutMs },
-      catalog,
-      systemClock,
-    );
-    const leafDeps = { ...deps, ...(objects && inMemory(objects)), namer, turns };
-    const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
-    reportProgress();
-    const response = {
-      ...leafResponseToWire(answer, new ResponseLimit(Number(wire.maxResponseBytes) || Infinity)),
-      warnings: [...namer.warnings],
-      naming: namer.usage,
-    };
-    if (key) keepResponse(key, response);
-    return toBinary(InvokeResponseSchema, response);
+  const turns = { pass: () => slices.pass(owner) };
+  await turns.pass();
+  beginWork(owner);
+  const leaf = leafRequestFromWire({ ...wire, blocks: [] });
+  const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
+  const deletedMs = new Map(wire.symbolizedTenants.map((each) => [each.tenant, Number(each.deletedMs)]));
+  const namer = new LeafNamer(
+    { maxLocations, deletedMs, timeoutMs: settings.resolveTimeoutMs },
+    catalog,
+    systemClock,
+  );
+  // A small leaf must not stop because a large one beside it has filled the thread.
+  const leafDeps = {
+    ...deps,
+    openBlock: blockOpener(owner),
+    ...(!isSmall && { checkMemory }),
+
+    namer,
+    turns,
   };
-  const run = () => leafTurns.run(owner, execute, signal);
-  const stackCount = blocks
-    .flatMap(({ datasets }) => datasets)
-    .reduce((sum, each) => sum + each.stacktraceCount, 0);
-  const isLarge = stackCount > limits.smallStacks && wire.queries.some(readsStacks);
-  const response = await (isLarge ? largeLeaves.run(owner, run, signal) : run());
-  return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
+  const answer = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
+  reportProgress();
+  const response = {
+    ...leafResponseToWire(answer, new ResponseLimit(Number(wire.maxResponseBytes) || Infinity)),
+    warnings: [...namer.warnings],
+    naming: namer.usage,
+  };
+  if (key) keepResponse(key, response);
+  const bytes = toBinary(InvokeResponseSchema, response);
+  return transferring(bytes, bytes.byteLength === bytes.buffer.byteLength ? [bytes.buffer] : []);
+}
+
+function blockOpener(owner: string): LeafDeps["openBlock"] {
+  return (block) => ({
+    async read(offset, length, signal) {
+      const bytes = await store.getRange(blockObjectKey(block), { offset, length }, signal);
+      await slices.pass(owner);
+      reportProgress(bytes.length);
+      return bytes;
+    },
+  });
+}
+
+function checkMemory(): void {
+  collectGarbage();
+  askForMemory();
 }
 
 /**
@@ -142,18 +160,6 @@ function keepResponse(key: string, response: InvokeResponse): void {
   const value = toBinary(InvokeResponseSchema, { ...response, usage: { ...usage!, fetchedBytes: 0n } });
   // Like the parts of a segment, it is dropped after a minute without use.
   caches.sections.set(key, { value, sizeBytes: value.buffer.byteLength, isBulk: true, level: 0 });
-}
-
-function inMemory(
-  objects: ReadonlyMap<string, Uint8Array>,
-): Pick<LeafDeps, "cache" | "tables" | "openBlock"> {
-  return {
-    cache: new SectionCache(Number.MAX_SAFE_INTEGER),
-    tables: new SharedTables(),
-    openBlock: ({ id }) => ({
-      read: async (offset, length) => objects.get(id)!.slice(offset, offset + length),
-    }),
-  };
 }
 
 async function makeRoomForOthers(): Promise<never> {

@@ -6,17 +6,24 @@ import {
   type InvokeRequest,
   type InvokeResponse,
 } from "@hearth/proto/hearth/query/v1";
-import { childController, type Clock, TaskGroup, throwIfAborted } from "@hearth/runtime";
+import { childController, type Clock, OwnerSemaphore, TaskGroup, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
-import { StatefulThreads, type TaskThreads, type ThreadCall, type ThreadSetup } from "@hearth/worker-pool";
+import {
+  type MemoryLedger,
+  SMALL_TASK_BYTES,
+  StatefulThreads,
+  type TaskThreads,
+  type ThreadCall,
+  type ThreadSetup,
+} from "@hearth/worker-pool";
 import { DEFAULT_WORKING_BYTES } from "../leaf/stacks/memory-limits.ts";
 import { SWEEP_INTERVAL_MS } from "../leaf/fetch/section-cache.ts";
-import type { SampleBlock } from "./sample-blocks.ts";
 import { BlockSender } from "./block-exchange.ts";
 import { CacheBudget } from "./cache-budget.ts";
-import type { LeafCall, PoolCall, QueryWorkerSettings, SampleCall, WorkerCall } from "./messages.ts";
-import { joinResponses, type LeafWork, partOf, worksOf } from "./split-leaf.ts";
+import { leafNeed } from "./leaf-need.ts";
+import type { LeafCall, PoolCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
+import { joinResponses, type LeafWork, partOf, readsStacks, worksOf } from "./split-leaf.ts";
 import { METADATA_SHARE } from "./thread-caches.ts";
 import { type Assignment, ThreadLoads } from "./thread-loads.ts";
 
@@ -35,9 +42,9 @@ export interface QueryWorkersSettings {
 }
 
 /** A `WorkerCall` before its block metadata is packed for a particular thread. */
-type Request = UnpackedLeaf | { readonly type: "sweep" } | PoolCall | SampleCall;
+type Request = UnpackedLeaf | { readonly type: "sweep" } | PoolCall;
 
-interface UnpackedLeaf extends Pick<LeafCall, "type" | "objects"> {
+interface UnpackedLeaf extends Pick<LeafCall, "type" | "isSmall"> {
   readonly leaf: InvokeRequest;
 }
 
@@ -46,8 +53,7 @@ const IDLE_TIMEOUT_MS = 10 * 60_000;
 
 /**
  * Executes the leaves of query plans on worker threads, which start when there is enough work for
- * them. The threads also run short tasks of other services in the process. Tenants whose work has
- * stalled or killed a thread share one further thread, apart from everybody else.
+ * them. The threads also run short tasks of other services in the process.
  */
 export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly maxThreads: number;
@@ -55,10 +61,18 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly #loads: ThreadLoads;
   readonly #budget: CacheBudget;
   readonly #tasks: TaskGroup;
+  readonly #workingBytes: number;
+  /** A tenant's long leaves in one thread would take more memory together, and end no sooner. */
+  readonly #longLeaves = new OwnerSemaphore({ perOwner: 1, total: Infinity });
 
-  constructor(settings: QueryWorkersSettings, { clock, logger }: { clock: Clock; logger: Logger }) {
+  constructor(
+    settings: QueryWorkersSettings,
+    { clock, logger, memory }: { clock: Clock; logger: Logger; memory?: MemoryLedger | undefined },
+  ) {
+    this.#workingBytes = settings.workingBytes ?? DEFAULT_WORKING_BYTES;
     this.maxThreads = settings.threads;
     this.#budget = CacheBudget.create(settings.cacheBytes, settings.threads + 1);
+    if (memory) memory.onCacheRoom = (bytes) => this.#budget.fitInto(bytes);
     this.#loads = new ThreadLoads(settings.threads, () => clock.monotonicMs(), settings.startCostBytes);
     this.#threads = new StatefulThreads({
       role: "query",
@@ -68,8 +82,8 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
         this.#loads.remove(slot);
         this.#budget.publish(slot, 0);
       },
-      isolatedSlot: settings.threads,
-      clock,
+      retrySlot: settings.threads,
+      memory,
       messages: {
         closed: "query backend is shutting down",
         died: "the thread that read the profiles has died, possibly out of memory; retry with a shorter time range or fewer series",
@@ -95,13 +109,13 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
    */
   async invoke(leaf: InvokeRequest, signal: AbortSignal): Promise<InvokeResponse> {
     throwIfAborted(signal);
-    const hasSeveral = this.maxThreads > 1 && !this.#threads.isIsolated(shareOf(leaf.tenants));
-    const assignments = this.#loads.assign(hasSeveral ? worksOf(leaf) : [WHOLE_LEAF]);
-    if (assignments.length === 1) return this.#read({ leaf }, assignments[0]!, signal);
+
+    const assignments = this.#loads.assign(this.maxThreads > 1 ? worksOf(leaf) : [WHOLE_LEAF]);
+    if (assignments.length === 1) return this.#read(leaf, assignments[0]!, signal);
     using stop = childController(signal);
     const reads = assignments.map(async (assignment) => {
       const part = partOf(leaf, assignment.works);
-      return { ...part, response: await this.#read({ leaf: part.request }, assignment, stop.signal) };
+      return { ...part, response: await this.#read(part.request, assignment, stop.signal) };
     });
     try {
       return joinResponses(await Promise.all(reads));
@@ -112,33 +126,12 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   }
 
   /** Runs the task of a `WorkerPool`. It must be short, because reads wait until it has ended. */
-  async call({ entryPath, name, input, owner, transfer, signal }: ThreadCall): Promise<unknown> {
+  async call({ entryPath, name, input, owner, transfer, signal, need }: ThreadCall): Promise<unknown> {
     throwIfAborted(signal);
     const costBytes = transfer.reduce((sum, part) => sum + ("byteLength" in part ? part.byteLength : 0), 0);
     using assignment = this.#loads.assign([{ data: [{ costBytes }] }])[0]!;
     const request = { type: "task", task: { entryPath, name, input, owner } } as const;
-    return await this.#threads.call(request, { slot: assignment.slot, owner }, signal);
-  }
-
-  /** Builds the blocks for warming up. A thread does it, because it takes a while. */
-  async buildSample(signal: AbortSignal): Promise<SampleBlock[]> {
-    throwIfAborted(signal);
-    using assignment = this.#loads.assign([WHOLE_LEAF])[0]!;
-    return (await this.#threads.call(
-      { type: "sample" },
-      { slot: assignment.slot, owner: "" },
-      signal,
-    )) as SampleBlock[];
-  }
-
-  /** Executes a leaf over blocks in memory. */
-  async invokeSample(
-    leaf: InvokeRequest,
-    objects: LeafCall["objects"],
-    signal: AbortSignal,
-  ): Promise<InvokeResponse> {
-    throwIfAborted(signal);
-    return this.#read({ leaf, objects }, this.#loads.assign([WHOLE_LEAF])[0]!, signal);
+    return await this.#threads.call(request, { slot: assignment.slot, owner, need }, signal);
   }
 
   /** Starts the first thread by giving it a leaf without blocks. */
@@ -160,13 +153,21 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   }
 
   async #read(
-    request: Omit<UnpackedLeaf, "type">,
+    leaf: InvokeRequest,
     assignment: Assignment<LeafWork>,
     signal: AbortSignal,
   ): Promise<InvokeResponse> {
     using _ = assignment;
-    const target = { slot: assignment.slot, owner: shareOf(request.leaf.tenants) };
-    const response = await this.#threads.call({ type: "leaf", ...request }, target, signal);
+
+    const need = leafNeed(leaf, this.#workingBytes);
+    const target = { slot: assignment.slot, owner: shareOf(leaf.tenants), need };
+    const run = () =>
+      this.#threads.call({ type: "leaf", leaf, isSmall: need.bytes <= SMALL_TASK_BYTES }, target, signal);
+    const isLong =
+      leaf.queries.some(readsStacks) && need.bytes > Math.max(4 * SMALL_TASK_BYTES, this.#workingBytes / 16);
+    const response = await (isLong
+      ? this.#longLeaves.run(`${target.slot} ${target.owner}`, run, signal)
+      : run());
     return fromBinary(InvokeResponseSchema, response as Uint8Array);
   }
 
@@ -177,7 +178,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
         this.#loads.remove(slot);
         void this.#threads.end(slot);
       }
-      void this.#threads.endUnusedIsolation();
+
       // A sweep fails only if its thread dies, which is logged and frees the caches too.
       await Promise.allSettled(
         this.#threads.slots.map((slot) => this.#threads.call({ type: "sweep" }, { slot, owner: "" }, stop)),
@@ -186,7 +187,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   }
 }
 
-/** Work whose cost does not matter, because it is small or there is only one thread. */
+/** Work whose cost does not matter, because there is only one thread. */
 const WHOLE_LEAF: LeafWork = { groups: [], data: [] };
 
 function setUpThread(
@@ -205,10 +206,14 @@ function setUpThread(
   };
   const sender = new BlockSender();
   const encode = (request: Request): WorkerCall => {
-    if (request.type === "task" || request.type === "sample") return request;
+    if (request.type === "task") return request;
     const metadataBytes = budget.limitOf(slot) * METADATA_SHARE;
     if (request.type === "leaf")
-      return { ...encodeLeaf(request.leaf, sender, metadataBytes), objects: request.objects };
+      return {
+        ...encodeLeaf(request.leaf, sender, metadataBytes),
+
+        isSmall: request.isSmall,
+      };
     sender.sweep();
     return { type: "sweep", blocks: sender.pack([], metadataBytes) };
   };
@@ -221,7 +226,11 @@ function setUpThread(
  * @throws if the request cannot be encoded. In that case we also tell `sender`, which would
  *   otherwise assume that the thread had received this request's metadata.
  */
-function encodeLeaf(leaf: InvokeRequest, sender: BlockSender, metadataBytes: number): LeafCall {
+function encodeLeaf(
+  leaf: InvokeRequest,
+  sender: BlockSender,
+  metadataBytes: number,
+): Omit<LeafCall, "isSmall"> {
   const packed = sender.pack(leaf.blocks, metadataBytes);
   const { unknown, ...blocks } = packed;
   try {

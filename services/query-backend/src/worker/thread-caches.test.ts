@@ -68,16 +68,21 @@ describe("ThreadCaches", () => {
     ]);
   });
 
-  it("halves its caches in a lasting shortage only until they are small", () => {
-    const caches = new ThreadCaches(CacheBudget.create(100 * MB, 1), 0);
-    fill(caches, "a", 83);
-    const sheddings = Array.from({ length: 4 }, () => [caches.shed(), megabytesOf(caches)]);
-    expect(sheddings).toEqual([
-      [true, 41],
-      [true, 20],
-      [false, 20],
-      [false, 20],
-    ]);
+  it("gives way to work, but keeps an eighth, and grows again afterwards", async () => {
+    const budget = CacheBudget.create(80 * MB, 1);
+    const caches = new ThreadCaches(budget, 0);
+    fill(caches, "a", 80);
+    const sizes: number[] = [];
+    for (const roomBytes of [30 * MB, 0]) {
+      const woken = budget.whenExceeded();
+      budget.fitInto(roomBytes);
+      await woken;
+      caches.fit();
+      sizes.push(megabytesOf(caches));
+    }
+    budget.fitInto(Infinity);
+    fill(caches, "b", 100);
+    expect([...sizes, megabytesOf(caches)]).toEqual([30, 10, 80]);
   });
 
   it("soon drops segments that no query uses anymore", () => {

@@ -1,3 +1,4 @@
+import { reportCacheSize } from "@hearth/worker-pool";
 import { SectionCache } from "../leaf/fetch/section-cache.ts";
 import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { BlockReceiver } from "./block-exchange.ts";
@@ -7,8 +8,6 @@ import type { CacheBudget } from "./cache-budget.ts";
 const TABLES_SHARE = 1 / 2;
 /** The part of a thread's limit that block metadata may take. The main thread enforces it. */
 export const METADATA_SHARE = 1 / 4;
-/** The part of a thread's limit that stays in a shortage. It holds the small parts of new data. */
-const KEPT_SHARE = 1 / 4;
 
 /** Everything that a query thread keeps between queries. Sections take the room that is left. */
 export class ThreadCaches {
@@ -42,24 +41,10 @@ export class ThreadCaches {
     this.fit();
   }
 
-  /**
-   * Gives up half of the caches, because the process is short of memory. Small caches stay, since
-   * reading their contents again for every query would take more memory, and much more time.
-   *
-   * @returns whether it has tried to free anything.
-   */
-  shed(): boolean {
-    const keptBytes = this.#budget.limitOf(this.#slot) * KEPT_SHARE;
-    if (this.tables.sizeBytes + this.sections.sizeBytes <= keptBytes) return false;
-    this.tables.shrinkTo(this.tables.sizeBytes / 2);
-    this.sections.shrinkTo(this.sections.sizeBytes / 2);
-    this.fit();
-    return true;
-  }
-
   #fitSections(): void {
     const otherBytes = this.tables.sizeBytes + this.blocks.sizeBytes;
     this.sections.shrinkTo(this.#budget.limitOf(this.#slot) - otherBytes);
     this.#budget.publish(this.#slot, otherBytes + this.sections.sizeBytes);
+    reportCacheSize(otherBytes + this.sections.sizeBytes);
   }
 }

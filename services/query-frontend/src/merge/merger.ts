@@ -10,7 +10,7 @@ import {
 } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import type { Round, Settlement } from "@hearth/tree";
-import { type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryLedger, type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
 import type { PartialResults } from "../partial-results.ts";
@@ -22,6 +22,7 @@ import { analysisParts, type AnalysisTask, functionParts } from "./analysis-task
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { CheckTask, EncodedRecord, Review, ReviewTask } from "./findings/findings-task.ts";
 import type { EncodedLabelSets } from "./labels/label-sets-answer.ts";
+import { mergeNeed } from "./merge-need.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
 
@@ -38,6 +39,7 @@ export interface MergerDeps {
   readonly clock: Clock;
   readonly metrics: QueryFrontendMetrics;
   readonly partialResults: PartialResults;
+  readonly memory?: MemoryLedger | undefined;
   /** The threads of a query backend in the same process, if there is one. */
   readonly queryThreads?: TaskThreads | undefined;
 }
@@ -92,16 +94,24 @@ export class Merger implements AsyncDisposable {
     // Threads are started lazily, on the first large merge, so a small installation may never start
     // any.
     const maxThreads = settings.mergeWorkers || 1;
-    this.#threads = new Threads({ role: "merge", maxThreads, idleTimeoutMs: IDLE_TIMEOUT_MS });
+    this.#threads = new Threads({
+      role: "merge",
+      maxThreads,
+      idleTimeoutMs: IDLE_TIMEOUT_MS,
+      memory: deps.memory,
+    });
     const entry = new URL("merge-worker.ts", import.meta.url);
     const maxQueued = maxThreads * TASKS_WAITING_PER_THREAD;
-    this.#pool = new WorkerPool({ endsAbandonedTasks: true, entry, maxQueued }, this.#threads);
+    this.#pool = new WorkerPool<typeof tasks>(
+      { endsAbandonedTasks: true, entry, maxQueued, predict: mergeNeed },
+      this.#threads,
+    );
     this.#shortPool = deps.queryThreads
-      ? new WorkerPool({ entry, maxQueued }, deps.queryThreads)
+      ? new WorkerPool<typeof tasks>({ entry, maxQueued, predict: mergeNeed }, deps.queryThreads)
       : this.#pool;
     const analysisEntry = new URL("analysis-worker.ts", import.meta.url);
-    this.#analysisPool = new WorkerPool(
-      { endsAbandonedTasks: true, entry: analysisEntry, maxQueued },
+    this.#analysisPool = new WorkerPool<typeof analysisTasks>(
+      { endsAbandonedTasks: true, entry: analysisEntry, maxQueued, predict: mergeNeed },
       this.#threads,
     );
   }

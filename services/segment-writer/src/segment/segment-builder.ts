@@ -1,10 +1,15 @@
 import type { BuiltSegment, SegmentDataset, SegmentInput } from "@hearth/block";
+import { releaseTransferred } from "@hearth/runtime";
 import { WorkerPool, type Threads } from "@hearth/worker-pool";
 
 import type * as tasks from "./build-worker.ts";
 
+/** Building a segment takes up to about this many times the size of its batches. */
+const MEMORY_PER_BYTE = 3;
+
 /** Builds segments from batches. */
 export interface SegmentBuilder {
+  /** This uses the batches up. Only if it fails for several tenants can they be built again. */
   build(input: SegmentInput, signal: AbortSignal): Promise<BuiltSegment>;
 }
 
@@ -16,13 +21,25 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
     // Give segment builds priority, because a hundred callers can be waiting on a single segment.
     // Otherwise builds could queue behind the distributor's tasks, which may share these threads.
     const entry = new URL("./build-worker.ts", import.meta.url);
-    this.#pool = new WorkerPool({ entry, ...settings, isUrgent: true }, threads);
+    this.#pool = new WorkerPool(
+      {
+        entry,
+        ...settings,
+        isUrgent: true,
+        predict: (_, inputBytes) => ({ kind: "segment", bytes: MEMORY_PER_BYTE * inputBytes }),
+      },
+      threads,
+    );
   }
 
   async build(input: SegmentInput, signal: AbortSignal): Promise<BuiltSegment> {
     const owner = ownerOf(input.datasets);
-    const { datasets, buffers } = transferableDatasets(input.datasets);
-    return this.#pool.run("build", { ...input, datasets }, buffers, signal, owner);
+    const keepsBatches = bytesByTenant(input.datasets).size > 1;
+    const { datasets, buffers } = transferableDatasets(input.datasets, { keepsBatches });
+    const built = await this.#pool.run("build", { ...input, datasets }, buffers, signal, owner);
+    if (keepsBatches)
+      for (const { batches } of input.datasets) releaseTransferred(batches.filter(fillsBuffer));
+    return built;
   }
 
   async startThread(signal: AbortSignal): Promise<void> {
@@ -43,15 +60,20 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
  * tenant ID so that the build does not queue behind the tenant's other tasks.
  */
 export function ownerOf(datasets: readonly SegmentDataset[]): string {
-  const sizes = new Map<string, number>();
-  let total = 0;
-  for (const { tenant, batches } of datasets) {
-    const sizeBytes = batches.reduce((sum, { length }) => sum + length, 0);
-    sizes.set(tenant, (sizes.get(tenant) ?? 0) + sizeBytes);
-    total += sizeBytes;
-  }
+  const sizes = bytesByTenant(datasets);
+  const total = [...sizes.values()].reduce((sum, sizeBytes) => sum + sizeBytes, 0);
   const largest = [...sizes].find(([, sizeBytes]) => sizeBytes > total / 2);
   return largest === undefined ? "" : `segments of ${largest[0]}`;
+}
+
+export function bytesByTenant(datasets: readonly SegmentDataset[]): Map<string, number> {
+  const sizes = new Map<string, number>();
+  for (const { tenant, batches } of datasets)
+    sizes.set(
+      tenant,
+      batches.reduce((sum, { length }) => sum + length, sizes.get(tenant) ?? 0),
+    );
+  return sizes;
 }
 
 /** Datasets whose memory can be transferred to another thread. */
@@ -68,11 +90,16 @@ export interface TransferableDatasets {
  * - A batch created in this process has a buffer to itself. That buffer is transferred without
  *   copying, which leaves the caller's array empty.
  * - A batch received over the network shares a buffer with the rest of its request. All such
- *   batches are copied into one new buffer.
+ *   batches are copied into one new buffer. With `keepsBatches`, so are all others.
  */
-export function transferableDatasets(datasets: readonly SegmentDataset[]): TransferableDatasets {
+export function transferableDatasets(
+  datasets: readonly SegmentDataset[],
+  { keepsBatches = false } = {},
+): TransferableDatasets {
   const buffers = new Set<ArrayBuffer>();
-  const moves = datasets.map(({ batches }) => batches.map((batch) => takeBuffer(batch, buffers)));
+  const moves = datasets.map(({ batches }) =>
+    batches.map((batch) => !keepsBatches && takeBuffer(batch, buffers)),
+  );
   const copied = datasets.flatMap(({ batches }, dataset) =>
     batches.filter((_, batch) => !moves[dataset]![batch]!),
   );
@@ -93,11 +120,14 @@ export function transferableDatasets(datasets: readonly SegmentDataset[]): Trans
  *
  * @returns false if the batch has to be copied instead.
  */
-function takeBuffer({ buffer, length }: Uint8Array, buffers: Set<ArrayBuffer>): boolean {
-  const fills = length > 0 && length === buffer.byteLength && buffer instanceof ArrayBuffer;
-  if (!fills || buffers.has(buffer)) return false;
-  buffers.add(buffer);
+function takeBuffer(batch: Uint8Array, buffers: Set<ArrayBuffer>): boolean {
+  if (!fillsBuffer(batch) || buffers.has(batch.buffer)) return false;
+  buffers.add(batch.buffer);
   return true;
+}
+
+function fillsBuffer(batch: Uint8Array): batch is Uint8Array<ArrayBuffer> {
+  return batch.length > 0 && batch.length === batch.buffer.byteLength && batch.buffer instanceof ArrayBuffer;
 }
 
 /** Copies batches into a single buffer, aligning each batch to 8 bytes. */

@@ -9,7 +9,8 @@ const TARGETS = ["distributor", "segment-writer", "compaction-worker", "query-fr
 const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|metadata-size|index-memory/u;
 const JOB_MEMORY = "compaction-worker.job-memory";
 const CONNECTION_MEMORY = "server.max-connection-memory";
-const OVERLAPPING = new Set([JOB_MEMORY, CONNECTION_MEMORY]);
+/** These size work, which reserves its memory when it runs. */
+const OF_WORK = new Set([JOB_MEMORY, "query-backend.working-memory", "query-backend.cache-size"]);
 const { byFlag } = buildCatalog(schemas);
 
 function budgetOf(memoryMib: number, cpus: number, ...argv: string[]): Budget {
@@ -38,12 +39,13 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
     services,
     (mib, cpus, names) => {
       const target = `-target=${names.join()}`;
-      const { sizes, threads } = budgetOf(mib, cpus, target);
-      const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag) && !OVERLAPPING.has(flag));
+      const { sizes, threads, parts } = budgetOf(mib, cpus, target);
+      const held = [...sizes].filter(([flag]) => !LIMITS_ON_ONE_ITEM.test(flag) && !OF_WORK.has(flag));
       const jobCount = threads.get("compaction-worker.job-concurrency") ?? 0;
       expect(jobCount * (sizes.get(JOB_MEMORY) ?? 0)).toBeLessThan((mib - 128) * MIB);
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
-      expect(heldBytes).toBeLessThan((mib - 128) * MIB);
+      expect(parts.margin + parts.code + heldBytes + parts.work).toBeCloseTo(mib * MIB, 0);
+      expect(parts.work).toBeGreaterThan(0);
       for (const [, bytes] of [...sizes].filter(([flag]) => LIMITS_ON_ONE_ITEM.test(flag)))
         expect(bytes).toBeLessThanOrEqual(((mib - 128) * MIB) / 2);
       expect(Math.max(1, ...threads.values())).toBeLessThanOrEqual(Math.min(cpus, mib / 160));

@@ -4,8 +4,9 @@
  * docs/internals/memory.md has the results for some sizes.
  */
 import { buildCatalog, targetsOf, type Target } from "@hearth/config";
+import { invariant } from "@hearth/errors";
 import { isScraping } from "@hearth/scraper/config";
-import type { ThreadHeap } from "@hearth/worker-pool";
+import { type Lane, type MemoryLedgerSettings, type ThreadHeap, THRESHOLDS } from "@hearth/worker-pool";
 import { schemas, type HearthSettings } from "../settings.ts";
 import type { ContainerLimits } from "./container-limits.ts";
 
@@ -16,6 +17,12 @@ export interface Budget extends ContainerLimits {
   readonly sizes: ReadonlyMap<string, number>;
   readonly threads: ReadonlyMap<string, number>;
   readonly threadHeap: ThreadHeap;
+  /**
+   * These add up to the limit. `work` is what is left for tasks and the query cache while all
+   * buffers are full. The ledger lends them whatever the other parts leave unused.
+   */
+  readonly parts: Readonly<Record<"margin" | "code" | "buffers" | "work", number>>;
+  readonly work: Omit<MemoryLedgerSettings, "limitBytes">;
 }
 
 const MIB = 2 ** 20;
@@ -23,14 +30,27 @@ const MIB = 2 ** 20;
 const BASE_BYTES = 128 * MIB;
 /** What a worker thread takes for its code and its heap. */
 const THREAD_BYTES = 32 * MIB;
+/** Both figures include room for garbage. This share is left after a collection. */
+const IDLE_SHARE = 3 / 4;
+/** Below this limit, the least that all services work with is too much. */
+const MIN_LIMIT_BYTES = 384 * MIB;
 /** We allow a thread for this much memory, because its tasks need room too. */
 const MEMORY_PER_THREAD_BYTES = 160 * MIB;
 /** The least that is divided, so that a process with too little memory still works. */
 const MIN_DATA_BYTES = 64 * MIB;
-/** The index is usually far below its limit, so other services leave it only this weight. */
-const METASTORE_WEIGHT = 1;
-/** Other services leave this weight to merges, which is what a usual one takes. */
-const COMPACTION_WEIGHT = 2;
+/** Buffers leave this weight to tasks and the query cache. */
+const WORK_WEIGHT = 6;
+/** The query cache may fill this fraction of that memory, as long as no task needs it. */
+const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
+/** Every process has connections, so they get a fixed fraction before the other buffers do. */
+const CONNECTIONS_FRACTION = 1 / 6;
+
+/** The fractions of the limit that the ledger keeps for some kinds of work. */
+const LANE_SHARES: readonly { lane: Lane; service: Target; fraction: number }[] = [
+  { lane: "ingest", service: "distributor", fraction: 1 / 32 },
+  { lane: "small queries", service: "query-backend", fraction: 1 / 32 },
+  { lane: "compaction", service: "compaction-worker", fraction: 1 / 16 },
+];
 
 /** Each group's settings. The distributor and the segment writer share their threads. */
 const THREAD_GROUPS: readonly (readonly { readonly flag: string; readonly service: Target }[])[] = [
@@ -43,19 +63,17 @@ const THREAD_GROUPS: readonly (readonly { readonly flag: string; readonly servic
   [{ flag: "compaction-worker.job-concurrency", service: "compaction-worker" }],
 ];
 
-interface Share {
+interface BufferShare {
   readonly flag: string;
-  /** The share exists if the process runs one of these. */
+  /** The buffer exists if the process runs one of these. */
   readonly services: readonly Target[];
   readonly weight: number;
   /** The least value that the setting works with. */
   readonly minBytes?: (settings: HearthSettings) => number;
-  /** Whether the share may exceed the setting's default. More room in a queue would not help. */
-  readonly grows?: true;
 }
 
-const SHARES: readonly Share[] = [
-  { flag: "server.max-request-memory", services: ["distributor", "query-frontend"], weight: 4 },
+const BUFFERS: readonly BufferShare[] = [
+  { flag: "server.max-request-memory", services: ["distributor", "query-frontend"], weight: 3 },
   { flag: "server.max-response-memory", services: ["query-frontend"], weight: 1 },
   { flag: "distributor.arrivals-memory", services: ["distributor"], weight: 0.5, minBytes: () => 16 * MIB },
   { flag: "distributor.mirror.max-in-flight-bytes", services: ["distributor"], weight: 0.5 },
@@ -67,7 +85,6 @@ const SHARES: readonly Share[] = [
   },
   { flag: "scrape.max-buffer-memory", services: ["scraper"], weight: 1 },
   { flag: "scrape.max-baseline-memory", services: ["scraper"], weight: 1 },
-  { flag: "query-backend.cache-size", services: ["query-backend"], weight: 3, grows: true },
   { flag: "query-frontend.max-partial-results-size", services: ["query-frontend"], weight: 2 },
 ];
 
@@ -91,7 +108,7 @@ const MEMORY_PER_TARGET_BYTES = 64 * 1024;
 const TIGHT_BYTES = 1024 * MIB;
 
 /**
- * The memory of all compaction jobs. It overlaps with the rest, because it is a bound: the largest
+ * Compaction jobs are cut to this fraction, for all of them together. It is a bound: the largest
  * jobs take about half of it, unless their blocks have no stack traces in common.
  */
 const JOBS_FRACTION = 7 / 8;
@@ -100,14 +117,8 @@ const MIN_JOB_BYTES = 96 * MIB;
 /** A compaction thread needs more than others, or the blocks of busy services would stay small. */
 const MEMORY_PER_JOB_BYTES = 288 * MIB;
 
-/** The working memory of all query threads. Queues are rarely full, so it may overlap with them. */
+/** Queries size their tables for this fraction, for all query threads together. */
 const WORKING_FRACTION = 1 / 3;
-
-/** The memory of connections. It overlaps too, because only a flood or a large fleet fills it. */
-const CONNECTIONS_FRACTION = 1 / 6;
-
-/** What cannot be counted, such as garbage and the working memory of tasks, gets this weight. */
-const UNCOUNTED_WEIGHT = 2;
 
 /**
  * Plans the budget. Without a limit on memory, all sizes keep their defaults.
@@ -131,23 +142,36 @@ export function planBudget(
   const sizes = new Map<string, number>();
   const choose = (flag: string, derived: number): void =>
     void sizes.set(flag, givenFlags.has(flag) || derived === Infinity ? settings.get(flag) : derived);
-  const shares = SHARES.filter(({ services }) => services.some(runs));
-  const otherWeights =
-    UNCOUNTED_WEIGHT +
-    (runs("metastore") ? METASTORE_WEIGHT : 0) +
-    (runs("compaction-worker") ? COMPACTION_WEIGHT : 0);
-  const weights = shares.reduce((sum, { weight }) => sum + weight, otherWeights);
-  for (const { flag, weight, minBytes, grows } of shares) {
-    const bytes = Math.max(wholeMib((dataBytes * weight) / weights), minBytes?.(given) ?? 0);
-    choose(flag, grows ? bytes : Math.min(bytes, settings.get(flag)));
-  }
-  for (const { flag, service, fraction, unitBytes } of SINGLE_ITEMS)
-    if (runs(service)) choose(flag, Math.min(wholeMib(dataBytes * fraction) / unitBytes, settings.get(flag)));
+  const margin = limits.memoryBytes * (1 - THRESHOLDS.reserve);
+  const code = IDLE_SHARE * (BASE_BYTES + threadCount * THREAD_BYTES);
+  const dividedBytes = limits.memoryBytes * THRESHOLDS.reserve - code;
+  const buffers = BUFFERS.filter(({ services }) => services.some(runs));
   const connectionsFlag = "server.max-connection-memory";
-  choose(
-    connectionsFlag,
-    Math.min(wholeMib(dataBytes * CONNECTIONS_FRACTION), settings.get(connectionsFlag)),
+  const connectionBytes = Math.min(wholeMib(dataBytes * CONNECTIONS_FRACTION), settings.get(connectionsFlag));
+  choose(connectionsFlag, connectionBytes);
+  const unitBytes =
+    Math.max(MIN_DATA_BYTES, dividedBytes - connectionBytes) /
+    buffers.reduce((sum, { weight }) => sum + weight, WORK_WEIGHT);
+  for (const { flag, weight, minBytes } of buffers)
+    choose(
+      flag,
+      Math.min(Math.max(wholeMib(unitBytes * weight), minBytes?.(given) ?? 0), settings.get(flag)),
+    );
+  const bufferBytes = [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const parts = { margin, code, buffers: bufferBytes, work: dividedBytes - bufferBytes };
+  const isDerived = ![...givenFlags].some(
+    (flag) => sizes.has(flag) || threads.has(flag) || flag === "segment-writer.max-segment-bytes",
   );
+  invariant(
+    parts.work > 0 || !isDerived || limits.memoryBytes < MIN_LIMIT_BYTES,
+    "the derived budgets fit into the limit",
+  );
+  const cacheFraction = CACHE_FRACTION[runs("compaction-worker") ? "besideCompaction" : "alone"];
+  if (runs("query-backend"))
+    choose("query-backend.cache-size", wholeMib(unitBytes * WORK_WEIGHT * cacheFraction));
+  for (const { flag, service, fraction, unitBytes: unit } of SINGLE_ITEMS)
+    if (runs(service)) choose(flag, Math.min(wholeMib(dataBytes * fraction) / unit, settings.get(flag)));
+
   if (runs("query-backend")) {
     const bytes = wholeMib((dataBytes * WORKING_FRACTION) / threads.get("query-backend.worker-threads")!);
     choose("query-backend.working-memory", Math.min(bytes, settings.get("query-backend.working-memory")));
@@ -171,7 +195,20 @@ export function planBudget(
     semiSpaceBytes: isTight ? 2 * MIB : 4 * MIB,
     maxOldBytes: limits.memoryBytes / 2,
   };
-  return { ...limits, settings: settings.with([...sizes, ...counts]), sizes, threads, threadHeap };
+  const lanes = LANE_SHARES.filter(({ service }) => runs(service) && Number.isFinite(limits.memoryBytes));
+  const work = {
+    maxTaskBytes: wholeMib(Math.max(MIN_DATA_BYTES, dividedBytes)),
+    shares: new Map(lanes.map(({ lane, fraction }) => [lane, wholeMib(limits.memoryBytes * fraction)])),
+  };
+  return {
+    ...limits,
+    settings: settings.with([...sizes, ...counts]),
+    sizes,
+    threads,
+    threadHeap,
+    parts,
+    work,
+  };
 }
 
 /**

@@ -1,8 +1,12 @@
-import { counter, gauge } from "@hearth/telemetry";
+import { totalmem } from "node:os";
+import { counter, gauge, histogram } from "@hearth/telemetry";
 import {
   collectWhenIdle,
   MemoryGuard,
+  MemoryLedger,
   processMemory,
+  SMALL_TASK_BYTES,
+  useOf,
   type RunningThreads,
   shareMemoryLimit,
   sizeThreadHeaps,
@@ -10,16 +14,19 @@ import {
 import type { ProcessContext } from "../process-context.ts";
 import type { Budget } from "./budget.ts";
 
+const SIZE_BUCKETS = [1, 8, 16, 32, 64, 128, 256, 512].map((mib) => mib * 2 ** 20);
+const RATIO_BUCKETS = [0.1, 0.2, 0.33, 0.5, 0.75, 1, 1.5, 2];
+
 /**
  * Reports the budget, and keeps the process within it. Call this before any thread starts.
  *
- * @returns the guard, or undefined if memory has no limit.
+ * @returns the ledger. Without a limit, it divides the memory of the machine.
  */
 export function startMemoryWatch(
   budget: Budget,
   threads: RunningThreads,
   context: Pick<ProcessContext, "clock" | "logger" | "registry" | "tasks">,
-): MemoryGuard | undefined {
+): MemoryLedger {
   const { clock, tasks } = context;
   const logger = context.logger.child("memory");
   const metrics = context.registry.define({
@@ -28,8 +35,25 @@ export function startMemoryWatch(
     threads: gauge("thread_budget", "The value of a setting that limits threads.", ["setting"]),
     actions: counter(
       "memory_guard_actions_total",
-      "How often memory was so short that threads had to shed their caches, or one was ended.",
+      "How often memory was so short that threads had to collect their garbage, or one was ended.",
       ["action"],
+    ),
+    parts: gauge("memory_ledger_bytes", "A part of the memory limit. The parts add up to the limit.", [
+      "part",
+    ]),
+    waiting: gauge("memory_waiting_tasks", "Tasks that are waiting for memory."),
+    predicted: histogram(
+      "task_predicted_memory_bytes",
+      "The predicted memory of tasks that had their thread to themselves.",
+      SIZE_BUCKETS,
+      ["kind"],
+    ),
+    peak: histogram("task_peak_memory_bytes", "The measured peak of the same tasks.", SIZE_BUCKETS, ["kind"]),
+    ratio: histogram(
+      "task_memory_ratio",
+      "The peak of such a task divided by its prediction, if either is above 8 MiB.",
+      RATIO_BUCKETS,
+      ["kind"],
     ),
   });
   const limitBytes = Number.isFinite(budget.memoryBytes) ? budget.memoryBytes : 0;
@@ -39,17 +63,44 @@ export function startMemoryWatch(
   for (const [setting, count] of budget.threads) metrics.threads.set({ setting }, count);
   const values = Object.fromEntries([...budget.sizes, ...budget.threads]);
   logger.info("budget", { limitBytes, cpus: budget.cpus, ...values });
+  if (budget.parts.work < 0)
+    logger.warn(
+      "the buffers may need more memory than the limit allows; lower their settings or raise -memory-limit",
+      { ...budget.parts },
+    );
 
   sizeThreadHeaps(budget.threadHeap);
-  shareMemoryLimit(budget.memoryBytes);
+
   tasks.spawn("idle collection", (stop) => collectWhenIdle(clock, stop));
-  if (limitBytes === 0) return undefined;
-  const guard = new MemoryGuard(limitBytes, {
+  const settings = { ...budget.work, limitBytes: limitBytes || totalmem() };
+  const tellThreads = shareMemoryLimit(settings.limitBytes);
+  const ledger: MemoryLedger = new MemoryLedger(settings, {
     clock,
-    memory: processMemory,
+    measure() {
+      const use = useOf(processMemory.usedBytes(), threads.all);
+      // The cache gives way, so it covers a part of what is promised.
+      tellThreads(ledger.promisedBytes - use.taskBytes - use.cacheBytes);
+      return use;
+    },
+    onPeak({ kind, bytes }, peakBytes) {
+      metrics.predicted.observe({ kind }, bytes);
+      metrics.peak.observe({ kind }, peakBytes);
+      if (Math.max(bytes, peakBytes) > SMALL_TASK_BYTES)
+        metrics.ratio.observe({ kind }, peakBytes / Math.max(1, bytes));
+    },
+  });
+  context.registry.onScrape(() => {
+    for (const [part, bytes] of Object.entries(ledger.parts)) metrics.parts.set({ part }, bytes);
+    metrics.waiting.set(ledger.waitingCount);
+  });
+  const guard = new MemoryGuard(settings.limitBytes, {
+    clock,
+    ledger,
+    // Without a limit, speed matters more than a few megabytes of buffers.
+    memory: limitBytes > 0 ? processMemory : { ...processMemory, tidy() {} },
     threads,
     onAction: (action) => metrics.actions.inc({ action }),
   });
   tasks.spawn("memory guard", (stop) => guard.watchUntil(stop));
-  return guard;
+  return ledger;
 }

@@ -25,7 +25,6 @@ export async function startCompactionWorker(
     jobs: { pollJobs: (request, signal) => compaction.pollJobs(request, { signal }) },
     logger: context.logger.child("compaction-worker"),
     isShared: !context.runsOnly("compaction-worker"),
-    isMemoryShort: () => context.memoryGuard?.isShort ?? false,
     onFatal,
   });
   context.resources.use(worker);
@@ -38,6 +37,7 @@ async function startIndexer(context: ProcessContext, limits: LimitsSource): Prom
   const thread = new IndexThread(
     await context.bucketForThreads(),
     context.settings.compactionWorker.niceness,
+    context.memory,
   );
   context.resources.use(thread);
   const indexer = new DebugInfoIndexer(context.settings.indexer, {
@@ -46,7 +46,6 @@ async function startIndexer(context: ProcessContext, limits: LimitsSource): Prom
     build: thread.build,
     maxFileBytes: (tenant) => limits.limitsFor(tenant).symbolizerMaxSymbolSizeBytes,
     isAlone: context.isAlone,
-    isMemoryShort: () => context.memoryGuard?.isShort ?? false,
     logger: context.logger.child("symbolizer"),
   });
   context.resources.use(indexer).start();

@@ -11,6 +11,7 @@ import {
 import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
 import { allowance, releaseBytes } from "@hearth/runtime";
+import { askForMemory } from "@hearth/worker-pool";
 
 import { labelsToStore, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
 import { buildServices } from "./build-services.ts";
@@ -32,6 +33,11 @@ import { checkLimits, checkSampleTypes, checkTime, malformed, profileTooLarge } 
 
 /** The maximum profile size for tenants that have no size limit of their own. */
 const MAX_PROFILE_SIZE_BYTES = 256 << 20;
+/**
+ * The limit on a profile's expansion refuses it before its series take more, with a better error.
+ */
+const MAX_SERIES_BYTES = 128 << 20;
+const SERIES_BYTES = 3_000;
 
 export interface PrepareOptions {
   /**
@@ -145,6 +151,9 @@ function prepare(
   const selected = selectSamples(profile, types);
   const seriesLabels = reduceSessionId(named, limits.maxSessionsPerSeries);
   const sampleLabels = readSampleLabels(profile, selected.samples);
+  askForMemory(
+    Math.min(sampleLabels.sets.length * types.length * seriesBytesOf(seriesLabels), MAX_SERIES_BYTES),
+  );
   const split = splitSamples({ ...sampleLabels, labels: seriesLabels, relabel: relabeling.series, limits });
   const head = headOf(profile, types, {
     timeNanos,
@@ -233,4 +242,12 @@ function headOf(
     periodType: periodType && { type: profile.text(periodType.type), unit: profile.text(periodType.unit) },
     period: Math.max(0, Number(period)),
   };
+}
+
+/**
+ * Returns the memory that one series takes on its way into a segment. The size of a profile does
+ * not predict that: 400 kB can hold 16,000 sets of sample labels, and those take 50 MB.
+ */
+function seriesBytesOf(labels: Labels): number {
+  return labels.reduce((sum, { name, value }) => sum + 2 * (name.length + value.length), SERIES_BYTES);
 }

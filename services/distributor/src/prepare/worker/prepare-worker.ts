@@ -1,7 +1,7 @@
 /** Entry point of the worker threads that prepare pushed profiles. */
 import { Arena } from "@hearth/columns";
 import { releaseTransferred } from "@hearth/runtime";
-import { expectRoomFor, reportProgress, transferring, workerTask } from "@hearth/worker-pool";
+import { askForMemory, reportProgress, transferring, workerTask } from "@hearth/worker-pool";
 import { estimateDecompressedBytes } from "../estimate-size.ts";
 import { prepareExport, type ExportTask } from "../otlp/prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "../prepare-profiles.ts";
@@ -54,6 +54,6 @@ export const load = workerTask(() => undefined);
 function announceDecompression({ body, maxSizeBytes }: ExportTask | RecordingTask): void {
   const sizeBytes = estimateDecompressedBytes(body);
   // An uncompressed body is in memory already, and decompression stops at the limit.
-  if (sizeBytes > body.length) expectRoomFor(Math.min(sizeBytes, maxSizeBytes || Infinity));
+  if (sizeBytes > body.length) askForMemory(Math.min(sizeBytes, maxSizeBytes || Infinity));
   reportProgress(sizeBytes);
 }

@@ -1,5 +1,5 @@
 import { joinBytes } from "@hearth/runtime";
-import { WorkerPool, type Threads } from "@hearth/worker-pool";
+import { type MemoryNeed, type PoolTask, type Threads, WorkerPool } from "@hearth/worker-pool";
 import { estimateDecompressedBytes } from "../estimate-size.ts";
 import type { EncodedExport, ExportTask } from "../otlp/prepare-export.ts";
 import type { EncodedOutcome, PrepareTask } from "../prepare-profiles.ts";
@@ -7,6 +7,8 @@ import type { EncodedRecording, RecordingTask } from "../recording/prepare-recor
 import type * as tasks from "./prepare-worker.ts";
 
 const LARGE_RECORDING_BYTES = 8 << 20;
+/** Preparing an upload takes up to about this many times its decompressed size. */
+const MEMORY_PER_BYTE = 9;
 
 /** Prepares pushed profiles and exports. */
 export interface Preparer {
@@ -34,7 +36,7 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
 
   constructor(settings: { maxQueued: number }, threads: Threads) {
     const entry = new URL("./prepare-worker.ts", import.meta.url);
-    this.#pool = new WorkerPool({ entry, maxQueued: settings.maxQueued }, threads);
+    this.#pool = new WorkerPool({ entry, maxQueued: settings.maxQueued, predict }, threads);
   }
 
   async prepareProfiles(task: PrepareTask, signal: AbortSignal): Promise<EncodedOutcome[]> {
@@ -87,6 +89,25 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#pool[Symbol.asyncDispose]();
   }
+}
+
+function predict(task: PoolTask<typeof tasks>, inputBytes: number): MemoryNeed {
+  const sizeBytes = decompressedBytesOf(task) ?? inputBytes;
+  // A long recording may repeat the same stacks, and then needs little more than its own size.
+  return {
+    kind: "upload",
+    bytes: MEMORY_PER_BYTE * sizeBytes,
+    minBytes: (task.name === "recording" ? 1.5 : 3) * sizeBytes,
+  };
+}
+
+function decompressedBytesOf({ name, input }: PoolTask<typeof tasks>): number | undefined {
+  // Decompression stops at the tenant's limit.
+  const sizeOf = (body: Uint8Array, maxBytes: number): number =>
+    Math.min(estimateDecompressedBytes(body), maxBytes || Infinity);
+  if (name === "recording" || name === "otlpExport") return sizeOf(input.body, input.maxSizeBytes);
+  if (name !== "profiles") return undefined;
+  return input.inputs.reduce((sum, { body, limits }) => sum + sizeOf(body, limits.maxProfileSizeBytes), 0);
 }
 
 /**

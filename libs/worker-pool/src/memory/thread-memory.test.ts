@@ -1,0 +1,46 @@
+import { MemoryLimitError } from "@hearth/errors";
+import { afterAll, expect, it } from "@jest/globals";
+
+import { askForMemory, MemoryMeter, readMeter, shareMemoryLimit } from "./thread-memory.ts";
+
+const MIB = 2 ** 20;
+
+afterAll(() => void shareMemoryLimit(Infinity));
+
+it("measures a peak from the lowest reading before it, without the cache", () => {
+  const meter = new MemoryMeter();
+  const read = (mib: number): void =>
+    meter.add({ total_physical_size: 0, used_heap_size: mib * MIB, external_memory: 0 });
+  read(30);
+  meter.restart();
+  for (const mib of [20, 70, 45]) read(mib);
+  meter.set("cache", 100 * MIB);
+  read(145);
+  expect([meter.get("peak") / MIB, meter.growthBytes / MIB]).toEqual([50, 25]);
+});
+
+it.each([
+  { rule: "work within its reservation goes on", reserved: 100_000, used: 890, next: 0, stops: false },
+  { rule: "work beyond it gets what is free", reserved: 0, used: 860, next: 0, stops: false },
+  { rule: "work beyond it stops if nothing is", reserved: 0, used: 890, next: 0, stops: true },
+  {
+    rule: "it leaves others what they have reserved",
+    reserved: 0,
+    used: 860,
+    promised: 20,
+    next: 0,
+    stops: true,
+  },
+  { rule: "a decompression needs real room", reserved: 100_000, used: 800, next: 90, stops: true },
+])("$rule", ({ reserved, used, promised = 0, next, stops }) => {
+  shareMemoryLimit(1000 * MIB)(promised * MIB);
+  // The meter was never restarted, so the whole heap of the test counts as growth.
+  readMeter().set("reserved", reserved * MIB);
+  let error: unknown;
+  try {
+    askForMemory(next * MIB, { usedBytes: () => used * MIB });
+  } catch (thrown) {
+    error = thrown;
+  }
+  expect(error instanceof MemoryLimitError).toBe(stops);
+});

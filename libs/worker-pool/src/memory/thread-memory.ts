@@ -1,0 +1,114 @@
+import { getHeapStatistics, type HeapInfo } from "node:v8";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+import { MemoryLimitError } from "@hearth/errors";
+
+import { SMALL_TASK_BYTES, THRESHOLDS } from "./memory-need.ts";
+import { type ProcessMemory, processMemory } from "./process-memory.ts";
+import { collectBuffers, noteGarbage, threadBytes } from "./thread-garbage.ts";
+
+/** The figures that a thread shares with the main thread. They are stored in KiB. */
+const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as const;
+const LIMIT_KEY = "hearth.memory-limit";
+
+/** What every thread knows about the process. `promisedKib` has one word, in shared memory. */
+interface SharedLimit {
+  readonly limitBytes: number;
+  readonly promisedKib: Int32Array;
+}
+
+/**
+ * Measures how much memory the tasks of one thread take. Both that thread and the main thread add
+ * readings, because a busy thread cannot watch itself.
+ *
+ * Growth counts from the lowest reading since the thread was idle. For example, a task starts at
+ * 30 MiB, of which 10 are garbage. The readings 20, 70 and 45 then give a peak of 50.
+ */
+export class MemoryMeter {
+  readonly words: Int32Array;
+
+  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(4 * Object.keys(WORDS).length))) {
+    this.words = words;
+  }
+
+  /** The growth at the latest reading, apart from that of the cache. */
+  get growthBytes(): number {
+    return Math.max(0, this.get("used") - this.get("lowest"));
+  }
+
+  get(word: keyof typeof WORDS): number {
+    return 1024 * Atomics.load(this.words, WORDS[word]);
+  }
+
+  set(word: keyof typeof WORDS, bytes: number): void {
+    Atomics.store(this.words, WORDS[word], Math.ceil(bytes / 1024));
+  }
+
+  add(heap: Pick<HeapInfo, "total_physical_size" | "used_heap_size" | "external_memory">): void {
+    const usedBytes = heap.used_heap_size + heap.external_memory - this.get("cache");
+    this.set("size", threadBytes(heap));
+    this.set("used", usedBytes);
+    this.set("lowest", Math.min(usedBytes, this.get("lowest")));
+    this.set("peak", Math.max(this.growthBytes, this.get("peak")));
+  }
+
+  /** Counts growth from the latest reading on. */
+  restart(): void {
+    this.set("lowest", this.get("used"));
+    this.set("peak", 0);
+  }
+}
+
+let own = new MemoryMeter();
+
+/** Makes this thread add its readings to the meter that has these words. */
+export function shareMeter(words: Int32Array): void {
+  own = new MemoryMeter(words);
+}
+
+/** Adds a reading to this thread's meter, and returns the meter. */
+export function readMeter(): MemoryMeter {
+  own.add(getHeapStatistics());
+  return own;
+}
+
+/** Tells the ledger how much of this thread's memory is a cache, which can give way to work. */
+export function reportCacheSize(bytes: number): void {
+  noteGarbage(Math.max(0, own.get("cache") - bytes));
+  own.set("cache", bytes);
+}
+
+/**
+ * Sets the limit for {@link askForMemory}, here and in the threads that start from now on.
+ *
+ * @returns a function that tells them how much memory is reserved, but not in use yet.
+ */
+export function shareMemoryLimit(limitBytes: number): (promisedBytes: number) => void {
+  const promisedKib = new Int32Array(new SharedArrayBuffer(4));
+  setEnvironmentData(LIMIT_KEY, { limitBytes, promisedKib } satisfies SharedLimit);
+  return (promisedBytes) => void Atomics.store(promisedKib, 0, Math.ceil(promisedBytes / 1024));
+}
+
+/**
+ * Lets a task go on if it is within its reservation, or if the process has memory that no other
+ * task has reserved. Call this between the steps of large work, at points where it is safe to
+ * throw.
+ *
+ * @param nextBytes - what the next step will take. If that is much, it must really be free, because
+ *   not even the guard can interrupt native code such as a decompression.
+ * @throws {MemoryLimitError} if the task has to stop.
+ */
+export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedBytes"> = processMemory): void {
+  const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
+  if (!limit || mayGoOn(nextBytes, limit, memory)) return;
+  collectBuffers();
+  if (mayGoOn(nextBytes, limit, memory)) return;
+  throw new MemoryLimitError({ usedBytes: memory.usedBytes(), limitBytes: limit.limitBytes }, "too_large");
+}
+
+function mayGoOn(nextBytes: number, limit: SharedLimit, memory: Pick<ProcessMemory, "usedBytes">): boolean {
+  const leftBytes = Math.max(SMALL_TASK_BYTES, own.get("reserved")) - readMeter().growthBytes;
+  if (nextBytes <= Math.min(leftBytes, SMALL_TASK_BYTES)) return true;
+  const promisedToOthers =
+    nextBytes <= leftBytes ? 0 : 1024 * Atomics.load(limit.promisedKib, 0) - Math.max(0, leftBytes);
+  return memory.usedBytes() + Math.max(0, promisedToOthers) + nextBytes < limit.limitBytes * THRESHOLDS.stop;
+}

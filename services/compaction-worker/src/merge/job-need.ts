@@ -1,0 +1,31 @@
+import { MergeMemory } from "@hearth/block";
+import type { MemoryNeed } from "@hearth/worker-pool";
+import type { CompactionJob } from "../jobs/job.ts";
+
+/** `MergeMemory` allows for full buffers, but small sources fill only about this much of them. */
+const BUFFERS = { minBytes: 10 * 2 ** 20, perSourceByte: 16 };
+const SERIES_BYTES = 2_400;
+
+/**
+ * Predicts the memory of a job. The metastore has cut it to `jobMemoryBytes`, if that is possible.
+ */
+export function jobNeed({ sources }: CompactionJob, jobMemoryBytes: number): MemoryNeed {
+  const bound = sources.reduce((memory, source) => memory.add(source), new MergeMemory());
+  const sizeBytes = sources.reduce((sum, source) => sum + source.sizeBytes, 0);
+  const unusedBytes = Math.max(
+    0,
+    new MergeMemory().bytes - BUFFERS.minBytes - BUFFERS.perSourceByte * sizeBytes,
+  );
+  // The bound expects segments to repeat their series, but those within one dataset are all
+  // distinct.
+  const seriesCount = sources
+    .flatMap(({ level, datasets }) => (level === 0 ? datasets : []))
+    .reduce((most, each) => Math.max(most, each.seriesCount), 0);
+  const bytes = Math.min(bound.bytes - unusedBytes + SERIES_BYTES * seriesCount, jobMemoryBytes || Infinity);
+  // Unlike a query, a job has no filter that could make it much smaller than it seems.
+  return {
+    kind: "compaction",
+    bytes,
+    minBytes: bytes / 2,
+  };
+}

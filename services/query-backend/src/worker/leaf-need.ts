@@ -1,0 +1,79 @@
+/*
+ * Predicts the peak memory of a leaf from the metadata of its datasets. A short leaf takes as much
+ * as all of them do once they are decoded. A long one reads a dataset at a time, so it takes the
+ * largest of them, its running sums, and the garbage that gathers until V8 collects it. The numbers
+ * were measured; `pyroscope_task_memory_ratio` shows how well they hold.
+ */
+import { isDerived } from "@hearth/block";
+import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
+import type { InvokeRequest, Query } from "@hearth/proto/hearth/query/v1";
+import type { MemoryNeed } from "@hearth/worker-pool";
+import { readsStacks } from "./split-leaf.ts";
+
+const MIB = 2 ** 20;
+const BYTES_PER = {
+  dataset: 4_000,
+  series: 200,
+  row: 60,
+  labelByte: 6,
+  stack: 150,
+  symbolByte: 8,
+  sample: 16,
+};
+/** Samples are read in pages of about this many. */
+const PAGE_SAMPLES = 2 ** 18;
+/** A rollup has the counts of all its sources, but its summed rows take about this much. */
+const ROLLUP_ROWS_BYTES = MIB / 2;
+/** The budget of a query keeps its copies to about this size. */
+const COPY_BYTES = 48 * MIB;
+const GARBAGE_BYTES = { rows: 72 * MIB, stacks: 80 * MIB };
+/** Datasets have many stacks in common, so the running sums grow by only this share of each. */
+const HELD_SHARE = { samples: 1 / 6, copies: 1 / 96 };
+/** A node of the answer takes this much, with the other candidates for its place. */
+const ANSWER_NODE_BYTES = 300;
+
+/** @param workingBytes - the memory for which the thread has sized its tables. */
+export function leafNeed({ blocks, queries, downsampling }: InvokeRequest, workingBytes: number): MemoryNeed {
+  const needsStacks = queries.some(readsStacks);
+  let [totalBytes, largestBytes, stackCount] = [0, 0, 0];
+  for (const block of blocks) {
+    for (const dataset of block.datasets) {
+      const isCopy =
+        downsampling?.maxQuantum && dataset.optionalSections.some(({ kind }) => kind === SectionKind.PICKS);
+      const rowBytes = Math.min(rowBytesOf(dataset), isDerived(block) ? ROLLUP_ROWS_BYTES : Infinity);
+      const stackBytes = needsStacks ? Math.min(stackBytesOf(dataset), isCopy ? COPY_BYTES : Infinity) : 0;
+      totalBytes += rowBytes + stackBytes;
+      largestBytes = Math.max(largestBytes, rowBytes + stackBytes);
+      stackCount += dataset.stacktraceCount;
+    }
+  }
+  const heldBytes = Math.min(HELD_SHARE[downsampling ? "copies" : "samples"] * totalBytes, workingBytes / 2);
+  const longBytes = needsStacks
+    ? Math.max(largestBytes, GARBAGE_BYTES.stacks) + heldBytes
+    : largestBytes + GARBAGE_BYTES.rows;
+  const readBytes = Math.min(totalBytes, longBytes);
+  const answerBytes = ANSWER_NODE_BYTES * Math.min(stackCount, Math.max(0, ...queries.map(maxNodesOf)));
+  // Metadata cannot tell how many stacks a filter or a copy leaves, or how many datasets share. So
+  // a leaf may try with much less, and stops by itself if that is not enough.
+  const minBytes = Math.min(readBytes + answerBytes, 2 * workingBytes) / 3;
+  return {
+    kind: "read",
+    bytes: readBytes + answerBytes,
+    minBytes,
+  };
+}
+
+function rowBytesOf({ seriesCount, profileCount, sections }: Dataset): number {
+  const labels = sections.find(({ kind }) => kind === SectionKind.SERIES || kind === SectionKind.ROWS);
+  const labelBytes = BYTES_PER.labelByte * Number(labels?.rawSizeBytes ?? 0);
+  return BYTES_PER.dataset + BYTES_PER.series * seriesCount + BYTES_PER.row * profileCount + labelBytes;
+}
+
+function stackBytesOf({ stacktraceCount, symbolBytes, sampleCount }: Dataset): number {
+  const sampleBytes = BYTES_PER.sample * Math.min(Number(sampleCount), PAGE_SAMPLES);
+  return BYTES_PER.stack * stacktraceCount + BYTES_PER.symbolByte * symbolBytes + sampleBytes;
+}
+
+function maxNodesOf({ query }: Query): number {
+  return query.case === "tree" ? Number(query.value.maxNodes) : 0;
+}

@@ -31,6 +31,7 @@ import { Day, hourMsOf } from "./day.ts";
 import { type Incident, type InjectedFault, planFaults, unexplained } from "./faults.ts";
 import { levelOf, type Line, MEASURES, sample } from "./levels.ts";
 import { readErrors } from "./logs.ts";
+import { checkReservations } from "./memory.ts";
 import { installPrograms } from "./programs.ts";
 import { type Check, describeCheck, describeIncidents, writeReport } from "./report.ts";
 import { TENANTS } from "./settings.ts";
@@ -108,6 +109,7 @@ async function liveThrough(world: World): Promise<Check[]> {
     await check("Requests", () => allExplained(failures, "failed attempts")),
     await check("Logs", () => allExplained(errors, "errors")),
     await check("Memory limits", () => checkLimits(world)),
+    await check("Reservations", () => checkReservations(world)),
     await check("Levels", () => checkLevels(lines, day)),
     await check("Alerts", () => checkAlerts(world)),
   );

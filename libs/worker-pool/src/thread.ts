@@ -159,7 +159,8 @@ export class Thread implements RunningThread {
     const cancel = (): void => this.#post({ type: "cancel", id, reason: encodeFailure(signal.reason) });
     this.#post({ type: "call", id, input }, transfer);
     this.#calls.set(id, call);
-    this.#loneCall = this.#calls.size === 1 ? call : undefined;
+    // Calls without a reservation are housekeeping, which takes next to no memory.
+    if (reservation) this.#loneCall = this.#calls.size === 1 ? call : undefined;
     this.#sumReservations();
     this.worker.ref();
     signal.addEventListener("abort", cancel, { once: true });
@@ -230,7 +231,7 @@ export class Thread implements RunningThread {
     this.#sumReservations();
     if (call === this.#loneCall && message.type === "result")
       call?.reservation?.notePeak(this.#meter.get("peak"));
-    this.#loneCall = undefined;
+    if (call === this.#loneCall) this.#loneCall = undefined;
     if (this.#calls.size === 0 && !this.#hasEnded) this.worker.unref();
     if (message.type === "result") call?.resolve(message.output);
     else call?.reject(decodeFailure(message.failure));

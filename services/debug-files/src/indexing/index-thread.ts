@@ -7,8 +7,8 @@ import type * as tasks from "./index-worker.ts";
 /** Ending the thread is what gives the memory of a large file back. */
 const IDLE_MS = 5_000;
 /** Indexing takes this much for its buffers and the demangler, and this many times the file. */
-const FIXED_BYTES = 16 * 2 ** 20;
-const MEMORY_PER_BYTE = 4;
+const FIXED_BYTES = 6 * 2 ** 20;
+const MEMORY_PER_BYTE = 7;
 
 /** Indexes debug files in a thread of their own. Canceling a task terminates the thread. */
 export class IndexThread implements AsyncDisposable {

@@ -22,8 +22,8 @@ const BYTES_PER = {
 };
 /** Samples are read in pages of about this many. */
 const PAGE_SAMPLES = 2 ** 18;
-/** A rollup has the counts of all its sources, but its summed rows take about this much. */
-const ROLLUP_ROWS_BYTES = MIB / 2;
+/** The summed rows of a dataset take about this much, however many profiles they stand for. */
+const SUMMED_ROWS_BYTES = MIB / 2;
 /** The budget of a query keeps its copies to about this size. */
 const COPY_BYTES = 48 * MIB;
 const GARBAGE_BYTES = { rows: 72 * MIB, stacks: 80 * MIB };
@@ -38,9 +38,11 @@ export function leafNeed({ blocks, queries, downsampling }: InvokeRequest, worki
   let [totalBytes, largestBytes, stackCount] = [0, 0, 0];
   for (const block of blocks) {
     for (const dataset of block.datasets) {
-      const isCopy =
-        downsampling?.maxQuantum && dataset.optionalSections.some(({ kind }) => kind === SectionKind.PICKS);
-      const rowBytes = Math.min(rowBytesOf(dataset), isDerived(block) ? ROLLUP_ROWS_BYTES : Infinity);
+      const has = (wanted: SectionKind): boolean =>
+        dataset.optionalSections.some(({ kind }) => kind === wanted);
+      const isCopy = downsampling?.maxQuantum && has(SectionKind.PICKS);
+      const isSummed = isDerived(block) || (downsampling?.minutes && has(SectionKind.MINUTES));
+      const rowBytes = Math.min(rowBytesOf(dataset), isSummed ? SUMMED_ROWS_BYTES : Infinity);
       const stackBytes = needsStacks ? Math.min(stackBytesOf(dataset), isCopy ? COPY_BYTES : Infinity) : 0;
       totalBytes += rowBytes + stackBytes;
       largestBytes = Math.max(largestBytes, rowBytes + stackBytes);

@@ -8,7 +8,7 @@ type Task = PoolTask<typeof mergeTasks> | PoolTask<typeof analysisTasks>;
 /**
  * The nodes that an answer shows become objects, which take this much. Their number has a limit.
  */
-const SHOWN = { perByte: 16, maxBytes: 24 * 2 ** 20 };
+const SHOWN = { perByte: 24, maxBytes: 24 * 2 ** 20 };
 
 /** Predicts the memory of a merge or an analysis from the size of its partial results. */
 export function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
@@ -19,6 +19,6 @@ export function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
 /** Tasks that only add up columns take less than those that build further trees from them. */
 function memoryPerByte({ name, input }: Task): number {
   if (name === "analyze") return input.task.type === "comparison" ? 5 : 12;
-  if (name === "merge" && input.name === "flameGraph") return 5;
+  if (name === "merge" && (input.name === "flameGraph" || input.name === "strings")) return 5;
   return name === "settleRound" || name === "reviewChanges" || name === "check" ? 5 : 12;
 }

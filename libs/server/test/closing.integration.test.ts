@@ -6,12 +6,13 @@ import type { Duplex } from "node:stream";
 import { ConnectError, createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { describe, expect, it } from "@jest/globals";
+import type { FastifyInstance } from "fastify";
 
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 
-import { defaultLimits, DualProtocolServer, replaceReadTimeout } from "../src/index.ts";
+import { defaultLimits, needs, DualProtocolServer, replaceReadTimeout } from "../src/index.ts";
 import { startServer } from "./support/start-server.ts";
 
 const headers = { "x-scope-orgid": "acme" };
@@ -206,5 +207,22 @@ describe("a request with its own read timeout", () => {
     limit.resolve();
     await ownIsCut;
     server.close().closeAllConnections();
+  });
+});
+
+describe("a silent HTTP/1.1 connection", () => {
+  const settings = { limits: { ...defaultLimits, stallTimeoutMs: 250 } };
+
+  it("stays open while the server works on the answer, but not once the answer has stalled", async () => {
+    const routes = (app: FastifyInstance): void =>
+      void app.get("/slow", needs("none"), async ({ raw }, reply) => {
+        reply.hijack();
+        await once(raw.socket, "timeout");
+        reply.raw.write("begun");
+      });
+    await using server = await startServer({ settings, routes: [routes] });
+    const response = await fetch(`${server.baseUrl}/slow`);
+    expect(response.status).toBe(200);
+    await expect(response.text()).rejects.toThrow("terminated");
   });
 });

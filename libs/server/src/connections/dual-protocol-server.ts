@@ -38,7 +38,7 @@ export interface ConnectionLimits extends ConnectionAllowance {
   readonly idleTimeoutMs: number;
   /**
    * How long a request or response may go without transferring any data before we close the
-   * connection.
+   * connection. The time in which we work on the answer does not count.
    */
   readonly stallTimeoutMs: number;
   /** The maximum number of concurrent streams per HTTP/2 connection. */
@@ -127,14 +127,18 @@ export class DualProtocolServer extends Http1Server {
     const channel = stream ?? request.socket;
     const connection = this.#connections.get(stream?.session ?? request.socket);
     if (connection === undefined) return false;
+    // Without a body, an HTTP/2 request counts as complete only once it has been read.
+    const waitsForServer = (): boolean =>
+      (request.complete || stream?.endAfterHeaders === true) && !response.headersSent;
+    // By itself, Node would also close a connection that is silent because a query takes minutes.
+    if (!stream) response.on("timeout", () => waitsForServer() || channel.destroy());
     const end = connection.begin({
       owner,
       sizeBytes: request.rawHeaders.reduce(
         (sum, { length }) => sum + length + HEADER_BYTES / 2,
         REQUEST_BYTES + (stream?.endAfterHeaders === false ? STREAMED_BODY_BYTES : 0),
       ),
-      // Without a body, an HTTP/2 request counts as complete only once it has been read.
-      waitsForServer: () => (request.complete || stream?.endAfterHeaders === true) && !response.headersSent,
+      waitsForServer,
       cut: () => (stream ? cancel(stream) : channel.destroy()),
     });
     (stream ?? response).once("close", end);

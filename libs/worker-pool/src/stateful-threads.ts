@@ -127,6 +127,8 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
         // Any call may have filled the memory, and so may the cache. But only the work that was
         // running can have stalled or crashed.
         const lackedMemory = failureClassOf(loss) === "too_large" && !(loss.cause instanceof StalledError);
+        // Its successor must not start while the thread still has its memory.
+        if (lackedMemory) await untilAborted(loss.exited, signal);
         if (lackedMemory || (loss.wasRunning && loss.wasShared)) return await this.#retryAlone(request, call);
         if (loss.wasRunning) throw loss.forCaller(messages.died);
       }

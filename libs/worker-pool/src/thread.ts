@@ -43,11 +43,17 @@ export class ThreadLostError extends Error {
   readonly wasRunning: boolean;
   /** Whether the thread had other calls too. */
   readonly wasShared: boolean;
+  /** Resolves when the thread has given its memory back. */
+  readonly exited: Promise<unknown>;
 
-  constructor(cause: unknown, { wasRunning, wasShared }: { wasRunning: boolean; wasShared: boolean }) {
+  constructor(
+    cause: unknown,
+    { wasRunning, wasShared, exited }: Pick<ThreadLostError, "wasRunning" | "wasShared" | "exited">,
+  ) {
     super("the thread has ended", { cause });
     this.wasRunning = wasRunning;
     this.wasShared = wasShared;
+    this.exited = exited;
   }
 
   /** Returns the error for the caller. `message` describes a death without a known cause. */
@@ -88,6 +94,7 @@ export class Thread implements RunningThread {
   readonly #meter = new MemoryMeter();
   readonly #calls = new Map<number, Call>();
   readonly #lost = Promise.withResolvers<ThreadLoss>();
+  readonly #exited: Promise<unknown>;
   #nextId = 0;
   #hasEnded = false;
   #isMeasuring = false;
@@ -101,6 +108,7 @@ export class Thread implements RunningThread {
     this.#progress.beginLoad();
     this.worker = new Worker(entry, { name: role, workerData, transferList: [...transferList] });
     this.online = new Promise((resolve) => this.worker.once("online", resolve).once("exit", () => resolve()));
+    this.#exited = new Promise((resolve) => this.worker.once("exit", resolve));
     this.worker.on("message", (message: FromThread<unknown>) => this.#settle(message));
     this.worker.on("error", (error) => this.#failCalls(error));
     this.worker.once("exit", (code) => this.#failCalls(new Error(`worker thread exited: code=${code}`)));
@@ -217,7 +225,7 @@ export class Thread implements RunningThread {
     if (running !== undefined) this.#lost.resolve({ cause, owner: running });
     const wasShared = this.#calls.size > 1;
     for (const { owner, reject } of this.#calls.values())
-      reject(new ThreadLostError(cause, { wasRunning: owner === running, wasShared }));
+      reject(new ThreadLostError(cause, { wasRunning: owner === running, wasShared, exited: this.#exited }));
     this.#calls.clear();
   }
 

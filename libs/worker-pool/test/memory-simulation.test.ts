@@ -148,7 +148,8 @@ it.each(SEEDS)("ends no thread and serves everybody while the predictions hold (
   const longestMs = (name: string): number => Math.max(...simulated.waitsMs.get(name)!);
   expect(simulated.ended).toEqual([]);
   expect(simulated.peakBytes).toBeLessThan(0.9 * LIMIT_BYTES);
-  expect(longestMs("dashboard")).toBe(0);
+  // A small query waits only for other small ones, which take up to 600 ms here.
+  expect(longestMs("dashboard")).toBeLessThan(1_000);
   for (const name of ["analyst", "agent", "compactor"])
     expect(longestMs(name)).toBeLessThan(BACKGROUND_WAIT_MS);
 });

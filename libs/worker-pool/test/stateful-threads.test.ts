@@ -119,8 +119,10 @@ describe("StatefulThreads", () => {
     await call("threadId");
     senders = [];
     await running.all[0]!.end(FULL);
+    await whenStarted(2);
     expect([senders, threads.slots]).toEqual([["red"], [RETRY]]);
     await running.all[0]!.end(FULL);
+    await whenStarted(3);
     ports[2]?.postMessage("hello");
     expect(await outcomes).toMatchObject([{ reason: FULL }, { value: "hello" }]);
     expect(threads.slots).toEqual([]);

@@ -15,7 +15,7 @@ export const CHECK_MS = 25;
 const RELAXED_CHECK_MS = 100;
 /** Most threads exit and free their memory within this time. */
 const EXIT_MS = 75;
-export const COLLECT_INTERVAL_MS = 2_000;
+export const COLLECT_INTERVAL_MS = 1_000;
 /** Ending a smaller thread hardly helps, since its successor needs nearly as much. */
 const MIN_ENDED_BYTES = 32 * 2 ** 20;
 

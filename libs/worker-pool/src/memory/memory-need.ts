@@ -19,13 +19,11 @@ export const SMALL_TASK_BYTES = 8 * 2 ** 20;
 /** The shares of the memory limit at which the process acts. See docs/internals/memory.md. */
 export const THRESHOLDS = {
   /** From here on, all threads collect their garbage. */
-  collect: 0.8,
+  collect: 0.78,
   /** The ledger hands out memory up to here. The rest is a margin for wrong predictions. */
   reserve: 0.85,
-  /** A task that has outgrown its reservation stops here. */
-  stop: 0.87,
   /** Here, the guard ends the largest thread, but spares tasks that keep to their reservations. */
-  end: 0.89,
-  /** Here, it spares nothing. */
-  endAny: 0.92,
+  end: 0.87,
+  /** Here, it spares nothing. A busy main thread can miss 30 MB of growth before it acts. */
+  endAny: 0.89,
 } as const;

@@ -21,12 +21,12 @@ it("measures a peak from the lowest reading before it, without the cache", () =>
 
 it.each([
   { rule: "work within its reservation goes on", reserved: 100_000, used: 890, next: 0, stops: false },
-  { rule: "work beyond it gets what is free", reserved: 0, used: 860, next: 0, stops: false },
+  { rule: "work beyond it gets what is free", reserved: 0, used: 840, next: 0, stops: false },
   { rule: "work beyond it stops if nothing is", reserved: 0, used: 890, next: 0, stops: true },
   {
     rule: "it leaves others what they have reserved",
     reserved: 0,
-    used: 860,
+    used: 840,
     promised: 20,
     next: 0,
     stops: true,

@@ -110,5 +110,7 @@ function mayGoOn(nextBytes: number, limit: SharedLimit, memory: Pick<ProcessMemo
   if (nextBytes <= Math.min(leftBytes, SMALL_TASK_BYTES)) return true;
   const promisedToOthers =
     nextBytes <= leftBytes ? 0 : 1024 * Atomics.load(limit.promisedKib, 0) - Math.max(0, leftBytes);
-  return memory.usedBytes() + Math.max(0, promisedToOthers) + nextBytes < limit.limitBytes * THRESHOLDS.stop;
+  return (
+    memory.usedBytes() + Math.max(0, promisedToOthers) + nextBytes < limit.limitBytes * THRESHOLDS.reserve
+  );
 }

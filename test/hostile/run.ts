@@ -36,6 +36,8 @@ import { report, type Results } from "./report.ts";
 const LIMIT_BYTES = 512 * 2 ** 20;
 const ATTACKS: Attacks = { ...backgroundAttacks, ...queryAttacks, ...pushAttacks, ...connectionAttacks };
 const START_GAP_MS = 300;
+/** Compaction starts late and gathers segments first, so a shorter run cannot judge it. */
+const MIN_COMPACTION_SECONDS = 300;
 
 const { values } = parseArgs({
   options: {
@@ -157,7 +159,9 @@ async function besiege(
     death,
     peakResidentBytes,
     limitBytes: LIMIT_BYTES,
-    mergedBlocks: [0, 1].map((half) => [...halfOfBlock.values()].filter((each) => each === half).length),
+    mergedBlocks: (seconds < MIN_COMPACTION_SECONDS ? [] : [0, 1]).map(
+      (half) => [...halfOfBlock.values()].filter((each) => each === half).length,
+    ),
     peakCgroupBytes: cgroup.peakBytes(),
     attacks: new Map(attacks.map(({ name, client }) => [name, client.outcomes])),
     firstTries: good.firstTries,

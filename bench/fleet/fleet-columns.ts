@@ -5,11 +5,14 @@ import type { TimeSpan } from "@hearth/block";
 import { parseProfileType } from "@hearth/labels";
 import { type ProfileColumns, type Series, seriesOf } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
+import { seededRandom } from "@hearth/runtime";
 
 import { agedColumns } from "../aging/aged-columns.ts";
 import { AgingService, INTERVAL_MS, PERIOD_NANOS } from "../aging/aging-service.ts";
 import { CPU } from "../aging/ask.ts";
 import { stringColumnOf, textsOf } from "../aging/next-release.ts";
+
+const spanRandom = seededRandom(1);
 
 export interface FleetService {
   readonly number: number;
@@ -87,7 +90,7 @@ function withSpans(cpu: ProfileColumns, share: number): ProfileColumns {
   const ids = new BigUint64Array(Math.ceil((ticks * share) / SAMPLES_PER_SPAN));
   for (let at = 0; at < half; at++) {
     if (at % ticks === 0) crypto.getRandomValues(ids);
-    if (Math.random() < share) spans[at] = ids[Math.floor(Math.random() * ids.length)]!;
+    if (spanRandom.next() < share) spans[at] = ids[Math.floor(spanRandom.next() * ids.length)]!;
   }
   return {
     ...cpu,

@@ -32,13 +32,13 @@ export interface ThreadLoss {
 export interface ThreadMemory {
   readonly isBusy: boolean;
   readonly sizeBytes: number;
-  /** What its running tasks have reserved, and what they have taken. */
+  /** Its running tasks have reserved this much, and have taken `growthBytes` so far. */
   readonly reservedBytes: number;
   readonly growthBytes: number;
   readonly cacheBytes: number;
 }
 
-/** What the watchdog knows about a thread's current work. */
+/** The watchdog judges a thread's current work by these figures. */
 export interface ThreadWork {
   /** This number changes with every step. */
   readonly steps: number;

@@ -10,7 +10,7 @@ import { collectBuffers, noteGarbage, threadBytes } from "./thread-garbage.ts";
 const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as const;
 const LIMIT_KEY = "hearth.memory-limit";
 
-/** What every thread knows about the process. `promisedKib` has one word, in shared memory. */
+/** Every thread receives this at its start. `promisedKib` has one word, in shared memory. */
 interface SharedLimit {
   readonly limitBytes: number;
   readonly promisedKib: Int32Array;

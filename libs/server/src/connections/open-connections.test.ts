@@ -79,6 +79,13 @@ describe.each([
   });
 });
 
+it("keeps the probes that pile up while the server is slow, however many strangers come and go", () => {
+  const { connect, cut } = limitedTo({ maxConnectionBytes: 400 });
+  times(5, () => connect("probe", { state: "working" }));
+  times(2_000, (i) => connect("stranger", { address: `${i}` }));
+  expect(new Set(cut)).toEqual(new Set(["stranger"]));
+});
+
 it("gives strangers a quarter of the memory, even if the rest is free", () => {
   const { connect, cut } = limitedTo({ maxConnectionBytes: 80 });
   times(11, (i) => connect(`${i}`));

@@ -200,7 +200,7 @@ export class OpenConnections {
     let highest = -1;
     for (const entry of entries) {
       if (limit === "count" && entry.request) continue;
-      const age = (this.#tick - entry.sinceTick) * agingOf(entry, limit);
+      const age = ageOf(entry, this.#tick - entry.sinceTick, limit);
       const score = age * byAddress.usedBy(entry.connection.address);
       if (score < highest) continue;
       found = entry;
@@ -223,12 +223,18 @@ function isShared({ owner, connection }: Entry): boolean {
   return connection.owner() !== owner || [...connection.requests].some((other) => other.owner !== owner);
 }
 
-function agingOf({ owner, request, connection }: Entry, limit: Cut["limit"]): number {
-  if (UNAUTHENTICATED.includes(owner)) {
-    // A probe has a single request, and must outlast the strangers who only hold connections open.
-    const [only, other] = connection.requests;
-    return !other && only?.request!.waitsForServer() ? 1 / IDLE_AGING : 1;
-  }
+/**
+ * A probe is a stranger with a single request that waits for us. It hardly ages, since the wait is
+ * our fault: after 4,000 arrivals, it counts as 12 old. It must still age a little, or a flood of
+ * probes would displace every agent that has just connected.
+ */
+function ageOf(entry: Entry, ticks: number, limit: Cut["limit"]): number {
+  if (!UNAUTHENTICATED.includes(entry.owner)) return ticks * agingOf(entry, limit);
+  const [only, other] = entry.connection.requests;
+  return !other && only?.request!.waitsForServer() ? Math.log2(1 + ticks) : ticks;
+}
+
+function agingOf({ request, connection }: Entry, limit: Cut["limit"]): number {
   if (request) return request.waitsForServer() ? 0 : 1;
   if (connection.requests.size === 0) return IDLE_AGING;
   // A busy connection gives up memory through its requests, which may have other owners.

@@ -3,7 +3,7 @@ import type { MemoryNeed } from "@hearth/worker-pool";
 import type { CompactionJob } from "../jobs/job.ts";
 
 /** `MergeMemory` allows for full buffers, but small sources fill only about this much of them. */
-const BUFFERS = { minBytes: 10 * 2 ** 20, perSourceByte: 16 };
+const BUFFERS = { minBytes: 10 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 };
 const SERIES_BYTES = 2_400;
 
 /**
@@ -11,11 +11,12 @@ const SERIES_BYTES = 2_400;
  */
 export function jobNeed({ sources }: CompactionJob, jobMemoryBytes: number): MemoryNeed {
   const bound = sources.reduce((memory, source) => memory.add(source), new MergeMemory());
-  const sizeBytes = sources.reduce((sum, source) => sum + source.sizeBytes, 0);
-  const unusedBytes = Math.max(
-    0,
-    new MergeMemory().bytes - BUFFERS.minBytes - BUFFERS.perSourceByte * sizeBytes,
+  const filledBytes = sources.reduce(
+    (sum, { level, sizeBytes }) =>
+      sum + sizeBytes * (level === 0 ? BUFFERS.perSegmentByte : BUFFERS.perBlockByte),
+    BUFFERS.minBytes,
   );
+  const unusedBytes = Math.max(0, new MergeMemory().bytes - filledBytes);
   // The bound expects segments to repeat their series, but those within one dataset are all
   // distinct.
   const seriesCount = sources

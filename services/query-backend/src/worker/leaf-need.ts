@@ -26,14 +26,26 @@ const PAGE_SAMPLES = 2 ** 18;
 const SUMMED_ROWS_BYTES = MIB / 2;
 /** The budget of a query keeps its copies to about this size. */
 const COPY_BYTES = 48 * MIB;
-const GARBAGE_BYTES = { rows: 72 * MIB, stacks: 80 * MIB };
+const GARBAGE_BYTES = { labels: 40 * MIB, rows: 80 * MIB, stacks: 80 * MIB };
 /** Datasets have many stacks in common, so the running sums grow by only this share of each. */
 const HELD_SHARE = { samples: 1 / 6, copies: 1 / 96 };
 /** A node of the answer takes this much, with the other candidates for its place. */
 const ANSWER_NODE_BYTES = 300;
 
-/** @param workingBytes - the memory for which the thread has sized its tables. */
-export function leafNeed({ blocks, queries, downsampling }: InvokeRequest, workingBytes: number): MemoryNeed {
+/**
+ * Even a tiny pprof takes columns as long as its thread's shared table of symbols. Only the thread
+ * knows that table, but it is a part of the cache, and has a limit.
+ */
+const SHARED_COLUMNS = { ofCache: 1 / 6, ofWorking: 1 / 7 };
+
+/**
+ * @param workingBytes - the memory for which the thread has sized its tables.
+ * @param cacheBytes - the present size of the thread's cache.
+ */
+export function leafNeed(
+  { blocks, queries, downsampling }: InvokeRequest,
+  { workingBytes, cacheBytes }: Record<"workingBytes" | "cacheBytes", number>,
+): MemoryNeed {
   const needsStacks = queries.some(readsStacks);
   let [totalBytes, largestBytes, stackCount] = [0, 0, 0];
   for (const block of blocks) {
@@ -49,18 +61,24 @@ export function leafNeed({ blocks, queries, downsampling }: InvokeRequest, worki
       stackCount += dataset.stacktraceCount;
     }
   }
-  const heldBytes = Math.min(HELD_SHARE[downsampling ? "copies" : "samples"] * totalBytes, workingBytes / 2);
+
+  const heldBytes = downsampling
+    ? Math.min(HELD_SHARE.copies * totalBytes, workingBytes)
+    : Math.min(HELD_SHARE.samples * totalBytes, workingBytes / 2);
   const longBytes = needsStacks
     ? Math.max(largestBytes, GARBAGE_BYTES.stacks) + heldBytes
-    : largestBytes + GARBAGE_BYTES.rows;
+    : largestBytes + GARBAGE_BYTES[queries.every(keepsOnlyLabels) ? "labels" : "rows"];
   const readBytes = Math.min(totalBytes, longBytes);
   const answerBytes = ANSWER_NODE_BYTES * Math.min(stackCount, Math.max(0, ...queries.map(maxNodesOf)));
   // Metadata cannot tell how many stacks a filter or a copy leaves, or how many datasets share. So
   // a leaf may try with much less, and stops by itself if that is not enough.
   const minBytes = Math.min(readBytes + answerBytes, 2 * workingBytes) / 3;
+  const sharedBytes = queries.some(({ query }) => query.case === "pprof")
+    ? Math.min(SHARED_COLUMNS.ofCache * cacheBytes, SHARED_COLUMNS.ofWorking * workingBytes)
+    : 0;
   return {
     kind: "read",
-    bytes: readBytes + answerBytes,
+    bytes: Math.max(readBytes + answerBytes, sharedBytes),
     minBytes,
   };
 }
@@ -74,6 +92,10 @@ function rowBytesOf({ seriesCount, profileCount, sections }: Dataset): number {
 function stackBytesOf({ stacktraceCount, symbolBytes, sampleCount }: Dataset): number {
   const sampleBytes = BYTES_PER.sample * Math.min(Number(sampleCount), PAGE_SAMPLES);
   return BYTES_PER.stack * stacktraceCount + BYTES_PER.symbolByte * symbolBytes + sampleBytes;
+}
+
+function keepsOnlyLabels({ query }: Query): boolean {
+  return query.case === "series" || query.case === "survey";
 }
 
 function maxNodesOf({ query }: Query): number {

@@ -159,7 +159,8 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   ): Promise<InvokeResponse> {
     using _ = assignment;
 
-    const need = leafNeed(leaf, this.#workingBytes);
+    const cacheBytes = this.cacheBytes / (this.threadCount || 1);
+    const need = leafNeed(leaf, { workingBytes: this.#workingBytes, cacheBytes });
     const target = { slot: assignment.slot, owner: shareOf(leaf.tenants), need };
     const run = () =>
       this.#threads.call({ type: "leaf", leaf, isSmall: need.bytes <= SMALL_TASK_BYTES }, target, signal);

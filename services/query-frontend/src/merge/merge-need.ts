@@ -8,17 +8,23 @@ type Task = PoolTask<typeof mergeTasks> | PoolTask<typeof analysisTasks>;
 /**
  * The nodes that an answer shows become objects, which take this much. Their number has a limit.
  */
-const SHOWN = { perByte: 24, maxBytes: 24 * 2 ** 20 };
+const SHOWN = { perByte: 24, perFlatByte: 8, maxBytes: 24 * 2 ** 20 };
 
 /** Predicts the memory of a merge or an analysis from the size of its partial results. */
 export function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
-  const bytes = memoryPerByte(task) * inputBytes + Math.min(SHOWN.perByte * inputBytes, SHOWN.maxBytes);
+  const shownPerByte = isFlat(task) ? SHOWN.perFlatByte : SHOWN.perByte;
+  const bytes = memoryPerByte(task) * inputBytes + Math.min(shownPerByte * inputBytes, SHOWN.maxBytes);
   return { kind: "merge", bytes };
 }
 
 /** Tasks that only add up columns take less than those that build further trees from them. */
 function memoryPerByte({ name, input }: Task): number {
-  if (name === "analyze") return input.task.type === "comparison" ? 5 : 12;
+  if (name === "analyze") return input.task.type === "comparison" ? 5 : 15;
   if (name === "merge" && (input.name === "flameGraph" || input.name === "strings")) return 5;
   return name === "settleRound" || name === "reviewChanges" || name === "check" ? 5 : 12;
+}
+
+/** The answers of these tasks are mostly arrays of numbers. */
+function isFlat({ name, input }: Task): boolean {
+  return name === "merge" ? input.name === "flameGraph" : name === "reviewChanges";
 }

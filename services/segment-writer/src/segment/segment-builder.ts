@@ -4,8 +4,8 @@ import { WorkerPool, type Threads } from "@hearth/worker-pool";
 
 import type * as tasks from "./build-worker.ts";
 
-/** Building a segment takes up to about this many times the size of its batches. */
-const MEMORY_PER_BYTE = 3;
+/** Building a segment takes a copy of its batches, and then a compressed one. */
+const MEMORY_PER_BYTE = 2;
 
 /** Builds segments from batches. */
 export interface SegmentBuilder {

@@ -16,11 +16,13 @@ type Admit = (request: IncomingMessage, response: ServerResponse, tenant: string
  */
 export function admission(memory: RequestMemory | undefined, maxUnreadBytes = 0): Admit {
   const turns = new RequestTurns();
+  // Probes have turns of their own. Behind a flood, they would pile up until they were cut off.
+  const probeTurns = new RequestTurns();
   const unread = new UnreadRequests(memory ? maxUnreadBytes : 0);
   return (request, response, tenant, begin) => {
     let hasBegun = false;
     const takeTurn = (): void =>
-      turns.add(request, response, tenant, () => {
+      (isProbe(request) ? probeTurns : turns).add(request, response, tenant, () => {
         hasBegun = true;
         unread.release(request);
         begin();
@@ -29,4 +31,9 @@ export function admission(memory: RequestMemory | undefined, maxUnreadBytes = 0)
     else takeTurn();
     if (!hasBegun) unread.hold(request);
   };
+}
+
+/** Probes use HTTP/1, where a connection cannot bring hundreds of requests at once. */
+function isProbe({ httpVersionMajor, url = "" }: IncomingMessage): boolean {
+  return httpVersionMajor === 1 && /^[^?]*\/(?:ready|live)(?:\?|$)/u.test(url);
 }

@@ -1,10 +1,11 @@
 /**
  * Measures days of one busy service, whose distinct stacks keep growing like those of a real one:
  *
- *   npm run bench -- aging [ask] [DATA] [--dir DIR] [--compact] [--memory-limit 512MiB] [--hours
- * 1,24]     [--ask flame,again,region,analyze,compare] [--fresh] [--repeat 3] [--exact] [--explain]
- * [--flag=-query-backend.client-timeout=300s]...   npm run bench -- aging write --dir DIR [DATA]
- * npm run bench -- aging merge [DATA]
+ *   npm run bench -- aging [ask] [DATA] [--dir DIR] [--compact] [--memory-limit 512MiB]
+ *     [--hours 1,24] [--ask flame,again,region,analyze,compare] [--fresh] [--repeat 3] [--exact]
+ *     [--explain] [--flag=-query-backend.client-timeout=300s]...
+ *   npm run bench -- aging write --dir DIR [DATA]
+ *   npm run bench -- aging merge [DATA]
  *
  *   DATA: [--pods 20] [--cores 1] [--blocks 36] [--minutes 40] [--level 3] [--release-hours 24]
  *     [--days 30]
